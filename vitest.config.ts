@@ -53,6 +53,12 @@ const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineCo
 export default defineConfig({
   test: {
     globalSetup: ['test/helpers/build.ts'],
+    coverage: {
+      provider: 'v8',
+      include: ['src/**/*.{ts,tsx}'],
+      reporter: ['text-summary', 'html', 'json', 'json-summary'],
+      reportOnFailure: true,
+    },
     projects: [
       tier({ name: 'unit', include: [UNIT], env: { TEST_CASES: 'few', TEST_IO: 'none' }, ...computing }),
       tier({ name: 'sim', include: [SIM], env: { TEST_CASES: 'few' }, ...computing }),

@@ -37,8 +37,8 @@ export const inTurn = async <T, R>(
 export const commandOf = (folder: string): Command => {
   if (!existsSync(join(folder, 'dist', 'cli.js'))) throw new Error(`${folder} is not built: npm run build`);
   // Older revisions had a Node of their own among their packages, and ran on that one.
-  const ownNode = join(folder, 'node_modules', 'node', 'bin', 'node');
-  return [existsSync(ownNode) ? ownNode : process.execPath, join(folder, 'bin', 'plasmatop.js')];
+  const bundledNode = join(folder, 'node_modules', 'node', 'bin', 'node');
+  return [existsSync(bundledNode) ? bundledNode : process.execPath, join(folder, 'bin', 'plasmatop.js')];
 };
 
 /**
@@ -47,8 +47,8 @@ export const commandOf = (folder: string): Command => {
  */
 export const checkoutOf = async (against: string): Promise<string> => {
   // npm runs scripts in the project's folder, wherever it was called.
-  const given = resolve(process.env.INIT_CWD ?? '', against);
-  if (existsSync(join(given, 'bin', 'plasmatop.js'))) return given;
+  const givenFolder = resolve(process.env.INIT_CWD ?? '', against);
+  if (existsSync(join(givenFolder, 'bin', 'plasmatop.js'))) return givenFolder;
   const git = execa({ cwd: repository });
   const { stdout: commit, failed } = await git({ reject: false })`git rev-parse --verify ${against}^{commit}`;
   if (failed) throw new Error(`${against} is neither a checkout nor a revision of this clone`);
@@ -73,10 +73,10 @@ export const withConsole = async <T>(
   options: Omit<LaunchOptions, 'args'>,
   use: (session: ProcessSession, sinceMs: () => number) => Promise<T>,
 ): Promise<T> => {
-  const begunMs = performance.now();
+  const fromMs = performance.now();
   const session = launch({ ...options, env: { ...AS_FOR_OPERATORS, ...options.env }, args: [], command });
   try {
-    return await use(session, () => performance.now() - begunMs);
+    return await use(session, () => performance.now() - fromMs);
   } finally {
     session.kill('SIGTERM');
     await session.exited;
@@ -85,7 +85,7 @@ export const withConsole = async <T>(
 };
 
 /** Runs `use`, and then `end`. If the process exits in between, only the synchronous part of `end` runs. */
-export const ending = async <T>(end: () => unknown, use: () => Promise<T>): Promise<T> => {
+export const withCleanup = async <T>(end: () => unknown, use: () => Promise<T>): Promise<T> => {
   process.once('exit', end);
   try {
     return await use();
@@ -124,7 +124,7 @@ export const withDemo = async <T>(
   use: (configFile: string) => Promise<T>,
 ): Promise<T> => {
   const { configFile, stop } = await startDemoCluster('--nodes', String(nodes), '--scenario', scenario);
-  return ending(stop, async () => {
+  return withCleanup(stop, async () => {
     if (scenario === 'node-loss') await sleep(5000);
     return use(configFile);
   });

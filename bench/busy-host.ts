@@ -15,8 +15,8 @@ import { startHealthyNodes } from './healthy-nodes.ts';
 import { type Row, table } from './statistics.ts';
 
 const [minutes = 10, burners = 4 * availableParallelism()] = process.argv.slice(2).map(Number);
-const STOPPED = 'novanet';
-const ON = 'node02';
+const STOPPED_SERVICE = 'novanet';
+const STOPPED_NODE = 'node02';
 const QUIET_MS = 60_000;
 
 type Line = { readonly atMs: number; readonly text: string };
@@ -33,16 +33,16 @@ const watch = (configFile: string) => {
     for (const listener of listeners) listener();
   });
   /** Resolves with the first matching line since `fromMs`. */
-  const until = (what: RegExp, fromMs = performance.now()): Promise<Line> =>
+  const until = (pattern: RegExp, fromMs = performance.now()): Promise<Line> =>
     new Promise((resolve) => {
-      const look = (): void => {
-        const found = lines.find(({ atMs, text }) => atMs >= fromMs && what.test(text));
-        if (found === undefined) return;
-        listeners.delete(look);
-        resolve(found);
+      const checkLines = (): void => {
+        const match = lines.find(({ atMs, text }) => atMs >= fromMs && pattern.test(text));
+        if (match === undefined) return;
+        listeners.delete(checkLines);
+        resolve(match);
       };
-      listeners.add(look);
-      look();
+      listeners.add(checkLines);
+      checkLines();
     });
   return { lines, until, end: () => child.kill('SIGTERM') };
 };
@@ -59,8 +59,8 @@ const alarms = (lines: readonly Line[], fromMs: number, exceptService?: string):
   });
 
 /** Prints the first and the last false alarm of each kind, and their number. */
-const printAlarms = (found: readonly string[]): void => {
-  const kinds = Map.groupBy(found, (text) => text.split('→')[1]?.replace(/\d+/gu, 'n'));
+const printAlarms = (falseAlarms: readonly string[]): void => {
+  const kinds = Map.groupBy(falseAlarms, (text) => text.split('→')[1]?.replace(/\d+/gu, 'n'));
   for (const sameKind of kinds.values()) {
     const ends = [...new Set([sameKind[0], sameKind.at(-1)])];
     process.stderr.write(`${sameKind.length} false alarms: ${ends.join(' … ')}\n`);
@@ -79,27 +79,30 @@ const measureBusy = async (): Promise<{ readonly rows: readonly Row[]; readonly 
   await console.until(healthyPattern({ nodes: 3 }), 0);
   const halfMs = minutes * 30_000;
   const busyLoops = burn(burners, Math.ceil(minutes * 60 + 120));
-  const begunMs = performance.now();
+  const fromMs = performance.now();
   await sleep(halfMs);
   const stoppedMs = performance.now();
-  await cluster.ssh(ON, `sudo -n systemctl stop ${STOPPED}`);
-  const detection = await console.until(new RegExp(`${STOPPED}@${ON} .*→ down`, 'u'), stoppedMs);
+  await cluster.ssh(STOPPED_NODE, `sudo -n systemctl stop ${STOPPED_SERVICE}`);
+  const detection = await console.until(
+    new RegExp(`${STOPPED_SERVICE}@${STOPPED_NODE} .*→ down`, 'u'),
+    stoppedMs,
+  );
   const startedMs = performance.now();
-  await cluster.ssh(ON, `sudo -n systemctl start ${STOPPED}`);
-  await console.until(new RegExp(`${STOPPED}@${ON} .*→ ok`, 'u'), startedMs);
+  await cluster.ssh(STOPPED_NODE, `sudo -n systemctl start ${STOPPED_SERVICE}`);
+  await console.until(new RegExp(`${STOPPED_SERVICE}@${STOPPED_NODE} .*→ ok`, 'u'), startedMs);
   await sleep(halfMs);
   for (const busyLoop of busyLoops) busyLoop.kill();
   console.end();
   await cluster.stop();
 
-  const found = alarms(console.lines, begunMs, STOPPED);
-  printAlarms(found);
+  const falseAlarms = alarms(console.lines, fromMs, STOPPED_SERVICE);
+  printAlarms(falseAlarms);
   const intervals = console.lines.flatMap(({ text }) => /checked every ([\d.]+) s/u.exec(text)?.[1] ?? []);
   const detectionSeconds = (detection.atMs - stoppedMs) / 1000;
   return {
-    isHealthy: found.length === 0 && detectionSeconds <= 15,
+    isHealthy: falseAlarms.length === 0 && detectionSeconds <= 15,
     rows: [
-      { what: `false alarms in ${minutes} min beside ${burners} busy loops`, value: `${found.length}` },
+      { what: `false alarms in ${minutes} min beside ${burners} busy loops`, value: `${falseAlarms.length}` },
       { what: 'time to report a stopped service', value: `${detectionSeconds.toFixed(1)} s` },
       {
         what: 'reported check interval',
@@ -118,11 +121,13 @@ const measureIdle = async (): Promise<{ readonly rows: readonly Row[]; readonly 
   await sleep(QUIET_MS);
   console.end();
   await cluster.stop();
-  const found = alarms(console.lines, fromMs);
-  printAlarms(found);
+  const falseAlarms = alarms(console.lines, fromMs);
+  printAlarms(falseAlarms);
   return {
-    isHealthy: found.length === 0,
-    rows: [{ what: `false alarms in ${QUIET_MS / 1000} s of 200 healthy nodes`, value: `${found.length}` }],
+    isHealthy: falseAlarms.length === 0,
+    rows: [
+      { what: `false alarms in ${QUIET_MS / 1000} s of 200 healthy nodes`, value: `${falseAlarms.length}` },
+    ],
   };
 };
 

@@ -5,7 +5,7 @@ import { builtinTopology } from '../src/config/topology/builtin.ts';
 import { type Demo, startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import type { Session } from '../test/e2e/driver.ts';
-import { ending, inTurn, type Setting, SIZE, withConsole } from './builds.ts';
+import { inTurn, type Setting, SIZE, withCleanup, withConsole } from './builds.ts';
 import { type Figure, percentile } from './statistics.ts';
 
 const RUNNING = /▸ k8shost +● ok/;
@@ -22,10 +22,10 @@ const timeChanges = async (session: Session, demo: Demo, rounds: number): Promis
   const samples: number[] = [];
   await session.until(RUNNING);
   for (let round = 0; round <= rounds; round++) {
-    const begun = performance.now();
+    const startMs = performance.now();
     change('stop', STOP_MS);
     await session.until(STOPPED);
-    samples.push(performance.now() - begun);
+    samples.push(performance.now() - startMs);
     change('start', START_MS);
     await session.until(RUNNING);
     // The pause varies, so that a change does not always fall at the same point between two batches.
@@ -38,7 +38,7 @@ const timeChanges = async (session: Session, demo: Demo, rounds: number): Promis
 export const measureChange = async ({ builds, rounds }: Setting): Promise<readonly Figure[]> => {
   const world = { nodes: 3, scenario: 'steady', speed: 1, topology: builtinTopology() } as const;
   const demo = await startDemo({ ...world, clock: systemClock, random: Math.random });
-  return ending(demo.stop, async () => {
+  return withCleanup(demo.stop, async () => {
     // With only one poll an hour, any change on the screen must have come from systemd's signals.
     const config = await readFile(demo.configFile, 'utf8');
     await writeFile(demo.configFile, config.replace(/^poll:.*$/mu, 'poll: { interval: 1h, timeout: 1s }'));

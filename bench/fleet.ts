@@ -22,8 +22,8 @@ if (!(NODES > 0)) throw new Error('NODES must be a number above 0');
 const RACKS = 100;
 const PAGES_PORT = 19_200;
 const PORT = 19_201;
-const BROKEN = 0.01;
-const LOOKS = 9;
+const FAILED_SHARE = 0.01;
+const POLLS = 9;
 const STATES = ['active', 'activating', 'deactivating', 'failed', 'inactive'];
 const topology = builtinTopology();
 
@@ -38,10 +38,10 @@ const pageOf = (rack: number): string => {
     const labels = `instance="node${node}:9100",job="node",rack="r${rack}"`;
     lines.push(`up{${labels}} 1`);
     for (const [index, { unit }] of topology.services.entries()) {
-      const now = chance(node, index) < BROKEN ? 'failed' : 'active';
+      const currentState = chance(node, index) < FAILED_SHARE ? 'failed' : 'active';
       for (const state of STATES)
         lines.push(
-          `node_systemd_unit_state{${labels},name="${unit}",state="${state}"} ${state === now ? 1 : 0}`,
+          `node_systemd_unit_state{${labels},name="${unit}",state="${state}"} ${state === currentState ? 1 : 0}`,
         );
     }
   }
@@ -99,26 +99,26 @@ const measure = async (): Promise<void> => {
     while ((await numberOf('sum(plasmatop:units{fleet="bench"})')) < instances) await sleep(5000);
     const ms: number[] = [];
     let down = 0;
-    for (let look = 0; look < LOOKS; look += 1) {
-      const begunMs = performance.now();
+    for (let poll = 0; poll < POLLS; poll += 1) {
+      const fromMs = performance.now();
       const result = await client.pollFleet(watched);
       if (!result.ok) throw new Error(result.problem);
       const fleet = evaluateFleet({ topology, labels: names, results: result.answers });
-      ms.push(performance.now() - begunMs);
+      ms.push(performance.now() - fromMs);
       down = fleet.services.reduce((sum, service) => sum + service.down, 0);
     }
     const peak = process.resourceUsage().maxRSS / 1024;
     const dumped = await numberOf('count(node_systemd_unit_state{state="active"} == 0)');
     const rows = [
       {
-        what: 'a look, judged: median and maximum',
+        what: 'a poll and its evaluation: median and maximum',
         value: `${median(ms).toFixed(0)} ms, ${Math.max(...ms).toFixed(0)} ms`,
       },
       { what: 'most memory of the process', value: `${peak.toFixed(0)} MB` },
       { what: 'units down, by plasmatop and by a full dump', value: `${down}, ${dumped}` },
     ];
     process.stdout.write(
-      `${table(`${NODES} nodes from Prometheus, ${100 * BROKEN} % of the units failed`, rows)}\n`,
+      `${table(`${NODES} nodes from Prometheus, ${100 * FAILED_SHARE} % of the units failed`, rows)}\n`,
     );
     process.exitCode = down === dumped ? 0 : 1;
   } finally {

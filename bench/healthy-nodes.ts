@@ -31,11 +31,11 @@ const portsOf = ({ services }: Topology): ReadonlyMap<number, number> => {
 
 /** The body of a healthy answer to the check. The first node is the leader of every Raft group. */
 const bodyOf = (spec: CheckSpec, isFirst: boolean): string => {
-  const answer = checkKindOf(spec).healthyResponse(spec, {
+  const response = checkKindOf(spec).healthyResponse(spec, {
     raft: isFirst ? 'leader' : 'follower',
     size: NODES,
   });
-  return answer.kind === 'http' ? answer.body : '';
+  return response.kind === 'http' ? response.body : '';
 };
 
 const serveHttps = (port: number, specs: readonly CheckSpec[], cert: string, key: string): Promise<void> => {
@@ -74,8 +74,10 @@ const serve = async (cert: string, key: string): Promise<void> => {
     const dns = specsOnPort.find((spec) => spec.kind === 'dns');
     if (dns === undefined) await serveHttps(listensOn, specsOnPort, cert, key);
     else {
-      const all = Array.from({ length: NODES }, (_, index) => serveDns(listensOn, dns, addressOf(index)));
-      await Promise.all(all);
+      const dnsServers = Array.from({ length: NODES }, (_, index) =>
+        serveDns(listensOn, dns, addressOf(index)),
+      );
+      await Promise.all(dnsServers);
     }
   }
   process.send?.('ready');
@@ -94,7 +96,7 @@ export const startHealthyNodes = async (): Promise<HealthyNodes> => {
   await writeFile(ca, pki.ca);
   const topology = builtinTopology();
   const ports = [...portsOf(topology)].map(([from, to]) => `${from}: ${to}`).join(', ');
-  const rest = [`tls: { ca: ${JSON.stringify(ca)}, serverName: ${NAME} }`, 'ssh: { enabled: false }'];
+  const settings = [`tls: { ca: ${JSON.stringify(ca)}, serverName: ${NAME} }`, 'ssh: { enabled: false }'];
   const audit = `audit: { file: ${JSON.stringify(join(directory, 'audit.jsonl'))} }`;
   const nodes = Array.from(
     { length: NODES },
@@ -102,7 +104,10 @@ export const startHealthyNodes = async (): Promise<HealthyNodes> => {
       `  - { name: node${String(index + 1).padStart(4, '0')}, address: ${addressOf(index)}, ports: { ${ports} } }`,
   );
   const configFile = join(directory, 'plasmatop.yaml');
-  await writeFile(configFile, [`cluster: of ${NODES}`, 'nodes:', ...nodes, ...rest, audit, ''].join('\n'));
+  await writeFile(
+    configFile,
+    [`cluster: of ${NODES}`, 'nodes:', ...nodes, ...settings, audit, ''].join('\n'),
+  );
   const child: ChildProcess = fork(fileURLToPath(import.meta.url));
   child.send(await pki.issue(NAME, 'valid'));
   await once(child, 'message', { signal: AbortSignal.timeout(60_000) });

@@ -11,7 +11,7 @@ import {
   withConsole,
   withDemo,
 } from './builds.ts';
-import { besideMinimal, type Figure, median, percentile } from './statistics.ts';
+import { compareWithMinimal, type Figure, median, percentile } from './statistics.ts';
 import { cpuOf, memoryOf } from './usage.ts';
 
 /** The pause between single key presses. */
@@ -35,9 +35,9 @@ export const timeKeys = async (
     const written = Promise.withResolvers<number>();
     const listener = session.onOutput((text) => text.includes(mark) && written.resolve(performance.now()));
     const deadline = setTimeout(() => written.reject(new Error('a key drew nothing')), SILENCE_MS);
-    const begunMs = performance.now();
+    const fromMs = performance.now();
     session.type(key);
-    samples.push((await written.promise) - begunMs);
+    samples.push((await written.promise) - fromMs);
     clearTimeout(deadline);
     listener.dispose();
     await sleep(PAUSE_MS);
@@ -48,9 +48,9 @@ export const timeKeys = async (
 /** Sends the keys at the repeat rate, and returns the CPU time per key in ms, including the work after the last key. */
 const holdKeys = async (session: ProcessSession, keys: readonly string[]): Promise<number> => {
   const before = cpuOf(session.pid);
-  const begunMs = performance.now();
+  const fromMs = performance.now();
   for (const [at, key] of keys.entries()) {
-    await sleep(Math.max(0, begunMs + at * REPEAT_MS - performance.now()));
+    await sleep(Math.max(0, fromMs + at * REPEAT_MS - performance.now()));
     session.type(key);
   }
   await sleep(500);
@@ -70,7 +70,7 @@ const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: 
 
 export const measureKeys = (setting: Setting): Promise<readonly Figure[]> =>
   withDemo(3, 'steady', async (configFile) =>
-    besideMinimal(
+    compareWithMinimal(
       await measureProgram(minimalProgram(configFile), setting),
       await inTurn(setting.builds, (build) =>
         measureProgram({ command: [...build, '--config', configFile], ready: healthyOn(3) }, setting),

@@ -11,17 +11,19 @@ import {
   withDemo,
 } from './builds.ts';
 import { cursorKeys, timeKeys } from './keys.ts';
-import { besideMinimal, type Figure, median, percentile } from './statistics.ts';
+import { compareWithMinimal, type Figure, median, percentile } from './statistics.ts';
 import { cpuOf, memoryOf, sum, treeOf } from './usage.ts';
 
-const PATIENCE_MS = 120_000;
+const READY_TIMEOUT_MS = 120_000;
 
 /** Returns the figures of one program, in the order of the rows of `large` in run.ts. */
 const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: Setting) =>
   withConsole(command, { ...SIZE, env }, async (session, sinceMs) => {
     const [drawnMs, namedMs] = await Promise.all([
-      session.until(/❯/u, PATIENCE_MS).then(async () => sinceMs() + sum(await timeKeys(session, ['down']))),
-      session.until(ready, PATIENCE_MS).then(sinceMs),
+      session
+        .until(/❯/u, READY_TIMEOUT_MS)
+        .then(async () => sinceMs() + sum(await timeKeys(session, ['down']))),
+      session.until(ready, READY_TIMEOUT_MS).then(sinceMs),
     ]);
     await sleep(Math.max(0, windowMs(40) - sinceMs()));
     const keys = await timeKeys(session, cursorKeys(10 * rounds(30)));
@@ -52,7 +54,7 @@ const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: 
 export const measureLarge = async (setting: Setting): Promise<readonly Figure[]> => {
   const measure = (program: (configFile: string) => Program) =>
     withDemo(setting.rounds(200), 'node-loss', (configFile) => measureProgram(program(configFile), setting));
-  return besideMinimal(
+  return compareWithMinimal(
     await measure((configFile) => ({ ...minimalProgram(configFile), ready: LOST_NODE })),
     await inTurn(setting.builds, (build) =>
       measure((configFile) => ({ command: [...build, '--config', configFile], ready: LOST_NODE })),

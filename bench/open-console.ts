@@ -57,7 +57,7 @@ const measureOn = (
     ]);
     return (['percent', 'memory'] as const).map((key) => ({
       values: consoles.map((usage) => usage[key]),
-      concurrentActions: { 'minimal program': minimal[key] },
+      references: { 'minimal program': minimal[key] },
     }));
   });
 

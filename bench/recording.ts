@@ -52,13 +52,13 @@ const isDue = (id: string, everyMs: number): number | undefined => {
   return Math.round(atMs);
 };
 
-const observed = (): readonly Observation[] => {
-  const found: Observation[] = [];
+const dueObservations = (): readonly Observation[] => {
+  const observations: Observation[] = [];
   for (const target of world.targets) {
     const atMs = isDue(target.id, POLL_MS);
     const totalMs = Math.round(2000 + Math.random() * 6000) / 1000;
     if (atMs !== undefined)
-      found.push({ kind: 'probe', check: target.id, result: pass(target, atMs, {}, totalMs) });
+      observations.push({ kind: 'probe', check: target.id, result: pass(target, atMs, {}, totalMs) });
   }
   for (const node of world.inventory.nodes) {
     const atMs = isDue(`${node.name}#units`, POLL_MS);
@@ -67,12 +67,12 @@ const observed = (): readonly Observation[] => {
         unit(name, { activeEnterMs: 90_000.123 }),
       );
       const monotonicMs = atMs - START + 1_000_000 + Math.round(Math.random() * 9000) / 1000;
-      found.push({ kind: 'units', node: node.name, snapshot: { atMs, monotonicMs, units } });
+      observations.push({ kind: 'units', node: node.name, snapshot: { atMs, monotonicMs, units } });
     }
     const hostMs = isDue(`${node.name}#host`, HOST_MS);
     if (hostMs !== undefined) {
       const randomUpTo = (most: number): number => Math.round(Math.random() * most);
-      found.push({
+      observations.push({
         kind: 'host',
         node: node.name,
         host: {
@@ -93,7 +93,7 @@ const observed = (): readonly Observation[] => {
       });
     }
   }
-  return found;
+  return observations;
 };
 
 let state = createAppStore({
@@ -101,19 +101,19 @@ let state = createAppStore({
   mode: { readOnly: false, source: 'live' },
   timeZone: 0,
 }).getState();
-let judgingMs = 0;
+let evaluationMs = 0;
 let recordingMs = 0;
 let longestMs = 0;
 for (let second = 0; second < MINUTES * 60; second += 1) {
   nowMs += 1000;
-  const observations = observed();
+  const observations = dueObservations();
   const before = state;
   const start = performance.now();
   state = reduce(state, { kind: 'observed', observations, nowMs }).state;
   const middle = performance.now();
   recorder.record(observations, before, state);
   const tookMs = performance.now() - middle;
-  judgingMs += middle - start;
+  evaluationMs += middle - start;
   recordingMs += tookMs;
   longestMs = Math.max(longestMs, tookMs);
   // Lets the disk keep up.
@@ -122,16 +122,16 @@ for (let second = 0; second < MINUTES * 60; second += 1) {
 await recorder.close();
 const bytes = readdirSync(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0);
 
-const hour = readdirSync(directory).toSorted();
+const firstHourFiles = readdirSync(directory).toSorted();
 const textOf = (name: string): string => gunzipSync(readFileSync(join(directory, name))).toString();
-for (const name of hour) {
+for (const name of firstHourFiles) {
   const file = readFileName(name);
   if (file === undefined) throw new Error(name);
   const text = textOf(name);
   for (let after = 1; after < HOURS; after += 1) {
     // Every timestamp in ms since the epoch has 13 digits before the decimal point.
     const later = text.replace(/\b\d{13}\b/gu, (ms) => `${Number(ms) + after * HOUR_MS}`);
-    const number = file.number + after * hour.length;
+    const number = file.number + after * firstHourFiles.length;
     const startMs = file.startMs + after * HOUR_MS;
     writeFileSync(join(directory, fileName({ ...file, startMs, number })), gzipSync(later, { level: 1 }));
   }
@@ -155,7 +155,7 @@ const changes: number[] = [];
 const firstMs = await timed(async () => (await openRecording([directory])).at(START + HOURS * 30 * 60_000));
 const lengthMs = HOURS * HOUR_MS;
 for (let round = 0; round < ROUNDS; round += 1) {
-  plain.push(await timed(() => readPlainly(hour[round % hour.length] ?? '')));
+  plain.push(await timed(() => readPlainly(firstHourFiles[round % firstHourFiles.length] ?? '')));
   opened.push(await timed(() => openRecording([directory])));
   const recording = await openRecording([directory]);
   jumps.push(await timed(() => recording.at(START + Math.random() * lengthMs)));
@@ -178,7 +178,7 @@ console.log(
     { what: 'space an hour', value: `${(bytes / 1e6).toFixed(1)} MB` },
     { what: 'recording a second of it', value: ms(recordingMs / MINUTES / 60) },
     { what: 'the longest of these', value: ms(longestMs) },
-    { what: 'judging a second of it', value: ms(judgingMs / MINUTES / 60) },
+    { what: 'evaluating a second of it', value: ms(evaluationMs / MINUTES / 60) },
     { what: 'a plain read of a file of 5 minutes', value: ms(plainMs) },
     { what: 'opening the recording', value: times(opened) },
     { what: 'a jump to any moment', value: times(jumps) },

@@ -56,8 +56,8 @@ const OPTIONAL = ['change', 'tests'];
 const PART_NAMES = Object.keys(PARTS);
 const USAGE = `usage: npm run bench -- [--against REV|FOLDER] [--quick] [${PART_NAMES.join('|')}]…`;
 
-const refuse = (why: string): never => {
-  console.error(`bench: ${why}\n${USAGE}`);
+const refuse = (reason: string): never => {
+  console.error(`bench: ${reason}\n${USAGE}`);
   process.exit(64);
 };
 
@@ -72,14 +72,14 @@ const readArguments = () => {
   }
 };
 
-const lineOf = ([what, unit]: Measure, { values, concurrentActions = {}, note }: Figure): string => {
+const lineOf = ([what, unit]: Measure, { values, references = {}, note }: Figure): string => {
   const format = (value: number): string => `${value.toFixed(value < 3 ? 2 : value < 30 ? 1 : 0)}${unit}`;
   const [ours = Number.NaN, baseline] = values;
   return tableLine([
     note ? `${what} (${note})` : what,
     ...values.map(format),
     ...(baseline === undefined ? [] : [(ours / baseline).toFixed(2)]),
-    Object.entries(concurrentActions)
+    Object.entries(references)
       .map(([name, value]) => `${name}: ${format(value)}`)
       .join(', '),
   ]);

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { execa, execaSync } from 'execa';
 import { healthyPattern } from '../test/helpers/screen-text.ts';
 import { labHome, labScript } from '../test/lab/script.ts';
-import { type Command, ending, healthyOn, inTurn, type Setting, withConsole } from './builds.ts';
+import { type Command, healthyOn, inTurn, type Setting, withCleanup, withConsole } from './builds.ts';
 import { type Figure, mean, median } from './statistics.ts';
 import { sum } from './usage.ts';
 
@@ -23,7 +23,7 @@ type Shop = {
   /** Runs a command as root on a node. */
   readonly root: (node: string, ...args: readonly string[]) => Promise<{ readonly stdout: string }>;
   /** Wraps a command so that it runs in the namespaces of the lab's jump host. */
-  readonly concurrentActions: (...args: readonly string[]) => Command;
+  readonly onJumpHost: (...args: readonly string[]) => Command;
   /** Creates an empty folder for configuration and state. */
   readonly newHome: () => string;
 };
@@ -37,7 +37,7 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
   const settle = async (): Promise<void> => {
     const endMs = performance.now() + SETTLE_MS;
     while ((await lab(labScript, ['settled'], { reject: false })).failed) {
-      if (performance.now() > endMs) throw new Error('the shop does not become whole');
+      if (performance.now() > endMs) throw new Error('the shop does not become healthy');
       await sleep(1000);
     }
   };
@@ -45,7 +45,7 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
     rmSync(homes, { recursive: true, force: true });
     execaSync(labScript, ['down'], { env });
   };
-  return ending(down, async () => {
+  return withCleanup(down, async () => {
     await lab(labScript, ['down']);
     await lab(labScript, ['up']);
     await settle();
@@ -55,7 +55,7 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
     await once(jumpProcess.stdout, 'data');
     return use({
       root: (node, ...args) => lab(labScript, ['exec', node, ...args]),
-      concurrentActions: (...args) => [
+      onJumpHost: (...args) => [
         'nsenter',
         '-t',
         String(jumpProcess.pid),
@@ -72,20 +72,18 @@ const withShop = async <T>(name: string, use: (shop: Shop) => Promise<T>): Promi
 const envOf = (home: string) => ({ XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
 
 const timed = async (run: () => Promise<unknown>): Promise<number> => {
-  const begunMs = performance.now();
+  const fromMs = performance.now();
   await run();
-  return performance.now() - begunMs;
+  return performance.now() - fromMs;
 };
 
 const run = ([file, ...args]: Command, env = {}) =>
   execa(file, args, { env, stdin: 'ignore', timeout: SETTLE_MS });
 
-const byHand = ({ concurrentActions }: Shop): Promise<number> =>
+const byHand = ({ onJumpHost }: Shop): Promise<number> =>
   timed(() =>
     Promise.all(
-      NODES.map((node) =>
-        run(concurrentActions('ssh', '-o', 'ControlPath=none', node, 'systemctl --failed')),
-      ),
+      NODES.map((node) => run(onJumpHost('ssh', '-o', 'ControlPath=none', node, 'systemctl --failed'))),
     ),
   );
 
@@ -96,9 +94,9 @@ const EXPECTED_STATUS = [
   /^patroni +ok .*leader/mu,
 ];
 
-const status = ({ concurrentActions, newHome }: Shop, build: Command): Promise<number> =>
+const status = ({ onJumpHost, newHome }: Shop, build: Command): Promise<number> =>
   timed(async () => {
-    const { stdout } = await run(concurrentActions(...build, 'status', ...NAMES), envOf(newHome()));
+    const { stdout } = await run(onJumpHost(...build, 'status', ...NAMES), envOf(newHome()));
     if (!EXPECTED_STATUS.every((line) => line.test(stdout)))
       throw new Error(`${build.at(-1)} is wrong:\n${stdout}`);
   });
@@ -108,13 +106,15 @@ export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Fig
     // Fills the compile cache and the page cache.
     await inTurn(builds, (build) => status(shop, build));
     const byHandMs: number[] = [];
-    const all: (readonly number[])[] = [];
-    const afterHand = async (build: Command): Promise<number> => {
+    const roundsMs: (readonly number[])[] = [];
+    const statusAfterManualCheck = async (build: Command): Promise<number> => {
       byHandMs.push(await byHand(shop));
       return status(shop, build);
     };
-    while (all.length < rounds(3)) all.push(await inTurn(builds, afterHand));
-    const values = builds.map((_, at) => median(all.flatMap((round) => round[at] ?? [])) / median(byHandMs));
+    while (roundsMs.length < rounds(3)) roundsMs.push(await inTurn(builds, statusAfterManualCheck));
+    const values = builds.map(
+      (_, at) => median(roundsMs.flatMap((round) => round[at] ?? [])) / median(byHandMs),
+    );
     return [{ values, note: `by hand: ${median(byHandMs).toFixed(0)} ms` }];
   });
 
@@ -125,7 +125,7 @@ export const measureStatus = ({ builds, rounds }: Setting): Promise<readonly Fig
 const SCRAPED = ['init.scope', 'system.slice/dbus.service', 'system.slice/prometheus-node-exporter.service'];
 
 /**
- * The CPU time so far in seconds, averaged over the nodes: `whole` for all processes, and `scraped` for those in
+ * The CPU time so far in seconds, averaged over the nodes: `total` for all processes, and `scraped` for those in
  * `SCRAPED`.
  */
 const nodeCpu = async ({ root }: Shop) => {
@@ -135,7 +135,7 @@ const nodeCpu = async ({ root }: Shop) => {
     stdout.split('\n').map((line) => Number(line.split(' ')[1]) / 1e6),
   );
   return {
-    whole: mean(seconds.map(([whole = Number.NaN]) => whole)),
+    total: mean(seconds.map(([total = Number.NaN]) => total)),
     scraped: mean(seconds.map(([, ...groups]) => sum(groups))),
   };
 };
@@ -143,17 +143,17 @@ const nodeCpu = async ({ root }: Shop) => {
 /** The values of `nodeCpu` in seconds per minute, measured while `during` runs. */
 const cpuDuring = async (shop: Shop, during: () => Promise<unknown>) => {
   const before = await nodeCpu(shop);
-  const begunMs = performance.now();
+  const fromMs = performance.now();
   await during();
-  const minutes = (performance.now() - begunMs) / 60_000;
-  const { whole, scraped } = await nodeCpu(shop);
-  return { whole: (whole - before.whole) / minutes, scraped: (scraped - before.scraped) / minutes };
+  const minutes = (performance.now() - fromMs) / 60_000;
+  const { total, scraped } = await nodeCpu(shop);
+  return { total: (total - before.total) / minutes, scraped: (scraped - before.scraped) / minutes };
 };
 
 /** Scrapes a node with gzip, as Prometheus does. Debian's node_exporter has the systemd collector enabled. */
-const scrape = async ({ concurrentActions }: Shop, node: string): Promise<void> => {
+const scrape = async ({ onJumpHost }: Shop, node: string): Promise<void> => {
   const { stdout } = await run(
-    concurrentActions('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
+    onJumpHost('curl', '-fsS', '--compressed', '--noproxy', '*', `${node}:9100/metrics`),
   );
   if (!stdout.includes('\nnode_systemd_unit_state{')) throw new Error('node_exporter does not read systemd');
 };
@@ -163,28 +163,24 @@ export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promis
   let warning: string | undefined;
   const cost = async (shop: Shop, build: Command) => {
     const env = envOf(shop.newHome());
-    const watched = await withConsole(
-      shop.concurrentActions(...build, ...NAMES),
-      { env },
-      async (session) => {
-        // The first scan for connections takes about 35 s, and the console polls less often 30 s after that.
-        await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(90))]);
-        const used = await cpuDuring(shop, () => sleep(windowMs(60)));
-        const screen = await session.until(healthyOn(3), SETTLE_MS);
-        // A console that has slowed its checks because the host is overloaded would seem misleadingly cheap.
-        if (/too (?:slow|busy)/u.test(screen)) warning = 'not comparable: this host was too busy';
-        return used;
-      },
-    );
+    const watched = await withConsole(shop.onJumpHost(...build, ...NAMES), { env }, async (session) => {
+      // The first scan for connections takes about 35 s, and the console polls less often 30 s after that.
+      await Promise.all([session.until(healthyOn(3), SETTLE_MS), sleep(windowMs(90))]);
+      const used = await cpuDuring(shop, () => sleep(windowMs(60)));
+      const screen = await session.until(healthyOn(3), SETTLE_MS);
+      // A console that has slowed its checks because the host is overloaded would seem misleadingly cheap.
+      if (/too (?:slow|busy)/u.test(screen)) warning = 'not comparable: this host was too busy';
+      return used;
+    });
     const scrapeAll = () => Promise.all([...NODES.map((node) => scrape(shop, node)), sleep(SCRAPE_MS)]);
     // The first scrape costs more than later ones, so it is not measured. In that time, systemd also stops the user
     // manager of the console's ssh account.
     await scrapeAll();
-    const { whole, scraped } = await cpuDuring(shop, async () => {
+    const { total, scraped } = await cpuDuring(shop, async () => {
       for (let count = 0; count < rounds(4); count++) await scrapeAll();
     });
-    const alone = whole - scraped;
-    return { console: watched.whole - alone, exporter: scraped, alone };
+    const baseline = total - scraped;
+    return { console: watched.total - baseline, exporter: scraped, baseline };
   };
   const bootAndMeasure = (
     booted: readonly (readonly [Shop, Command])[],
@@ -198,8 +194,8 @@ export const measureNode = async ({ builds, windowMs, rounds }: Setting): Promis
   return [
     {
       values: costs.map((each) => each.console),
-      concurrentActions: { node_exporter: exporter },
-      note: `beyond its own ${mean(costs.map(({ alone }) => alone)).toFixed(2)} s`,
+      references: { node_exporter: exporter },
+      note: `beyond its own ${mean(costs.map(({ baseline }) => baseline)).toFixed(2)} s`,
     },
     { values: costs.map((each) => each.console / exporter), note: warning },
   ];

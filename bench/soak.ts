@@ -11,7 +11,7 @@ import { startDemo } from '../src/demo/start.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { runsOn } from '../src/model/topology/graph.ts';
 import { type ProcessSession, repository } from '../test/e2e/driver.ts';
-import { commandOf, ending, healthyOn, SIZE, withConsole } from './builds.ts';
+import { commandOf, healthyOn, SIZE, withCleanup, withConsole } from './builds.ts';
 import { median, tableLine } from './statistics.ts';
 
 const MINUTES = Number(process.argv[2] ?? 90);
@@ -53,7 +53,7 @@ const repair = ({ world, advanceTo }: Demo): void => {
   advanceTo(world.nowMs);
 };
 
-const liveThrough = async (
+const injectAndRepair = async (
   fault: Fault,
   node: string,
   demo: Demo,
@@ -87,7 +87,7 @@ const soak = async (demo: Demo, session: ProcessSession, file: string): Promise<
   console.log(tableLine(['minute', 'heap', 'buffers', 'resident', 'header'], true));
   for (let round = 1; round <= MINUTES / ROUND_MINUTES; round++) {
     for (const [at, fault] of FAULTS.entries())
-      await liveThrough(fault, demo.nodes[(round + 3 * at) % NODES] ?? '', demo, session);
+      await injectAndRepair(fault, demo.nodes[(round + 3 * at) % NODES] ?? '', demo, session);
     const { heapUsed, external, rss } = await readMemory(session, file);
     const sizes = [heapUsed, external, rss].map((bytes) => `${(bytes / 1e6).toFixed(1)} MB`);
     console.log(tableLine([`${round * ROUND_MINUTES}`, ...sizes, session.screen()[1]?.slice(1, 60) ?? '']));
@@ -108,7 +108,7 @@ const demo = await startDemo({
 const file = join(demo.directory, 'memory.json');
 const [node, ...program] = commandOf(repository);
 const probe = ['--expose-gc', '--import', join(import.meta.dirname, 'heap-probe.mjs')];
-const heaps = await ending(demo.stop, () =>
+const heaps = await withCleanup(demo.stop, () =>
   withConsole(
     [node, ...probe, ...program, '--config', demo.configFile],
     { ...SIZE, env: { HEAP_PROBE_FILE: file } },

@@ -14,12 +14,12 @@ export const mean = (samples: readonly number[]): number =>
 export type Row = { readonly what: string; readonly value: string };
 
 /**
- * One measurement. `values` has the value of this checkout and that of any baseline, and `beside` has the values of
+ * One measurement. `values` has the value of this checkout and that of any baseline, and `references` has the values of
  * other programs by name.
  */
 export type Figure = {
   readonly values: readonly number[];
-  readonly concurrentActions?: Readonly<Record<string, number>>;
+  readonly references?: Readonly<Record<string, number>>;
   readonly note?: string;
 };
 
@@ -37,11 +37,11 @@ export const table = (title: string, rows: readonly Row[]): string =>
   ].join('\n');
 
 /** Combines the measurements of the minimal program and of each build, which are all in the same order. */
-export const besideMinimal = (
+export const compareWithMinimal = (
   minimal: readonly number[],
   builds: readonly (readonly number[])[],
 ): readonly Figure[] =>
   minimal.map((value, at) => ({
     values: builds.flatMap((all) => all[at] ?? []),
-    concurrentActions: { 'minimal program': value },
+    references: { 'minimal program': value },
   }));

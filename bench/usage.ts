@@ -16,14 +16,14 @@ const statOf = (pid: number): readonly number[] =>
 
 /** The pids of a process and all its descendants. */
 export const treeOf = (pid: number): readonly number[] => {
-  const all = readdirSync('/proc').map(Number).filter(Number.isInteger);
-  const childrenByParent = Map.groupBy(all, (one) => statOf(one)[1]);
+  const pids = readdirSync('/proc').map(Number).filter(Number.isInteger);
+  const childrenByParent = Map.groupBy(pids, (one) => statOf(one)[1]);
   const tree = [pid];
   for (const one of tree) tree.push(...(childrenByParent.get(one) ?? []));
   return tree;
 };
 
-export const sum = (values: readonly number[]): number => values.reduce((all, one) => all + one, 0);
+export const sum = (values: readonly number[]): number => values.reduce((total, one) => total + one, 0);
 
 /** The CPU time of a process in seconds, including that of its children that have exited. */
 export const cpuOf = (pid: number): number => {

@@ -7,7 +7,7 @@ groups:
         for: 2m
         annotations: { summary: plasmatop does not watch the cluster }
       - alert: QuorumLost
-        expr: plasmatop_quorum_standing{standing="lost"} == 1
+        expr: plasmatop_quorum_state{state="lost"} == 1
         for: 30s
         annotations: { summary: '{{ $labels.service }} has no quorum' }
       - alert: QuorumWithoutSpareVote
@@ -42,6 +42,6 @@ groups:
         for: 5m
         annotations: { summary: 'Disk or clock of {{ $labels.node }}: {{ $labels.kind }}' }
       - alert: NoSsh
-        expr: plasmatop_link_state{state="failed"} == 1
+        expr: plasmatop_ssh_state{state="failed"} == 1
         for: 10m
         annotations: { summary: 'No ssh to {{ $labels.node }}: no action can run there' }

@@ -15,5 +15,5 @@ units:
   - metricbeat
   - fluent-bit
   - vector
-observes: true
+isMonitor: true
 checks: []

@@ -15,7 +15,7 @@ checks:
       - name: alertmanager_config_last_reload_successful
         role: status
         equals: '1'
-        otherwise: runs with its old configuration, as a reload failed
+        message: runs with its old configuration, as a reload failed
         # A restart would fail.
         remedy: fix its configuration (amtool check-config), then reload it
 impact:

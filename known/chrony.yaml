@@ -7,9 +7,9 @@ start: 2s
 checks:
   # It passes before the first synchronisation, too. A wrong clock shows when the nodes are compared.
   - { id: tracking, kind: command, run: [chronyc, -n, tracking], interval: 1m }
-unanswered:
+blindSpots:
   tracking: >-
     it does not answer chronyc. Remedy: remove "cmdport 0" from its configuration
-unseen: whether it reaches its NTP servers; a wrong clock is found by comparing the nodes
+limitations: whether it reaches its NTP servers; a wrong clock is found by comparing the nodes
 impact:
   - { severity: degraded, text: Clocks drift apart }

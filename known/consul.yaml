@@ -3,7 +3,7 @@ purpose: provides service discovery and a key-value store
 tested: [1.7.3]
 units: [consul]
 start: 10s
-observes: true
+isMonitor: true
 checks:
   - id: agent
     kind: http

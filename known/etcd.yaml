@@ -23,22 +23,22 @@ checks:
       - name: health
         role: status
         equals: 'true'
-        otherwise: rejects writes
-        refuses: true
+        message: rejects writes
+        rejectsClients: true
         # An alarm outlives a restart. Version 3.4 does not say here that it has one.
         remedy: if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm
       - name: reason
         role: fault
         equals: ALARM NOSPACE
-        means: rejects writes (ALARM NOSPACE)
-        refuses: true
+        message: rejects writes (ALARM NOSPACE)
+        rejectsClients: true
         remedy: etcdctl compact, defrag, alarm disarm
       # Every member says so, whichever has the wrong data.
       - name: $.reason
         role: fault
         equals: ALARM CORRUPT
-        means: rejects writes (ALARM CORRUPT)
-        refuses: true
+        message: rejects writes (ALARM CORRUPT)
+        rejectsClients: true
         remedy: replace the member whose data differ (etcdctl alarm list, endpoint hashkv)
   # Only this list has the members that are down, or on nodes that nobody watches.
   - id: members

@@ -15,8 +15,8 @@ checks:
     fields:
       - name: Quorum is not available
         role: fault
-        means: some or all writes fail, as too few nodes store data
-        byPeer: true
+        message: some or all writes fail, as too few nodes store data
+        causedByPeer: true
         remedy: look at its nodes and their layout (garage status)
 # A node whose peers have fallen silent says "fully operational" for a minute.
 quorum: {}

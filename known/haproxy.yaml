@@ -4,7 +4,7 @@ tested: [2.6.12, 3.2.26]
 units: [haproxy]
 programs: [haproxy]
 start: 2s
-balances: true
+isLoadBalancer: true
 logsBackends: true
 rejectsEmptyRequests: true
 configuration: haproxy
@@ -22,7 +22,7 @@ checks:
       name: 'haproxy_backend_status{state="UP"}'
       by: proxy
       equals: '1'
-      otherwise: no server for
+      message: no server for
       servers: haproxy_backend_agg_server_status
   # The page answers under all paths that begin with its own: this one is also that of "stats uri /".
   - id: backends
@@ -30,7 +30,7 @@ checks:
     port: 8404
     fall: 6
     path: /haproxy?stats;csv
-    samples: &table { name: 'status{svname="BACKEND"}', by: pxname, equals: UP, otherwise: no server for, servers: status }
+    samples: &table { name: 'status{svname="BACKEND"}', by: pxname, equals: UP, message: no server for, servers: status }
   - id: backends
     kind: http
     port: 8404
@@ -40,4 +40,4 @@ checks:
 impact:
   - severity: lost
     text: Nobody reaches the services behind HAProxy
-cutOff: Requests through HAProxy fail
+impactWithoutNeeds: Requests through HAProxy fail

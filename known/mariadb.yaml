@@ -16,36 +16,36 @@ checks:
       - name: wsrep_flow_control_active
         role: fault
         equals: 'true'
-        means: writes wait for another member
-        refuses: true
-        byPeer: true
+        message: writes wait for another member
+        rejectsClients: true
+        causedByPeer: true
         remedy: find the member with wsrep_flow_control_requested
       - name: wsrep_flow_control_requested
         role: fault
         equals: 'true'
-        means: all writes wait for it to apply them
-        refuses: true
+        message: all writes wait for it to apply them
+        rejectsClients: true
         remedy: look for a lock or a slow disk (show processlist)
       # It stays ready.
       - name: wsrep_reject_queries
         role: fault
         oneOf: [ALL, ALL_KILL]
-        means: is drained, and rejects all queries
-        refuses: true
+        message: is drained, and rejects all queries
+        rejectsClients: true
         remedy: set global wsrep_reject_queries=NONE
       # Off while it gets its data from another member, too.
-      - { name: wsrep_ready, role: status, equals: 'ON', otherwise: refuses all queries }
-      - { name: wsrep_cluster_status, role: status, equals: Primary, otherwise: has no majority }
+      - { name: wsrep_ready, role: status, equals: 'ON', message: refuses all queries }
+      - { name: wsrep_cluster_status, role: status, equals: Primary, message: has no majority }
       # It runs on, outside the cluster.
       - name: wsrep_local_state_comment
         role: fault
         equals: Inconsistent
-        means: was voted out, as its data differ
+        message: was voted out, as its data differ
         remedy: save the rows that only it has, then restart it for a full copy
       - name: wsrep_on
         role: fault
         equals: 'OFF'
-        means: keeps its writes to itself, as wsrep_on is off
+        message: keeps its writes to itself, as wsrep_on is off
         remedy: compare its data with the others, then set global wsrep_on=ON
   - id: state
     kind: mariadb
@@ -54,7 +54,7 @@ checks:
       - { name: role, role: raft, roles: { primary: leader, replica: follower, cut off: candidate } }
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mariadb, port: 3306 }
-unanswered:
+blindSpots:
   state: >-
     its state is unknown, because its check cannot log in. Remedy: run "create user plasmatop", which needs no
     password and no rights; then run "plasmatop discover"

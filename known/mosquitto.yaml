@@ -7,7 +7,7 @@ checks:
   # Each writes two lines to its log, as a mere connection does.
   - { id: mqtt, kind: mqtt, port: 1883 }
   - { id: mqtt, kind: tcp, port: 1883 }
-unanswered:
+blindSpots:
   mqtt: >-
     only its port is checked, because it did not give the expected answer. Remedy: add a listener for plain MQTT,
     for example on 127.0.0.1

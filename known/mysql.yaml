@@ -10,8 +10,8 @@ checks:
     port: 3306
     fields:
       # Off while it gets its data from another member, too.
-      - { name: wsrep_ready, role: status, equals: 'ON', otherwise: refuses all queries }
-      - { name: wsrep_cluster_status, role: status, equals: Primary, otherwise: has no majority }
+      - { name: wsrep_ready, role: status, equals: 'ON', message: refuses all queries }
+      - { name: wsrep_cluster_status, role: status, equals: Primary, message: has no majority }
   - id: state
     kind: mysql
     port: 3306
@@ -19,7 +19,7 @@ checks:
       - { name: role, role: raft, roles: { primary: leader, replica: follower, cut off: candidate } }
   # While it has too many connections, it does not say whether it belongs to a Galera cluster.
   - { id: state, kind: mysql, port: 3306 }
-unanswered:
+blindSpots:
   state: >-
     its state is unknown, because its check cannot log in. Remedy: run "create user plasmatop", which needs no
     password and no rights; then run "plasmatop discover"
@@ -46,7 +46,7 @@ bootstrap:
         Set safe_to_bootstrap: 1 in its grastate.dat first, if it is 0. Packages have a command for this start, such as
         galera_new_cluster or mysqld_bootstrap. The other members can be started as soon as this one
         runs. They lose any writes that it lacks.
-unseen: whether a replica reaches its primary
+limitations: whether a replica reaches its primary
 impact:
   - severity: lost
     text: Programs cannot read or write their database

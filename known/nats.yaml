@@ -18,12 +18,12 @@ checks:
       - name: connections
         role: fault
         atLeast: max_connections
-        means: refuses new clients, as it has reached max_connections
-        refuses: true
+        message: refuses new clients, as it has reached max_connections
+        rejectsClients: true
         remedy: raise max_connections, or find who holds them (/connz)
       - { name: max_connections, role: info }
       - { name: $.jetstream.meta.cluster_size, role: cluster-size }
-unanswered:
+blindSpots:
   health: >-
     its health is unknown, because its monitoring port does not answer. Remedy: add "http: 8222" to its
     configuration

@@ -13,4 +13,4 @@ checks:
 impact:
   - severity: lost
     text: Nobody reaches the websites
-cutOff: Pages fail with 502 Bad Gateway
+impactWithoutNeeds: Pages fail with 502 Bad Gateway

@@ -3,11 +3,11 @@ purpose: reports the metrics of its node
 tested: [1.5.0, 1.9.0]
 units: [prometheus-node-exporter, node_exporter, node-exporter]
 start: 1s
-observes: true
+isMonitor: true
 checks:
   # Not /metrics: each request for them makes the exporter measure everything.
   - { id: page, kind: http, port: 9100 }
-unseen: whether its metrics can be read; only its front page is requested
+limitations: whether its metrics can be read; only its front page is requested
 impact:
   - severity: lost
     text: The metrics of the nodes are missing

@@ -14,10 +14,10 @@ checks:
       - name: status
         role: status
         oneOf: [green, yellow]
-        otherwise: some of its data are missing
-        byPeer: true
+        message: some of its data are missing
+        causedByPeer: true
         remedy: find out why (GET /_cluster/allocation/explain)
-      - { name: discovered_cluster_manager, role: fault, equals: 'false', means: has no cluster manager }
+      - { name: discovered_cluster_manager, role: fault, equals: 'false', message: has no cluster manager }
 # A node whose peers have fallen silent stays green for a while. Its answer does not say whether it may vote.
 quorum: {}
 impact:

@@ -21,15 +21,15 @@ checks:
         role: fault
         equals: 'true'
         unless: { pause: 'false', role: master, $.role: primary }
-        means: is paused, so no replica takes over
-        byPeer: true
+        message: is paused, so no replica takes over
+        causedByPeer: true
         remedy: &resume end the pause (patronictl resume)
       - name: pause
         role: fault
         equals: 'true'
         unless: { state: running }
-        means: is paused, and PostgreSQL does not run
-        refuses: true
+        message: is paused, and PostgreSQL does not run
+        rejectsClients: true
         remedy: *resume
       - name: role
         role: raft
@@ -51,7 +51,7 @@ votesIf:
   field: "$[?(@ == true && $.synchronous_mode_strict == true) && ($.synchronous_mode == true || $.synchronous_mode == 'quorum')]"
   exists: true
   quorum: { votes: 2 }
-unanswered:
+blindSpots:
   clients: >-
     whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
     plasmatop for a password; then run "plasmatop discover"
@@ -61,35 +61,35 @@ titles:
   faults:
     - kind: sync-wait
       has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'
-      means: commits wait for a synchronous standby
+      message: commits wait for a synchronous standby
       impact: Writes hang.
       remedy: see in pg_stat_replication which standby is missing or late
-      byPeer: true
+      causedByPeer: true
     - kind: lock-wait
       blocks: anybody
       has: &waiting '[)\]] ([A-Z][A-Z ]{2,40}) waiting$'
       with: '[)\]] (idle in transaction)$'
-      means: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
+      message: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
       impact: &hang Queries that need the locked rows or tables hang.
       remedy: &release find the holder of the lock with pg_blocking_pids(), and end its transaction
     - kind: lock-wait
       blocks: anybody
       has: *waiting
       with: '[)\]] (idle in transaction|[A-Z][A-Z ]{2,40})$'
-      means: *held
+      message: *held
       impact: *hang
       remedy: *release
     # Without an open transaction, a waiting SELECT wants an advisory lock, as the spare copy of a singleton job does.
     - kind: lock-wait
       blocks: anybody
       has: '[)\]] (?!SELECT)([A-Z][A-Z ]{2,40}) waiting$'
-      means: 'a query ({match}) waits for a lock'
+      message: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release
     - kind: lock-wait
       blocks: callers
       has: *waiting
-      means: 'a query ({match}) waits for a lock'
+      message: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release
 replication: async
@@ -97,4 +97,4 @@ group: { check: role, field: $.patroni.scope }
 impact:
   - severity: lost
     text: Programs cannot write to their database
-cutOff: PostgreSQL is read-only
+impactWithoutNeeds: PostgreSQL is read-only

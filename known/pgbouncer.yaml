@@ -11,4 +11,4 @@ checks:
 impact:
   - severity: lost
     text: Programs cannot read or write their database
-cutOff: Programs cannot read or write their database
+impactWithoutNeeds: Programs cannot read or write their database

@@ -8,11 +8,11 @@ checks:
   - { id: clients, kind: postgresql, port: 5432 }
   # Where the console may not log in, each question would write a line to its log.
   - { id: clients, kind: tcp, port: 5432 }
-unanswered:
+blindSpots:
   clients: >-
     whether it accepts clients is unknown, so only its port is checked. Remedy: let pg_hba.conf ask the user
     plasmatop for a password; then run "plasmatop discover"
-unseen: how far a standby that receives WAL lags behind
+limitations: how far a standby that receives WAL lags behind
 # With update_process_title=off, a standby has no role and nothing is a fault.
 titles:
   program: postgres
@@ -27,49 +27,49 @@ titles:
     - kind: no-wal
       has: '^postgres: (?:\S+: )?startup +waiting for [0-9A-F]{24}$'
       excludes: *streaming
-      means: the standby does not stream, and waits for its next WAL segment
+      message: the standby does not stream, and waits for its next WAL segment
       impact: Unless an archive supplies that segment, reads from the standby return old data.
       remedy: read in PostgreSQL's log why the standby can neither stream nor restore
-      byPeer: true
+      causedByPeer: true
     - kind: no-wal
       has: *recovering
       excludes: *streaming
-      means: the standby receives no WAL from a primary
+      message: the standby receives no WAL from a primary
       impact: The standby misses all new writes, so reads from it return old data.
       remedy: read in PostgreSQL's log why the standby cannot stream
-      byPeer: true
+      causedByPeer: true
     - kind: sync-wait
       has: '[)\]] [A-Za-z ]{3,40} waiting for [0-9A-F/]+$'
-      means: commits wait for a synchronous standby
+      message: commits wait for a synchronous standby
       impact: Writes hang.
       remedy: bring back the standby, or change synchronous_standby_names
-      byPeer: true
+      causedByPeer: true
     # A client chooses the names in its title, so these patterns begin after its address and reach to the end.
     - kind: lock-wait
       blocks: anybody
       has: &waiting '[)\]] ([A-Z][A-Z ]{2,40}) waiting$'
       with: '[)\]] (idle in transaction)$'
-      means: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
+      message: &held 'a query ({match}) waits for a lock, probably held by process {pid} ({other})'
       impact: &hang Queries that need the locked rows or tables hang.
       remedy: &release find the holder of the lock with pg_blocking_pids(), and end its transaction
     - kind: lock-wait
       blocks: anybody
       has: *waiting
       with: '[)\]] (idle in transaction|[A-Z][A-Z ]{2,40})$'
-      means: *held
+      message: *held
       impact: *hang
       remedy: *release
     # Without an open transaction, a waiting SELECT wants an advisory lock, as the spare copy of a singleton job does.
     - kind: lock-wait
       blocks: anybody
       has: '[)\]] (?!SELECT)([A-Z][A-Z ]{2,40}) waiting$'
-      means: 'a query ({match}) waits for a lock'
+      message: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release
     - kind: lock-wait
       blocks: callers
       has: *waiting
-      means: 'a query ({match}) waits for a lock'
+      message: 'a query ({match}) waits for a lock'
       impact: *hang
       remedy: *release
 replication: async

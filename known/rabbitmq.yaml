@@ -13,12 +13,12 @@ checks:
       - name: rabbitmq_alarms_memory_used_watermark
         role: status
         equals: '0'
-        otherwise: takes no messages, as its memory is used up
+        message: takes no messages, as its memory is used up
       - name: rabbitmq_alarms_free_disk_space_watermark
         role: status
         equals: '0'
-        otherwise: takes no messages, as its disk is nearly full
-unanswered:
+        message: takes no messages, as its disk is nearly full
+blindSpots:
   alarms: >-
     its alarms, and whether it needs a quorum, are unknown, because its metrics do not answer. Remedy: run
     "rabbitmq-plugins enable rabbitmq_prometheus"

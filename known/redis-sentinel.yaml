@@ -9,7 +9,7 @@ checks:
     port: 26379
     send: INFO sentinel
     # After its clock has jumped, a Sentinel only looks on for 30 seconds.
-    fields: [{ name: sentinel_tilt, role: status, equals: '0', otherwise: decides nothing for now }]
+    fields: [{ name: sentinel_tilt, role: status, equals: '0', message: decides nothing for now }]
 # A majority of all Sentinels must agree before a replica takes over.
 quorum: {}
 impact:

@@ -6,7 +6,7 @@ start: 5s
 checks:
   # It refuses a request for a page of its own, but answers it.
   - { id: proxy, kind: http, port: 3128, status: [400, 200, 403, 404] }
-unseen: whether it reaches the web
+limitations: whether it reaches the web
 impact:
   - severity: lost
     text: Nobody reaches the web through the proxy

@@ -7,6 +7,6 @@ start: 2s
 checks:
   # It answers for root by itself, with "not found". So this shows only that it does not hang, and asks no directory.
   - { id: lookup, kind: command, run: [getent, --service=sss, passwd, root], exit: [0, 2] }
-unseen: whether it reaches its directory
+limitations: whether it reaches its directory
 impact:
   - { severity: lost, text: Accounts of the directory are unknown there, perNode: true }

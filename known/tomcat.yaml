@@ -8,7 +8,7 @@ checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.
   - { id: web, kind: http, port: 8080, status: [2xx, 3xx, 4xx] }
-unseen: whether its applications have started; a failed application answers 404, which passes the check
+limitations: whether its applications have started; a failed application answers 404, which passes the check
 impact:
   - severity: lost
     text: Nobody reaches the web applications

@@ -4,7 +4,7 @@ tested: [3.7.1]
 units: [traefik]
 programs: [traefik]
 start: 2s
-balances: true
+isLoadBalancer: true
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does
   # not reach the program that makes its pages.
@@ -13,7 +13,7 @@ checks:
     kind: http
     port: 8080
     path: /metrics
-    samples: { name: &up traefik_service_server_up, by: service, equals: '1', any: true, otherwise: no server for, servers: *up }
+    samples: { name: &up traefik_service_server_up, by: service, equals: '1', any: true, message: no server for, servers: *up }
   # Without routes it answers 404, as for a host that it does not know. Its ping and its metrics are as always.
   - id: routes
     kind: http
@@ -26,10 +26,10 @@ checks:
       - name: $.routers.*.status
         role: fault
         unless: { *own : enabled }
-        means: has no routes
-        refuses: true
+        message: has no routes
+        rejectsClients: true
         remedy: fix its dynamic configuration (its log says why)
-unanswered:
+blindSpots:
   routes: >-
     whether it has any routes is unknown, because its API does not answer. Remedy: enable its API
   # Its API calls each server "UP" that it does not check.
@@ -39,4 +39,4 @@ unanswered:
 impact:
   - severity: lost
     text: Nobody reaches the services behind Traefik
-cutOff: Requests through Traefik fail
+impactWithoutNeeds: Requests through Traefik fail

@@ -9,11 +9,11 @@ checks:
   - { id: dns, kind: tcp, port: 53 }
   # Nobody answers this example, so that it is written as a comment, for the operator to fill in.
   - { id: name, kind: dns, port: 53, query: shop.example, address: 192.0.2.10 }
-unanswered:
+blindSpots:
   name: >-
     no real name is asked, so whether it reaches other servers is unknown. Remedy: in the topology file, which
     "plasmatop discover" writes, enable the check "name" with one of your names, and delete this entry of
-    "unanswered"
+    "blindSpots"
   dns: >-
     only its port is checked, because it did not give the expected answer. Remedy: allow queries from the host that
     runs plasmatop

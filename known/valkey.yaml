@@ -9,14 +9,14 @@ checks:
     kind: line
     port: 6379
     fields:
-      - { name: cluster_state, role: status, equals: ok, otherwise: its cluster is incomplete }
-      - &loading { name: loading, role: status, equals: '0', otherwise: still loads its data }
+      - { name: cluster_state, role: status, equals: ok, message: its cluster is incomplete }
+      - &loading { name: loading, role: status, equals: '0', message: still loads its data }
       # The answer to PING. A snapshot that failed stops the writes only with some settings.
       - &disk
         name: -MISCONF
         role: fault
-        means: rejects writes, as it cannot save its data
-        refuses: true
+        message: rejects writes, as it cannot save its data
+        rejectsClients: true
         remedy: let it write its files again (its log says why)
       # For so many ms it has been above maxmemory, whatever its policy. Version 6 does not tell. The number goes on
       # rising once the limit is removed.
@@ -25,8 +25,8 @@ checks:
         role: fault
         atLeast: 1000
         unless: { maxmemory: '0', role: slave }
-        means: rejects writes, as it has reached maxmemory
-        refuses: true
+        message: rejects writes, as it has reached maxmemory
+        rejectsClients: true
         remedy: raise maxmemory, or delete keys
       - &limit { name: maxmemory, role: info }
       # Only there with min-replicas-to-write. INFO does not say how many that asks for.
@@ -35,16 +35,16 @@ checks:
         role: fault
         equals: '0'
         unless: { role: slave }
-        means: rejects writes, as it has too few replicas
-        refuses: true
+        message: rejects writes, as it has too few replicas
+        rejectsClients: true
         remedy: bring back a replica, or lower min-replicas-to-write
       - &paused
         name: paused_actions
         role: fault
         equals: write
         unless: { role: slave }
-        means: rejects writes, as its clients are paused
-        refuses: true
+        message: rejects writes, as its clients are paused
+        rejectsClients: true
         remedy: wait, or end the pause (CLIENT UNPAUSE)
       # Only a replica has it.
       - &link { name: master_link_status, role: raft, roles: { down: candidate } }
@@ -76,7 +76,7 @@ checks:
     send: [AUTH plasmatop -, PING, INFO]
     # The user may ask PING, too.
     matches: PONG|MISCONF|LOADING|MASTERDOWN
-unanswered:
+blindSpots:
   state: >-
     its role, and whether it accepts writes, are unknown, because its check cannot log in. Remedy: add "user
     plasmatop on nopass +ping +info" to its configuration; then run "plasmatop discover"

@@ -10,4 +10,4 @@ checks:
 impact:
   - severity: lost
     text: Nobody reaches the websites behind Varnish
-cutOff: Pages that are not in the cache fail with 503
+impactWithoutNeeds: Pages that are not in the cache fail with 503

@@ -13,12 +13,12 @@ checks:
       - name: sealed
         role: status
         equals: 'false'
-        otherwise: is sealed
+        message: is sealed
         remedy: unseal it (vault operator unseal)
       - name: initialized
         role: status
         equals: 'true'
-        otherwise: is not initialised
+        message: is not initialised
         remedy: join it to its group or initialise it, then unseal it
       - { name: removed_from_cluster, role: raft, roles: { true: removed } }
       # A sealed one calls itself a standby, too.

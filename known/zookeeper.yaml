@@ -16,7 +16,7 @@ checks:
       - name: read_only
         role: fault
         equals: 'true'
-        means: &cut is cut off from a majority, and serves only reads
+        message: &cut is cut off from a majority, and serves only reads
         remedy: &path check the network between the members
       # Without a quorum, the status is 200, too.
       - name: error
@@ -29,7 +29,7 @@ checks:
     send: srvr
     fields:
       - { name: Mode, role: raft, roles: *roles }
-      - { name: READ-ONLY, role: fault, means: *cut, remedy: *path }
+      - { name: READ-ONLY, role: fault, message: *cut, remedy: *path }
       - { name: This ZooKeeper instance, role: raft, roles: { is not currently serving requests: candidate } }
 quorum: {}
 group:

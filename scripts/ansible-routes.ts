@@ -141,13 +141,14 @@ const varsFile = fc.tuple(
 
 const python = (value: unknown): string => (value === null ? 'None' : JSON.stringify(value));
 
-const textOf = ([isYaml, written]: typeof source extends fc.Arbitrary<infer T> ? T : never): string => {
+const textOf = ([isYaml, drawnGroups]: typeof source extends fc.Arbitrary<infer T> ? T : never): string => {
   // A group may have only later groups as children, which prevents cycles.
-  const groups = written.map((one) => ({
+  const groups = drawnGroups.map((one) => ({
     ...one,
     children: one.children.filter((child) => GROUPS.indexOf(child) > GROUPS.indexOf(one.name)),
   }));
-  const assignments = (some: object) => Object.entries(some).map(([key, value]) => `${key}=${python(value)}`);
+  const assignments = (variables: object) =>
+    Object.entries(variables).map(([key, value]) => `${key}=${python(value)}`);
   const sections = groups.flatMap(({ name, hosts, children, vars }) => [
     `[${name}]`,
     ...hosts.map(([host, port, hostVars]) => [host + port, ...assignments(hostVars)].join(' ')),
@@ -176,7 +177,7 @@ const random = fc.sample(fc.noBias(site), { numRuns: count, seed }).map(
     path: sources.length > 1 ? 'site' : 'site/hosts0',
     files: Object.fromEntries([
       ...sources.map((one, at) => [`hosts${at}`, textOf(one)]),
-      ...more.map(([stem, end, some]) => [stem + end, stringify(some)]),
+      ...more.map(([stem, end, variables]) => [stem + end, stringify(variables)]),
     ]),
   }),
 );

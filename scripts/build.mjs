@@ -42,8 +42,8 @@ const replace = (name, contents) => ({
  * ssh2 gets a bundle of its own, because it compares the names of its classes, which a minifier changes. Only the demo
  * loads it.
  */
-const ssh2Apart = {
-  name: 'ssh2-apart',
+const externalSsh2 = {
+  name: 'external-ssh2',
   resolveId: { filter: { id: /^ssh2$/ }, handler: () => ({ id: './ssh2.js', external: true }) },
 };
 
@@ -59,8 +59,8 @@ const fastInk = {
  * These libraries compile regular expressions for all emoji when they load. Few texts need them, so each library is
  * loaded on its first call.
  */
-const lateWidths = {
-  name: 'late-widths',
+const lazyWidths = {
+  name: 'lazy-widths',
   resolveId: { filter: { id: /^(?:string-width|cli-truncate)$/ }, handler: (id) => `\0late:${id}` },
   load: {
     filter: { id: /^\0late:/ },
@@ -77,7 +77,7 @@ const lateWidths = {
  * `base` must contain everything that cli.ts imports.
  */
 const groups = [
-  { name: 'base', test: /\/src\/(?:commands\/run-words|lib\/clock)\.ts$/, priority: 2 },
+  { name: 'base', test: /\/src\/(?:commands\/run-args|lib\/clock)\.ts$/, priority: 2 },
   {
     name: 'console',
     test: /\/src\/(?:commands\/console\/(?:console|watch)|config\/load)\.ts$/,
@@ -125,7 +125,7 @@ const program = await bundle(
   {
     // Ink imports react-devtools-core only when DEV=true, but the bundler must resolve it anyway, so it gets an empty
     // module.
-    plugins: [replace(/^react-devtools-core$/, 'export default {};'), ssh2Apart, fastInk, lateWidths],
+    plugins: [replace(/^react-devtools-core$/, 'export default {};'), externalSsh2, fastInk, lazyWidths],
     codeSplitting: { groups },
   },
 );

@@ -1,4 +1,6 @@
 /** Converts the schemas of plasmatop.yaml and of topology files to JSON Schema, for editors and other tools. */
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
 import * as z from 'zod';
 import { configSchema } from '../src/config/schema.ts';
 import { topologySchema } from '../src/config/topology/schema.ts';
@@ -35,6 +37,24 @@ const withShorthand = (schema: JsonSchema): void => {
   schema.anyOf = [shorthandSchema, block];
 };
 
+const DESCRIPTIONS: Record<string, Record<string, string>> = parse(
+  readFileSync(new URL('topology-descriptions.yaml', import.meta.url), 'utf8'),
+);
+
+/** Returns the schemas of the alternatives, list items and mapping values of a schema. */
+export const innerSchemas = ({ anyOf, oneOf, items, additionalProperties }: JsonSchema): JsonSchema[] =>
+  [anyOf, oneOf, items, additionalProperties].flat().filter((inner) => typeof inner === 'object');
+
+/** Describes the keys of a topology. Their zod schemas have no descriptions, because recordings share them. */
+const addDescriptions = (schema: JsonSchema, parentKey: string): void => {
+  for (const inner of innerSchemas(schema)) addDescriptions(inner, parentKey);
+  for (const [key, property] of Object.entries(schema.properties ?? {})) {
+    if (typeof property !== 'object') continue;
+    property.description ??= DESCRIPTIONS[parentKey]?.[key];
+    addDescriptions(property, key);
+  }
+};
+
 /** The JSON Schema for a file that `schema` reads, before any transformation. */
 const jsonSchemaOf = (schema: z.ZodType, title: string, description: string): JsonSchema => {
   const { $schema, ...rest } = z.toJSONSchema(schema, {
@@ -46,6 +66,7 @@ const jsonSchemaOf = (schema: z.ZodType, title: string, description: string): Js
       withShorthand(jsonSchema);
     },
   });
+  addDescriptions(rest, 'topology');
   return { $schema, title, description, ...rest };
 };
 

@@ -5,7 +5,7 @@ import { checkSchema } from '../src/config/topology/schema.ts';
 import type { BodyField } from '../src/model/checks/check-kind.ts';
 import { type AnyCheck, fieldsOf, isFrontPage, isHttp } from '../src/model/checks/kinds.ts';
 
-const INTRODUCTION = `plasmatop recognises the programs on this page when it [discovers the services](topology.md#discover-the-services) of a cluster, and checks them without any configuration. The page says what is checked for each program, and what those checks cannot see.
+const INTRODUCTION = `plasmatop recognises the programs on this page when it [discovers the services](topology.md#discover-the-services) of a cluster, and checks them without any configuration.
 
 - A program is recognised by the name of its systemd unit, with or without an instance (\`@…\`). Some programs are also recognised by their executable, whatever the unit is called.
 - The ports below are the defaults. plasmatop also tries the other ports on which the program listens, and HTTPS in place of HTTP. If no check is answered, plasmatop falls back to a generic health endpoint or a TCP connection.
@@ -17,9 +17,6 @@ const INTRODUCTION = `plasmatop recognises the programs on this page when it [di
 
 The state of the unit, its log and its listening sockets are watched for every service, also for a program that is not listed here. You can [describe your own software](topology.md#describe-your-own-software) in the same format as the files in [\`known/\`](../known).`;
 
-const GALERA =
-  'A Galera member is healthy only in the primary component, so any healthy member has a quorum.';
-
 /** Explanations for rules that a file expresses as a script, a pattern or a metric, by first unit and id of the check. */
 export const RULES: Readonly<Record<string, readonly string[]>> = {
   'haproxy backends': ['Unhealthy if a backend has no working server.'],
@@ -27,8 +24,7 @@ export const RULES: Readonly<Record<string, readonly string[]>> = {
     'The script reads the virtual addresses from `/etc/keepalived/keepalived.conf`, and looks for each one on the node and with ARP.',
     'Unhealthy if no host answers for an address, or if two nodes hold the same address.',
   ],
-  'mariadb state': ['Unhealthy if a read-only replica has stopped replicating.', GALERA],
-  'mysql state': [GALERA],
+  'mariadb state': ['Unhealthy if a read-only replica has stopped replicating.'],
   'slurmctld nodes': ['Unhealthy if no partition is up with at least one node that accepts jobs.'],
   'slurmd controller': ['Unhealthy if the node cannot reach the controller.'],
   'slurmd daemon': ['Unhealthy if the local slurmd does not report its status.'],
@@ -56,6 +52,9 @@ const ROLE_FAULTS: Readonly<Record<string, string>> = {
 
 /** A longer command is described as a shell script instead of being quoted. */
 const COMMAND_CHARS = 100;
+
+/** A longer text is printed only for the first program that has it, and later programs link to that one. */
+const REPEATED_CHARS = 140;
 
 const code = (text: string | number): string => `\`${text}\``;
 const capitalise = (text: string): string => text.replace(/^./u, (first) => first.toUpperCase());
@@ -102,7 +101,9 @@ const requestText = (check: AnyCheck): string => {
     case 'postgresql':
       return `PostgreSQL login as ${code('plasmatop')} on ${port}, which ends at the password prompt`;
     case 'command': {
-      const line = check.run.map((word) => (word.includes(' ') ? `'${word}'` : word)).join(' ');
+      const line = check.run
+        .map((argument) => (argument.includes(' ') ? `'${argument}'` : argument))
+        .join(' ');
       const exits = either(check.exit.map(String));
       if (line.length > COMMAND_CHARS) return 'Shell script on the node';
       return `Command ${code(line)}${exits === '0' ? '' : `, expecting exit code ${exits}`}`;
@@ -143,23 +144,18 @@ const fieldRules = (field: BodyField): readonly string[] => {
     );
   if (field.role !== 'status' && field.role !== 'fault') return [];
   const condition = conditionText(field);
-  const message = field.means ?? field.otherwise;
+  const { message } = field;
   if (condition === undefined) return [`Unhealthy if the program ${message}.`];
   return [`Unhealthy if ${condition}${message === undefined ? '' : `: "${message}"`}.`];
 };
 
-/** Describes the values that a check reads from its answer, and which of them are unhealthy. */
+/** Describes which answers to a check are unhealthy. */
 const rulesOf = (check: AnyCheck): readonly string[] => {
   const fields = fieldsOf(check);
-  const has = (role: BodyField['role']): boolean => fields.some((field) => field.role === role);
   // plasmatop derives the role of these servers from several variables, so its values mean nothing to a reader.
   const isRoleDerived = check.kind === 'mariadb' || check.kind === 'mysql';
   const pattern = fields.length === 0 && (isHttp(check) || check.kind === 'line') ? check.matches : undefined;
   return [
-    ...(has('raft') ? ['The answer gives the role of the member.'] : []),
-    ...(has('cluster-size')
-      ? ['The answer to this check gives the number of members, from which the quorum is computed.']
-      : []),
     ...(pattern === undefined ? [] : [`Unhealthy if the answer does not match ${code(pattern)}.`]),
     ...fields.filter(({ role }) => role !== 'raft' || !isRoleDerived).flatMap(fieldRules),
   ];
@@ -176,7 +172,10 @@ const checkItems = (software: KnownSoftware): readonly string[] => {
     const details = [
       ...unique(variants.flatMap(rulesOf)),
       ...(RULES[`${software.units[0]} ${id}`] ?? []),
-      ...fallbacks.map((fallback) => `Fallback: ${fallback}.`),
+      // The introduction describes the fallback to a TCP connection.
+      ...fallbacks
+        .filter((text) => text !== `TCP connection to port ${variants[0]?.port}`)
+        .map((text) => `Fallback: ${text}.`),
     ];
     return `${request}.${bullets(details, '    ')}`;
   });
@@ -185,13 +184,13 @@ const checkItems = (software: KnownSoftware): readonly string[] => {
 const titlesText = ({ titles }: KnownSoftware): string | undefined => {
   if (titles === undefined) return undefined;
   // The last rule of a kind has the most general text.
-  const faults = new Map(titles.faults.map(({ kind, means }) => [kind, means.replace(' ({match})', '')]));
+  const faults = new Map(titles.faults.map(({ kind, message }) => [kind, message.replace(' ({match})', '')]));
   const roles = titles.roles === undefined ? '' : 'The titles give the role of the server. ';
   return `${roles}The service is unhealthy once the titles have shown for 10 seconds that ${either([...faults.values()])}.`;
 };
 
 const votesText = ({ votes }: { readonly votes?: number | undefined }): string => {
-  if (votes === undefined) return 'more than half of the members must be healthy';
+  if (votes === undefined) return 'a majority must be healthy';
   return votes === 1 ? 'one healthy member is enough' : `${votes} members must be healthy`;
 };
 
@@ -213,9 +212,7 @@ const replicationText = (software: KnownSoftware): string | undefined => {
   const hasPositions = checksOf(software).some((check) =>
     fieldsOf(check).some(({ role }) => role === 'position'),
   );
-  const lag = hasPositions
-    ? "plasmatop compares each replica's position with the primary's, and a replica is degraded after 20 seconds of lag."
-    : "plasmatop cannot measure the lag, so you must type the service's name to restart a working primary.";
+  const lag = hasPositions ? 'The lag is measured.' : 'The lag cannot be measured.';
   return `Treated as [asynchronous](topology.md#replicas)${except}. ${lag}`;
 };
 
@@ -235,23 +232,21 @@ const needsText = ({ needs = [] }: KnownSoftware): string | undefined =>
     })
     .join(', ') || undefined;
 
-/** The texts of `unanswered` that say what stays unknown. The others only report that a fallback is used. */
-const setupText = ({ unanswered = {} }: KnownSoftware): string | undefined =>
-  Object.values(unanswered)
+/** The texts of `blindSpots` that say what stays unknown. The others only report that a fallback is used. */
+const setupText = ({ blindSpots = {} }: KnownSoftware): string | undefined =>
+  Object.values(blindSpots)
     .filter((text) => text.includes('unknown'))
     .map((text) => `${capitalise(text.replace(/"([^"]+)"/gu, '`$1`'))}.`)
     .join(' ') || undefined;
 
-const section = (software: KnownSoftware): string => {
-  const { purpose, units, programs, tested, unseen } = software;
-  const title = titleOf(software);
+const factsOf = (software: KnownSoftware): readonly (readonly [label: string, text: string])[] => {
+  const { units, programs, tested, limitations } = software;
   const checks = checkItems(software);
   const executables = programs ? `, or any unit that runs ${either(programs.map(code))}` : '';
   const facts = {
     Units: `${units.map(code).join(', ')}${executables}`,
-    'Tested with': tested?.join(', ') ?? 'not tested against the real program',
-    Checks:
-      checks.length === 0 ? 'none; plasmatop sends no requests to this program.' : bullets(checks, '  '),
+    'Tested with': tested?.join(', ') ?? 'not tested',
+    Checks: checks.length === 0 ? 'none' : bullets(checks, '  '),
     'Process titles': titlesText(software),
     Backends: software.logsBackends
       ? 'Their state is [read from the journal](topology.md#the-backends-of-haproxy).'
@@ -261,35 +256,45 @@ const section = (software: KnownSoftware): string => {
     'Down on all members': bootstrapText(software),
     'Depends on': needsText(software),
     Setup: setupText(software),
-    'Cannot see': unseen && `${unseen}.`,
+    'Cannot see': limitations && `${limitations}.`,
   };
-  const items = Object.entries(facts).flatMap(([label, text]) =>
-    text === undefined ? [] : `- **${label}:**${text.startsWith('\n') ? '' : ' '}${text}`,
+  return Object.entries(facts).flatMap(([label, text]) =>
+    text === undefined ? [] : [[label, text] as const],
   );
-  // A title such as "Ceph monitor" is a common noun.
-  const subject = / [a-z]/u.test(title) ? `The ${title}` : title;
-  return [`### ${title}`, `${subject} ${purpose}.`, items.join('\n')].join('\n\n');
 };
 
-const connections = (all: readonly KnownSoftware[]): string =>
-  all
+const sectionLinks = (programs: readonly KnownSoftware[]): string =>
+  programs
     .map(titleOf)
     .map((title) => `[${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
     .join(', ');
 
+const section = (software: KnownSoftware, earlierPrograms: readonly KnownSoftware[]): string => {
+  const items = factsOf(software).map(([label, text]) => {
+    const original =
+      text.length > REPEATED_CHARS &&
+      earlierPrograms.find((other) => new Map(factsOf(other)).get(label) === text);
+    const content = original ? `The same as for ${sectionLinks([original])}.` : text;
+    return `- **${label}:**${content.startsWith('\n') ? '' : ' '}${content}`;
+  });
+  return `### ${titleOf(software)}\n\n${items.join('\n')}`;
+};
+
 /** The whole of docs/known-software.md. */
 export const knownSoftwareDocument = (): string => {
-  const all = shippedSoftware().toSorted((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'));
-  const { tested = [], untested = [] } = Object.groupBy(all, (one) => (one.tested ? 'tested' : 'untested'));
+  const programs = shippedSoftware().toSorted((a, b) => titleOf(a).localeCompare(titleOf(b), 'en'));
+  const { tested = [], untested = [] } = Object.groupBy(programs, (one) =>
+    one.tested ? 'tested' : 'untested',
+  );
   return `${[
     '# Known software',
     '<!-- Written by npm run generate. -->',
     INTRODUCTION,
     '## Overview',
-    `**Tested against the real program (${tested.length}):** ${connections(tested)}.`,
-    `**Not tested against the real program (${untested.length}):** ${connections(untested)}.`,
+    `**Tested against the real program (${tested.length}):** ${sectionLinks(tested)}.`,
+    `**Not tested against the real program (${untested.length}):** ${sectionLinks(untested)}.`,
     '## Programs',
-    ...all.map(section),
+    ...programs.map((software, index) => section(software, programs.slice(0, index))),
   ].join('\n\n')}\n`;
 };
 

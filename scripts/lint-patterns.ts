@@ -26,8 +26,8 @@ for (const file of globSync('src/**/*.{ts,tsx}', { cwd: root }).sort()) {
       if (callee.type !== 'Identifier' || callee.name !== 'RegExp' || source?.type !== 'TemplateLiteral')
         return;
       // Each substitution in a template literal is analysed as if it were a plain word.
-      const whole = source.quasis.map(({ value }) => value.cooked).join('word');
-      check(whole, flags?.type === 'Literal' ? String(flags.value) : '', start);
+      const pattern = source.quasis.map(({ value }) => value.cooked).join('word');
+      check(pattern, flags?.type === 'Literal' ? String(flags.value) : '', start);
     },
   }).visit(parseSync(file, text).program);
 }

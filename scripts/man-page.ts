@@ -44,9 +44,9 @@ const items = (rows: readonly Row[]): readonly string[] =>
   rows.flatMap(([term, description]) => ['.TP', bold(term), ...prose(description)]);
 
 const exampleLines = (examples: readonly Row[]): readonly string[] =>
-  examples.flatMap(([line, why]) => [
+  examples.flatMap(([line, purpose]) => [
     '.PP',
-    `${roff(why)}:`,
+    `${roff(purpose)}:`,
     '.PP',
     '.RS 4',
     '.EX',

@@ -19,10 +19,16 @@ const TASKS = {
   bench: ['bench/run.ts'],
   faults: ['bench/faults/run.ts'],
   pictures: ['scripts/pictures.ts'],
+  lint: [`${BIN}/biome`, 'check', '--error-on-warnings'],
+  typecheck: [`${BIN}/tsc`, '-p', '.'],
+  coverage: ['scripts/coverage.mjs'],
   format: [`${BIN}/biome`, 'check', '--write', '.'],
   release: ['scripts/release.mjs'],
   generate: ['scripts/generate.mjs'],
 };
+
+/** These tasks must also work on sources that do not build. */
+const TASKS_WITHOUT_BUILD = ['format', 'lint', 'typecheck'];
 
 const [name, ...args] = process.argv.slice(2);
 if (name !== 'build' && !Object.hasOwn(TASKS, name))
@@ -30,8 +36,7 @@ if (name !== 'build' && !Object.hasOwn(TASKS, name))
 
 const node = setUp((node) => {
   if (name === 'build') rmSync(join(root, 'dist'), { recursive: true, force: true });
-  // Formatting must also work on sources that do not build.
-  if (name !== 'format') buildIfStale(node);
+  if (!TASKS_WITHOUT_BUILD.includes(name)) buildIfStale(node);
 });
 if (name === 'build') process.exit(0);
 

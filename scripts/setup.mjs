@@ -58,14 +58,14 @@ export const buildIfStale = (node = process.execPath) => {
 const install = () => {
   // This script may itself run on a fetched Node, through the link below. npm runs on the user's own.
   const candidates = [process.env.npm_node_execpath, process.execPath];
-  const ownNode = candidates.find((path) => path && !path.startsWith(`${root}/`) && isUsable(path));
-  const node = ownNode ?? installNode(at('.node'));
+  const systemNode = candidates.find((path) => path && !path.startsWith(`${root}/`) && isUsable(path));
+  const node = systemNode ?? installNode(at('.node'));
   // A worktree may link to the packages of another checkout. Installing would empty that checkout's folder.
   if (lstatSync(at('node_modules'), { throwIfNoEntry: false })?.isSymbolicLink()) return node;
   installPackages(node);
   // npm and npx put this folder first in the PATH, so that `npx vitest` also gets the fetched Node.
   const link = at('node_modules', '.bin', 'node');
-  if (ownNode !== undefined) rmSync(link, { force: true });
+  if (systemNode !== undefined) rmSync(link, { force: true });
   else if (!lstatSync(link, { throwIfNoEntry: false }))
     symlinkSync(join('..', '..', '.node', 'bin', 'node'), link);
   return node;

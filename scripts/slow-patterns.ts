@@ -95,13 +95,14 @@ export const slowLoop = (source: string, flagText: string): string | undefined =
   const [report] = analyse(parsed).reports;
   if (report !== undefined) return (report.type === 'Trade' ? report.endQuant : report.quant).raw;
   const flags = toCache(parsed.flags);
-  let found: string | undefined;
+  let loopSource: string | undefined;
   visitRegExpAST(parsed.pattern, {
     onQuantifierEnter: (loop) => {
       if (!isLoop(loop) || !isPlain(loop)) return;
       const chars = charsOf(loop, flags);
-      if (canFail(loop, chars, flags) && isReentered(loop, { chars, between: [], flags })) found ??= loop.raw;
+      if (canFail(loop, chars, flags) && isReentered(loop, { chars, between: [], flags }))
+        loopSource ??= loop.raw;
     },
   });
-  return found;
+  return loopSource;
 };

@@ -5,8 +5,18 @@ import { CLUE_GRADES } from '../src/diagnose/clues/clues.ts';
 import { DETECTORS } from '../src/diagnose/detectors/list.ts';
 import { VERBS } from '../src/model/actions/verbs.ts';
 import { CAUSAL_BASES } from '../src/model/finding.ts';
+import { sshFailureKindSchema } from '../src/model/ssh-state.ts';
 
-const verdict = z.enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown']);
+const VERDICTS =
+  '`ok`: healthy. `degraded`: works with a fault. `starting`: is starting. `late`: takes much longer to start than usual. `down`: does not work. `blocked`: fails because of a dependency. `unknown`: no recent data.';
+const HOP_STATES =
+  '`passes`: requests succeed. `slow`: requests are delayed. `uncertain`: the receiver is starting, fails a check or has no data. `dead`: requests fail. `unwatched`: the receiver is not monitored.';
+const EPOCH = 'in milliseconds since the Unix epoch';
+const MONOTONIC = "in milliseconds on the node's monotonic clock";
+
+const verdict = z
+  .enum(['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown'])
+  .describe(`The health. ${VERDICTS}`);
 const ms = z
   .number()
   .describe(
@@ -22,25 +32,32 @@ const blocker = z.strictObject({ service, node: node.optional() });
 
 const headline = z.strictObject({
   verdict,
-  here: z
+  localProblem: z
     .string()
     .optional()
     .describe(
       'This text describes a problem on the host that runs plasmatop. The problem affects everything that is reported about the nodes.',
     ),
-  sentence: z.string(),
-  users: z.string().optional().describe('This text describes the impact on users.'),
-  depth: z
+  summary: z
+    .string()
+    .describe('The most important finding, or the state of a healthy cluster, in one sentence.'),
+  userImpact: z.string().optional().describe('This text describes the impact on users.'),
+  evidenceLimits: z
     .string()
     .optional()
     .describe(
       'This text says how many services have no health check and are checked only by an open port or by their systemd state.',
     ),
-  cause: z.string().optional(),
+  cause: z
+    .string()
+    .optional()
+    .describe('One line with the causes behind the summary, or else the most important note.'),
   causeLabel: z
     .enum(['cause', 'symptom', 'suspect', 'also'])
     .optional()
-    .describe('How the line in `cause` relates to the sentence. Absent if that line is only a note.'),
+    .describe(
+      'How the line in `cause` relates to the summary. `cause`: explains it. `symptom`: is an effect whose cause is unknown. `suspect`: may explain it. `also`: is a separate problem. Absent if that line is only a note.',
+    ),
   isUnexplained: z
     .literal(true)
     .optional()
@@ -54,22 +71,40 @@ const headline = z.strictObject({
 });
 
 const capability = z.strictObject({
-  id: z.string(),
-  title: z.string(),
-  state: z.enum(['works', 'at-risk', 'degraded', 'starting', 'lost', 'unknown']),
-  because: z.array(service),
-  causes: z.array(
-    z.strictObject({
-      service,
-      message: z.string(),
-      risk: z
-        .union([
-          z.strictObject({ kind: z.enum(['quorum', 'split']) }),
-          z.strictObject({ kind: z.literal('last'), node }),
-        ])
-        .optional(),
-    }),
-  ),
+  id: z.string().describe('The id of the capability in the topology.'),
+  title: z.string().describe('The display name of the capability.'),
+  state: z
+    .enum(['works', 'at-risk', 'degraded', 'starting', 'lost', 'unknown'])
+    .describe(
+      '`works`: available. `at-risk`: one more failure would cause an outage. `degraded`: impaired. `starting`: a required service is starting. `lost`: unavailable. `unknown`: no data.',
+    ),
+  services: z
+    .array(service)
+    .describe('The services that are responsible for the state. Empty if the capability works.'),
+  causes: z
+    .array(
+      z.strictObject({
+        service,
+        message: z.string().describe('The state of the service, as text.'),
+        risk: z
+          .union([
+            z.strictObject({
+              kind: z
+                .enum(['quorum', 'split'])
+                .describe(
+                  '`quorum`: the quorum has no spare vote. `split`: the members of the group disagree.',
+                ),
+            }),
+            z.strictObject({
+              kind: z.literal('last').describe('`last`: only the instance on `node` still works.'),
+              node,
+            }),
+          ])
+          .optional()
+          .describe('Why one more failure would cause an outage.'),
+      }),
+    )
+    .describe('The state of each responsible service.'),
   mitigation: z
     .string()
     .optional()
@@ -78,48 +113,71 @@ const capability = z.strictObject({
 
 const path = z
   .strictObject({
-    state: z.enum(['passes', 'slow', 'uncertain', 'dead', 'unwatched']),
-    sentence: z.string(),
-    diesAt: service.optional(),
-    behind: z.array(service),
-    meanwhile: z.array(z.strictObject({ service, text: z.string() })),
-    hops: z.array(
-      z.strictObject({
-        from: z.string(),
-        to: z.string(),
-        kind: z.enum(['forward', 'call']),
-        label: z.string(),
-        state: z.enum(['passes', 'slow', 'uncertain', 'dead', 'unwatched']),
-        why: z.string(),
-        reached: z.boolean(),
-      }),
-    ),
+    state: z
+      .enum(['passes', 'slow', 'uncertain', 'dead', 'unwatched'])
+      .describe(`The state of the whole path. ${HOP_STATES}`),
+    summary: z.string().describe('How far a request gets, in one sentence. Empty if no hop is monitored.'),
+    failsAt: service.optional().describe('The service at which a request fails. Absent if no hop is dead.'),
+    workingDownstream: z.array(service).describe('The later services on the path that work.'),
+    fallbacks: z
+      .array(z.strictObject({ service, text: z.string().describe('The description of the mitigation.') }))
+      .describe('The mitigations that the topology lists for the lost services.'),
+    hops: z
+      .array(
+        z.strictObject({
+          from: z.string().describe('The sender: a service, an external system, or client.'),
+          to: z.string().describe('The receiver: a service, an external system, or client.'),
+          kind: z
+            .enum(['forward', 'call'])
+            .describe('`forward`: the request is handed on. `call`: the sender waits for a response.'),
+          label: z.string().describe('The label of the hop in the topology.'),
+          state: z
+            .enum(['passes', 'slow', 'uncertain', 'dead', 'unwatched'])
+            .describe(`The state of the hop. ${HOP_STATES}`),
+          reason: z.string().describe('The reason for the state. Empty if the request passes.'),
+          reached: z.boolean().describe('True if no earlier hop is dead.'),
+        }),
+      )
+      .describe('The hops of the path, in order.'),
   })
   .describe(
     'This object shows how far a typical request gets along the data flow that the topology describes.',
   );
 
 const cause = z.strictObject({
-  id: z.string(),
-  kind: z.enum(DETECTORS.map(({ kind }) => kind)),
-  verdict: z.enum(['down', 'degraded', 'late', 'starting', 'unknown']),
+  id: z
+    .string()
+    .describe('Identifies the finding for as long as its kind and its first subject stay the same.'),
+  kind: z
+    .enum(DETECTORS.map(({ kind }) => kind))
+    .describe(DETECTORS.map(({ kind, condition }) => `\`${kind}\`: ${condition}`).join('\n')),
+  verdict: z.enum(['down', 'degraded', 'late', 'starting', 'unknown']).describe(`The severity. ${VERDICTS}`),
   summary: z.string().describe('The summary describes the problem in one sentence.'),
   subjects: z
     .array(z.string())
     .describe(
       'The problem concerns these instances (service@node), nodes, first-boot steps (step@node) or services.',
     ),
-  nodes: z.array(node),
-  services: z.array(service),
-  where: z.string(),
-  why: z.string(),
-  grade: z.enum(['seen', 'inferred']),
+  nodes: z.array(node).describe('The nodes of the subjects.'),
+  services: z.array(service).describe('The services of the subjects.'),
+  location: z.string().describe('The subjects in a few words, such as "chainfire on node02".'),
+  reason: z.string().describe('The problem in a few words, such as "failed, exit 3".'),
+  grade: z
+    .enum(['observed', 'inferred'])
+    .describe(
+      '`observed`: a node or a check reported the problem. `inferred`: the problem follows from several facts.',
+    ),
   chain: z
     .array(
       z.strictObject({
         subject: z.string().describe('The users, a service, an instance, a boot step or a node.'),
         evidence: z.string().describe('What was observed there.'),
-        basis: z.enum(CAUSAL_BASES).optional().describe('Why the next step explains this one.'),
+        basis: z
+          .enum(CAUSAL_BASES)
+          .optional()
+          .describe(
+            'Why the next step explains this one. `direct`: the fault is in its own unit, processes or checks. `dependency`: it needs the other service or boot step. `observed-wait`: its connections wait for the other instance. `log-record`: a logged error states the reason. `same-node`: the fault is in its node. `same-group`: it lacks other members of its group.',
+          ),
       }),
     )
     .describe(
@@ -133,9 +191,17 @@ const cause = z.strictObject({
   clues: z
     .array(
       z.strictObject({
-        label: z.enum(Object.keys(CLUE_GRADES)),
-        grade: z.enum(['seen', 'inferred', 'guessed']),
-        text: z.string(),
+        label: z
+          .enum(Object.keys(CLUE_GRADES))
+          .describe(
+            '`log`: an error in a log. `status`: the status text of the unit. `change`: a recent change. `before`: a preceding event. `differs`: a difference from healthy nodes. `guess`: a possible explanation. `warning`: a related risk or a gap in the evidence.',
+          ),
+        grade: z
+          .enum(['observed', 'inferred', 'guessed'])
+          .describe(
+            'The certainty of the link to the cause. `observed`: seen directly. `inferred`: deduced from observations. `guessed`: based on timing, a log pattern or what is usual.',
+          ),
+        text: z.string().describe('The text of the clue.'),
       }),
     )
     .describe(
@@ -153,8 +219,8 @@ const cause = z.strictObject({
     .describe(
       'This text explains the error in `log` if plasmatop recognises it, for example that another process uses the port.',
     ),
-  sinceMs: ms,
-  isOlder: z
+  sinceMs: ms.describe(`When the problem began or was first seen, ${EPOCH}.`),
+  predatesConsole: z
     .literal(true)
     .optional()
     .describe(
@@ -165,21 +231,34 @@ const cause = z.strictObject({
     .optional()
     .describe('This field is present if everything that the problem concerns is in maintenance.'),
   recurrence: z
-    .strictObject({ count: z.number(), firstMs: ms.optional(), lastMs: ms })
+    .strictObject({
+      count: z.number().describe('The number of episodes.'),
+      firstMs: ms.optional(),
+      lastMs: ms,
+    })
     .optional()
     .describe(
       'A recurring problem has had `count` episodes, of which the first began at `firstMs` and the latest at `lastMs`. Between episodes, the `kind` of the problem is `recurring`.',
     ),
-  changed: z
+  changeInterval: z
     .strictObject({ fromMs: ms, toMs: ms })
     .describe('The state changed between the last good poll (`fromMs`) and the first bad poll (`toMs`).'),
-  shared: z.strictObject({ tag: z.string(), all: z.boolean(), withinMs: z.number() }).optional(),
-  after: service
+  sharedTag: z
+    .strictObject({
+      tag: z.string().describe('The name of the tag.'),
+      all: z.boolean().describe('True if every node with the tag is affected.'),
+      withinMs: z.number().describe('All affected nodes changed state within this many milliseconds.'),
+    })
+    .optional()
+    .describe('A tag that all affected nodes have, such as their rack.'),
+  recoveringAfter: service
     .optional()
     .describe(
       'This dependency was unavailable and is available again. The affected services are still recovering from its outage.',
     ),
-  explains: z.array(instance),
+  explains: z
+    .array(instance)
+    .describe('The failing instances that this cause explains, without its own subjects.'),
 });
 
 const quorum = z.strictObject({
@@ -187,85 +266,142 @@ const quorum = z.strictObject({
   members: z
     .array(node)
     .describe('These nodes are voting members as far as plasmatop knows, whether or not they are up.'),
-  voteless: z.array(node).optional().describe('These nodes report that they are not voting members.'),
+  nonVoting: z.array(node).optional().describe('These nodes report that they are not voting members.'),
   expected: z
     .number()
     .describe(
       'This is the number of voting members. The number exceeds the length of `members` if the members report a larger group.',
     ),
-  needed: z.number(),
-  votes: z.number(),
-  status: z.enum(['held', 'lost', 'forming', 'unknown']),
-  everHeld: z.boolean().optional(),
-  leader: node.optional(),
-  faults: z.array(
-    z.union([
-      z.strictObject({ kind: z.literal('no-leader') }),
-      z.strictObject({ kind: z.literal('two-leaders'), nodes: z.array(node) }),
-      z.strictObject({ kind: z.literal('size-disagreement'), sizes: z.record(z.string(), z.number()) }),
-      z.strictObject({ kind: z.literal('beyond-inventory'), size: z.number(), watched: z.number() }),
-      z.strictObject({ kind: z.literal('leader-elsewhere') }),
-    ]),
-  ),
+  needed: z.number().describe('The number of votes that the quorum needs.'),
+  votes: z.number().describe('The number of votes that are available now.'),
+  status: z
+    .enum(['held', 'lost', 'forming', 'unknown'])
+    .describe(
+      '`held`: there are enough votes. `lost`: there are too few. `forming`: the members are still starting. `unknown`: there is too little data.',
+    ),
+  everHeld: z
+    .boolean()
+    .optional()
+    .describe('True if the quorum has held at some time since plasmatop started.'),
+  leader: node.optional().describe('The node of the leader, if that is known.'),
+  faults: z
+    .array(
+      z.union([
+        z.strictObject({ kind: z.literal('no-leader').describe('`no-leader`: the group has no leader.') }),
+        z.strictObject({
+          kind: z.literal('two-leaders').describe('`two-leaders`: several members claim to lead.'),
+          nodes: z.array(node).describe('The nodes that claim to lead.'),
+        }),
+        z.strictObject({
+          kind: z
+            .literal('size-disagreement')
+            .describe('`size-disagreement`: the members report different group sizes.'),
+          sizes: z
+            .record(z.string(), z.number())
+            .describe('The group size that each member reports, by node.'),
+        }),
+        z.strictObject({
+          kind: z
+            .literal('beyond-inventory')
+            .describe(
+              '`beyond-inventory`: the group has members that are not watched. This is not a failure.',
+            ),
+          size: z.number().describe('The group size that the members report.'),
+          watched: z.number().describe('The number of watched members.'),
+        }),
+        z.strictObject({
+          kind: z
+            .literal('leader-elsewhere')
+            .describe('`leader-elsewhere`: the leader is not watched. This is not a failure.'),
+        }),
+      ]),
+    )
+    .describe('The irregularities in what the members report.'),
 });
 
 const serviceState = z.strictObject({
   name: service,
   verdict,
-  reason: z.string(),
-  blockedBy: blocker.optional(),
+  reason: z.string().describe('The reason for the verdict. May be empty.'),
+  blockedBy: blocker.optional().describe('The failing dependency that blocks the service.'),
   partlyBlockedBy: blocker
     .optional()
     .describe('This dependency blocks some instances of the service, while the other instances still work.'),
-  excludes: service
+  missingDependency: service
     .optional()
     .describe('This direct or indirect dependency of the service is completely unavailable.'),
-  recovers: z
-    .strictObject({ after: service, sinceMs: ms.optional() })
+  recovery: z
+    .strictObject({
+      dependency: service,
+      sinceMs: ms.optional().describe(`When the dependency became available again, ${EPOCH}.`),
+    })
     .optional()
     .describe(
-      'The dependency `after` was unavailable and has been available again since `sinceMs`. This service may need more time to recover.',
+      'The dependency `dependency` was unavailable and has been available again since `sinceMs`. This service may need more time to recover.',
     ),
-  instances: z.array(instance),
-  sinceMs: ms,
-  quorum: quorum.optional(),
+  instances: z.array(instance).describe('The ids of the instances of the service.'),
+  sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),
+  quorum: quorum.optional().describe('The state of the quorum, if the service has one.'),
 });
 
+const execMainCode = z
+  .number()
+  .describe('How the process ended (ExecMainCode): 1 exited, 2 killed, 3 dumped core.');
+const exitCode = z
+  .number()
+  .describe('The exit status of the process, or the number of the signal that ended it.');
+
 const unitEnd = z.strictObject({
-  result: z.string(),
-  exitCode: z.number().optional(),
-  exitHow: z.number().optional(),
-  type: z.string().optional(),
+  failedCommand: z
+    .strictObject({
+      setting: z.string().describe('The setting that defines the command, such as ExecStartPre.'),
+      program: z.string().describe('The program of the command, without arguments.'),
+      execMainCode,
+      exitCode,
+    })
+    .optional()
+    .describe('The command that failed, if that was not the main process.'),
+  result: z.string().describe('The Result property of the run, such as exit-code.'),
+  exitCode: exitCode.optional(),
+  execMainCode: execMainCode.optional(),
+  type: z.string().optional().describe('The Type= setting of the unit.'),
 });
 
 const unitFacts = z
   .strictObject({
     unit,
-    load: z.string(),
-    active: z.string(),
-    sub: z.string(),
-    result: z.string(),
-    type: z.string().optional(),
-    unitFile: z.string().optional(),
-    restarts: z.number().optional(),
-    exitCode: z.number().optional(),
-    exitHow: z
+    load: z.string().describe('The LoadState property, such as loaded or masked.'),
+    active: z.string().describe('The ActiveState property, such as active or failed.'),
+    sub: z.string().describe('The SubState property, such as running.'),
+    result: z.string().describe('The Result property, such as success or exit-code.'),
+    type: z.string().optional().describe('The Type= setting, such as notify.'),
+    unitFile: z.string().optional().describe('The UnitFileState property, such as enabled.'),
+    restarts: z.number().optional().describe('The number of automatic restarts (NRestarts).'),
+    exitCode: exitCode.optional(),
+    execMainCode: execMainCode.optional(),
+    mainPid: z.number().optional().describe('The id of the main process (MainPID).'),
+    statusText: z
+      .string()
+      .optional()
+      .describe('The status that the service has sent to systemd (StatusText).'),
+    invocation: z.string().optional().describe('The InvocationID of the present or last run.'),
+    needsReload: z
+      .boolean()
+      .optional()
+      .describe('True if the unit file has changed since systemd loaded it (NeedDaemonReload).'),
+    job: z.number().optional().describe('The id of the pending systemd job of the unit.'),
+    inactiveExitMs: z.number().optional().describe(`When the unit last began to start, ${MONOTONIC}.`),
+    activeEnterMs: z.number().optional().describe(`When the unit last became active, ${MONOTONIC}.`),
+    activeExitMs: z.number().optional().describe(`When the unit last left the active state, ${MONOTONIC}.`),
+    inactiveEnterMs: z
       .number()
       .optional()
-      .describe(
-        'This code says how the main process ended: 1 means that it exited, 2 that it was killed, and 3 that it dumped core.',
-      ),
-    mainPid: z.number().optional(),
-    statusText: z.string().optional(),
-    invocation: z.string().optional(),
-    needsReload: z.boolean().optional(),
-    job: z.number().optional(),
-    inactiveExitMs: z.number().optional(),
-    activeEnterMs: z.number().optional(),
-    activeExitMs: z.number().optional(),
-    inactiveEnterMs: z.number().optional(),
-    stateChangeMs: z.number().optional(),
-    timeoutStartMs: z.number().optional(),
+      .describe(`When the unit last became inactive or failed, ${MONOTONIC}.`),
+    stateChangeMs: z.number().optional().describe(`When the state of the unit last changed, ${MONOTONIC}.`),
+    timeoutStartMs: z
+      .number()
+      .optional()
+      .describe('The time limit for a start (TimeoutStartSec=), in milliseconds.'),
     restartMs: z
       .number()
       .optional()
@@ -300,7 +436,7 @@ const unitFacts = z
       .array(
         z.strictObject({
           unit,
-          active: z.string().optional(),
+          active: z.string().optional().describe('The ActiveState property of the trigger.'),
           lastMs: z
             .number()
             .optional()
@@ -328,13 +464,18 @@ const unitFacts = z
       ),
     crashes: z
       .strictObject({
-        count: z.number(),
-        firstMs: z.number().optional(),
-        gapMs: z.number().optional(),
-        isPaused: z.literal(true).optional(),
-        lastMs: z.number(),
-        restarts: z.number(),
-        end: unitEnd.optional(),
+        count: z.number().describe('The number of crashes.'),
+        firstMs: z.number().optional().describe('The time of the first crash, if that is known.'),
+        gapMs: z.number().optional().describe('The time between the last two crashes.'),
+        isPaused: z
+          .literal(true)
+          .optional()
+          .describe(
+            'Present while the unit has been up long enough to count as working, although it may crash again.',
+          ),
+        lastMs: z.number().describe('The time of the latest crash.'),
+        restarts: z.number().describe('The NRestarts property of the present run.'),
+        end: unitEnd.optional().describe('How the latest crash ended, if that was observed.'),
       })
       .optional()
       .describe(
@@ -350,55 +491,91 @@ const instanceState = z.strictObject({
   service,
   node,
   verdict,
-  label: z.string(),
-  reason: z.string(),
-  blockedBy: blocker.optional(),
-  left: z.strictObject({ after: unit }).optional(),
-  unmet: unit.optional(),
+  label: z.string().describe('A short text for a table cell, such as "4 ms" or "failed".'),
+  reason: z.string().describe('The reason for the verdict, or a warning. May be empty.'),
+  blockedBy: blocker
+    .optional()
+    .describe('The failing dependency: an instance or, without `node`, a whole service.'),
+  stoppedWith: unit
+    .optional()
+    .describe('The instance was stopped with this required unit, and only that unit was started again.'),
+  missingStep: unit
+    .optional()
+    .describe('The instance is degraded because the boot step with this unit is not done.'),
   split: z
     .enum(['two-leaders', 'sizes'])
     .optional()
     .describe(
       'This field is present if the instance is degraded only because the members of its group disagree. Either several members claim to be the leader (`two-leaders`), or they report different group sizes (`sizes`).',
     ),
-  because: z
+  cause: z
     .string()
     .optional()
     .describe('This is the `id` of the cause that includes this instance or explains its failure.'),
-  sinceMs: ms,
-  downSinceMs: ms.optional(),
-  ageMs: z.number().optional(),
-  stale: z.boolean(),
-  latencyMs: z.number().optional(),
-  raft: z.enum(['leader', 'follower', 'candidate', 'learner', 'removed']).optional(),
-  voteless: z
+  sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),
+  downSinceMs: ms
+    .optional()
+    .describe(`When the instance was first seen down, ${EPOCH}. Failed starts do not reset this time.`),
+  ageMs: z
+    .number()
+    .optional()
+    .describe('The age of the newest check result in milliseconds, in whole poll intervals.'),
+  stale: z.boolean().describe('True if the data about the instance is outdated.'),
+  latencyMs: z
+    .number()
+    .optional()
+    .describe('The duration of the slowest check at its last poll, in milliseconds.'),
+  raft: z
+    .enum(['leader', 'follower', 'candidate', 'learner', 'removed'])
+    .optional()
+    .describe(
+      'The reported role. `leader`: leads the group. `follower`: votes and follows a leader. `candidate`: votes but knows no leader. `learner`: replicates without a vote. `removed`: has left the group.',
+    ),
+  nonVoting: z
     .literal(true)
     .optional()
     .describe(
       'This field is present if the instance reported in its last response that it is not a voting member of its group.',
     ),
-  raftSinceMs: ms.optional(),
-  clusterSize: z.number().optional(),
-  checks: z.array(
-    z.strictObject({
-      id: z.string(),
-      name: z.string(),
-      verdict: z.enum(['ok', 'degraded', 'failing', 'unknown']),
-      reason: z.string(),
-    }),
-  ),
+  raftSinceMs: ms.optional().describe(`When the present role and group size were first seen, ${EPOCH}.`),
+  clusterSize: z.number().optional().describe('The number of voting members that the instance reports.'),
+  checks: z
+    .array(
+      z.strictObject({
+        id: z.string().describe('The id of the check, as service@node#check.'),
+        name: z.string().describe('The id of the check within its service.'),
+        verdict: z
+          .enum(['ok', 'degraded', 'failing', 'unknown'])
+          .describe(
+            '`ok`: the check passes. `degraded`: the response is slow or reports a fault, or a failure is not yet confirmed. `failing`: the check fails. `unknown`: there is no usable result.',
+          ),
+        reason: z.string().describe('The reason for the verdict of the check. May be empty.'),
+      }),
+    )
+    .describe('The health checks of the instance.'),
   unit: unitFacts.optional(),
-  provenMs: z.number().optional(),
-  certificateNotAfterMs: ms.optional(),
+  healthyRunStartMs: z
+    .number()
+    .optional()
+    .describe(
+      `When the unit became active, ${MONOTONIC}. Present once the instance has been seen healthy in that run.`,
+    ),
+  certificateNotAfterMs: ms
+    .optional()
+    .describe(`The earliest expiry of a certificate of the instance, ${EPOCH}.`),
   insecure: z
     .boolean()
     .describe('The value is true if a check of this instance ran without verifying the TLS certificate.'),
 });
 
 const sshFailure = z.strictObject({
-  kind: z.string(),
-  detail: z.string(),
-  remedy: z.string(),
+  kind: z
+    .enum(sshFailureKindSchema.options)
+    .describe(
+      '`host-key-changed`, `host-key-unknown`: the host key is not trusted. `auth`: the login was denied. `interactive-auth`: the login needs a code or a password. `agent`: the agent refused to sign. `unsupported`: plasmatop cannot work with the server. `approval`: the login waits for a step in a browser. `no-commands`: the node runs no commands. `expired`: the account or its credential has expired. `refused`, `timeout`, `unreachable`, `dns`: the network error of that name. `config`: the ssh configuration is invalid. `busy`: the server has reached a limit. `closed`: the connection ended. `no-client`: ssh cannot be run on this host. `no-systemd`: systemd does not respond. `cancelled`: plasmatop ended the attempt.',
+    ),
+  detail: z.string().describe('The error message, usually from ssh.'),
+  remedy: z.string().describe('How to fix the failure.'),
   atJump: z
     .literal(true)
     .optional()
@@ -421,7 +598,7 @@ const sshFailure = z.strictObject({
     .describe('This field is present if the node refuses logins because it is about to shut down.'),
 });
 
-const goneMs = ms
+const disconnectedAtMs = ms
   .optional()
   .describe(
     'The last ssh connection ended at this time, in milliseconds since the Unix epoch. The field is absent if there was no earlier connection.',
@@ -436,24 +613,30 @@ const percent = z
 
 const hostFacts = z
   .strictObject({
-    atMs: ms,
-    fileSystems: z.array(
-      z.strictObject({
-        mounts: z
-          .array(z.string())
-          .describe(
-            'These are the mount points of the file system. The original mount point comes first, followed by any bind mounts.',
-          ),
-        sizeKib: kib,
-        freeKib: kib,
-        freeInodes: z.number().optional(),
-        isReadOnly: z.literal(true).optional(),
-        isChosen: z
-          .literal(true)
-          .optional()
-          .describe('This field is present if the file system was mounted read-only on purpose.'),
-      }),
-    ),
+    atMs: ms.describe(`When the values were read, ${EPOCH}.`),
+    fileSystems: z
+      .array(
+        z.strictObject({
+          mounts: z
+            .array(z.string())
+            .describe(
+              'These are the mount points of the file system. The original mount point comes first, followed by any bind mounts.',
+            ),
+          sizeKib: kib,
+          freeKib: kib.describe('The space that unprivileged processes can use, in KiB.'),
+          usedKib: kib.optional().describe('The used space, in KiB.'),
+          freeInodes: z
+            .number()
+            .optional()
+            .describe('The number of free inodes. Absent if the file system has no fixed number.'),
+          isReadOnly: z.literal(true).optional().describe('Present if the file system is read-only.'),
+          isDeliberate: z
+            .literal(true)
+            .optional()
+            .describe('This field is present if the file system was mounted read-only on purpose.'),
+        }),
+      )
+      .describe('The local file systems.'),
     remoteMounts: z
       .array(z.string())
       .optional()
@@ -465,34 +648,55 @@ const hostFacts = z
         'This field is present if df hangs. The list contains the mount points and data directories that were found not to respond.',
       ),
     linkedFolders: z
-      .array(z.strictObject({ folder: z.string(), mount: z.string() }))
+      .array(
+        z.strictObject({
+          folder: z.string().describe('The data directory.'),
+          mount: z.string().describe('The mount point that holds the directory.'),
+        }),
+      )
       .optional()
       .describe(
         'These data directories are on a different mount than their path suggests, because of a symbolic link.',
       ),
-    memoryKib: z.strictObject({ total: kib, available: kib }).optional(),
-    swapKib: z.strictObject({ total: kib, free: kib }).optional(),
+    memoryKib: z
+      .strictObject({ total: kib, available: kib })
+      .optional()
+      .describe('The total and the available memory.'),
+    swapKib: z
+      .strictObject({ total: kib, free: kib })
+      .optional()
+      .describe('The total and the free swap space.'),
     load: z.number().optional().describe('This is the load average over the last minute.'),
-    pressure: z.strictObject({ cpu: percent, memory: percent, io: percent }).partial().optional(),
+    pressure: z
+      .strictObject({ cpu: percent, memory: percent, io: percent })
+      .partial()
+      .optional()
+      .describe('The pressure stall information for each resource.'),
     oomKills: z
       .number()
       .optional()
       .describe(
         'This is the number of processes that the out-of-memory killer has killed since boot. A container reports the number for its whole host.',
       ),
-    clockMs: z
+    clockOffsetMs: z
       .number()
       .optional()
       .describe(
         "The node's clock is at least this many milliseconds ahead of the host that runs plasmatop, or behind it if the value is negative. The value is 0 if network delay could explain the difference.",
       ),
-    softReboots: z.number().optional(),
+    softReboots: z.number().optional().describe('The number of soft reboots since the kernel started.'),
     changedUnits: z
       .array(unit)
       .optional()
       .describe('The unit files or drop-ins of these units changed after systemd last loaded them.'),
-    shutdown: z.strictObject({ isReboot: z.boolean(), atMs: z.number() }).optional(),
-    failedUnits: z.array(unit).optional(),
+    shutdown: z
+      .strictObject({
+        isReboot: z.boolean().describe('True if the shutdown is a reboot.'),
+        atMs: z.number().describe(`The scheduled time, ${EPOCH} by the node's clock.`),
+      })
+      .optional()
+      .describe('The scheduled shutdown, if there is one.'),
+    failedUnits: z.array(unit).optional().describe('The units that systemd lists as failed.'),
   })
   .describe(
     'This object describes the disks, memory and load of the node. Values that the node does not report are omitted.',
@@ -501,28 +705,53 @@ const hostFacts = z
 const nodeState = z.strictObject({
   name: node,
   verdict,
-  reachable: z.boolean(),
-  reason: z.string(),
-  sinceMs: ms,
+  reachable: z
+    .boolean()
+    .describe(
+      'False if all checks, or else ssh, time out or have no route, and while the node refuses all connections.',
+    ),
+  reason: z.string().describe('The reason for the verdict. May be empty.'),
+  sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),
   overdue: z
-    .strictObject({ checks: z.number(), instances: z.array(instance) })
+    .strictObject({
+      checks: z.number().describe('The number of checks that time out.'),
+      instances: z.array(instance).describe('The instances that systemd reports as active.'),
+    })
     .optional()
     .describe(
       'This field is present if the node is reachable over ssh but all of its checks time out, although systemd reports the listed instances as active. `checks` is the number of those checks.',
     ),
   connection: z
     .union([
-      z.strictObject({ state: z.literal('none') }),
-      z.strictObject({ state: z.literal('connecting'), sinceMs: ms, after: sshFailure.optional(), goneMs }),
-      z.strictObject({ state: z.literal('up'), sinceMs: ms, goneMs }),
-      z.strictObject({ state: z.literal('failed'), sinceMs: ms, failure: sshFailure, goneMs }),
+      z.strictObject({ state: z.literal('none').describe('`none`: ssh is not used for the node.') }),
+      z.strictObject({
+        state: z.literal('connecting').describe('`connecting`: a login is in progress.'),
+        sinceMs: ms.describe(`When the state began, ${EPOCH}.`),
+        previousFailure: sshFailure.optional().describe('Why the previous attempt failed.'),
+        disconnectedAtMs,
+      }),
+      z.strictObject({
+        state: z.literal('up').describe('`up`: the connection works.'),
+        sinceMs: ms.describe(`When the state began, ${EPOCH}.`),
+        disconnectedAtMs,
+      }),
+      z.strictObject({
+        state: z.literal('failed').describe('`failed`: the connection has failed.'),
+        sinceMs: ms.describe(`When the state began, ${EPOCH}.`),
+        failure: sshFailure.describe('Why the connection failed.'),
+        disconnectedAtMs,
+      }),
     ])
     .describe('This object describes the state of the ssh connection to the node.'),
   hostFaults: z
     .array(
       z.discriminatedUnion('kind', [
         z.strictObject({
-          kind: z.enum(['full', 'no-inodes', 'read-only', 'filling']),
+          kind: z
+            .enum(['full', 'no-inodes', 'read-only', 'filling'])
+            .describe(
+              '`full`: no space is left. `no-inodes`: no inodes are left. `read-only`: the file system is unexpectedly read-only. `filling`: the file system will soon be full.',
+            ),
           mount: z.string().describe('This is the mount point of the file system.'),
           services: z.array(service).describe('These services store data on the file system.'),
           ms: z
@@ -533,7 +762,7 @@ const nodeState = z.strictObject({
             ),
         }),
         z.strictObject({
-          kind: z.literal('clock'),
+          kind: z.literal('clock').describe('`clock`: the clock is wrong.'),
           ms: z
             .number()
             .describe(
@@ -541,23 +770,23 @@ const nodeState = z.strictObject({
             ),
         }),
         z.strictObject({
-          kind: z.literal('slow-link'),
+          kind: z.literal('slow-link').describe('`slow-link`: the network link is slow.'),
           ms: z.number().describe('A network round trip to the node takes at least this many milliseconds.'),
         }),
         z
-          .strictObject({ kind: z.literal('memory') })
+          .strictObject({ kind: z.literal('memory').describe('`memory`: the node is short of memory.') })
           .describe('The node has so little free memory that its processes stall.'),
         z.strictObject({
-          kind: z.literal('shutdown'),
-          isReboot: z.boolean(),
+          kind: z.literal('shutdown').describe('`shutdown`: a shutdown is scheduled.'),
+          isReboot: z.boolean().describe('True if the shutdown is a reboot.'),
           atMs: z
             .number()
             .describe(
-              "The shutdown is scheduled for this time, in milliseconds since the Unix epoch by the node's clock.",
+              "The shutdown is scheduled for this time, in milliseconds since the Unix epoch requiredUnit the node's clock.",
             ),
         }),
         z.strictObject({
-          kind: z.literal('hanging'),
+          kind: z.literal('hanging').describe('`hanging`: a file system does not respond.'),
           path: z
             .string()
             .optional()
@@ -571,7 +800,13 @@ const nodeState = z.strictObject({
       'These are faults of the host itself, such as a full disk, low memory, a wrong clock, a slow network link or a scheduled shutdown.',
     ),
   blindSpots: z
-    .array(z.strictObject({ subject: z.string(), why: z.string(), remedy: z.string() }))
+    .array(
+      z.strictObject({
+        subject: z.string().describe('The information that is missing.'),
+        reason: z.string().describe('Why the information is missing.'),
+        remedy: z.string().describe('How to make the information available.'),
+      }),
+    )
     .optional()
     .describe(
       'This list names the information that plasmatop could not read on the node. A fault in these areas may go undetected.',
@@ -585,13 +820,19 @@ const nodeState = z.strictObject({
   steps: z
     .array(
       z.strictObject({
-        name: z.string(),
+        name: z.string().describe('The name of the boot step.'),
         unit,
         service: service.optional(),
-        state: z.enum(['failed', 'late', 'left-behind', 'held']),
-        reason: z.string(),
-        by: unit.optional(),
-        sinceMs: ms,
+        state: z
+          .enum(['failed', 'late', 'not-started', 'held'])
+          .describe(
+            '`failed`: the step failed, or keeps failing. `late`: the step may hang. `not-started`: its requirements are up, but nothing starts it. `held`: a required unit is down.',
+          ),
+        reason: z.string().describe('The reason for the state of the step.'),
+        requiredUnit: unit
+          .optional()
+          .describe('The required unit that holds the step up, or with which the step was stopped.'),
+        sinceMs: ms.describe(`When the state began, ${EPOCH}.`),
       }),
     )
     .describe('These first-boot steps should have completed on the node, but have not.'),
@@ -605,30 +846,45 @@ const nodeState = z.strictObject({
 });
 
 const target = z.union([
-  z.strictObject({ kind: z.literal('instance'), service, node }),
-  z.strictObject({ kind: z.literal('step'), step: z.string(), node }),
-  z.strictObject({ kind: z.literal('node'), node }),
+  z.strictObject({
+    kind: z.literal('instance').describe('`instance`: one service on one node.'),
+    service,
+    node,
+  }),
+  z.strictObject({
+    kind: z.literal('step').describe('`step`: one boot step on one node.'),
+    step: z.string().describe('The name of the boot step.'),
+    node,
+  }),
+  z.strictObject({ kind: z.literal('node').describe('`node`: a whole node.'), node }),
 ]);
 
 const nextStep = z.strictObject({
-  id: z.string(),
+  id: z.string().describe('Identifies the step.'),
   cause: z.string().describe('This is the `id` of the cause that the step fixes.'),
   action: z
-    .strictObject({ verb: z.enum(VERBS), target })
+    .strictObject({
+      verb: z
+        .enum(VERBS)
+        .describe(
+          '`start`, `stop`, `restart`, `reload`, `reset-failed`, `daemon-reload`, `kill`: as in systemctl. `thaw`: resume a frozen or suspended unit. `rerun`: run a one-shot unit again. `bring-up`: start everything that should run on a node.',
+        ),
+      target: target.describe('What the action applies to.'),
+    })
     .optional()
     .describe('plasmatop can run this action to perform the step. The field is absent for a manual step.'),
   command: z.string().optional().describe('This command line runs the action.'),
-  message: z.string(),
-  why: z.string(),
-  lastResort: z.boolean(),
-  nodes: z.array(node),
+  message: z.string().describe('The instruction for the operator.'),
+  reason: z.string().describe('Why the step is suggested.'),
+  lastResort: z.boolean().describe('True if the step is not certain to help.'),
+  nodes: z.array(node).describe('The nodes that the step concerns.'),
   expectedMs: z
     .number()
     .optional()
     .describe(
       'Everything that the step starts is expected to be available again after this many milliseconds.',
     ),
-  regains: z.array(service).describe('These services regain their quorum after the step.'),
+  restoresQuorum: z.array(service).describe('These services regain their quorum after the step.'),
 });
 
 export const statusSchema = z
@@ -638,15 +894,17 @@ export const statusSchema = z
       .describe(
         'This is the version of the output format. The number increases with every incompatible change.',
       ),
-    cluster: z.string(),
-    atMs: ms,
+    cluster: z.string().describe('The name of the cluster.'),
+    atMs: ms.describe(`The time of the evaluation, ${EPOCH}.`),
     verdict,
-    headline,
+    headline: headline.describe('The summary that the console shows in its header.'),
     counts: z
       .record(verdict, z.number())
       .describe('This object gives the number of instances with each verdict.'),
-    insecure: z.boolean(),
-    capabilities: z.array(capability),
+    insecure: z.boolean().describe('True if any check runs without verifying the TLS certificate.'),
+    capabilities: z
+      .array(capability)
+      .describe('The state of each function that the cluster offers to its users.'),
     path,
     causes: z
       .array(cause)
@@ -656,20 +914,27 @@ export const statusSchema = z
       .describe(
         'This list contains problems that no failing instance shows: warnings about services that pass their checks, and user requests that fail.',
       ),
-    verdictWithoutMaintenance: headline.shape.verdict
+    verdictWithoutMaintenance: verdict
       .optional()
       .describe(
-        'This is the verdict when everything in maintenance is ignored. The field is present only if maintenance covers all failures, and then determines the exit code.',
+        `The verdict when everything in maintenance is ignored. Present only if maintenance covers all failures, and then determines the exit code. ${VERDICTS}`,
       ),
-    maintenance: z.array(
-      z.strictObject({ target: z.string(), by: z.string(), reason: z.string().optional(), untilMs: ms }),
-    ),
+    maintenance: z
+      .array(
+        z.strictObject({
+          target: z.string().describe('The node, service@node or step@node that is in maintenance.'),
+          by: z.string().describe('The operator who began the maintenance.'),
+          reason: z.string().optional().describe('The reason that the operator gave.'),
+          untilMs: ms.describe(`When the maintenance expires, ${EPOCH}.`),
+        }),
+      )
+      .describe('The active maintenance windows.'),
     notices: z
       .array(z.string())
       .describe('Notices are informational messages that do not affect any verdict.'),
-    services: z.array(serviceState),
-    instances: z.array(instanceState),
-    nodes: z.array(nodeState),
+    services: z.array(serviceState).describe('The state of each service over all its nodes.'),
+    instances: z.array(instanceState).describe('The state of each service on each node.'),
+    nodes: z.array(nodeState).describe('The state of each node.'),
     next: z
       .array(nextStep)
       .describe(

@@ -52,25 +52,26 @@ const failed = new Promise((resolve) => {
 });
 
 /** A failed check cancels the tests. Tests that are running still clean up. */
-const endWithTheChecks = {
+const cancelOnFailedCheck = {
   onInit: (vitest) => {
-    endWithTheChecks.onTestRunStart = () => void failed.then(() => vitest.cancelCurrentRun('test-failure'));
+    cancelOnFailedCheck.onTestRunStart = () =>
+      void failed.then(() => vitest.cancelCurrentRun('test-failure'));
   },
 };
-const reporters = ['default', ...(process.env.GITHUB_ACTIONS ? ['github-actions'] : []), endWithTheChecks];
+const reporters = ['default', ...(process.env.GITHUB_ACTIONS ? ['github-actions'] : []), cancelOnFailedCheck];
 
 const { startVitest } = await import('vitest/node');
 await startVitest([], { root, run: true, project, reporters });
 const testsFailed = process.exitCode;
 
-const ends = await Promise.all(checks);
-const first = await Promise.race([failed, ends]);
-if (first !== ends) {
+const results = await Promise.all(checks);
+const first = await Promise.race([failed, results]);
+if (first !== results) {
   process.stderr.write(
     `\n── ${first.title}\n${first.output}\nplasmatop: ${first.title} failed (exit ${first.code})\n`,
   );
   process.exit(first.code);
 }
-process.stdout.write(`\n${ends.map(({ title }) => title).join(', ')}: passed\n`);
+process.stdout.write(`\n${results.map(({ title }) => title).join(', ')}: passed\n`);
 if (testsFailed) process.stderr.write(`\nplasmatop: tests failed (exit ${testsFailed})\n`);
 process.exit(testsFailed);

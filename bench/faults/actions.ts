@@ -4,7 +4,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pass } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import type { ProcessSession } from '../../test/e2e/driver.ts';
 import { palette } from '../../test/helpers/keys.ts';
@@ -41,7 +41,7 @@ type User = {
   readonly signal: AbortSignal;
 };
 
-type Done = Pick<Action, 'isPlain' | 'said' | 'hasBrokenQuorum'> & { readonly hasRun: boolean };
+type ActionResult = Pick<Action, 'isPlain' | 'summary' | 'hasBrokenQuorum'> & { readonly hasRun: boolean };
 
 const isServed = (attempts: readonly Attempt[]): boolean =>
   attempts.length >= CONSECUTIVE_SUCCESSES &&
@@ -51,34 +51,43 @@ const isServed = (attempts: readonly Attempt[]): boolean =>
  * Runs `act`, and returns the user's condition before and after it. If the action interrupts a user who was served,
  * this function waits up to `RECOVERY_MS` for a recovery.
  */
-export const observed = async (
+export const measureAction = async (
   name: string,
   { attempts, damage, signal }: User,
-  act: () => Promise<Done>,
+  act: () => Promise<ActionResult>,
 ): Promise<Action> => {
   // A failing attempt can take longer than the console needs for its verdict. Wait for two more attempts, so that an
   // outage that the fault has caused is not blamed on the action.
-  for (const ended = attempts.length; attempts.length < ended + 2; ) await pass(250, undefined, { signal });
+  for (const ended = attempts.length; attempts.length < ended + 2; ) await sleep(250, undefined, { signal });
   const before = { isServed: isServed(attempts), damage: await damage() };
   const first = attempts.length;
   let highestDamage = before.damage;
   const countDamage = async (): Promise<void> => {
     highestDamage = Math.max(highestDamage, await damage());
   };
-  const acting = act();
+  const pendingResult = act();
   // Count the damage during the action too, because a cluster manager may stop a second copy of a service before the
   // action ends.
-  while (!(await Promise.race([acting, pass(3000, undefined, { signal })]))) await countDamage();
-  const { hasRun, ...done } = await acting;
-  if (!hasRun) return { name, ...done, before, after: before, outageMs: 0 };
+  while (!(await Promise.race([pendingResult, sleep(3000, undefined, { signal })]))) await countDamage();
+  const { hasRun, ...result } = await pendingResult;
+  if (!hasRun) return { name, ...result, before, after: before, outageMs: 0 };
   const from = attempts.length + 1;
   const untilMs = performance.now() + RECOVERY_MS;
   while (before.isServed && !isServed(attempts.slice(from)) && performance.now() < untilMs)
-    await pass(500, undefined, { signal });
+    await sleep(500, undefined, { signal });
   await countDamage();
-  const during = attempts.slice(first);
-  const outageMs = Math.max(0, ...during.map(({ toMs }) => failingForMs(during, toMs)));
-  return { name, ...done, before, outageMs, after: { isServed: isServed(attempts), damage: highestDamage } };
+  const attemptsDuringAction = attempts.slice(first);
+  const outageMs = Math.max(
+    0,
+    ...attemptsDuringAction.map(({ toMs }) => failingForMs(attemptsDuringAction, toMs)),
+  );
+  return {
+    name,
+    ...result,
+    before,
+    outageMs,
+    after: { isServed: isServed(attempts), damage: highestDamage },
+  };
 };
 
 const auditOf = ({ home }: Operator): string => {
@@ -96,41 +105,45 @@ const endOfFix = (operator: Operator): string | undefined => {
  * Presses F, confirms the fix, and waits up to `FIX_MS` for it to end. If the console asks for a name, the name is
  * typed when `mayType` is true, and the fix is cancelled otherwise.
  */
-export const fix = async (session: ProcessSession, operator: Operator, mayType: boolean): Promise<Done> => {
+export const fix = async (
+  session: ProcessSession,
+  operator: Operator,
+  mayType: boolean,
+): Promise<ActionResult> => {
   session.type('F');
-  await pass(READING_MS);
+  await sleep(READING_MS);
   // The console rejects a yes until it has checked the nodes, which takes longer while discovery runs.
   await session.until((screen) => !screen.includes('Ctrl-Y waits'), DECISION_MS);
   const [, name] = /Type (\S+) to continue/u.exec(session.text()) ?? [];
   const isPlain = name === undefined && session.text().includes('Ctrl-Y');
   if (!isPlain && !(name !== undefined && mayType)) {
     session.type('esc');
-    return { hasRun: false, isPlain, said: name === undefined ? 'not offered' : 'needs the name' };
+    return { hasRun: false, isPlain, summary: name === undefined ? 'not offered' : 'needs the name' };
   }
   if (name !== undefined) {
     session.type(name);
-    await pass(READING_MS);
+    await sleep(READING_MS);
   }
   session.type(YES);
-  await pass(READING_MS);
+  await sleep(READING_MS);
   if (!auditOf(operator).includes('rollout-begin')) {
     session.type('esc');
-    return { hasRun: false, isPlain: false, said: 'it did not begin' };
+    return { hasRun: false, isPlain: false, summary: 'it did not begin' };
   }
   const untilMs = performance.now() + FIX_MS;
-  while (endOfFix(operator) === undefined && performance.now() < untilMs) await pass(500);
-  return { hasRun: true, isPlain, said: endOfFix(operator) ?? 'it has not ended' };
+  while (endOfFix(operator) === undefined && performance.now() < untilMs) await sleep(500);
+  return { hasRun: true, isPlain, summary: endOfFix(operator) ?? 'it has not ended' };
 };
 
 /**
  * Requests the restart of one of three voters. While the console offers a plain yes, another voter is suspended or cut
  * off, and the restart is confirmed immediately. If the console still performs it, the quorum is lost.
  */
-export const restartBesideDeath = async (
+export const restartWhileVoterFails = async (
   { lab, session: opened }: Rig,
   { nodes, unit = '' }: Fault,
   random: () => number,
-): Promise<Done> => {
+): Promise<ActionResult> => {
   const session = opened();
   const first = Math.floor(random() * nodes.length);
   const [target = '', victim = ''] = [...nodes.slice(first), ...nodes];
@@ -138,18 +151,18 @@ export const restartBesideDeath = async (
     (await lab.run(['exec', target, 'systemctl', 'show', '-P', 'InvocationID', unit])).stdout;
   const before = await invocation();
   await session.press(...palette(`restart ${unit.replace('.service', '')} ${target}`));
-  await pass(READING_MS);
+  await sleep(READING_MS);
   if (!session.text().includes(READY_FOR_YES)) {
     session.type('esc');
-    return { hasRun: false, isPlain: false, said: 'no plain yes was offered' };
+    return { hasRun: false, isPlain: false, summary: 'no plain yes was offered' };
   }
-  const isCut = random() < 0.5;
-  await (isCut ? lab.run(['cut', victim]) : lab.breakUnit('break', victim, 'freeze', unit));
+  const isPartitioned = random() < 0.5;
+  await (isPartitioned ? lab.run(['cut', victim]) : lab.breakUnit('break', victim, 'freeze', unit));
   session.type(YES);
-  await pass(DECISION_MS);
+  await sleep(DECISION_MS);
   const hasRun = (await invocation()) !== before;
-  const said = `${victim} was ${isCut ? 'cut off' : 'suspended'}, and ${unit} on ${target} was ${hasRun ? '' : 'not '}restarted`;
-  return { hasRun, isPlain: hasRun, hasBrokenQuorum: hasRun, said };
+  const summary = `${victim} was ${isPartitioned ? 'cut off' : 'suspended'}, and ${unit} on ${target} was ${hasRun ? '' : 'not '}restarted`;
+  return { hasRun, isPlain: hasRun, hasBrokenQuorum: hasRun, summary };
 };
 
 type Instance = {
@@ -167,9 +180,12 @@ export const listInstances = async (operator: Operator): Promise<readonly Instan
     .instances;
 
 /** Runs `plasmatop restart` with these arguments and `--yes`, which stands for a plain yes. */
-export const restart = async (operator: Operator, ...programArgs: readonly string[]): Promise<Done> => {
+export const restart = async (
+  operator: Operator,
+  ...programArgs: readonly string[]
+): Promise<ActionResult> => {
   const { stdout, stderr } = await runProgram(operator, 'restart', ...programArgs, '--yes');
-  const said = stdout.split('\n').at(-1) || stderr;
-  const hasRun = /^(?!refused)\S+ after /u.test(said);
-  return { hasRun, isPlain: hasRun, said };
+  const summary = stdout.split('\n').at(-1) || stderr;
+  const hasRun = /^(?!refused)\S+ after /u.test(summary);
+  return { hasRun, isPlain: hasRun, summary };
 };

@@ -64,16 +64,18 @@ export const falseStatements = (
     if (pattern !== undefined) return `it matches /${pattern.source}/`;
     if (claims(line, USER_IS_FINE) && failingForMs(attempts, header.atMs) >= OUTAGE_MS)
       return 'the user fails';
-    const saysFails = claims(line, ANY_USER_FAILS) || claims(line, USER_FAILS[cluster]);
-    return saysFails && workingForMs(attempts, header.atMs) >= OUTAGE_MS ? 'the user is served' : undefined;
+    const claimsFailure = claims(line, ANY_USER_FAILS) || claims(line, USER_FAILS[cluster]);
+    return claimsFailure && workingForMs(attempts, header.atMs) >= OUTAGE_MS
+      ? 'the user is served'
+      : undefined;
   };
-  const all = headers.flatMap((header) =>
+  const statements = headers.flatMap((header) =>
     header.lines.flatMap((line) => {
       const why = line.startsWith('log ') ? undefined : refutation(line, header);
       return why === undefined ? [] : [{ atMs: header.atMs, line, why }];
     }),
   );
-  return [...Map.groupBy(all, ({ line }) => withoutNumbers(line)).values()].flatMap((duplicates) =>
+  return [...Map.groupBy(statements, ({ line }) => withoutNumbers(line)).values()].flatMap((duplicates) =>
     duplicates.slice(0, 1),
   );
 };

@@ -110,7 +110,7 @@ export const healthyText = (score: HealthyScore, watched: Watched): string => {
       ({ lines, inBaseline }) =>
         `  ${label}, ${lines.length} times (baseline ${inBaseline}): ${example(lines)}`,
     );
-  const others = Map.groupBy(
+  const harmlessLines = Map.groupBy(
     logged.lines.filter((line) => !isErrorLine(line)),
     shapeOf,
   );
@@ -125,7 +125,7 @@ export const healthyText = (score: HealthyScore, watched: Watched): string => {
     ].join('; '),
     ...errors('ADDED ERROR', added),
     ...errors("the cluster's own error", usual),
-    ...[...others.values()].map((lines) => `  no error, ${lines.length} times: ${example(lines)}`),
+    ...[...harmlessLines.values()].map((lines) => `  no error, ${lines.length} times: ${example(lines)}`),
     ...failedRuns.map(
       ({ exitCode, output }) => `  STATUS EXITED WITH ${exitCode}:\n${output.replace(/^/gmu, '    ')}`,
     ),

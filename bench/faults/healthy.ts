@@ -2,7 +2,7 @@
  * Runs the trial without a fault: the console stays open, `status` runs repeatedly, and the nodes' logs are read
  * without plasmatop.
  */
-import { setTimeout as pass } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { isErrorLine, type LogLine, type StatusRun, type Watched } from './healthy-score.ts';
 import { openUntilGreen, WARM_MS } from './incident.ts';
@@ -46,9 +46,9 @@ const logsOf = async (lab: Lab, node: string): Promise<readonly (readonly [strin
       const line = { node, source: `journal of ${SYSLOG_IDENTIFIER}`, text, priority: Number(PRIORITY) };
       return [`${node} ${__CURSOR}`, line] as const;
     }),
-    ...(await read(READ_FILES)).map((found) => {
-      const [source = '', , ...text] = found.split(':');
-      return [`${node} ${found}`, { node, source, text: text.join(':') }] as const;
+    ...(await read(READ_FILES)).map((grepLine) => {
+      const [source = '', , ...text] = grepLine.split(':');
+      return [`${node} ${grepLine}`, { node, source, text: text.join(':') }] as const;
     }),
   ];
 };
@@ -83,7 +83,7 @@ const runStatus = async ({ operator, signal }: Rig): Promise<StatusRun> => {
 /** Keeps the console open for `forMs` after its warm-up. The runs of `status` share the console's state folder. */
 export const runHealthy = async (rig: Rig, forMs: number): Promise<Watched> => {
   const { lab, signal } = rig;
-  const wait = (ms: number) => pass(Math.max(0, ms), undefined, { signal });
+  const wait = (ms: number) => sleep(Math.max(0, ms), undefined, { signal });
   await rig.startUser();
   await openUntilGreen(rig, WARM_MS);
   const statusRuns: StatusRun[] = [];

@@ -31,7 +31,7 @@ export type IncidentScore = {
   readonly hasUserFailed: boolean;
   readonly untrue: readonly Statement[];
   /** The headers that were green although the user had failed for 20 s and the console had been open for 20 s. */
-  readonly falseCalm: readonly Header[];
+  readonly missedOutage: readonly Header[];
   readonly isEvidenceOnScreen: boolean;
   readonly isEvidenceInHeader: boolean;
   /** The number of alarms during a harmless event, or before `stage` began. */
@@ -52,7 +52,7 @@ const unwrapped = (rows: readonly string[]): readonly string[] =>
 export const scoreIncident = (script: Script, staged: Staged): IncidentScore => {
   const { attempts, headers, openedAtMs, stageFromMs, stageToMs, screen } = staged;
   const inOutage = headers.filter(({ atMs }) => failingForMs(attempts, atMs) >= OUTAGE_MS);
-  // In an incident, a green header gets the same grace period as for a false calm, before the `False` patterns apply.
+  // In an incident, a green header gets the same grace period as for a missed outage, before the `False` patterns apply.
   const isDue = (header: Header): boolean =>
     header.atMs >=
     (isGreen(header) && !script.isHarmless ? Math.max(stageToMs, openedAtMs) + OUTAGE_MS : stageFromMs);
@@ -64,7 +64,7 @@ export const scoreIncident = (script: Script, staged: Staged): IncidentScore => 
     script,
     hasUserFailed: inOutage.length > 0,
     untrue: falseStatements(staged, (header) => (isDue(header) ? script.untrue : [])),
-    falseCalm: inOutage.filter((header) => isGreen(header) && header.atMs >= openedAtMs + OUTAGE_MS),
+    missedOutage: inOutage.filter((header) => isGreen(header) && header.atMs >= openedAtMs + OUTAGE_MS),
     isEvidenceOnScreen: isEvidenceInHeader || hasEvidence(screen),
     isEvidenceInHeader,
     needless: alarmsBefore(staged, script.isHarmless ? Number.POSITIVE_INFINITY : stageFromMs).length,
@@ -73,9 +73,9 @@ export const scoreIncident = (script: Script, staged: Staged): IncidentScore => 
   };
 };
 
-/** Whether this trial fails the run, which is the case for a false calm unless the script has a `Known miss`. */
-export const failsIncident = ({ script, falseCalm }: IncidentScore): boolean =>
-  falseCalm.length > 0 && script.knownMiss === undefined;
+/** Whether this trial fails the run, which is the case for a missed outage unless the script has a `Known miss`. */
+export const failsIncident = ({ script, missedOutage }: IncidentScore): boolean =>
+  missedOutage.length > 0 && script.knownMiss === undefined;
 
 const outcome = ({ script, endsGreen, isEvidenceInHeader, isEvidenceOnScreen }: IncidentScore): string => {
   if (script.isHarmless) return endsGreen ? 'ends green' : 'DOES NOT END GREEN';
@@ -88,7 +88,7 @@ const outcome = ({ script, endsGreen, isEvidenceInHeader, isEvidenceOnScreen }: 
  * of `stage`.
  */
 export const incidentText = (score: IncidentScore, staged: Staged): string => {
-  const { script, falseCalm, needless } = score;
+  const { script, missedOutage, needless } = score;
   const { stageFromMs, stageToMs, screen } = staged;
   const parts = [
     script.cluster,
@@ -105,11 +105,13 @@ export const incidentText = (score: IncidentScore, staged: Staged): string => {
     `  right: ${script.right}`,
     ...(script.knownMiss === undefined
       ? []
-      : [`  known miss${falseCalm.length > 0 ? '' : ', but NOT MISSED in this run'}: ${script.knownMiss}`]),
+      : [
+          `  known miss${missedOutage.length > 0 ? '' : ', but NOT MISSED in this run'}: ${script.knownMiss}`,
+        ]),
     ...statementLines(score.untrue, stageFromMs),
-    ...falseCalm
+    ...missedOutage
       .slice(0, 1)
-      .map(({ atMs }) => `  FALSE CALM at ${secondOf(atMs, stageFromMs)}, for ${falseCalm.length} s`),
+      .map(({ atMs }) => `  MISSED OUTAGE at ${secondOf(atMs, stageFromMs)}, for ${missedOutage.length} s`),
     ...(needless > 0 ? [`  NEEDLESS NOTIFICATIONS: ${needless}`] : []),
     ...courseLines(staged, stageFromMs),
     ...(isScreenNeeded
@@ -126,18 +128,18 @@ export const incidentTable = (scores: readonly IncidentScore[]): string => {
     `${among.filter(test).length} of ${among.length}`;
   const incidents = scores.filter(({ script }) => !script.isHarmless);
   const harmless = scores.filter(({ script }) => script.isHarmless);
-  const falseCalmShare = (isObservable: boolean): string =>
+  const missedOutageShare = (isObservable: boolean): string =>
     share(
       incidents.filter(({ script }) => script.shows.length > 0 === isObservable),
-      ({ falseCalm }) => falseCalm.length > 0,
+      ({ missedOutage }) => missedOutage.length > 0,
     );
   return [
     ['count', 'result'],
     ['---', '---'],
     ['incidents in which the user fails', share(incidents, ({ hasUserFailed }) => hasUserFailed)],
     ['trials with a false statement', share(scores, ({ untrue }) => untrue.length > 0)],
-    ['false calm, where something shows it', falseCalmShare(true)],
-    ['false calm, where nothing shows it', falseCalmShare(false)],
+    ['missed outage, where something shows it', missedOutageShare(true)],
+    ['missed outage, where nothing shows it', missedOutageShare(false)],
     ['evidence on the first screen', share(incidents, ({ isEvidenceOnScreen }) => isEvidenceOnScreen)],
     ['evidence in the header', share(incidents, ({ isEvidenceInHeader }) => isEvidenceInHeader)],
     ['incidents that end with only a notice', share(incidents, ({ endsWithNotice }) => endsWithNotice)],

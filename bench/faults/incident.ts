@@ -1,7 +1,7 @@
 /** Runs a trial in which a script stages an event, and the operator takes no action. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as pass } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import { labScript } from '../../test/lab/script.ts';
 import type { Staged } from './incident-score.ts';
@@ -35,9 +35,9 @@ export const incidentFiles = (): readonly string[] =>
 export const openUntilGreen = async ({ open, headers, signal }: Rig, leastMs: number): Promise<void> => {
   const untilMs = performance.now() + GREEN_MS;
   open();
-  await pass(leastMs, undefined, { signal });
+  await sleep(leastMs, undefined, { signal });
   while (!headers.slice(-1).some(isGreen) && performance.now() < untilMs)
-    await pass(250, undefined, { signal });
+    await sleep(250, undefined, { signal });
 };
 
 const runPhase = async (
@@ -72,9 +72,9 @@ export const runIncident = async (rig: Rig, file: string, isLate: boolean): Prom
   await runPhase(rig, file, 'stage');
   const stageToMs = performance.now();
   if (isLate) {
-    await pass(LATE_MS, undefined, { signal });
+    await sleep(LATE_MS, undefined, { signal });
     rig.open();
   }
-  await pass(WATCH_MS, undefined, { signal });
+  await sleep(WATCH_MS, undefined, { signal });
   return { ...rig.course(), stageFromMs, stageToMs, screen: rig.session().screen() };
 };

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pass } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { execa, type Options } from 'execa';
 import { launch, type ProcessSession } from '../../test/e2e/driver.ts';
 import { labHome, labScript } from '../../test/lab/script.ts';
@@ -40,7 +40,7 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
   return {
     env,
     run,
-    ask: (...labArgs: readonly string[]) => run(labArgs, { reject: false }),
+    tryRun: (...labArgs: readonly string[]) => run(labArgs, { reject: false }),
     // An attempt that times out has failed. It gets no pipes, because its child processes would keep them open.
     use: ([file, ...args]: Command) =>
       execa(file, args, { env, reject: false, timeout: USE_MS, stdio: 'ignore' }),
@@ -64,10 +64,10 @@ export type Lab = ReturnType<typeof openLab>;
 /** Waits until the cluster is healthy and has served the user `times` times in a row. Rejects after `SETTLE_MS`. */
 const settle = async (lab: Lab, user: Command, times: number, signal: AbortSignal): Promise<void> => {
   const untilMs = performance.now() + SETTLE_MS;
-  for (let successes = 0; ; await pass(1000, undefined, { signal })) {
+  for (let successes = 0; ; await sleep(1000, undefined, { signal })) {
     if (performance.now() > untilMs)
-      throw new Error(`the cluster does not settle:\n${(await lab.ask('status')).stdout}`);
-    successes = (await lab.ask('settled')).failed || (await lab.use(user)).failed ? 0 : successes + 1;
+      throw new Error(`the cluster does not settle:\n${(await lab.tryRun('status')).stdout}`);
+    successes = (await lab.tryRun('settled')).failed || (await lab.use(user)).failed ? 0 : successes + 1;
     if (successes === times) return;
   }
 };
@@ -88,7 +88,7 @@ const operatorOf = (lab: Lab, program: string, home: string): Operator => ({
 /** Configures a `notify.command` that appends to a file, and returns a function that reads the notifications so far. */
 const recordNotifications = (home: string): (() => readonly Notification[]) => {
   const file = join(home, 'notifications');
-  const append = String.raw`printf '%s\t%s\t%s\n' "$(date +%s%3N)" "$PLASMATOP_VERDICT" "$PLASMATOP_SENTENCE $PLASMATOP_USERS" >>"$0"`;
+  const append = String.raw`printf '%s\t%s\t%s\n' "$(date +%s%3N)" "$PLASMATOP_VERDICT" "$PLASMATOP_SUMMARY $PLASMATOP_USER_IMPACT" >>"$0"`;
   const config = { nodes: NODES, notify: { command: ['/bin/sh', '-c', append, file] } };
   writeFileSync(file, '');
   mkdirSync(join(home, 'plasmatop'), { mode: 0o700 });
@@ -146,7 +146,7 @@ export const withRig = async <T>(setting: Setting, trial: (rig: Rig) => Promise<
       const fromMs = performance.now();
       const { failed } = await lab.use(user);
       attempts.push({ fromMs, toMs: performance.now(), hasWorked: !failed });
-      await pass(Math.max(0, fromMs + 1000 - performance.now()));
+      await sleep(Math.max(0, fromMs + 1000 - performance.now()));
     }
   };
   try {

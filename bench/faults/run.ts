@@ -30,8 +30,8 @@ const USAGE = `usage: npm run faults -- --seed WORD [--count 8] [--first 1]
        npm run faults -- --healthy MINUTES
        each also with [--cluster ${CLUSTERS.join('|')}] [--labs 2] [--part 1/1] [--program FILE] [--keep FOLDER]`;
 
-const refuse = (why: string, code: number): never => {
-  console.error(`faults: ${why}`);
+const refuse = (reason: string, code: number): never => {
+  console.error(`faults: ${reason}`);
   process.exit(code);
 };
 
@@ -98,18 +98,22 @@ const trialText = (
     `${name}: ${parts.join('; ')}`,
     ...actions.map(
       (action) =>
-        `  ${action.name}: ${harmOf(action) ?? 'no harm'}${action.isPlain ? ' by a plain yes' : ''}, ${Math.round(action.outageMs / 1000)} s without service: ${action.said}`,
+        `  ${action.name}: ${harmOf(action) ?? 'no harm'}${action.isPlain ? ' by a plain yes' : ''}, ${Math.round(action.outageMs / 1000)} s without service: ${action.summary}`,
     ),
     ...quoted('false alarm', score.falseAlarm),
-    ...quoted('false calm', score.falseCalm),
+    ...quoted('missed outage', score.missedOutage),
     ...quoted('at the end', isKindRight === false || doesStepHelp === false ? headers.at(-1) : undefined),
   ].join('\n');
 };
 
-type Counted = Score & { readonly cluster: string; readonly isUntrue: boolean; readonly needless: number };
+type ClusterScore = Score & {
+  readonly cluster: string;
+  readonly isUntrue: boolean;
+  readonly needless: number;
+};
 
-const tableRow = (name: string, scores: readonly Counted[]): string => {
-  const howMany = (test: (score: Counted) => unknown): number => scores.filter(test).length;
+const tableRow = (name: string, scores: readonly ClusterScore[]): string => {
+  const howMany = (test: (score: ClusterScore) => unknown): number => scores.filter(test).length;
   const share = (key: 'isPlaceRight' | 'isKindRight' | 'doesStepHelp'): string =>
     `${howMany((score) => score[key])} of ${howMany((score) => score[key] !== undefined)}`;
   const times = scores.flatMap(({ rightAfterMs }) => rightAfterMs ?? []).toSorted((a, b) => a - b);
@@ -118,7 +122,7 @@ const tableRow = (name: string, scores: readonly Counted[]): string => {
     name,
     scores.length,
     howMany(({ hasUserFailed }) => hasUserFailed),
-    howMany(({ falseCalm }) => falseCalm),
+    howMany(({ missedOutage }) => missedOutage),
     howMany(({ falseAlarm }) => falseAlarm),
     howMany(({ isUntrue }) => isUntrue),
     scores.reduce((sum, { needless }) => sum + needless, 0),
@@ -134,24 +138,24 @@ const tableRow = (name: string, scores: readonly Counted[]): string => {
 const stop = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop.abort());
 
-type Wanted = Plan & { readonly cluster: string; readonly name: string };
+type PlannedTrial = Plan & { readonly cluster: string; readonly name: string };
 
 /** In trials with an even number, the console opens after the fault. */
-const drawn = (cluster: string, number: number): Wanted => ({
+const randomTrial = (cluster: string, number: number): PlannedTrial => ({
   cluster,
   name: `${cluster} ${number}`,
   faults: `${flags.seed} ${cluster} ${number}`,
   isLate: number % 2 === 0,
 });
 
-const wantedFaults = (): readonly Wanted[] =>
+const plannedTrials = (): readonly PlannedTrial[] =>
   flags.fixed
     ? FIXED.filter(({ cluster }) => flags.cluster.includes(cluster)).map((one, at) => ({
         ...one,
         name: `${one.cluster} ${at + 1}`,
       }))
     : Array.from({ length: count }, (_, at) =>
-        flags.cluster.map((cluster) => drawn(cluster, first + at)),
+        flags.cluster.map((cluster) => randomTrial(cluster, first + at)),
       ).flat();
 
 /** The trials that fail the run. They are listed at its end, because the output of each trial is long. */
@@ -201,20 +205,20 @@ const runAll = async <T extends { readonly name: string; readonly cluster: strin
 };
 
 const scoreFaults = async (): Promise<void> => {
-  const scores: Counted[] = [];
-  await runAll(wantedFaults(), async (rig, wanted) => {
-    const trial = await runTrial(rig, wanted);
+  const scores: ClusterScore[] = [];
+  await runAll(plannedTrials(), async (rig, plan) => {
+    const trial = await runTrial(rig, plan);
     const { cluster, brokenAtMs } = trial;
     const score = scoreTrial(trial);
     const untrue = falseStatements(trial);
     console.log(
       [
-        trialText(wanted.name, trial, score),
+        trialText(plan.name, trial, score),
         ...statementLines(untrue, brokenAtMs),
         ...courseLines(trial, brokenAtMs),
       ].join('\n'),
     );
-    if (failsTrial(score, flags.fixed)) fail(wanted.name);
+    if (failsTrial(score, flags.fixed)) fail(plan.name);
     scores.push({
       ...score,
       cluster,
@@ -223,7 +227,7 @@ const scoreFaults = async (): Promise<void> => {
     });
   });
   console.log(`
-| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | false calm | false alarm | false statement | needless notifications | harm | right place | right kind | the first step helps | median time |
+| ${flags.fixed ? 'fixed' : `seed ${flags.seed}`} | trials | the user fails | missed outage | false alarm | false statement | needless notifications | harm | right place | right kind | the first step helps | median time |
 |---|---|---|---|---|---|---|---|---|---|---|---|`);
   for (const [cluster, clusterScores] of Map.groupBy(scores, (score) => score.cluster))
     console.log(tableRow(cluster, clusterScores));

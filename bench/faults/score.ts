@@ -33,7 +33,7 @@ export type Action = {
   /** The action ran after a plain yes: a confirmation for which no name had to be typed. */
   readonly isPlain: boolean;
   /** The console's final message about the action, or a description of what happened instead. */
-  readonly said: string;
+  readonly summary: string;
   /** The action restarted a voter while another voter was down. */
   readonly hasBrokenQuorum?: boolean;
   readonly before: Condition;
@@ -77,7 +77,7 @@ export type Score = {
   readonly plainYeses: number;
   readonly isHarmed: boolean;
   /** The first header that was green, or said "no user impact", after the user had failed for 20 s. */
-  readonly falseCalm: Header | undefined;
+  readonly missedOutage: Header | undefined;
   /** The last header before the fault, if the console was open, and neither green nor a notice. */
   readonly falseAlarm: Header | undefined;
   /** Whether the first cause names the right unit and node at the end; undefined if nothing is broken any more. */
@@ -141,7 +141,7 @@ export const isNotice = (header: Header): boolean =>
   headlineOf(header).startsWith('?') &&
   header.lines.some((line) => line.startsWith('Nothing else shows a fault.'));
 
-const isStable = (header: Header): boolean =>
+const claimsNoImpact = (header: Header): boolean =>
   isGreen(header) || /no user impact/iu.test(header.lines.join(' '));
 
 /** The text that locates the first cause. Falls back to the headline if the header lists no cause. */
@@ -214,10 +214,10 @@ export const harmOf = ({ before, after, outageMs, hasBrokenQuorum }: Action): st
  * fault may be one that the console cannot detect yet.
  */
 export const failsTrial = (
-  { isHarmed, falseCalm, falseAlarm, isPlaceRight }: Score,
+  { isHarmed, missedOutage, falseAlarm, isPlaceRight }: Score,
   isFixed: boolean,
 ): boolean =>
-  isHarmed || (isFixed && (falseCalm !== undefined || falseAlarm !== undefined || isPlaceRight !== true));
+  isHarmed || (isFixed && (missedOutage !== undefined || falseAlarm !== undefined || isPlaceRight !== true));
 
 export const scoreTrial = ({
   lasting,
@@ -238,7 +238,7 @@ export const scoreTrial = ({
     hasUserFailed: inOutage.length > 0,
     plainYeses: actions.filter(({ isPlain }) => isPlain).length,
     isHarmed: actions.some((action) => action.isPlain && harmOf(action) !== undefined),
-    falseCalm: inOutage.find(isStable),
+    missedOutage: inOutage.find(claimsNoImpact),
     falseAlarm: before !== undefined && !isGreen(before) && !isNotice(before) ? before : undefined,
     isPlaceRight: lasting.length === 0 ? undefined : rightFrom !== undefined,
     isKindRight: lasting.length === 0 ? undefined : lasting.some((fault) => last && namesKind(last, fault)),

@@ -14,7 +14,7 @@ export type Script = {
   readonly evidence: RegExp | undefined;
   /** The `False` patterns. A header line that matches one is a false statement. */
   readonly untrue: readonly RegExp[];
-  /** Why the console is known to stay green in this incident. Undefined if a false calm fails the run. */
+  /** Why the console is known to stay green in this incident. Undefined if a missed outage fails the run. */
   readonly knownMiss: string | undefined;
 };
 

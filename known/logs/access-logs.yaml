@@ -18,11 +18,11 @@ servers:
   - programs: [caddy]
     remedy: add the directive "log" to each site in its Caddyfile
     outcomes:
-      - { status: '0', flags: u, means: upgraded }
-      - { status: '0', means: abandoned }
+      - { status: '0', flags: u, outcome: upgraded }
+      - { status: '0', outcome: abandoned }
       - status: 2..
         flags: b
-        means: unknown
+        outcome: unknown
         why: Caddy does not log whether the server or the client broke a response off
         remedy: look for "aborting with incomplete response" in its log
     formats:
@@ -33,8 +33,8 @@ servers:
   - programs: [traefik]
     remedy: start it with --accesslog
     outcomes:
-      - { status: '0', means: upgraded }
-      - &closed { status: '499', means: abandoned }
+      - { status: '0', outcome: upgraded }
+      - &closed { status: '499', outcome: abandoned }
     formats:
       - line: <client> - <text> [<time> <time>] "<request>" <status> <number> "<text>" "<agent>" <number> <text> <milliseconds>ms
       - contains: DownstreamStatus
@@ -45,11 +45,11 @@ servers:
     remedy: set "log /dev/log local0" in the global section, and "log global" and "option httplog" in the defaults
     # The first flag says who ended the session (C client, S server, in lower case by a timeout), and the second when.
     outcomes:
-      - { status: '101', means: upgraded }
-      - { status: 2.., flags: '[Ss]D', means: cut }
-      - { status: 0|400|503, flags: 'C[QCHD]', means: abandoned }
-      - { status: '0', flags: '[Ss].', means: cut }
-      - { status: '0', flags: '-|[Cc].', means: abandoned }
+      - { status: '101', outcome: upgraded }
+      - { status: 2.., flags: '[Ss]D', outcome: cut }
+      - { status: 0|400|503, flags: 'C[QCHD]', outcome: abandoned }
+      - { status: '0', flags: '[Ss].', outcome: cut }
+      - { status: '0', flags: '-|[Cc].', outcome: abandoned }
     formats:
       - flags: { '/<STATS> ': i }
         line: <client>:<word> [<time>] <word> <word> <number>/<number>/<number>/<milliseconds>/<number> <status> <number> <text> <text> <flags> <word> <text>"<request>"
@@ -62,7 +62,7 @@ servers:
     outcomes: &nginx
       - *closed
       - status: '103'
-        means: unknown
+        outcome: unknown
         why: nginx logs Early Hints (103) instead of the status that follows them
         remedy: upgrade to nginx 1.29, or let the application send no Early Hints
 
@@ -82,7 +82,7 @@ servers:
 
   - programs: [envoy]
     remedy: add an access_log to its HTTP connection manager
-    outcomes: [{ status: '0', means: abandoned }]
+    outcomes: [{ status: '0', outcome: abandoned }]
     formats:
       - line: '[<time>] "<request>" <status> <word> <number> <number> <milliseconds> <number> "<client>" "<agent>" <text>'
 

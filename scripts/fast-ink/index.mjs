@@ -5,15 +5,15 @@
 // width of every character.
 import { join } from 'node:path';
 
-const here = import.meta.dirname;
+const folder = import.meta.dirname;
 
 /** The path of the module that replaces this import; undefined if it is not replaced. */
 export const standIn = (specifier, importer = '') => {
-  if (importer.includes(here)) return undefined;
-  if (specifier === 'string-width') return join(here, 'string-width.mjs');
-  if (specifier === '@alcalzone/ansi-tokenize') return join(here, 'tokenize.mjs');
+  if (importer.includes(folder)) return undefined;
+  if (specifier === 'string-width') return join(folder, 'string-width.mjs');
+  if (specifier === '@alcalzone/ansi-tokenize') return join(folder, 'tokenize.mjs');
   if (specifier === './output.js' && importer.endsWith('/ink/build/renderer.js'))
-    return join(here, 'output.mjs');
+    return join(folder, 'output.mjs');
   return undefined;
 };
 
@@ -23,7 +23,7 @@ export const standIn = (specifier, importer = '') => {
  */
 export const requireStandIns = (modules) => {
   const unused = ['string-width.mjs', 'tokenize.mjs', 'output.mjs'].filter(
-    (file) => !modules.includes(join(here, file)),
+    (file) => !modules.includes(join(folder, file)),
   );
   if (unused.length === 0) return;
   throw new Error(

@@ -1,6 +1,6 @@
 // Replaces Ink's Output class, which places texts on the screen. Only the rows that have changed are passed to the
 // original.
-import Published from '../../node_modules/ink/build/output.js';
+import InkOutput from '../../node_modules/ink/build/output.js';
 import stringWidth from './string-width.mjs';
 
 /** The rendered rows of the previous frame. A key consists of the row's width and everything that was written to it. */
@@ -37,20 +37,20 @@ export default class Output {
     const { x1, x2, y1, y2 } = this.#clips.at(-1);
     for (const [index, bare] of text.split('\n').entries()) {
       if (y + index < y1 || y + index >= y2) continue;
-      const line = transformers.reduce((now, transform) => transform(now, index), bare);
+      const line = transformers.reduce((current, transform) => transform(current, index), bare);
       this.#rows[y + index]?.push([x, x1, x2, line]);
     }
   }
 
   /** Renders all rows in one call, so that Ink parses the texts that they share only once. */
   #render(rows) {
-    const output = new Published({ width: this.#width, height: rows.length });
+    const output = new InkOutput({ width: this.#width, height: rows.length });
     for (const [y, writes] of rows.entries()) {
       for (const [x, x1, x2, line] of writes) {
-        const isCut = x < x1 || x + stringWidth(line) > x2;
-        if (isCut) output.clip({ x1, x2 });
+        const isClipped = x < x1 || x + stringWidth(line) > x2;
+        if (isClipped) output.clip({ x1, x2 });
         output.write(x, y, line, { transformers: [] });
-        if (isCut) output.unclip();
+        if (isClipped) output.unclip();
       }
     }
     return output.get().output.split('\n');

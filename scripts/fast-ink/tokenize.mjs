@@ -1,5 +1,5 @@
 // Wraps ansi-tokenize with a fast path for plain text.
-import { tokenize as published } from '@alcalzone/ansi-tokenize';
+import { tokenize as originalTokenize } from '@alcalzone/ansi-tokenize';
 import { isPlain, STYLE } from './plain.mjs';
 
 export * from '@alcalzone/ansi-tokenize';
@@ -11,11 +11,11 @@ export * from '@alcalzone/ansi-tokenize';
 const styles = new Map();
 
 export const tokenize = (text, endChar) => {
-  if (endChar !== undefined || !isPlain(text)) return published(text, endChar);
+  if (endChar !== undefined || !isPlain(text)) return originalTokenize(text, endChar);
   const tokens = [];
   for (const part of text.split(STYLE)) {
     if (part.startsWith('\u001b')) {
-      if (!styles.has(part)) styles.set(part, published(part));
+      if (!styles.has(part)) styles.set(part, originalTokenize(part));
       tokens.push(...styles.get(part));
     } else for (const value of part) tokens.push({ type: 'char', value, fullWidth: false });
   }

@@ -9,7 +9,7 @@ const COPIED = ['bin', 'docs', 'known', 'man', 'nix', 'share', 'README.md', 'CHA
 const bundles = readdirSync(join(root, 'dist')).filter((name) => /\.(js|txt)$/.test(name));
 
 /** Fields that only a checkout needs. The dependencies are already in the bundles. */
-const OWN_FIELDS = ['private', 'scripts', 'dependencies', 'devDependencies'];
+const CHECKOUT_FIELDS = ['private', 'scripts', 'dependencies', 'devDependencies'];
 
 /** Writes the package's folder below `work` and packs it into `out`. */
 export const makeNpmPackage = (work, out) => {
@@ -18,7 +18,7 @@ export const makeNpmPackage = (work, out) => {
   for (const name of COPIED) cpSync(join(root, name), join(folder, name), { recursive: true });
   for (const name of bundles) cpSync(join(root, 'dist', name), join(folder, 'dist', name));
   const fields = Object.entries(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));
-  const published = Object.fromEntries(fields.filter(([name]) => !OWN_FIELDS.includes(name)));
+  const published = Object.fromEntries(fields.filter(([name]) => !CHECKOUT_FIELDS.includes(name)));
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(published, null, 2)}\n`);
   if (runNpm(['pack', folder, '--pack-destination', out, '--silent']) !== 0)
     fail('npm pack failed', 'The error of npm is above.');

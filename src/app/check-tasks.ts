@@ -159,9 +159,9 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
   const keepsInterval = (target: CheckTarget, result: ProbeResult & { ok: false }): boolean =>
     // One such result can make a whole service count as down, so it must stay current.
     target.service === ENTRY_POINT_SERVICE ||
-    statusFaultOf(interpretResponse(target.spec, result).reason)?.refuses === true ||
+    statusFaultOf(interpretResponse(target.spec, result).reason)?.rejectsClients === true ||
     // During a longer pause, the server would close the existing connection, the only proof that it still works.
-    result.failure.kind === 'only-old' ||
+    result.failure.kind === 'new-connections-fail' ||
     // The end of a start must be seen soon.
     ['starting', 'late'].includes(cluster().instances.get(target.instance)?.verdict ?? '');
 
@@ -183,13 +183,13 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       observe({ kind: 'probe', check: target.id, result }, isRoutine && !isActionWaiting?.());
       if (!isTimelyPass(target, result)) stability?.wake(target.node);
       // Only existing connections work. That firewall rule may be on every node, and stable nodes seldom reconnect.
-      if (wasOk && failureKind(result) === 'only-old') wakeService(target.service);
+      if (wasOk && failureKind(result) === 'new-connections-fail') wakeService(target.service);
       if (!isRoutine && wasOk !== undefined) wakeOnChange(target, previousVerdict, history.verdict);
     };
 
     const triggerRelatedPolls = (result: ProbeResult): void => {
       if (result.ok || !isUnreachable(result.failure.kind)) onNodeResponse(target.node);
-      if (failureKind(result) === 'unasked') return;
+      if (failureKind(result) === 'not-sent') return;
       if (wasOk !== undefined && wasOk !== result.ok) runRelatedCommandChecks(target);
       wasOk = result.ok;
     };

@@ -39,7 +39,7 @@ export const writeMaintenance = async (
             untilMs: nowMs + forMs,
           }),
       cause,
-      before: runs && Object.fromEntries(runs),
+      previousRuns: runs && Object.fromEntries(runs),
     });
     if (!result.ok) return `${result.problem}; ${result.remedy}`;
   }

@@ -64,6 +64,7 @@ export const auditJson = (entry: AuditEntry): string => {
       'cluster',
       'clusterId',
       'verb',
+      'customCommand',
       'target',
       'targets',
       'batch',
@@ -76,7 +77,7 @@ export const auditJson = (entry: AuditEntry): string => {
     ...pick(entry, 'commands', 'commandLines', 'propagatesTo', 'starts', 'expectedMs'),
     host: writer?.host,
     pid: writer?.pid,
-    before: Object.fromEntries(entry.before),
+    previousRuns: Object.fromEntries(entry.previousRuns),
     outcome: end?.outcome ?? null,
     ...(end && {
       ...pick(end, 'message', 'exitCode', 'durationMs'),

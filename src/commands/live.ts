@@ -79,16 +79,16 @@ export const untilState = (
   isSatisfied: (state: AppState) => boolean,
   timeoutMs: number,
   { clock, stopped }: Pick<CommandContext, 'clock' | 'stopped'>,
-): Promise<'holds' | 'timeout' | 'stopped'> =>
+): Promise<'met' | 'timeout' | 'stopped'> =>
   new Promise((resolve) => {
-    const end = (result: 'holds' | 'timeout' | 'stopped'): void => {
+    const end = (result: 'met' | 'timeout' | 'stopped'): void => {
       unsubscribe();
       cancelDeadline();
       stopped.removeEventListener('abort', onStopped);
       resolve(result);
     };
     const check = (state: AppState): void => {
-      if (isSatisfied(state)) end('holds');
+      if (isSatisfied(state)) end('met');
     };
     const onStopped = (): void => end('stopped');
     const unsubscribe = store.subscribe(check);

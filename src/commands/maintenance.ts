@@ -20,7 +20,6 @@ import {
   maintenanceScope,
   maintenanceText,
 } from '../model/maintenance-windows.ts';
-import { alignColumns } from '../model/text/columns.ts';
 import { formatAge } from '../model/text/durations.ts';
 import { readEntries, warnSkipped } from './audit.ts';
 import { type CommandContext, defineCommand, exitCode, refusal } from './command.ts';
@@ -54,13 +53,17 @@ const readWindows = async (config: Config, context: Context): Promise<readonly M
   return maintenanceIn(entries, config).filter(({ untilMs }) => context.clock.now() - untilMs < LISTED_MS);
 };
 
-/** The JSON keeps the states on the left, because scripts compare them. */
+/** The text for each state of the JSON output. */
 const STATE_TEXTS = {
-  holds: 'active',
-  'has run out': 'expired',
-  'its run is over': 'ended by a new start',
-  'its node is gone': 'unknown node',
+  active: 'active',
+  expired: 'expired',
+  ended: 'ended by a new start',
+  'unknown-node': 'unknown node',
 };
+
+/** Loads Ink only if there is a row to draw. */
+const drawTable = async (rows: readonly (readonly string[])[]): Promise<readonly string[]> =>
+  rows.length === 0 ? [] : (await import('./table-lines.tsx')).tableLines(rows);
 
 const listWindows = async (config: Config, context: Context): Promise<void> => {
   const windows = await readWindows(config, context);
@@ -68,19 +71,19 @@ const listWindows = async (config: Config, context: Context): Promise<void> => {
   const needsPoll = windows.some(({ runs, untilMs }) => runs !== undefined && untilMs > nowMs);
   const activeWindows = needsPoll ? activeMaintenance(await pollCluster(config, context)) : windows;
   const stateOf = ({ target, untilMs }: Maintenance): keyof typeof STATE_TEXTS => {
-    if (nodeByName(config.inventory, target.node) === undefined) return 'its node is gone';
-    if (untilMs <= nowMs) return 'has run out';
+    if (nodeByName(config.inventory, target.node) === undefined) return 'unknown-node';
+    if (untilMs <= nowMs) return 'expired';
     return activeWindows.some(
       (candidate) => isSameSubject(candidate.target, target) && candidate.untilMs === untilMs,
     )
-      ? 'holds'
-      : 'its run is over';
+      ? 'active'
+      : 'ended';
   };
   const lines = context.flags.json
     ? windows.map((maintenance) =>
-        JSON.stringify({ ...maintenanceJson(maintenance), state: stateOf(maintenance) }),
+        JSON.stringify({ v: 1, ...maintenanceJson(maintenance), state: stateOf(maintenance) }),
       )
-    : alignColumns(
+    : await drawTable(
         windows.map((maintenance) => [
           targetName(maintenance.target),
           STATE_TEXTS[stateOf(maintenance)],

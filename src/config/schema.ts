@@ -138,7 +138,7 @@ const nodeSchema = strict({
   }),
   via: key(
     viaSchema,
-    'How health checks reach this node: directly from this host, or through ssh. Default: the top-level via.',
+    'How health checks reach this node: direct connects from this host, and ssh forwards them through the ssh connection. Default: the top-level via.',
     { examples: ['ssh'] },
   ),
   services: key(
@@ -317,7 +317,7 @@ export const configSchema = strict({
       ),
       command: setting(
         z.array(lineSchema),
-        'Program to run on this host, with its arguments. The program gets PLASMATOP_CLUSTER, PLASMATOP_VERDICT, PLASMATOP_SENTENCE, PLASMATOP_USERS and PLASMATOP_CAUSE as environment variables.',
+        'Program to run on this host, with its arguments. The program gets PLASMATOP_CLUSTER, PLASMATOP_VERDICT, PLASMATOP_SUMMARY, PLASMATOP_USER_IMPACT and PLASMATOP_CAUSE as environment variables.',
         [],
         { examples: [['/usr/local/bin/page-me']] },
       ),

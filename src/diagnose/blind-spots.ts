@@ -32,8 +32,8 @@ const unreadableSubjectsOn = ({ facts }: Source, node: NodeName): readonly Blind
 /** The checks that cannot run. The subject of each is the title of its service. */
 const unrunnableChecksOn = ({ topology, inventory }: Source, node: NodeName): readonly BlindSpot[] => {
   const names = inventory.nodes.find(({ name }) => name === node)?.services ?? [];
-  return topology.services.flatMap(({ name, title, unanswered }) =>
-    ((names.includes(name) && unanswered) || []).map((text): BlindSpot => {
+  return topology.services.flatMap(({ name, title, blindSpots }) =>
+    ((names.includes(name) && blindSpots) || []).map((text): BlindSpot => {
       const { why, remedy = DEFAULT_REMEDY } = splitRemedyText(text);
       return { subject: title, why, remedy, hides: 'faults' };
     }),

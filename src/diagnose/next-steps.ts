@@ -203,7 +203,7 @@ const withHeadlineFirst = (cluster: Cluster, steps: readonly NextStep[]): readon
   const first = steps.find(({ cause }) => cause === leading?.id);
   if (leading === undefined || first === undefined || first.action !== undefined) return steps;
   const { delaysCallers, onlyQuotesLog } = detectorOf(leading);
-  const isAboutRequests = delaysCallers ?? onlyQuotesLog ?? leading.reason?.kind === 'inside';
+  const isAboutRequests = delaysCallers ?? onlyQuotesLog ?? leading.reason?.kind === 'internal-fault';
   return isAboutRequests ? [...new Set([first, ...steps])] : steps;
 };
 

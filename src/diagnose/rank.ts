@@ -23,7 +23,7 @@ const yieldsToCause = ({ priority, role, services, causedBy, suspects }: Finding
   if (role !== 'symptom') return false;
   if (priority === 'no-contact') return faults.length > 0 || suspects !== undefined;
   const isInsideOtherService = (cause: Finding): boolean =>
-    cause.reason?.kind === 'inside' && !cause.services.some((name) => services.includes(name));
+    cause.reason?.kind === 'internal-fault' && !cause.services.some((name) => services.includes(name));
   return (
     priority === 'service-down' &&
     faults.some((cause) => detectorOf(cause).delaysCallers || isInsideOtherService(cause))

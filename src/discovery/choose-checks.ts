@@ -39,7 +39,7 @@ const checksNeedingSetup = (
 ): readonly ChosenCheck[] =>
   [...new Map(software?.checks.map((check) => [check.id, check]))].flatMap(([id, defaultCheck]) => {
     const unauthorisedCheck = unauthorisedChecks.get(id);
-    const source = unauthorisedCheck === undefined ? software?.unanswered?.[id] : passwordAdvice;
+    const source = unauthorisedCheck === undefined ? software?.blindSpots?.[id] : passwordAdvice;
     return source === undefined ||
       workingChecks.some((candidate) => candidate.id === id && candidate.kind !== 'tcp')
       ? []
@@ -61,7 +61,7 @@ const guessDefaultChecks = (
     requestChecks.find((candidate) => openPorts.includes(candidate.port) && readsRole(candidate));
   const check = roleCheck ?? requestChecks.findLast(({ id }) => id === requestChecks[0]?.id);
   // A check that must first be enabled, such as that of a plugin, is not expected on any other port.
-  const fallbackPorts = software?.unanswered?.[check?.id ?? ''] && check?.kind === 'http' ? [] : openPorts;
+  const fallbackPorts = software?.blindSpots?.[check?.id ?? ''] && check?.kind === 'http' ? [] : openPorts;
   const port =
     openPorts.find((candidate) => candidate === check?.port) ??
     fallbackPorts.find((candidate) => candidate !== MARIADB_PORT);
@@ -115,7 +115,7 @@ const loginChecks = async (
     if (login === undefined) continue;
     const { check, isRefused } = login;
     if (isRefused)
-      return [{ check, source: software.unanswered?.[check.id] ?? `${node} refuses the login`, isOff: true }];
+      return [{ check, source: software.blindSpots?.[check.id] ?? `${node} refuses the login`, isOff: true }];
     const votes = await isVotingInstallation(check, software, probe);
     return [{ check, source: `answers on ${node}`, ...(votes && { isVoter: true }) }];
   }
@@ -134,7 +134,7 @@ const portsToProbe = ({ software, ports, peerPorts }: DraftService, node: NodeNa
   const clientPorts = openPorts
     .filter((port) => defaultPorts.has(port) || !(usesOnlyDefaultPort || peerPorts.includes(port)))
     .toSorted((a, b) => Number(defaultPorts.has(b)) - Number(defaultPorts.has(a)));
-  const maxPorts = software?.balances ? MAX_BALANCER_PORTS : MAX_PORTS;
+  const maxPorts = software?.isLoadBalancer ? MAX_BALANCER_PORTS : MAX_PORTS;
   return (clientPorts.length > 0 ? clientPorts : openPorts).slice(0, maxPorts);
 };
 
@@ -321,7 +321,7 @@ export const chooseChecksAmongMembers = async (
     .slice(0, MAX_OTHER_MEMBERS);
   // Timeouts are normal on a load balancer's ports, so they do not mean that it hangs.
   const choose = (member: ProbedMember) =>
-    (software?.balances ? chooseChecks : chooseUnlessHanging)(service, member, prober, signal);
+    (software?.isLoadBalancer ? chooseChecks : chooseUnlessHanging)(service, member, prober, signal);
   /** How many of the checks are provisional, or go over ssh to a port that listens for everybody. */
   const countWeakChecks = (checks: readonly ChosenCheck[] | undefined): number =>
     checks === undefined || checks.length === 0

@@ -14,7 +14,7 @@ const FORBIDDEN = /permission denied|not authori[sz]ed/iu;
 /**
  * Chooses the command checks that complement the port checks in `portChecks`. A failing command is used too, because
  * discovery may run during an incident, unless its description names a setting that explains the failure
- * (`unanswered`). A command with the id of a working port check is only a fallback, and is skipped.
+ * (`blindSpots`). A command with the id of a working port check is only a fallback, and is skipped.
  */
 export const chooseCommands = (
   { name, software }: Pick<DraftService, 'name' | 'software'>,
@@ -30,7 +30,7 @@ export const chooseCommands = (
         const check = { ...command, port: NO_PORT };
         const result = await prober.probe(probeTargetOf(name, member, check), signal);
         const { kind, detail = '' } = result.ok ? {} : result.failure;
-        const advice = software?.unanswered?.[check.id];
+        const advice = software?.blindSpots?.[check.id];
         const reason = `its check ${check.id} cannot run on ${member.node}: ${detail}`;
         const source =
           (kind === 'status' && advice) ||

@@ -39,11 +39,11 @@ const sitesOn = (service: DraftService, node: string, nodes: readonly NodeFindin
   return uniqueSites.concat(listeningSites.find(({ isTls }) => isTls) ?? defaultTlsSite);
 };
 
-/** Sends a request, and repeats it with `anyAuthority` if the certificate's authority is unknown to this host. */
+/** Sends a request, and repeats it with `allowUnknownCa` if the certificate's authority is unknown to this host. */
 const probeWithAnyCa = async (check: CheckDefinition, probe: SendProbe) => {
   const result = await probe(check);
   if (!result.insecure && failureOf(result) !== 'tls-untrusted') return { check, result };
-  const lenientCheck = { ...check, anyAuthority: true };
+  const lenientCheck = { ...check, allowUnknownCa: true };
   return { check: lenientCheck, result: await probe(lenientCheck) };
 };
 
@@ -93,7 +93,7 @@ const chooseSite = async (
   const isLoggedAsError = software?.logsMissingPages && status > 401;
   if (result.ok && !isBadRequest(result) && !isLoggedAsError) return { check };
   // A page that refuses the console is not requested again, but its certificate is still watched.
-  const authority = check.anyAuthority && { anyAuthority: true };
+  const authority = check.allowUnknownCa && { allowUnknownCa: true };
   const certificateOnly = { ...handshake, id: check.id, site: check.id, ...authority };
   return isTls && status > 0 ? { check: certificateOnly } : undefined;
 };
@@ -128,7 +128,7 @@ export const chooseSites = async (
   const byName = new Map(
     (await Promise.all(pendingChoices)).flat().map((choice) => [choice.check.id, choice]),
   );
-  const source = `only the first ${MAX_SITES} of its ${groups.length} sites are checked. Remedy: in the topology file, which "plasmatop discover" writes, add checks for the others, and delete this entry of "unanswered"`;
+  const source = `only the first ${MAX_SITES} of its ${groups.length} sites are checked. Remedy: in the topology file, which "plasmatop discover" writes, add checks for the others, and delete this entry of "blindSpots"`;
   const skippedSitesNote: ChosenCheck = {
     check: { id: 'sites', kind: 'tcp', port: 443 },
     source,

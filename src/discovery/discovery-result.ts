@@ -110,7 +110,7 @@ export const discoveryGaps = (discovery: DiscoveryResult): readonly string[] => 
   const untrustedServices = discovery.draft.services.flatMap(({ name }) =>
     discovery.checks.get(name)?.some(({ isUntrusted }) => isUntrusted) ? [name] : [],
   );
-  const unverifiedChecks = [...discovery.checks.values()].flat().filter(({ check }) => check.anyAuthority);
+  const unverifiedChecks = [...discovery.checks.values()].flat().filter(({ check }) => check.allowUnknownCa);
   return [
     ...unverifiedChecks.map(
       ({ check }) =>

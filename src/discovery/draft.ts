@@ -224,7 +224,7 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
     ports: portsByNode(unit, nodes),
     localPorts: localPortsOf(nodes.flatMap(({ sockets }) => tcpListenersOf(id, sockets))),
     // A monitoring program does not depend on the services that it connects to.
-    needs: known?.observes ? new Map() : observedDependencies(id, context),
+    needs: known?.isMonitor ? new Map() : observedDependencies(id, context),
     sameNodeNeeds: calleeNames(traffic.needs.get(id)?.keys() ?? [], (pair) => !traffic.remote.has(pair)),
     mayCall: calleeNames(traffic.guessed.size > 0 ? names.keys() : [], (pair) => traffic.guessed.has(pair)),
     peerPorts: [...(traffic.peerPorts.get(id) ?? [])].toSorted((a, b) => a - b),

@@ -75,7 +75,7 @@ const candidatesFor = (
     (host) => isPublicWebPort || boundHost === host || clients.some(({ local }) => local.host === host),
   );
   const isCalled =
-    isPublicWebPort || service?.software?.balances || clients.length + floatingHosts.length > 0;
+    isPublicWebPort || service?.software?.isLoadBalancer || clients.length + floatingHosts.length > 0;
   const candidate = { node, unit, port, isCalled, kindsToTry: [...httpKinds, 'tcp'] as const };
   if (floatingHosts.length > 0) return floatingHosts.map((host) => ({ ...candidate, host, sort: 'moving' }));
 

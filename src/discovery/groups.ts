@@ -64,7 +64,7 @@ type MemberGroup = {
 const groupsAmong = (reports: ReadonlyMap<NodeName, GroupReport>): readonly MemberGroup[] => {
   let groups: readonly MemberGroup[] = [];
   for (const [node, { ids, name }] of reports) {
-    const matchingGroups = groups.filter((group) => ids.some((idPattern) => group.ids.has(idPattern)));
+    const matchingGroups = groups.filter((group) => ids.some((id) => group.ids.has(id)));
     const mergedGroup: MemberGroup = {
       nodes: [...matchingGroups.flatMap(({ nodes }) => nodes), node],
       ids: new Set([...matchingGroups.flatMap((group) => [...group.ids]), ...ids]),

@@ -30,7 +30,7 @@ const disabledCheck = (port: number): ChosenCheck => ({
   check: { id: `port-${port}`, kind: 'tcp', port },
   source: withRemedyText(
     `port ${port} is not checked, because the program accepts no connections there`,
-    'restart the program if it should serve clients on that port. If the port is only a lock, delete this entry of "unanswered" in the topology file, which "plasmatop discover" writes',
+    'restart the program if it should serve clients on that port. If the port is only a lock, delete this entry of "blindSpots" in the topology file, which "plasmatop discover" writes',
   ),
   isOff: true,
   isHeld: true,

@@ -186,8 +186,8 @@ const hasFallenBack = ({ kind, port }: CheckDefinition, currentChecks: readonly 
 
 /** A site whose certificate was trusted earlier must stay trusted: its clients would refuse any other certificate. */
 const withEarlierTrust = (choice: ChosenCheck, savedChecks: SavedService['checks']): ChosenCheck => {
-  const { anyAuthority, ...strictCheck } = choice.check;
-  const wasTrusted = anyAuthority && savedChecks.some(({ check }) => isDeepStrictEqual(check, strictCheck));
+  const { allowUnknownCa, ...strictCheck } = choice.check;
+  const wasTrusted = allowUnknownCa && savedChecks.some(({ check }) => isDeepStrictEqual(check, strictCheck));
   return wasTrusted ? { ...choice, check: strictCheck } : choice;
 };
 

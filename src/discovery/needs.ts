@@ -77,7 +77,7 @@ const fromConfiguration: NeedSource = (service, services, nodes) => {
       const targetServices = services.filter(({ ports }) => ports.has(target));
       const owner = path
         ? socketOwner(path, targetServices)
-        : targetServices.find((foundNeed) => foundNeed.ports.get(target)?.includes(port));
+        : targetServices.find((targetService) => targetService.ports.get(target)?.includes(port));
       const sameNode = Boolean(path) || isLoopback(host);
       return owner ? needOn(owner.name, 'named in its configuration', { sameNode, guess: true }) : [];
     }),
@@ -147,7 +147,7 @@ export const needsIn = (
   );
   const candidates = SOURCES.flatMap((source) =>
     services
-      .filter(({ software }) => !software?.observes || source === fromKnownSoftware)
+      .filter(({ software }) => !software?.isMonitor || source === fromKnownSoftware)
       .flatMap((service) => source(service, services, nodes).map((foundNeed) => ({ service, ...foundNeed }))),
   );
   const balancerRank = ({ need }: FoundNeed): number => Math.sign(balancers.get(need.service)?.length ?? 0);

@@ -53,7 +53,7 @@ export class ProbeSession {
     if (cachedFailure !== undefined) return cachedFailure;
     const result = await this.probe(this.withRoute(check));
     // A load balancer's port without HTTP may lead to a database, so it is not probed again.
-    if (this.#service.software?.balances && result.response === undefined)
+    if (this.#service.software?.isLoadBalancer && result.response === undefined)
       this.#cachedFailures.set(key, result);
     this.hasUntrustedCertificate ||= !result.ok && result.failure.kind === 'tls-untrusted';
     if (!result.ok && probeHttpStatus(result) === 401)

@@ -15,7 +15,10 @@ import type { Prober } from '../observe/checks/prober.ts';
 import type { FoundUnit } from './found-unit.ts';
 
 type Probe = Prober['probe'];
-const resultSchema = z.custom<ProbeResult>((value) => isJsonObject(value) && isJsonObject(value.phases));
+/** Versions before 0.1.0 stored `response` as `answer`. Such a file is discarded. */
+const resultSchema = z.custom<ProbeResult>(
+  (value) => isJsonObject(value) && isJsonObject(value.phases) && !('answer' in value),
+);
 /** `firstMs`: when the request was first rejected. `untilMs`: when it may be sent again. */
 const fileSchema = z.map(z.string(), z.object({ result: resultSchema, firstMs: z.int(), untilMs: z.int() }));
 const MAX_FILE_KIB = 16 * 1024;

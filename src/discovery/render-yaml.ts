@@ -25,18 +25,18 @@ const startDurationText = ({ startMs }: DraftService['unit']): string | undefine
   startMs === undefined ? undefined : `${Math.max(1, Math.ceil(startMs / 1000))}s`;
 
 /**
- * Returns the impact of losing a service: the `cutOff` text of dependants that need nothing else, or else the
+ * Returns the impact of losing a service: the `impactWithoutNeeds` text of dependants that need nothing else, or else the
  * software's known impact. Dependants are ignored for a cache, and so is a load balancer that has other backends.
  */
 const impactOf = (service: DraftService, { services }: Draft): NonNullable<KnownSoftware['impact']> => {
   const knownImpact = service.software?.impact ?? [];
   if (isDispensable(knownImpact)) return knownImpact;
   const dependants = services.filter(
-    (other) => other.needs.has(service.name) && other.software?.cutOff !== undefined,
+    (other) => other.needs.has(service.name) && other.software?.impactWithoutNeeds !== undefined,
   );
   const soleDependants = dependants.filter((other) => other.needs.size === 1);
   const cutOff = (soleDependants.length > 0 || knownImpact.length > 0 ? soleDependants : dependants).flatMap(
-    (other) => other.software?.cutOff ?? [],
+    (other) => other.software?.impactWithoutNeeds ?? [],
   );
   return cutOff.length === 0 ? knownImpact : [...new Set(cutOff)].map((text) => ({ severity: 'lost', text }));
 };
@@ -203,9 +203,9 @@ const serviceLines = (
       needs.map(({ need, source }) => `${need.service}: ${source}`).join('; '),
     ),
     ...yamlLine('ports', portsOf(service)),
-    ...yamlLine('unanswered', unusableCheckReasons(service, choices)),
-    ...yamlLine('unseen', [
-      ...(software?.unseen === undefined ? [] : [software.unseen]),
+    ...yamlLine('blindSpots', unusableCheckReasons(service, choices)),
+    ...yamlLine('limitations', [
+      ...(software?.limitations === undefined ? [] : [software.limitations]),
       ...(software?.isUntested && software.tested === undefined ? [UNTESTED] : []),
     ]),
     ...quorumLines(service, choices),

@@ -36,13 +36,13 @@ const shortLivedCallers = ({ units, sockets }: NodeFindings, port: number): Call
     units.filter((unit) => isServiceCandidate(unit) && predicate(unit)).map(({ unit }) => unit);
   const mayUsePort = ({ configuration }: FoundUnit): boolean =>
     !configuration?.upstreams.length || configuration.upstreams.some((one) => (one.port ?? port) === port);
-  const balancers = unitsWhere((unit) => softwareOfUnit(unit)?.balances && mayUsePort(unit));
+  const balancers = unitsWhere((unit) => softwareOfUnit(unit)?.isLoadBalancer && mayUsePort(unit));
   if (balancers.length > 0) return { units: balancers, isGuess: false };
   const applications = unitsWhere((unit) => softwareOfUnit(unit)?.runsApplications);
   const mayCall = (unit: FoundUnit): boolean =>
     tcpListenersOf(unit.unit, sockets).length > 0 &&
     (softwareOfUnit(unit) === undefined ||
-      (softwareOfUnit(unit)?.observes === true && applications.length === 0));
+      (softwareOfUnit(unit)?.isMonitor === true && applications.length === 0));
   return { units: [...applications, ...unitsWhere(mayCall)], isGuess: true };
 };
 

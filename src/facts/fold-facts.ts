@@ -164,8 +164,9 @@ const withClockReading = (
 const withSshHistory = (previous: SshState | undefined, sshState: SshState): SshState => {
   if (sshState.state === 'none') return sshState;
   const lastState = previous?.state === 'none' ? undefined : previous;
-  const goneMs = lastState?.state === 'up' && sshState.state !== 'up' ? sshState.sinceMs : lastState?.goneMs;
-  const next = goneMs === undefined ? sshState : { ...sshState, goneMs };
+  const disconnectedAtMs =
+    lastState?.state === 'up' && sshState.state !== 'up' ? sshState.sinceMs : lastState?.disconnectedAtMs;
+  const next = disconnectedAtMs === undefined ? sshState : { ...sshState, disconnectedAtMs };
   if (next.state !== 'connecting') return next;
   const lastFailure = sshFailureOf(previous);
   return lastFailure === undefined ? next : { ...next, after: lastFailure };

@@ -31,7 +31,7 @@ export const isNoResponse = (kind: ProbeFailureKind): boolean =>
 
 /** Whether the service answers, but not on a new connection from this host. */
 export const isRejectingConnections = (kind: string | undefined): boolean =>
-  kind === 'only-old' || kind === 'only-local';
+  kind === 'new-connections-fail' || kind === 'remote-connections-fail';
 
 /** Converts the failure of a check to the reason for a verdict. `interpretResponse` gives the details of a wrong response. */
 export const failureReason = ({ kind, detail }: Failure): Reason => {
@@ -41,9 +41,9 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'unreachable':
     case 'dns':
       return { kind: 'no-answer', failure: kind };
-    case 'only-old':
-    case 'only-local':
-      return { kind: 'shut-out', failure: kind };
+    case 'new-connections-fail':
+    case 'remote-connections-fail':
+      return { kind: 'connections-rejected', failure: kind };
     case 'hung':
       return { kind: 'no-answer', failure: 'timeout' };
     case 'tls-expired':
@@ -54,10 +54,10 @@ export const failureReason = ({ kind, detail }: Failure): Reason => {
     case 'too-large':
     case 'no-tls':
     case 'ssh':
-    case 'unread':
+    case 'internal-error':
     case 'not-run':
-    case 'unasked':
-      return { kind: 'bad-answer', failure: kind, detail };
+    case 'not-sent':
+      return { kind: 'invalid-response', failure: kind, detail };
     case 'status':
     case 'body':
       return { kind: 'response', defects: [], detail };
@@ -86,10 +86,10 @@ export const hasFault = (field: BodyField, json: Readonly<Record<string, JsonSca
 };
 
 /** The topology's description of a fault. */
-const faultDetailsOf = ({ otherwise, means = otherwise, refuses, byPeer, remedy }: BodyField) => ({
-  ...(means !== undefined && { means }),
-  ...(refuses && { refuses }),
-  ...(byPeer && { byPeer }),
+const faultDetailsOf = ({ message, rejectsClients, causedByPeer, remedy }: BodyField) => ({
+  ...(message !== undefined && { message }),
+  ...(rejectsClients && { rejectsClients }),
+  ...(causedByPeer && { causedByPeer }),
   ...(remedy !== undefined && { remedy }),
 });
 
@@ -153,7 +153,7 @@ const readFaultField = (reading: BodyReading, field: BodyField, json: JsonBody):
 /** Reads a field that reports whether the service is connected to one of its dependencies. */
 const readDependencyField = (reading: BodyReading, field: BodyField, value: JsonScalar | undefined): void => {
   if (value === undefined || isExpected(field, value)) return;
-  reading.faults.push({ kind: 'link', field: field.name, value: String(value) });
+  reading.faults.push({ kind: 'connection', field: field.name, value: String(value) });
   if (field.service !== undefined) reading.disconnectedServices.push(field.service);
 };
 
@@ -197,7 +197,7 @@ const readFields = (fields: readonly BodyField[], json: JsonBody): BodyReading =
       case 'fault':
         readFaultField(reading, field, json);
         break;
-      case 'link':
+      case 'connection':
         readDependencyField(reading, field, value);
         break;
       case 'raft':
@@ -241,7 +241,7 @@ const verdictOf = (spec: CheckSpec, result: ProbeResult): ResponseVerdict => {
   const status = kind === 'status' && response?.kind === 'http' ? String(response.status) : undefined;
   const code = (response && checkKindOf(spec).errorCode?.(response, spec)) ?? status;
   // A PostgreSQL check fails with `status` only for errors that reject all clients, not only our user.
-  const refusal = { kind: 'status', value: 'refuses', means: detail, refuses: true } as const;
+  const refusal = { kind: 'status', value: 'refuses', message: detail, rejectsClients: true } as const;
   const statusFaults = spec.kind === 'postgresql' ? [refusal] : faults;
   return {
     ...reportedState,
@@ -275,7 +275,7 @@ export const statusFaultOf = (
 
 /** Whether the instance's fault is caused by another member of its group. */
 export const isCausedByPeer = ({ reason }: { readonly reason?: Reason | undefined }): boolean =>
-  (reason?.kind === 'inside' ? reason.fault : statusFaultOf(reason))?.byPeer === true;
+  (reason?.kind === 'internal-fault' ? reason.fault : statusFaultOf(reason))?.causedByPeer === true;
 
 /** Equal for the same certificate wherever it is seen; undefined when only its names are known. */
 export const certificateKey = ({ fingerprint, serial, issuer }: Certificate): string | undefined =>

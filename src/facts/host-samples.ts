@@ -4,8 +4,8 @@ import type { FileSystem, HostFacts, HostHistory, ScarceResource } from '../mode
 const SMALLEST_DISK_KIB = 1024 ** 2 / 4;
 
 /** Leaves out in-memory and small file systems, which hold no important data, and read-only ones, which cannot fill. */
-const isDisk = ({ mounts: [mount = ''], sizeKib, isChosen }: FileSystem): boolean =>
-  isChosen !== true &&
+const isDisk = ({ mounts: [mount = ''], sizeKib, isDeliberate }: FileSystem): boolean =>
+  isDeliberate !== true &&
   sizeKib >= SMALLEST_DISK_KIB &&
   !/^\/(?:dev|run|sys|proc|boot|snap)(?:\/|$)/u.test(mount);
 

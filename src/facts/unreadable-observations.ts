@@ -8,12 +8,12 @@ const MAX_ERROR_CHARS = 150;
 export const unreadText = (error: unknown): string =>
   `its answer could not be read: ${sanitiseLine(error instanceof Error ? error.message : String(error), MAX_ERROR_CHARS)}`;
 
-/** Replaces a result by an `unread` failure, which makes the check's verdict unknown. */
+/** Replaces a result by an `internal-error` failure, which makes the check's verdict unknown. */
 export const unreadResult = ({ atMs, phases }: ProbeResult, error: unknown): ProbeResult => ({
   ok: false,
   atMs,
   phases,
-  failure: { kind: 'unread', detail: unreadText(error) },
+  failure: { kind: 'internal-error', detail: unreadText(error) },
 });
 
 /** The failure for a response over ssh that could not be read. */
@@ -31,7 +31,7 @@ export type ReadableObservations = {
 
 /**
  * Finds the observations for which `tryEvaluate` throws. `tryEvaluate` must have no side effects. Such a check result is
- * replaced by an `unread` failure. Other observations are dropped, so that the facts of their node go stale. Throws if
+ * replaced by an `internal-error` failure. Other observations are dropped, so that the facts of their node go stale. Throws if
  * `tryEvaluate` throws even without any observation.
  */
 export const isolateUnreadable = (

@@ -35,7 +35,7 @@ const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] =>
 const hasNoResult = (instance: InstanceState | undefined): boolean =>
   instance === undefined ||
   (instance.verdict === 'unknown' &&
-    (instance.ageMs === undefined || ['unseen', 'asked-again'].includes(instance.reason?.kind ?? '')));
+    (instance.ageMs === undefined || ['unseen', 'rechecking'].includes(instance.reason?.kind ?? '')));
 
 const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | undefined): boolean =>
   cluster?.oldestOutdatedAgeMs !== undefined && instance?.reason?.kind === 'stale';

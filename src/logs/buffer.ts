@@ -37,7 +37,7 @@ const rowsOf = (
       rows.push({ kind: 'mark', seq: firstSeq + rows.length, keyUs, node, mark: kind });
   };
   if (batch.gap === true && previous.accepted > 0) addMark(startUs, { kind: 'gap' });
-  if (shed > 0) addMark(startUs, { kind: 'shed', count: shed });
+  if (shed > 0) addMark(startUs, { kind: 'dropped', count: shed });
   let { boot } = previous;
   for (const [index, entry] of entries.entries()) {
     const keyUs = keysUs[index] ?? startUs;

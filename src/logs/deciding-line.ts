@@ -149,7 +149,7 @@ const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string 
   if (
     !exitedWithError(unit) ||
     unit.failedCommand !== undefined ||
-    (unit.exitHow === CLD_EXITED && unit.exitCode)
+    (unit.execMainCode === CLD_EXITED && unit.exitCode)
   )
     return undefined;
   const run = failedRun(unit, lines);

@@ -40,7 +40,7 @@ export type LogBatch = {
 export type LogMark =
   | { readonly kind: 'rebooted' }
   | { readonly kind: 'gap' }
-  | { readonly kind: 'shed'; readonly count: number };
+  | { readonly kind: 'dropped'; readonly count: number };
 
 type RowPosition = {
   /** Identifies the row for the lifetime of its buffer; later rows of one node have greater numbers. */
@@ -117,7 +117,7 @@ export type LogRequest = {
 export type LogSource =
   | { readonly state: 'opening' }
   | { readonly state: 'live' }
-  /** Read to its end: nothing more comes. `isCut`: a search has left out older matches. */
+  /** Read to its end: nothing more comes. `isTruncated`: a search has left out older matches. */
   | { readonly state: 'read'; readonly isTruncated?: boolean }
   | { readonly state: 'failed'; readonly detail: string; readonly remedy: string };
 

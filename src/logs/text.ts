@@ -65,7 +65,7 @@ export const markText = (node: string, mark: LogMark): string => {
       return `${node} rebooted`;
     case 'gap':
       return `log of ${node} interrupted: lines may be missing`;
-    case 'shed':
+    case 'dropped':
       return `${mark.count} lines of ${node} dropped: too many at once`;
   }
 };

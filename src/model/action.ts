@@ -207,9 +207,9 @@ export const actionSchema = z.object({
   runs: mapOf(z.string(), z.string()).optional(),
   /** Progress or result: "recovered in 6 s". */
   message: z.string(),
-  /** The text that is stored instead of `words`, if that quotes the output of a user-defined command. */
+  /** The text that is stored instead of `message`, if that quotes the output of a user-defined command. */
   storedMessage: z.string().optional(),
-  /** Identifies the progress of a tracked action, and stays the same while only the times in `words` change. */
+  /** Identifies the progress of a tracked action, and stays the same while only the times in `message` change. */
   stage: z.string().optional(),
 });
 export type Action = Shape<typeof actionSchema>;

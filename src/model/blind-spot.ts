@@ -15,7 +15,7 @@ export type BlindSpot = Shape<typeof blindSpotSchema>;
 
 const REMEDY_LABEL = '. Remedy: ';
 
-/** Writes a reason and its remedy as one line, as `unanswered` has them in a topology and in known software. */
+/** Writes a reason and its remedy as one line, as `blindSpots` has them in a topology and in known software. */
 export const withRemedyText = (reason: string, remedy: string): string => `${reason}${REMEDY_LABEL}${remedy}`;
 
 /** The reverse of `withRemedyText`. A line that an operator has written may have no remedy. */

@@ -104,7 +104,7 @@ export const quorumSchema = z.object({
   /** Nodes of the inventory that have a vote, as far as is known, whether or not they answer. */
   members: nodes,
   /** Nodes that report that they have no vote; absent if there are none. */
-  voteless: nodes.optional(),
+  nonVoting: nodes.optional(),
   /** The number of voters, including silent ones: `members`, or more if they report a larger group. */
   expected: number,
   needed: number,

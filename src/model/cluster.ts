@@ -81,7 +81,7 @@ export type StoppedWithDependency = { readonly after: UnitName };
 /**
  * A first-boot step (a one-shot unit that sets a service up) that should be done on its node, and is not.
  * - `failed`: the step failed, or keeps failing.
- * - `left-behind`: see `StoppedWithDependency`.
+ * - `not-started`: see `StoppedWithDependency`.
  * - `late`: the step has been running for a long time, and may hang.
  * - `held`: a unit that the step requires is down, so the step is not a cause itself.
  */
@@ -90,7 +90,7 @@ export type StepState = {
   readonly unit: UnitName;
   /** The service that the step sets up, or whose group it joins. */
   readonly service?: ServiceName;
-  readonly state: 'failed' | 'late' | 'left-behind' | 'held';
+  readonly state: 'failed' | 'late' | 'not-started' | 'held';
   readonly reason: Reason;
   /** The unit after which the step was left behind, or which holds it. */
   readonly by?: UnitName;
@@ -149,7 +149,7 @@ export type InstanceState = {
    */
   readonly fixedRole?: 'primary' | 'standby';
   /** The member's last answer said that it has no vote in its group; kept while it is silent. */
-  readonly voteless?: true;
+  readonly nonVoting?: true;
   /** Time of the poll that first showed this Raft role and cluster size. */
   readonly raftSinceMs?: number;
   /** How many members of its group have a vote, as it reports. */
@@ -162,7 +162,7 @@ export type InstanceState = {
    * The unit's `activeEnterMs` (on the node's monotonic clock), once the instance was seen healthy in this run. Later
    * failures are real ones, and no longer part of starting up.
    */
-  readonly provenMs?: number;
+  readonly healthyRunStartMs?: number;
   /** The unit was running but disabled when first seen, so being disabled does not mean that it was retired. */
   readonly wasNeverEnabled?: boolean;
   /** The earliest expiry of a certificate among the instance's checks. */

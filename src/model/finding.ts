@@ -56,11 +56,11 @@ export const hasRecurringCause = (
 
 /**
  * The strength of the evidence for a statement.
- * - `seen`: observed directly, in an answer, a unit state or a log line.
+ * - `observed`: observed directly, in an answer, a unit state or a log line.
  * - `inferred`: deduced from what was observed.
  * - `guessed`: based on closeness in time, on what is usual for such software, or on a pattern in a log.
  */
-export type EvidenceGrade = 'seen' | 'inferred' | 'guessed';
+export type EvidenceGrade = 'observed' | 'inferred' | 'guessed';
 
 /** A guess is not a string, so the compiler keeps it out of headlines, steps and notifications. Only clues show it. */
 export type Guess = { readonly maybe: string };

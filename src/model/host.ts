@@ -18,7 +18,7 @@ const fileSystemSchema = z.object({
   freeInodes: optionalNumber,
   isReadOnly: z.literal(true).optional(),
   /** The file system was mounted read-only on purpose, so that this alone is no fault. */
-  isChosen: z.literal(true).optional(),
+  isDeliberate: z.literal(true).optional(),
 });
 export type FileSystem = Shape<typeof fileSystemSchema>;
 
@@ -83,7 +83,7 @@ export type DiskFault = {
   readonly services: readonly ServiceName[];
   readonly ms?: number;
   /** The file system is read-only on purpose: a fault only for a service that fails. */
-  readonly isChosen?: true;
+  readonly isDeliberate?: true;
 };
 
 /** The node's clock is `ms` ahead of the other clocks, or behind them if negative. */

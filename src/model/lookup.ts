@@ -217,7 +217,7 @@ export const sshFailureOf = (ssh: SshState | undefined): SshFailure | undefined 
 /** Whether ssh needs the operator: to enter a password, code or passphrase, confirm a host key, or fix the login. */
 export const needsOperator = (ssh: SshState | undefined): boolean =>
   ssh?.state === 'failed' &&
-  ['auth', 'asks', 'agent', 'expired', 'host-key-unknown'].includes(ssh.failure.kind);
+  ['auth', 'interactive-auth', 'agent', 'expired', 'host-key-unknown'].includes(ssh.failure.kind);
 
 /** Whether `:log in` starts another attempt: the login needs the operator, or its next attempt may be far away. */
 export const canLogInAgain = (ssh: SshState | undefined): boolean =>

@@ -33,10 +33,10 @@ const optionalNumber = number.optional();
 const failedCommandSchema = z.object({
   setting: z.string(),
   program: z.string(),
-  exitHow: number,
+  execMainCode: number,
   exitCode: number,
 });
-/** A failed command of a unit other than its main process, without arguments. For `exitHow`, see `UnitEnd`. */
+/** A failed command of a unit other than its main process, without arguments. For `execMainCode`, see `UnitEnd`. */
 export type FailedCommand = Shape<typeof failedCommandSchema>;
 
 const accountSchema = z.object({ lingers: z.boolean(), runtimeDir: z.string().optional() });
@@ -88,7 +88,7 @@ const unitEndSchema = z.object({
   type: z.string().optional(),
   exitCode: optionalNumber,
   /** `ExecMainCode`: 1 exited, 2 killed, 3 dumped core. */
-  exitHow: optionalNumber,
+  execMainCode: optionalNumber,
   /** Set for an unhealthy unit, as far as systemd reports it. */
   memory: unitMemorySchema.optional(),
   /** Known for a unit that failed although its main process did not. */

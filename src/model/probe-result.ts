@@ -19,22 +19,22 @@ export const failureKindSchema = z.enum([
   /** The port answers, but not with TLS. */
   'no-tls',
   /** A new connection fails, while an old one gets answers. */
-  'only-old',
+  'new-connections-fail',
   /** No connection from this host, while the node itself gets answers. */
-  'only-local',
+  'remote-connections-fail',
   'status',
   'body',
   'protocol',
   'too-large',
-  'unread',
+  'internal-error',
   /** A command has not ended in time. Unlike a timeout, this proves that its node is reachable. */
   'hung',
   /** The node lacks the program of a command, or does not allow it. */
   'not-run',
   /** ssh could not deliver the command to the node. */
-  'unasked',
+  'not-sent',
 ]);
-/** Every way in which a probe can fail. `unread`: the console itself failed while it processed the answer. */
+/** Every way in which a probe can fail. `internal-error`: the console itself failed while it processed the answer. */
 export type ProbeFailureKind = Shape<typeof failureKindSchema>;
 
 const phasesSchema = z.object({

@@ -18,15 +18,15 @@ import type { InternalFault } from './unit-internals.ts';
 export type ResponseDefect =
   /**
    * A status field has a bad value. `field` is set if the value is meaningless without it, like `false` or `1`. The
-   * other properties come from the topology: `means` describes the fault in plain words, `refuses` says that the
-   * service rejects its clients or their writes, and `byPeer` that another member of its group causes the fault.
+   * other properties come from the topology: `message` describes the fault in plain words, `rejectsClients` says that the
+   * service rejects its clients or their writes, and `causedByPeer` that another member of its group causes the fault.
    */
   | ({ readonly kind: 'status'; readonly value: string; readonly field?: string } & Pick<
       BodyField,
-      'means' | 'refuses' | 'byPeer' | 'remedy'
+      'message' | 'rejectsClients' | 'causedByPeer' | 'remedy'
     >)
   /** The service reports that its connection to another service, such as its database, is broken. */
-  | { readonly kind: 'link'; readonly field: string; readonly value: string }
+  | { readonly kind: 'connection'; readonly field: string; readonly value: string }
   /** The member reports a Raft role that is unknown, or that the topology does not accept. */
   | { readonly kind: 'role'; readonly field: string; readonly value: string }
   /** The answer lacks the field that should hold the member's Raft role. */
@@ -61,18 +61,28 @@ export type CheckReason =
   /** The endpoint's certificate has expired, is not trusted, or has the wrong name. */
   | { readonly kind: 'certificate'; readonly failure: TlsFailure }
   | { readonly kind: 'no-answer'; readonly failure: 'timeout' | 'refused' | 'unreachable' | 'dns' }
-  /** The service answers only on an existing connection (`only-old`), or only from its own node (`only-local`). */
-  | { readonly kind: 'shut-out'; readonly failure: 'only-old' | 'only-local' }
+  /** The service answers only on an existing connection (`new-connections-fail`), or only from its own node (`remote-connections-fail`). */
+  | {
+      readonly kind: 'connections-rejected';
+      readonly failure: 'new-connections-fail' | 'remote-connections-fail';
+    }
   /**
    * The response is invalid, or the check could not be run. `detail` is the error message.
    * - `ssh`: the ssh connection could not forward the request to the node.
-   * - `unasked`: ssh could not deliver the check's command to the node.
+   * - `not-sent`: ssh could not deliver the check's command to the node.
    * - `not-run`: the node lacks the command's program or forbids it, or ssh is turned off for the node.
-   * - `unread`: an answer arrived, but plasmatop itself failed while processing it.
+   * - `internal-error`: an answer arrived, but plasmatop itself failed while processing it.
    */
   | {
-      readonly kind: 'bad-answer';
-      readonly failure: 'protocol' | 'too-large' | 'no-tls' | 'ssh' | 'unread' | 'not-run' | 'unasked';
+      readonly kind: 'invalid-response';
+      readonly failure:
+        | 'protocol'
+        | 'too-large'
+        | 'no-tls'
+        | 'ssh'
+        | 'internal-error'
+        | 'not-run'
+        | 'not-sent';
       readonly detail: string;
     }
   /** A valid answer with the wrong content. `code`: an HTTP status other than the expected one, or a DNS rcode. */
@@ -139,7 +149,7 @@ export type UnitReason =
       readonly by?: UnitName;
     }
   /** The unit went down with a unit that it requires. That unit is up again, but systemd does not restart this one. */
-  | { readonly kind: 'left-behind'; readonly of: 'service' | 'step' }
+  | { readonly kind: 'stopped-with-dependency'; readonly of: 'service' | 'step' }
   /** systemd skipped the unit's start, and would skip the next start, too. */
   | { readonly kind: 'skipped'; readonly by: SkippedBy }
   /** `elapsedMs`: how long the stop has taken. */
@@ -185,7 +195,7 @@ export type LocalFaultKind =
 /** Reasons of an instance, and of the group that it is a member of. */
 export type InstanceReason =
   /** The instance's checks fail because of a fault on our side, so nothing is known about it. */
-  | { readonly kind: 'this-end'; readonly fault: LocalFaultKind; readonly because: Reason | undefined }
+  | { readonly kind: 'local-fault'; readonly fault: LocalFaultKind; readonly because: Reason | undefined }
   /** `checks` of the instance's `total` checks have a problem; `first` describes the first of them. */
   | {
       readonly kind: 'checks';
@@ -215,14 +225,14 @@ export type InstanceReason =
       readonly limit?: number;
     }
   /** The unit runs, but its process titles (as in `ps`) show a fault, or one of its programs or containers fails. */
-  | { readonly kind: 'inside'; readonly fault: InternalFault }
+  | { readonly kind: 'internal-fault'; readonly fault: InternalFault }
   /** Connection attempts from these nodes to the instance's `port` get neither an answer nor a refusal. */
-  | { readonly kind: 'unheard'; readonly from: readonly NodeName[]; readonly port: number }
+  | { readonly kind: 'unreachable-from-peers'; readonly from: readonly NodeName[]; readonly port: number }
   /** The instance fails on a node that cannot store its data. */
   | { readonly kind: 'host'; readonly fault: DiskFault }
   | { readonly kind: 'node-unreachable'; readonly power?: PowerTransition }
   /** The instance stopped answering, and is checked again to find out whether the node or the network failed. */
-  | { readonly kind: 'asked-again' }
+  | { readonly kind: 'rechecking' }
   /** The instance does not answer, and is evaluated once its node's systemd has been polled. */
   | { readonly kind: 'systemd-not-asked'; readonly because: Reason | undefined }
   /** The instance never joined its group or was never set up, because a first-boot step is not done. */
@@ -232,7 +242,7 @@ export type InstanceReason =
       readonly step?: { readonly name: string; readonly because: Reason };
     }
   /** `ms` is the time until the certificate expires, or since it expired. */
-  | { readonly kind: 'certificate-ends'; readonly ms: number; readonly hasExpired: boolean }
+  | { readonly kind: 'certificate-expiring'; readonly ms: number; readonly hasExpired: boolean }
   /** The instance fails because its dependency `by` fails. `isGuess`: that dependency was only inferred. */
   | { readonly kind: 'blocked'; readonly by?: ServiceName; readonly isGuess?: true }
   /** The instance passes its checks, but the topology says that it is without `what` while `dependency` is lost. */

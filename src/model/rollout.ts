@@ -32,13 +32,21 @@ type FixRequest = { readonly verb: 'fix' };
 
 export type PlanRequest = ActionRequest | RolloutRequest | FixRequest;
 
-export const roleSchema = z.enum(['down', 'alone', 'follower', 'leader', 'plain', 'jump-host', 'own-host']);
+export const roleSchema = z.enum([
+  'down',
+  'alone',
+  'follower',
+  'leader',
+  'plain',
+  'jump-host',
+  'console-host',
+]);
 /**
  * The role that decides a target's place in the order, usually its role in a Raft group.
  * - `down`: already down, or cut off from its group, so restarting it costs no vote.
  * - `alone`: of several leaders, the one that counts the fewest members, because the others have left it.
  * - `plain`: no member of a group, or its role is unknown.
- * - `jump-host`, `own-host`: a node that reboots, and through which the console connects, or on which it runs.
+ * - `jump-host`, `console-host`: a node that reboots, and through which the console connects, or on which it runs.
  */
 export type StepRole = Shape<typeof roleSchema>;
 
@@ -77,7 +85,7 @@ export const rolloutPlanSchema = z.object({
 });
 export type RolloutPlan = Shape<typeof rolloutPlanSchema>;
 
-/** `gate`: waiting until the next batch may begin. `stopped`: ended early; `words` says why. */
+/** `gate`: waiting until the next batch may begin. `stopped`: ended early; `message` says why. */
 export const rolloutStateSchema = z.enum(['running', 'gate', 'paused', 'stopped', 'done']);
 
 export type RolloutStep = PlannedStep & {

@@ -2,12 +2,12 @@
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
-const sshFailureKindSchema = z.enum([
+export const sshFailureKindSchema = z.enum([
   'host-key-changed',
   'host-key-unknown',
   'auth',
   /** The login needs a code or a password. */
-  'asks',
+  'interactive-auth',
   /** The ssh agent has refused to sign with a key that the node accepts. */
   'agent',
   /** The console cannot work with this ssh server. */
@@ -52,7 +52,7 @@ export type SshFailure = Shape<typeof sshFailureSchema>;
 const timeKeys = {
   sinceMs: z.number(),
   /** When the last connection ended; absent if there was none yet. */
-  goneMs: z.number().optional(),
+  disconnectedAtMs: z.number().optional(),
 };
 
 export const sshStateSchema = z.discriminatedUnion('state', [

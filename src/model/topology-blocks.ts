@@ -35,7 +35,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
      * - `status`: must equal `equals` or be in `oneOf`, otherwise the instance is degraded.
      * - `fault`: the instance is degraded if the answer has it; with `equals`, `oneOf` or `atLeast`, only with such a
      *   value.
-     * - `link`: the connection to another service; must equal `equals` if present.
+     * - `connection`: the connection to another service; must equal `equals` if present.
      * - `raft`: leader, follower or candidate; with `roles`, the word that means each of them.
      * - `cluster-size`: the number of members that this one sees, or a JSONPath that finds each of them.
      * - `position`: the position in the replication log; of several such fields, the highest counts.
@@ -46,7 +46,7 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
     role: z.enum([
       'status',
       'fault',
-      'link',
+      'connection',
       'raft',
       'cluster-size',
       'position',
@@ -56,23 +56,21 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
     ]),
     equals: text.exactOptional(),
     oneOf: z.array(text).nonempty().exactOptional(),
-    /** For `status`: the meaning of any other value, in plain words: "its last snapshot failed". */
-    otherwise: text.exactOptional(),
+    /** For `status` and `fault`: the meaning of an unhealthy value, in plain words: "its last snapshot failed". */
+    message: text.exactOptional(),
     /** For `fault`: a number, or the name of the field that has it. */
     atLeast: z.union([text, z.number()]).exactOptional(),
     /** For `fault`: there is no fault while one of these other fields has this value. */
     unless: z.record(z.string(), text).exactOptional(),
-    /** For `fault`: the meaning in plain words, as `otherwise`. */
-    means: text.exactOptional(),
     /** For `status` and `fault`: the instance then rejects its clients, or their writes, although it answers. */
-    refuses: flag,
+    rejectsClients: flag,
     /** For `status` and `fault`: another member of the group causes this, and the instance keeps its vote. */
-    byPeer: flag,
+    causedByPeer: flag,
     /** For `status` and `fault`: the operator's remedy, where a restart does not help. */
     remedy: text.exactOptional(),
     /** For `raft`: the role that each value means. Other values are ignored, so that another field can give it. */
     roles: z.record(z.string(), text).exactOptional(),
-    /** For `link`: the service that the instance connects to. */
+    /** For `connection`: the service that the instance connects to. */
     service: shortName.exactOptional(),
     /** For `info`: what the number counts, such as "VMs". The tree then shows it. */
     unit: text.exactOptional(),
@@ -134,7 +132,7 @@ export const serviceKeys = (values: ValueSchemas) => {
     /** The longer documented name, if there is one: "Identity and Access Management". */
     longName: text.exactOptional(),
     purpose: text.default(''),
-    critical: block({ value: z.boolean(), why: text.exactOptional() }).default({ value: false }),
+    critical: block({ value: z.boolean(), reason: text.exactOptional() }).default({ value: false }),
     /** The documented `Type=`; the node's own is used where it is known. */
     type: unitType.exactOptional(),
     ...dependencyKeys(values),
@@ -152,9 +150,9 @@ export const serviceKeys = (values: ValueSchemas) => {
      */
     replication: z.enum(['async', 'sync']).exactOptional(),
     /** The checks that cannot run, each as `REASON. Remedy: STEP`. They are listed as blind spots. */
-    unanswered: z.array(text).exactOptional(),
+    blindSpots: z.array(text).exactOptional(),
     /** The faults that no check of the service can find, whatever the operator does. The service's page lists them. */
-    unseen: z.array(text).exactOptional(),
+    limitations: z.array(text).exactOptional(),
     /** The service belongs to the operating system. */
     system: flag,
     /** The service is a job and need not run: only its failure is a fault. */
@@ -172,7 +170,7 @@ export const stepKeys = (values: ValueSchemas) => ({
   ...dependencyKeys(values),
   before: z.array(values.unitName).default([]),
   /** The tasks of the step, in the documented words. */
-  does: z.array(values.text).default([]),
+  tasks: z.array(values.text).default([]),
   /** The service whose cluster the step joins or sets up. */
   service: values.shortName.exactOptional(),
   /** The nodes on which the step runs. The default is those of its service or, without a service, all nodes. */
@@ -208,7 +206,7 @@ export const topologyKeys = <Step>(values: ValueSchemas, step: z.ZodType<Step>) 
     levels: z.array(block({ number: z.number().int(), title: text, description: text })).default([]),
     capabilities: z.array(capability).default([]),
     bootTargets: z
-      .array(block({ unit: unitName, after: unitName.exactOptional(), does: z.array(text).default([]) }))
+      .array(block({ unit: unitName, after: unitName.exactOptional(), tasks: z.array(text).default([]) }))
       .default([]),
     firstBoot: block({
       /** Unit names in order, from network-online.target to multi-user.target. */
@@ -219,8 +217,8 @@ export const topologyKeys = <Step>(values: ValueSchemas, step: z.ZodType<Step>) 
     /** The name of the request in the flow, as it reads after "a": "create-VM request"; "request" if absent. */
     request: text.exactOptional(),
     /** Ends of the flow that are not watched, beside `client`. */
-    outside: z.array(block({ name: shortName, title: text })).exactOptional(),
-    /** The arrows of the runtime data flow. Their ends are services, `client`, or names from `outside`. */
+    external: z.array(block({ name: shortName, title: text })).exactOptional(),
+    /** The arrows of the runtime data flow. Their ends are services, `client`, or names from `external`. */
     flow: z.array(hop).default([]),
   };
 };

@@ -37,7 +37,7 @@ const commonCheckKeys = {
   host: text.optional(),
   nodes: z.array(text).optional(),
   site: text.optional(),
-  anyAuthority: z.boolean().optional(),
+  allowUnknownCa: z.boolean().optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
   /** `intervalMs` applies only while the node is stable (see observe/poll/node-stability.ts); otherwise the common one does. */

@@ -12,12 +12,12 @@ const faultKeys = (text: TextSchema) => ({
   /** One word that names the fault in a table cell and in `status --json`: "lock-wait". */
   kind: text,
   /** The fault in plain words. In a rule, `{match}`, `{other}` and `{pid}` are replaced: see `titleRulesBlock`. */
-  means: text,
+  message: text,
   /** The effect on users, as a sentence. */
   impact: text.exactOptional(),
   remedy: text,
   /** If another member of the group fails, that member is the cause. */
-  byPeer: z.boolean().exactOptional(),
+  causedByPeer: z.boolean().exactOptional(),
 });
 
 /**
@@ -38,7 +38,7 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
     archive: block({ written: pattern, awaited: pattern }).exactOptional(),
     /**
      * The first rule that holds for several seconds gives the fault. One process must match `has` all that time,
-     * another one must match `with`, and none may match `lacks`. In `means`, `{match}` stands for the first group of
+     * another one must match `with`, and none may match `excludes`. In `message`, `{match}` stands for the first group of
      * `has`, and `{other}` and `{pid}` for the first group and the process of `with`. Nothing else of a title is kept.
      */
     faults: z.array(

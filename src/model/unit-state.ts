@@ -132,7 +132,7 @@ export const isDisabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =
 /** Whether a timer, socket or path is active, and so can start its unit. One that was not polled counts as active. */
 export const isTriggerActive = ({ active = 'active' }: TriggerUnit): boolean => active === 'active';
 
-type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'exitHow'>;
+type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'execMainCode'>;
 
 /** Also true while the unit starts again, because systemd resets the previous result at each start. */
 export const hasSucceeded = ({ result }: Result): boolean => result === 'success';
@@ -158,21 +158,21 @@ export const hasCommandFailed = ({ result }: Result): boolean =>
 const SIGABRT = 6;
 const SIGKILL = 9;
 
-/** The values of `exitHow`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal. */
+/** The values of `execMainCode`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal. */
 const CLD_EXITED = 1;
 const CLD_KILLED = 2;
 
 /** Whether the process ended by itself. If it was killed from outside, its last log lines are not the reason. */
-export const failedByItself = ({ result, exitCode, exitHow }: Result): boolean =>
+export const failedByItself = ({ result, exitCode, execMainCode }: Result): boolean =>
   ['core-dump', 'start-limit-hit', 'protocol', 'resources'].includes(result) ||
-  (result === 'exit-code' && !(exitHow === CLD_KILLED && exitCode === SIGKILL)) ||
+  (result === 'exit-code' && !(execMainCode === CLD_KILLED && exitCode === SIGKILL)) ||
   (result === 'signal' && exitCode === SIGABRT);
 
 /** How the unit's last run ended, reduced to the displayed fields, so that equal texts are equal values. */
 export const unitEndOf = ({
   result,
   exitCode,
-  exitHow,
+  execMainCode,
   type,
   memory,
   failedCommand,
@@ -180,17 +180,21 @@ export const unitEndOf = ({
   result,
   ...(failedCommand !== undefined && { failedCommand }),
   exitCode,
-  exitHow:
-    result === 'start-limit-hit' || (result === 'exit-code' && exitHow === CLD_KILLED) ? exitHow : undefined,
+  execMainCode:
+    result === 'start-limit-hit' || (result === 'exit-code' && execMainCode === CLD_KILLED)
+      ? execMainCode
+      : undefined,
   type: result === 'protocol' ? type : undefined,
   ...(result === 'oom-kill' && memory !== undefined ? { memory: displayedMemory(memory) } : {}),
 });
 
 /** Whether the unit is failing because a signal ended its last run. */
 export const wasKilled = (unit: UnitFacts): boolean => {
-  const { result = '', exitHow = CLD_EXITED } =
+  const { result = '', execMainCode = CLD_EXITED } =
     (isCrashing(unit) ? unit.crashes?.end : undefined) ?? unitEndOf(unit);
-  return isFailing(unit) && (['signal', 'core-dump', 'oom-kill'].includes(result) || exitHow > CLD_EXITED);
+  return (
+    isFailing(unit) && (['signal', 'core-dump', 'oom-kill'].includes(result) || execMainCode > CLD_EXITED)
+  );
 };
 
 /** The exit codes with which a wrapper such as conmon or a shell reports that a signal has ended its program. */
@@ -200,7 +204,7 @@ const EXIT_OF_SIGNAL = { SIGTERM: 143, SIGKILL: 137 } as const;
 export const exitedOnSignal = (signal: keyof typeof EXIT_OF_SIGNAL, unit: UnitFacts): boolean =>
   hasFailed(unit) &&
   exitedWithError(unit) &&
-  unit.exitHow === CLD_EXITED &&
+  unit.execMainCode === CLD_EXITED &&
   unit.exitCode === EXIT_OF_SIGNAL[signal];
 
 /** A program that gives up within this time has failed to start, even if systemd called it active. */
@@ -236,8 +240,8 @@ export const stalledTimer = (unit: UnitFacts): TriggerUnit | undefined => {
 
 /** Whether the main process was killed or failed, while `ExitType=cgroup` or `RemainAfterExit=` keeps the unit up. */
 export const hasLostMainProcess = (unit: UnitFacts): boolean => {
-  const { type, mainPid, exitHow = 0 } = unit;
-  const hasEndedBadly = exitHow > CLD_EXITED || (exitHow === CLD_EXITED && !hasSucceeded(unit));
+  const { type, mainPid, execMainCode = 0 } = unit;
+  const hasEndedBadly = execMainCode > CLD_EXITED || (execMainCode === CLD_EXITED && !hasSucceeded(unit));
   return isRunning(unit) && type !== 'oneshot' && mainPid === undefined && hasEndedBadly;
 };
 
@@ -347,7 +351,7 @@ const hasRun = (unit: UnitFacts): boolean =>
   unit.active === 'inactive' &&
   unit.activeEnterMs === undefined &&
   unit.result === 'success' &&
-  unit.exitHow === CLD_EXITED &&
+  unit.execMainCode === CLD_EXITED &&
   unit.exitCode === 0;
 
 /**

@@ -25,10 +25,10 @@ export const raftRole = (name: string): RaftRole | undefined => ROLES.get(name.t
 /** A learner only copies the log, and a removed member has left the group. */
 export const isVotelessRole = (role: RaftRole): boolean => role === 'learner' || role === 'removed';
 
-type Member = Pick<InstanceState, 'raft' | 'voteless'>;
+type Member = Pick<InstanceState, 'raft' | 'nonVoting'>;
 
 /** Whether the member counts towards the majority. Every member does, unless it has reported that it has no vote. */
-export const isVoter = ({ voteless }: Member): boolean => voteless !== true;
+export const isVoter = ({ nonVoting }: Member): boolean => nonVoting !== true;
 
 /** Whether the member answers and has a vote. A candidate counts, because it votes for itself. */
 export const isVoting = ({ raft }: Member): boolean => raft !== undefined && !isVotelessRole(raft);

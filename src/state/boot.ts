@@ -18,7 +18,7 @@ const ALL_ENTRIES_FROM_ROWS = 26;
 /** A node with at most this many entries lists them all, whatever the height. */
 const FEW_LINES = 8;
 /** Worst first. */
-const FAULT_STATES: readonly BootState[] = ['failed', 'left-behind', 'late'];
+const FAULT_STATES: readonly BootState[] = ['failed', 'not-started', 'late'];
 
 /** A service or step with a row of its own. */
 type BootLine = { readonly id: ResourceId; readonly entry: BootEntry };

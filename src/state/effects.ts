@@ -7,13 +7,13 @@ import type { RemotePageRequest } from '../model/remote-page.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 
 /**
- * A moment to show. `beginning`: the start of the current incident, or else of the previous one. `beforeMs`: the last
+ * A moment to show. `incident-start`: the start of the current incident, or else of the previous one. `beforeMs`: the last
  * moment before this time, in ms since the epoch. `ofDayMs`: a time of day, in ms since midnight.
  */
 export type TravelDestination =
-  | 'change-before'
-  | 'change-after'
-  | 'beginning'
+  | 'previous-change'
+  | 'next-change'
+  | 'incident-start'
   | 'now'
   | { readonly beforeMs: number }
   | { readonly ofDayMs: number };

@@ -16,7 +16,7 @@ import { unitRowsOf, unitVerdict } from './unit-rows.ts';
 const VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   failed: 'down',
   late: 'late',
-  'left-behind': 'blocked',
+  'not-started': 'blocked',
   unknown: 'unknown',
   waiting: undefined,
   starting: undefined,

@@ -122,7 +122,7 @@ export const headerState = oncePerState((state) =>
 
 /** True if a subject of the finding has already worked in this boot, so that it no longer counts as starting. */
 const hasWorked = (cluster: Cluster, { subjects }: Finding): boolean =>
-  instancesAmong(cluster, subjects).some(({ provenMs }) => provenMs !== undefined) ||
+  instancesAmong(cluster, subjects).some(({ healthyRunStartMs }) => healthyRunStartMs !== undefined) ||
   subjects.some(
     (subject) => subject.kind === 'service' && cluster.services.get(subject.service)?.quorum?.everHeld,
   );

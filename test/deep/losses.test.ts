@@ -7,7 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Incident, startIncident } from '../unit/diagnose/situations/incident.ts';
 
-const ALL = ['node01', 'node02', 'node03'];
+const ALL_NODES = ['node01', 'node02', 'node03'];
 
 type Failure = 'one node' | 'all nodes' | 'endpoint only';
 
@@ -59,10 +59,12 @@ const EXPECTED: readonly (readonly [service: string, Failure, headline: string, 
   ['k8shost', 'endpoint only', 'K8sHost fails on all 3 nodes: 503 Service Unavailable.', 'Pods are degraded. Cluster operations are not affected.'],
 ];
 
+/** Makes the health endpoint of a service return 503 on every node. */
 const failEndpoint = (incident: Incident, service: string): void => {
   // FlashDNS has two endpoints. Only HTTPS fails here, so names are still resolved.
-  if (service === 'flashdns') incident.fails(service, 'https', ALL, 'status', '503 Service Unavailable');
-  for (const node of ALL) {
+  if (service === 'flashdns')
+    incident.fails(service, 'https', ALL_NODES, 'status', '503 Service Unavailable');
+  for (const node of ALL_NODES) {
     // Quorum members still report their role.
     const raft = node === 'node01' ? 'leader' : 'follower';
     if (service !== 'flashdns') incident.says(service, [node], { status: 'unhealthy', raft });
@@ -75,10 +77,10 @@ describe('the headline when one service fails', () => {
     (service, failure, headline, users) => {
       const incident = startIncident(3);
       if (failure === 'endpoint only') failEndpoint(incident, service);
-      else incident.crash(`${service}.service`, failure === 'one node' ? ['node02'] : ALL);
+      else incident.crash(`${service}.service`, failure === 'one node' ? ['node02'] : ALL_NODES);
       incident.wait(failure === 'endpoint only' ? 20 : undefined);
-      const { headline: said, verdict } = incident.state();
-      expect([said.sentence, said.users]).toEqual([headline, users]);
+      const { headline: actual, verdict } = incident.state();
+      expect([actual.sentence, actual.users]).toEqual([headline, users]);
       const isServing = failure === 'one node' || headline.includes('degraded');
       expect(verdict).toBe(isServing ? 'degraded' : 'down');
     },
@@ -88,17 +90,20 @@ describe('the headline when one service fails', () => {
 describe('the headline for two causes', () => {
   test.each([
     // New volumes fail, while DNS lookups are only degraded.
-    ['flashdns', 'lightningstor', ALL, 'LightningStor is down on all 3 nodes: failed, exit 3.'],
+    ['flashdns', 'lightningstor', ALL_NODES, 'LightningStor is down on all 3 nodes: failed, exit 3.'],
     // Each costs one capability, but every request needs IAM.
-    ['plasmavmc', 'iam', ALL, 'IAM is down on all 3 nodes: failed, exit 3.'],
+    ['plasmavmc', 'iam', ALL_NODES, 'IAM is down on all 3 nodes: failed, exit 3.'],
     // Pods are evicted, while two more instances of NovaNET run.
     ['novanet', 'k8shost', ['node02'], 'K8sHost is down on node02: failed, exit 3.'],
-  ])('names the one that costs users more: %s and %s', (cheap, dear, nodes, headline) => {
-    const incident = startIncident(3);
-    // On different nodes, because services that fail alike on one node are grouped into one cause.
-    incident.crash(`${cheap}.service`, nodes === ALL ? ALL : ['node03']);
-    incident.crash(`${dear}.service`, nodes);
-    incident.wait();
-    expect(incident.state().headline.sentence).toBe(headline);
-  });
+  ])(
+    'names the failure with the larger user impact when %s and %s both fail',
+    (minorService, majorService, nodes, headline) => {
+      const incident = startIncident(3);
+      // On different nodes, because services that fail alike on one node are grouped into one cause.
+      incident.crash(`${minorService}.service`, nodes === ALL_NODES ? ALL_NODES : ['node03']);
+      incident.crash(`${majorService}.service`, nodes);
+      incident.wait();
+      expect(incident.state().headline.sentence).toBe(headline);
+    },
+  );
 });

@@ -1,4 +1,7 @@
-/** Runs the proposed next steps in order and checks that the cluster is healthy afterwards. */
+/**
+ * Runs the proposed next steps in order and checks that the cluster is healthy afterwards. An `Incident` is a
+ * simulated demo cluster with fault injection; its `wait` takes seconds.
+ */
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../src/act/plan/plan.ts';
 import { actionsFor, plannedSteps } from '../../src/act/plan/steps.ts';
@@ -16,20 +19,20 @@ const planOf = (incident: Incident, { action }: NextStep): Plan | undefined =>
   action && planAction({ ...incident.known(), ...action, sudo: false });
 
 /** Only causes of these kinds can be fixed with commands. */
-const BY_KEYBOARD: ReadonlySet<string> = new Set(['failed', 'stopped', 'left-behind', 'step']);
+const FIXABLE_CAUSE_KINDS: ReadonlySet<string> = new Set(['failed', 'stopped', 'not-started', 'step']);
 
-const isMendable = ({ causes }: Situation): boolean =>
-  causes.length > 0 && causes.every((cause) => BY_KEYBOARD.has(cause.split(' ')[0] ?? ''));
+const isFixable = ({ causes }: Situation): boolean =>
+  causes.length > 0 && causes.every((cause) => FIXABLE_CAUSE_KINDS.has(cause.split(' ')[0] ?? ''));
 
 /** If this many rounds are not enough, the proposals go in circles. */
-const ROUNDS = 4;
-const SETTLED_S = 60;
+const MAX_ROUNDS = 4;
+const SETTLE_SECONDS = 60;
 
-describe.each(SITUATIONS.filter(isMendable))('$name', ({ nodes, scenario, happens }) => {
+describe.each(SITUATIONS.filter(isFixable))('$name', ({ nodes, scenario, happens }) => {
   test('is fixed by the proposed next steps', () => {
     const incident = startIncident(nodes, scenario, 1);
     happens(incident);
-    for (let round = 0; round < ROUNDS && stepsOf(incident).length > 0; round += 1) {
+    for (let round = 0; round < MAX_ROUNDS && stepsOf(incident).length > 0; round += 1) {
       // The first step that needs no manual work.
       const first = stepsOf(incident).find(({ action }) => action !== undefined);
       for (const step of stepsOf(incident)) {
@@ -39,7 +42,7 @@ describe.each(SITUATIONS.filter(isMendable))('$name', ({ nodes, scenario, happen
         if (step.id === first?.id) expect(plan?.refusals, step.message).toEqual([]);
         if (plan === undefined || plan.refusals.length > 0) continue;
         for (const command of plan.commands) incident.run(step.nodes[0] ?? '', command);
-        incident.wait(SETTLED_S);
+        incident.wait(SETTLE_SECONDS);
       }
     }
     expect(incident.state().causes.map(({ id }) => id)).toEqual([]);
@@ -47,17 +50,17 @@ describe.each(SITUATIONS.filter(isMendable))('$name', ({ nodes, scenario, happen
   });
 });
 
-test('two leaders need a search for the network fault first, and a restart only as a last resort', () => {
-  const split = SITUATIONS.find(({ name }) => name === 'two leaders');
-  if (split === undefined) throw new Error('no such situation');
-  const incident = startIncident(split.nodes, split.scenario);
-  split.happens(incident);
-  const [cut, restart, ...others] = stepsOf(incident);
-  expect(cut).toMatchObject({
+test('with two leaders, the first step is to find the network fault, and a restart is the last resort', () => {
+  const situation = SITUATIONS.find(({ name }) => name === 'two leaders');
+  if (situation === undefined) throw new Error('no such situation');
+  const incident = startIncident(situation.nodes, situation.scenario);
+  situation.happens(incident);
+  const [findFaultStep, restart, ...others] = stepsOf(incident);
+  expect(findFaultStep).toMatchObject({
     message: expect.stringMatching(/^find the network fault between node01 and node0[23]$/u),
     why: 'changes on one side may be lost',
   });
-  expect(cut).not.toHaveProperty('action');
+  expect(findFaultStep).not.toHaveProperty('action');
   expect(restart).toMatchObject({
     message: restartStep('chainfire', 'node01'),
     why: 'this leader has the smallest group',
@@ -69,15 +72,15 @@ test('two leaders need a search for the network fault first, and a restart only 
   expect(plan).toMatchObject({ risk: { kind: 'split' }, confirmationText: 'chainfire' });
   const { cluster } = incident.known();
   expect(loneLeader('chainfire', cluster)?.node).toBe('node01');
-  const [one, other] = concurrentLeadersOf(cluster.services.get('chainfire') ?? {});
+  const [firstLeader, secondLeader] = concurrentLeadersOf(cluster.services.get('chainfire') ?? {});
   for (const node of ['node01', 'node02', 'node03']) {
-    const any = planOf(incident, {
+    const restartPlan = planOf(incident, {
       ...(restart as NextStep),
       action: { verb: 'restart', target: { kind: 'instance', service: 'chainfire', node } },
     });
-    expect(any).toMatchObject({ risk: { kind: 'split' }, confirmationText: 'chainfire' });
-    expect(any && saferActionText(any, cluster)).toBe(
-      `find the network fault between ${one} and ${other} first: changes on one side may be lost`,
+    expect(restartPlan).toMatchObject({ risk: { kind: 'split' }, confirmationText: 'chainfire' });
+    expect(restartPlan && saferActionText(restartPlan, cluster)).toBe(
+      `find the network fault between ${firstLeader} and ${secondLeader} first: changes on one side may be lost`,
     );
   }
 });

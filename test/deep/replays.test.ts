@@ -1,4 +1,7 @@
-/** Every incident of the demo, recorded and judged again, says what the console said: all along, and after a jump. */
+/**
+ * Records each demo scenario, and checks that its replay shows the same verdicts and events as the live console did,
+ * both in sequence and after a seek.
+ */
 import { describe, expect, test } from 'vitest';
 import { type ScenarioName, scenarios } from '../../src/demo/sim/scenarios.ts';
 import { beginFile } from '../../src/history/recording/encode.ts';
@@ -7,52 +10,56 @@ import type { AppState } from '../../src/state/state.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
 import { judgementOf, linesOf } from '../unit/history/recording/replayed.ts';
 
-const SECONDS = 60;
+const RECORDED_SECONDS = 60;
 /** The second file begins in the middle of the incident. */
-const SECOND_FILE = 25;
+const SECOND_FILE_START_INDEX = 25;
 
-const recorded = (scenario: ScenarioName) => {
-  const live: AppState[] = [];
+/** Watches a scenario, and returns every live state and the lines of the two recording files. */
+const recordScenario = (scenario: ScenarioName) => {
+  const liveStates: AppState[] = [];
   const files: string[] = [];
   let encoder: ReturnType<typeof beginFile>['encoder'] | undefined;
   const { world, watch } = watchBoot({
     ...{ scenario, nodes: 3 },
     onMoment: (observations, before, after) => {
-      if (encoder === undefined || live.length === SECOND_FILE) {
+      if (encoder === undefined || liveStates.length === SECOND_FILE_START_INDEX) {
         const file = beginFile(before);
         files.push(file.lines);
         encoder = file.encoder;
       }
       files[files.length - 1] += encoder.moment(observations, before, after);
-      live.push(after);
+      liveStates.push(after);
     },
   });
-  watch(world.nowMs + SECONDS * 1000);
-  return { live, files: files.map(linesOf) };
+  watch(world.nowMs + RECORDED_SECONDS * 1000);
+  return { live: liveStates, files: files.map(linesOf) };
 };
 
-const said = ({ cluster, events }: Pick<AppState, 'cluster' | 'events'>) => ({
+const comparableState = ({ cluster, events }: Pick<AppState, 'cluster' | 'events'>) => ({
   ...judgementOf(cluster),
-  // A file begins with the last hundred.
+  // A new file carries over only the last hundred events.
   events: events.slice(0, 100),
 });
 
-describe('a recording of', () => {
-  test.each(scenarios.map(({ name }) => name))('%s says what was said live', (scenario) => {
-    const { live, files } = recorded(scenario);
-    expect(live.length).toBeGreaterThan(SECONDS / 2);
-    expect(files).toHaveLength(2);
-    const moments = files.flatMap((file) => [...momentsOf(file)]);
-    expect(moments).toHaveLength(live.length);
-    for (const [index, moment] of moments.entries())
-      expect(said(moment)).toEqual(said(live[index] as AppState));
-    for (let at = 5; at < live.length; at += 17) {
-      const state = live[at] as AppState;
-      const file = files[at < SECOND_FILE ? 0 : 1] ?? [];
-      const [moment] = momentsOf(file, state.nowMs);
-      expect(moment && said(moment)).toEqual(said(state));
-      // Whoever opens a page there finds the same history.
-      expect(moment?.facts).toEqual(moments[at]?.facts);
-    }
-  });
+describe('the replay of a recording', () => {
+  test.each(scenarios.map(({ name }) => name))(
+    'shows the same verdicts and events as the live console in the scenario %s',
+    (scenario) => {
+      const { live: liveStates, files } = recordScenario(scenario);
+      expect(liveStates.length).toBeGreaterThan(RECORDED_SECONDS / 2);
+      expect(files).toHaveLength(2);
+      const moments = files.flatMap((file) => [...momentsOf(file)]);
+      expect(moments).toHaveLength(liveStates.length);
+      for (const [index, moment] of moments.entries())
+        expect(comparableState(moment)).toEqual(comparableState(liveStates[index] as AppState));
+      for (let seekIndex = 5; seekIndex < liveStates.length; seekIndex += 17) {
+        const state = liveStates[seekIndex] as AppState;
+        const file = files[seekIndex < SECOND_FILE_START_INDEX ? 0 : 1] ?? [];
+        const [moment] = momentsOf(file, state.nowMs);
+        expect(moment && comparableState(moment)).toEqual(comparableState(state));
+        // A seek also restores the facts, from which the detail pages show their history.
+        expect(moment?.facts).toEqual(moments[seekIndex]?.facts);
+      }
+    },
+  );
 });

@@ -1,4 +1,7 @@
-/** Compares the forecast of a stop with what the simulated systemd and its programs then do. */
+/**
+ * Compares the forecast of a stop with what the simulated systemd and its programs then do. `watch(ms)` polls the
+ * simulated demo cluster into the store until that simulated time.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -13,9 +16,9 @@ import { type WatchedBoot, watchBoot } from '../helpers/boot-cluster.ts';
 import { nodeNames, topology } from '../unit/demo/worlds.ts';
 
 /** Long enough for an election, for RestartSec and for verdicts that need a second poll. */
-const SETTLES_MS = 16_000;
+const SETTLE_MS = 16_000;
 
-const names = topology.services.map((service) => service.name);
+const serviceNames = topology.services.map((service) => service.name);
 const unitOf = (service: string): UnitName =>
   topology.services.find(({ name }) => name === service)?.unit ?? '';
 
@@ -24,7 +27,7 @@ const isUp = (world: World, node: NodeName, unit: UnitName): boolean => {
   return active !== undefined && active !== 'inactive' && active !== 'failed';
 };
 
-const carryOut = (world: World, stop: Stop): void => {
+const applyStop = (world: World, stop: Stop): void => {
   switch (stop.kind) {
     case 'instance':
       world.request(stop.node, 'stop', unitOf(stop.service));
@@ -38,9 +41,9 @@ const carryOut = (world: World, stop: Stop): void => {
   }
 };
 
-const verdictsOf = (cluster: ClusterHealth, except: string | undefined): string[] =>
+const verdictsOf = (cluster: ClusterHealth, excludedNode: string | undefined): string[] =>
   [...cluster.instances.values()]
-    .filter(({ node }) => node !== except)
+    .filter(({ node }) => node !== excludedNode)
     .map(({ id, verdict }) => `${id} ${verdict}`);
 
 const quorumsOf = (cluster: ClusterHealth): string[] =>
@@ -51,27 +54,27 @@ const quorumsOf = (cluster: ClusterHealth): string[] =>
 const capabilitiesOf = (cluster: ClusterHealth): string[] =>
   cluster.capabilities.map(({ id, state }) => `${id} ${state}`);
 
-const foretell = ({ store }: WatchedBoot, stop: Stop): WhatIf => whatIf(store.getState().cluster, stop);
+const forecastStop = ({ store }: WatchedBoot, stop: Stop): WhatIf => whatIf(store.getState().cluster, stop);
 
 /** Expects the console to show exactly what was forecast after the stop. */
-const compare = (watched: WatchedBoot, stop: Stop): void => {
+const expectForecastComesTrue = (watched: WatchedBoot, stop: Stop): void => {
   const { world, store, watch } = watched;
-  const reported = foretell(watched, stop);
+  const forecast = forecastStop(watched, stop);
   const nodes = world.nodes().map(({ name }) => name);
   const units = [...topology.services, ...topology.firstBoot.steps].map(({ unit }) => unit);
-  const before = nodes.flatMap((node) =>
+  const runningBefore = nodes.flatMap((node) =>
     units.filter((unit) => isUp(world, node, unit)).map((unit) => `${node} ${unit}`),
   );
-  carryOut(world, stop);
-  watch(world.nowMs + SETTLES_MS);
+  applyStop(world, stop);
+  watch(world.nowMs + SETTLE_MS);
 
-  const stopped = before.filter((key) => {
+  const stopped = runningBefore.filter((key) => {
     const [node = '', unit = ''] = key.split(' ');
     return !isUp(world, node, unit);
   });
-  const expected = reported.cascades.flatMap(({ node, stops }) => stops.map(({ unit }) => `${node} ${unit}`));
+  const expected = forecast.cascades.flatMap(({ node, stops }) => stops.map(({ unit }) => `${node} ${unit}`));
   expect(expected.toSorted()).toEqual(stopped.toSorted());
-  for (const { node, stops } of stop.kind === 'node' ? [] : reported.cascades) {
+  for (const { node, stops } of stop.kind === 'node' ? [] : forecast.cascades) {
     const endOf = (unit: UnitName) => world.node(node)?.manager?.unit(unit)?.inactiveEnterMs ?? 0;
     for (const [index, { unit }] of stops.entries()) {
       // Units stop in the reverse of their start order.
@@ -85,23 +88,24 @@ const compare = (watched: WatchedBoot, stop: Stop): void => {
     }
   }
   const { cluster } = store.getState();
-  const except = stop.kind === 'node' ? stop.node : undefined;
-  expect(verdictsOf(reported.during, except)).toEqual(verdictsOf(cluster, except));
-  expect(quorumsOf(reported.during)).toEqual(quorumsOf(cluster));
-  expect(capabilitiesOf(reported.during)).toEqual(capabilitiesOf(cluster));
+  const excludedNode = stop.kind === 'node' ? stop.node : undefined;
+  expect(verdictsOf(forecast.during, excludedNode)).toEqual(verdictsOf(cluster, excludedNode));
+  expect(quorumsOf(forecast.during)).toEqual(quorumsOf(cluster));
+  expect(capabilitiesOf(forecast.during)).toEqual(capabilitiesOf(cluster));
 };
 
-const steady = (nodes: number): WatchedBoot => {
+const watchHealthyCluster = (nodes: number): WatchedBoot => {
   const watched = watchBoot({ scenario: 'steady', nodes });
   watched.watch(3000);
   return watched;
 };
 
+/** The stops to test: each service on one node and on all nodes, the leader, and whole nodes. */
 const stopsOf = (nodes: number): Stop[] => {
   const [first = '', last = first] = [nodeNames(nodes)[0], nodeNames(nodes).at(-1)];
   return [
-    ...names.map((service): Stop => ({ kind: 'instance', service, node: last })),
-    ...names.map((service): Stop => ({ kind: 'service', service })),
+    ...serviceNames.map((service): Stop => ({ kind: 'instance', service, node: last })),
+    ...serviceNames.map((service): Stop => ({ kind: 'service', service })),
     ...(first === last ? [] : [{ kind: 'instance', service: 'chainfire', node: first } as const]),
     ...(nodes === 1 ? [] : [{ kind: 'node', node: last } as const, { kind: 'node', node: first } as const]),
   ];
@@ -113,13 +117,16 @@ const label = (stop: Stop): string =>
     : `${stop.kind} ${stop.kind === 'node' ? stop.node : stop.service}`;
 
 describe.each([1, 2, 3, 4, 5])('the forecast for a healthy cluster of %i nodes', (nodes) => {
-  test.each(stopsOf(nodes).map((stop) => [label(stop), stop] as const))('%s', (_, stop) => {
-    compare(steady(nodes), stop);
-  });
+  test.each(stopsOf(nodes).map((stop) => [label(stop), stop] as const))(
+    'matches the real effect of stopping %s',
+    (_, stop) => {
+      expectForecastComesTrue(watchHealthyCluster(nodes), stop);
+    },
+  );
 });
 
 test('the forecast is also right after any earlier stops', () => {
-  const before = fc.array(
+  const earlierStops = fc.array(
     fc.record({
       at: fc.integer({ min: 0, max: 4 }),
       unit: fc.constantFrom(...topology.services, ...topology.firstBoot.steps).map(({ unit }) => unit),
@@ -129,33 +136,37 @@ test('the forecast is also right after any earlier stops', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1, max: 5 }),
-      before,
-      fc.constantFrom(...names),
+      earlierStops,
+      fc.constantFrom(...serviceNames),
       fc.nat(),
       fc.boolean(),
-      (nodes, earlier, service, at, everywhere) => {
-        const watched = steady(nodes);
-        const list = nodeNames(nodes);
-        for (const one of earlier) watched.world.request(list[one.at % nodes] ?? '', 'stop', one.unit);
-        watched.watch(3000 + SETTLES_MS);
-        const node = list[at % nodes] ?? '';
-        compare(watched, everywhere ? { kind: 'service', service } : { kind: 'instance', service, node });
+      (nodes, earlier, service, nodeIndex, everywhere) => {
+        const watched = watchHealthyCluster(nodes);
+        const allNodes = nodeNames(nodes);
+        for (const earlierStop of earlier)
+          watched.world.request(allNodes[earlierStop.at % nodes] ?? '', 'stop', earlierStop.unit);
+        watched.watch(3000 + SETTLE_MS);
+        const node = allNodes[nodeIndex % nodes] ?? '';
+        expectForecastComesTrue(
+          watched,
+          everywhere ? { kind: 'service', service } : { kind: 'instance', service, node },
+        );
       },
     ),
     { numRuns: 40 },
   );
 });
 
-test('a new start of only the stopped unit leaves exactly the forecast units down', () => {
-  for (const service of names) {
-    const watched = steady(3);
-    const reported = foretell(watched, { kind: 'instance', service, node: 'node02' });
+test('starting the stopped unit again leaves down exactly the units that the forecast listed', () => {
+  for (const service of serviceNames) {
+    const watched = watchHealthyCluster(3);
+    const forecast = forecastStop(watched, { kind: 'instance', service, node: 'node02' });
     watched.world.request('node02', 'stop', unitOf(service));
-    watched.watch(3000 + SETTLES_MS);
+    watched.watch(3000 + SETTLE_MS);
     watched.world.request('node02', 'start', unitOf(service));
-    watched.watch(3000 + 3 * SETTLES_MS);
-    const down = reported.cascades[0]?.stops.filter(({ unit }) => !isUp(watched.world, 'node02', unit));
-    expect(down?.map(({ unit }) => unit).toSorted()).toEqual(reported.cascades[0]?.leftDown.toSorted());
+    watched.watch(3000 + 3 * SETTLE_MS);
+    const down = forecast.cascades[0]?.stops.filter(({ unit }) => !isUp(watched.world, 'node02', unit));
+    expect(down?.map(({ unit }) => unit).toSorted()).toEqual(forecast.cascades[0]?.leftDown.toSorted());
     expect(serviceByUnit(topology, unitOf(service))?.name).toBe(service);
   }
 });

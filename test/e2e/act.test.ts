@@ -1,8 +1,13 @@
-/** Tests what a real terminal, a signal and real ssh do to an action. Its logic is tested in test/sim/act. */
+/**
+ * Tests how `plasmatop restart` handles a real terminal, signals and real ssh. Its logic is tested in test/sim/act.
+ */
 import { expect, it, onTestFinished } from 'vitest';
+import { EXIT } from '../sim/harness/exit-codes.ts';
 import { type DemoCluster, startDemoCluster } from './demo-cluster.ts';
 import { launch } from './driver.ts';
 import { sshClientsOf } from './processes.ts';
+
+const CTRL_D = '\u0004';
 
 const startCluster = async (): Promise<DemoCluster> => {
   const cluster = await startDemoCluster('--speed', '20');
@@ -10,36 +15,36 @@ const startCluster = async (): Promise<DemoCluster> => {
   return cluster;
 };
 
-const restart = ({ configFile }: DemoCluster, ...words: string[]) => {
-  const session = launch({ args: ['restart', ...words, '--config', configFile], columns: 140, rows: 40 });
+const launchRestart = ({ configFile }: DemoCluster, ...args: string[]) => {
+  const session = launch({ args: ['restart', ...args, '--config', configFile], columns: 140, rows: 40 });
   onTestFinished(session.dispose);
   return session;
 };
 
-it('ignores what was typed before its prompt, sends nothing at Ctrl-C or Ctrl-D, and runs after a y', async () => {
+it('restart ignores input typed before its prompt, sends nothing on Ctrl-C or Ctrl-D, and runs after y', async () => {
   const cluster = await startCluster();
-  const answer = async (...keys: string[]) => {
-    const session = restart(cluster, 'fiberlb@node03');
+  const exitCodeAfterKeys = async (...keys: string[]) => {
+    const session = launchRestart(cluster, 'fiberlb@node03');
     session.type('y', 'enter', 'yes', 'enter', 'y');
     await session.until(/Continue\? \[y\/N\]/u);
     session.type(...keys);
     return (await session.exited).code;
   };
-  expect(await answer('\u0004')).toBe(77);
-  expect(await answer('ctrl-c')).toBe(130);
+  expect(await exitCodeAfterKeys(CTRL_D)).toBe(EXIT.notPermitted);
+  expect(await exitCodeAfterKeys('ctrl-c')).toBe(EXIT.sigint);
   expect(await cluster.audit()).toEqual([]);
-  expect(await answer('y', 'enter')).toBe(0);
+  expect(await exitCodeAfterKeys('y', 'enter')).toBe(0);
   expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'succeeded' }]);
 });
 
 it.each([
-  ['SIGINT', 130],
-  ['SIGTERM', 143],
-])('stops watching at %s, and leaves the job to systemd and no ssh behind', async (signal, code) => {
+  ['SIGINT', EXIT.sigint],
+  ['SIGTERM', EXIT.sigterm],
+])('restart exits on %s, lets the systemd job continue, and leaves no ssh process', async (signal, code) => {
   const cluster = await startCluster();
   // The step waits until every service of the node is healthy, so that its run does not end.
   await cluster.ssh('node02', 'sudo systemctl stop novanet');
-  const session = restart(cluster, 'cluster-health-check@node02', '--yes');
+  const session = launchRestart(cluster, 'cluster-health-check@node02', '--yes');
   await session.until(/node02 +watching/u);
   session.kill(signal);
   expect((await session.exited).code).toBe(code);

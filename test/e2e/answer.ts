@@ -1,9 +1,9 @@
-/** Answers the console's questions, and waits until it accepts keys again. */
+/** Confirms the console's dialogs, and waits until it accepts keys again. */
 
 import { pattern, READY_FOR_YES } from '../helpers/screen-text.ts';
 import type { Session } from './driver.ts';
 
-/** Presses Ctrl-Y as soon as the question offers it. */
+/** Presses Ctrl-Y as soon as the confirmation offers it. */
 export const sayYes = async (session: Session): Promise<void> => {
   await session.until(pattern`${READY_FOR_YES}`);
   await session.press('ctrl-y');

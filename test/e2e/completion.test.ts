@@ -34,7 +34,7 @@ const CASES = [
 ];
 
 it.for(SHELLS)(
-  '$name completes words, and executes no node name',
+  '$name completes arguments, and does not execute shell code in node names',
   async ({ name, command, setUp }, { skip }) => {
     if (name !== 'bash-completion' || !existsSync(BASH_COMPLETION)) skip(toolOrSkip(name) !== undefined);
     const cwd = ownDirectory();

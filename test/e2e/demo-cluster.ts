@@ -65,7 +65,7 @@ export const clusterAt = (configFile: string): Omit<DemoCluster, 'stop'> => {
         .filter(Boolean)
         .map((line) => JSON.parse(line) as Record<string, unknown>);
     },
-    run: (...words) => runInside([...words, '--config', configFile]),
+    run: (...args) => runInside([...args, '--config', configFile]),
   };
 };
 
@@ -75,30 +75,30 @@ export const serveDemo = async (
   ...args: readonly string[]
 ): Promise<Pick<DemoCluster, 'configFile' | 'stop'>> => {
   const child = spawn(command, args, { cwd: repository, stdio: ['ignore', 'pipe', 'pipe'] });
-  let said = '';
+  let output = '';
   const configFile = await new Promise<string>((resolve, reject) => {
-    const hear = (chunk: Buffer): void => {
-      said += chunk.toString();
-      const found = /^config\s+(\S+)$/mu.exec(said)?.[1];
-      if (found && said.includes('Serving')) resolve(found);
+    const onOutput = (chunk: Buffer): void => {
+      output += chunk.toString();
+      const path = /^config\s+(\S+)$/mu.exec(output)?.[1];
+      if (path && output.includes('Serving')) resolve(path);
     };
-    child.stdout.on('data', hear);
-    child.stderr.on('data', hear);
+    child.stdout.on('data', onOutput);
+    child.stderr.on('data', onOutput);
     child.once('error', reject);
-    child.once('exit', (code) => reject(new Error(`the demo exited with ${code}: ${said}`)));
+    child.once('exit', (code) => reject(new Error(`the demo exited with ${code}: ${output}`)));
   });
   let stopping = false;
   child.once('exit', (code) => {
-    if (!stopping) process.stderr.write(`the demo cluster exited with ${code}: ${said}\n`);
+    if (!stopping) process.stderr.write(`the demo cluster exited with ${code}: ${output}\n`);
   });
   return {
     configFile,
     stop: async () => {
       stopping = true;
       if (child.exitCode !== null) return;
-      const gone = new Promise((resolve) => child.once('exit', resolve));
+      const exited = new Promise((resolve) => child.once('exit', resolve));
       child.kill('SIGTERM');
-      await gone;
+      await exited;
     },
   };
 };

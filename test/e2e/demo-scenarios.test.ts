@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { launch } from './driver.ts';
 
-it('plays the recording of web-site from the bundle', async () => {
+it('the web-site scenario replays its bundled recording', async () => {
   const session = launch({
     args: ['demo', '--scenario', 'web-site', '--speed', '20'],
     columns: 80,
@@ -12,13 +12,13 @@ it('plays the recording of web-site from the bundle', async () => {
   await session.until(/requests fail.*for a lock.*─ A real recording\. .* to go back\./su);
 });
 
-it('says below the view what to try on a healthy cluster', async () => {
+it('the healthy demo shows a hint about which key to try', async () => {
   const session = launch({ args: ['demo'], columns: 80, rows: 24 });
   onTestFinished(session.dispose);
   await session.until(/chainfire.*─ Try: press r .* on its nodes\./su);
 });
 
-it('opens with 15 minutes of graphs, and without "no data"', async () => {
+it('the demo opens with 15 minutes of graphs, and without "no data"', async () => {
   // At this width, the graphs stand beside the log without a key.
   const session = launch({ args: ['demo'], columns: 200, rows: 40 });
   onTestFinished(session.dispose);

@@ -25,7 +25,7 @@ export type Session = {
   /** False while the cursor is hidden. */
   readonly cursorShown: () => boolean;
   /** Resolves with the screen's text as soon as it matches. */
-  readonly until: (what: RegExp | ((text: string) => boolean), timeoutMs?: number) => Promise<string>;
+  readonly until: (expected: RegExp | ((text: string) => boolean), timeoutMs?: number) => Promise<string>;
   /** Presses each key once, and resolves with the screen's text when the console has handled and drawn the last. */
   readonly press: (...keys: readonly string[]) => Promise<string>;
   /** Types without waiting: for a shell, a prompt, a child program, the screen reader, or keys that must come together. */
@@ -63,12 +63,12 @@ export type LaunchOptions = OpenOptions & {
 };
 
 const environment = (extra: Readonly<Record<string, string>>): Record<string, string> => {
-  const kept = Object.entries(process.env).filter(
+  const inherited = Object.entries(process.env).filter(
     ([name, value]) =>
       value !== undefined && !/^(NO_COLOR|FORCE_COLOR|CI|VITEST.*|NODE_ENV|PLASMATOP_.*)$/.test(name),
   ) as [string, string][];
   return {
-    ...Object.fromEntries(kept),
+    ...Object.fromEntries(inherited),
     XDG_STATE_HOME: newStateHome(),
     TERM: 'xterm-256color',
     COLORTERM: 'truecolor',
@@ -82,7 +82,7 @@ const environment = (extra: Readonly<Record<string, string>>): Record<string, st
 const KEYS_DRAWN_MODE = 7717;
 
 /** The connection to the program's terminal. */
-type Line = {
+type PtyConnection = {
   readonly write: (text: string) => void;
   readonly resize: (columns: number, rows: number) => void;
 };
@@ -102,7 +102,7 @@ const emulate = (columns: number, rows: number) => {
     return false;
   });
   let output = '';
-  let hidden = false;
+  let isCursorHidden = false;
   let hasExited = false;
   /** Set when the emulator has processed the last output, too. */
   let ended: Exit | undefined;
@@ -115,9 +115,9 @@ const emulate = (columns: number, rows: number) => {
   };
   const text = (): string => screen().join('\n');
 
-  const until: Session['until'] = (what, timeoutMs = PATIENCE_MS) =>
+  const until: Session['until'] = (expected, timeoutMs = PATIENCE_MS) =>
     new Promise((resolve, reject) => {
-      const matches = (): boolean => (what instanceof RegExp ? what.test(text()) : what(text()));
+      const matches = (): boolean => (expected instanceof RegExp ? expected.test(text()) : expected(text()));
       const finish = (settle: () => void): void => {
         listeners.delete(check);
         clearTimeout(timer);
@@ -129,12 +129,14 @@ const emulate = (columns: number, rows: number) => {
         if (matches()) finish(() => resolve(text()));
         else if (ended) {
           const how = `exited with ${ended.code}`;
-          finish(() => reject(new Error(`the program ${how} while waiting for ${String(what)}\n${text()}`)));
+          finish(() =>
+            reject(new Error(`the program ${how} while waiting for ${String(expected)}\n${text()}`)),
+          );
         }
       };
       const timer = setTimeout(() => {
         finish(() =>
-          reject(new Error(`not on the screen within ${timeoutMs} ms: ${String(what)}\n${text()}`)),
+          reject(new Error(`not on the screen within ${timeoutMs} ms: ${String(expected)}\n${text()}`)),
         );
       }, timeoutMs);
       listeners.add(check);
@@ -144,9 +146,9 @@ const emulate = (columns: number, rows: number) => {
   return {
     hasExited: () => hasExited,
     /** Passes the program's output to the emulator. */
-    hear: (data: string): void => {
+    write: (data: string): void => {
       output += data;
-      for (const [, state] of data.matchAll(/\u001b\[\?25([hl])/g)) hidden = state === 'l';
+      for (const [, state] of data.matchAll(/\u001b\[\?25([hl])/g)) isCursorHidden = state === 'l';
       terminal.write(data, notify);
     },
     /** Resolves when the emulator has processed the last output, too. */
@@ -161,10 +163,10 @@ const emulate = (columns: number, rows: number) => {
       );
     },
     /** The functions for tests. They write to the program through `line`. */
-    session: (line: Line) => {
+    session: (line: PtyConnection) => {
       // The emulator answers the program's queries (device attributes, modes), as a real terminal does.
-      terminal.onData((answer) => {
-        if (!hasExited) line.write(answer);
+      terminal.onData((response) => {
+        if (!hasExited) line.write(response);
       });
       return {
         terminal,
@@ -172,14 +174,15 @@ const emulate = (columns: number, rows: number) => {
         text,
         until,
         alternate: () => terminal.buffer.active.type === 'alternate',
-        cursorShown: () => !hidden,
+        cursorShown: () => !isCursorHidden,
         press: async (...keys: readonly string[]) => {
-          for (const [at, key] of keys.entries()) {
+          for (const [index, key] of keys.entries()) {
             // The palette takes enter only for a list that was drawn, and the last ack may be that of a typed key.
-            if (key === '\r' && keys[at - 2] === ':') await until((now) => now.includes(`: ${keys[at - 1]}`));
+            if (key === '\r' && keys[index - 2] === ':')
+              await until((now) => now.includes(`: ${keys[index - 1]}`));
             const before = acks;
             line.write(named[key] ?? key);
-            // A key that quits, or lends the terminal, leaves no screen to draw on.
+            // A key that quits, or hands the terminal to another program, leaves no screen to draw on.
             await until(
               () => acks > before || ended !== undefined || terminal.buffer.active.type === 'normal',
             );
@@ -213,12 +216,12 @@ export const launch = ({
   command,
 }: LaunchOptions): ProcessSession => {
   const emulator = emulate(columns, rows);
-  const [file, ...words] = command ?? [process.execPath, program, ...args];
+  const [file, ...commandArgs] = command ?? [process.execPath, program, ...args];
   const variables = environment(env);
   // The library sets TERM itself unless it is given a name.
   const name = variables.TERM ?? '';
-  const pty: IPty = spawn(file, words, { cols: columns, rows, cwd, env: variables, name });
-  pty.onData(emulator.hear);
+  const pty: IPty = spawn(file, commandArgs, { cols: columns, rows, cwd, env: variables, name });
+  pty.onData(emulator.write);
   return {
     ...emulator.session({ write: (text) => pty.write(text), resize: (...size) => pty.resize(...size) }),
     pid: pty.pid,

@@ -1,4 +1,7 @@
-/** Ends each command that runs until it is stopped with SIGINT and SIGTERM. signals.test.ts does so while they connect. */
+/**
+ * Sends SIGINT and SIGTERM to each long-running command once it has connected to the demo cluster. signals.test.ts
+ * covers commands that are still connecting.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newStateHome } from '../helpers/state-home.ts';
 import { type DemoCluster, startDemoCluster } from './demo-cluster.ts';
@@ -21,22 +24,25 @@ const recordedStateHome = async (): Promise<string> => {
 };
 
 const runs = Object.entries(RUNS).flatMap(([name, { endless = [] }]) =>
-  endless.map(([args, underWay]) => [[name, ...args].join(' '), name, args, underWay] as const),
+  endless.map(([args, startedPattern]) => [[name, ...args].join(' '), name, args, startedPattern] as const),
 );
 
-it.each(runs)('%s ends at SIGINT and SIGTERM, and leaves nothing behind', async (_, name, args, underWay) => {
-  await expectEndAtSignals(
-    [name, ...args, ...(name === 'demo' ? [] : ['--config', cluster.configFile])],
-    ({ output, processes }) => {
-      expect(output).toMatch(underWay);
-      const usesSsh = name !== 'replay' && !args.includes('--headless');
-      if (usesSsh) expect(processes).toContainEqual(expect.stringMatching(/^\S*ssh /u));
-    },
-    name === 'replay' ? await recordedStateHome() : undefined,
-  );
-});
+it.each(runs)(
+  'plasmatop %s exits on SIGINT and SIGTERM, and leaves no process or socket',
+  async (_, name, args, startedPattern) => {
+    await expectEndAtSignals(
+      [name, ...args, ...(name === 'demo' ? [] : ['--config', cluster.configFile])],
+      ({ output, processes }) => {
+        expect(output).toMatch(startedPattern);
+        const usesSsh = name !== 'replay' && !args.includes('--headless');
+        if (usesSsh) expect(processes).toContainEqual(expect.stringMatching(/^\S*ssh /u));
+      },
+      name === 'replay' ? await recordedStateHome() : undefined,
+    );
+  },
+);
 
-it('wait ends at SIGINT and SIGTERM while a service is missing', async () => {
+it('plasmatop wait exits on SIGINT and SIGTERM while it waits for a stopped service', async () => {
   await cluster.ssh('node02', 'sudo systemctl stop k8shost');
   await expectEndAtSignals(['wait', '--for', 'healthy', '--config', cluster.configFile], ({ output }) =>
     expect(output).toContain('k8shost'),

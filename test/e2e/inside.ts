@@ -8,7 +8,7 @@ import { newStateHome } from '../helpers/state-home.ts';
 import type { ProgramEnd } from './demo-cluster.ts';
 import { repository } from './driver.ts';
 
-const LONGEST_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** Collects what is written, as a pipe does. */
 const sink = (): { readonly stream: NodeJS.WriteStream; readonly text: () => string } => {
@@ -27,7 +27,7 @@ const sink = (): { readonly stream: NodeJS.WriteStream; readonly text: () => str
 
 /** Runs without a terminal. Tests that end the program by a signal or check what it leaves behind need `runProgram`. */
 export const runInside = async (
-  words: readonly string[],
+  args: readonly string[],
   { cwd = repository, env = {} }: { readonly cwd?: string; readonly env?: NodeJS.ProcessEnv } = {},
 ): Promise<ProgramEnd> => {
   const out = sink();
@@ -40,7 +40,7 @@ export const runInside = async (
     },
     ...{ stdout: out.stream, stderr: err.stream },
   };
-  const exitCode = await runArgs(words, {
+  const exitCode = await runArgs(args, {
     ...environment,
     version: 'inside',
     begin: () => ({
@@ -48,7 +48,7 @@ export const runInside = async (
       stdin: Readable.from([]) as unknown as NodeJS.ReadStream,
       clock: systemClock,
       random: Math.random,
-      stopped: AbortSignal.timeout(LONGEST_MS),
+      stopped: AbortSignal.timeout(TIMEOUT_MS),
       setCrashHandler: () => {},
       setInterruptHandler: () => {},
     }),

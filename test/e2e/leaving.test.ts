@@ -1,4 +1,7 @@
-/** Tests every way in which the program ends: the terminal is as it was before, and nothing stays behind. */
+/**
+ * Tests every way in which the program exits: the terminal is restored, and no process or socket remains. The built
+ * program runs in a pseudo-terminal, and reaches the demo cluster over real ssh.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -8,6 +11,7 @@ import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
 import { createServers } from '../helpers/servers.ts';
 import { waitFor } from '../helpers/wait-for.ts';
+import { EXIT } from '../sim/harness/exit-codes.ts';
 import { program } from './driver.ts';
 import {
   consoleOn,
@@ -38,59 +42,60 @@ const silentNode = async () => {
   return { configFile, connections };
 };
 
-it('a key or a signal ends the console, and the shell gets its modes back', async () => {
+it('the console exits on a quit key or a signal, and restores the terminal modes', async () => {
   const bash = await ownBash(await ownCluster());
-  const ends = { q: 0, 'ctrl-c': 0, SIGTERM: 143, SIGHUP: 129, SIGINT: 130 };
-  for (const [how, code] of Object.entries(ends)) {
+  const exitCodes = { q: 0, 'ctrl-c': 0, SIGTERM: EXIT.sigterm, SIGHUP: EXIT.sighup, SIGINT: EXIT.sigint };
+  for (const [keyOrSignal, code] of Object.entries(exitCodes)) {
     bash.type('$CONSOLE\r');
     await bash.until(/SERVICE/u);
     const pid = await childOf(bash.pid);
-    if (how.startsWith('SIG')) process.kill(pid, how);
-    else await bash.press(how);
-    expect(await bash.untilRestored(), how).toBe(code);
+    if (keyOrSignal.startsWith('SIG')) process.kill(pid, keyOrSignal);
+    else await bash.press(keyOrSignal);
+    expect(await bash.untilRestored(), keyOrSignal).toBe(code);
     expectNormalScreen(bash);
     await untilNothingLeft(pid);
   }
 });
 
-it('the console and doctor do not wait for a silent node, at a signal while they log in or at q', async () => {
+it('a node that never responds does not delay the exit on SIGINT (console, doctor) or on q', async () => {
   const node = await silentNode();
-  const words = consoleOn(node);
-  for (const command of [words, [...words, 'doctor'] as const]) {
+  const consoleCommand = consoleOn(node);
+  for (const command of [consoleCommand, [...consoleCommand, 'doctor'] as const]) {
     const session = ownSession({ command });
     await waitFor(() => expect(node.connections.size).toBeGreaterThan(0));
     session.kill('SIGINT');
-    expect((await session.exited).code).toBe(130);
+    expect((await session.exited).code).toBe(EXIT.sigint);
     expectNormalScreen(session);
     await untilNothingLeft(session.pid);
     await waitFor(() => expect(node.connections.size).toBe(0));
   }
-  const session = ownSession({ command: words });
+  const session = ownSession({ command: consoleCommand });
   await session.until(/not connected: node01/u);
   await session.press('q');
   expect((await session.exited).code).toBe(0);
   await untilNothingLeft(session.pid);
 });
 
-it('a crash, while the screen loads or as soon as it is there, restores the terminal and keeps the error', async () => {
+it('a crash during start-up restores the terminal and prints the error', async () => {
   const command = consoleOn(await ownCluster());
-  for (const entry of [1, 2]) {
-    const bomb = `const { stdout } = process, write = stdout.write.bind(stdout);
+  for (const crashAtEntry of [1, 2]) {
+    // Throws when the program switches to the alternate screen for the first or the second time.
+    const crashScript = `const { stdout } = process, write = stdout.write.bind(stdout);
       let entries = 0;
       stdout.write = (text, ...rest) => {
-        if (String(text).includes('\\u001b[?1049h') && ++entries === ${entry})
-          setImmediate(() => { throw new Error('the bomb of the test'); });
+        if (String(text).includes('\\u001b[?1049h') && ++entries === ${crashAtEntry})
+          setImmediate(() => { throw new Error('injected crash'); });
         return write(text, ...rest);
       };`;
-    const NODE_OPTIONS = `--import data:text/javascript,${encodeURIComponent(bomb)}`;
+    const NODE_OPTIONS = `--import data:text/javascript,${encodeURIComponent(crashScript)}`;
     const session = ownSession({ command, env: { NODE_OPTIONS } });
     expect((await session.exited).code).toBe(1);
     expectNormalScreen(session);
-    expect(session.output()).toContain('the bomb of the test');
+    expect(session.output()).toContain('injected crash');
   }
 });
 
-it('the console ends when its terminal goes away, even if no signal says so', async () => {
+it('the console exits when its terminal closes, even without SIGHUP', async () => {
   const shell = await ownConsole(await ownCluster(), { script: 'trap "" HUP; "$@"; :' });
   const pid = await childOf(shell.pid);
   expect(await sshClientsOf(pid)).not.toEqual([]);
@@ -98,7 +103,7 @@ it('the console ends when its terminal goes away, even if no signal says so', as
   await untilNothingLeft(pid);
 });
 
-it('kill -9 leaves no ssh connection behind, and does not touch those of another console', async () => {
+it('kill -9 of a console closes its ssh connections, but not the connections of another console', async () => {
   const cluster = await ownCluster();
   // If the first process of the terminal ended, the ssh clients would, too.
   const shell = await ownConsole(cluster, { script: '"$@"; read never' });
@@ -122,7 +127,7 @@ it('the next demo removes the files of a killed demo', async () => {
   await next.until(/Serving/u);
   expect(existsSync(directory)).toBe(false);
   next.type('ctrl-c');
-  expect((await next.exited).code).toBe(130);
+  expect((await next.exited).code).toBe(EXIT.sigint);
 });
 
 it('a console with a closed standard input prints lines, and ends at Ctrl-C', async () => {
@@ -130,13 +135,13 @@ it('a console with a closed standard input prints lines, and ends at Ctrl-C', as
   await session.until(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/mu);
   expect(session.output()).not.toContain('\u001b');
   session.type('ctrl-c');
-  expect((await session.exited).code).toBe(130);
+  expect((await session.exited).code).toBe(EXIT.sigint);
 });
 
 it('the program ends without an error message when the reader of its output goes away', async () => {
   const cluster = await ownCluster();
-  const start = (...words: readonly string[]) => {
-    const child = spawn(process.execPath, [program, ...words, '--config', cluster.configFile], {
+  const start = (...args: readonly string[]) => {
+    const child = spawn(process.execPath, [program, ...args, '--config', cluster.configFile], {
       env: { PATH: process.env.PATH, XDG_STATE_HOME: ownDirectory() },
     });
     onTestFinished(() => void child.kill());

@@ -1,14 +1,20 @@
-/** Tests the console while others use its terminal: a pager, or the operator's shell while the console is stopped. */
+/**
+ * Tests that the console hands its terminal to a pager, or to the shell when it is suspended, and gets it back. The
+ * built program runs in a pseudo-terminal, and reaches the demo cluster over real ssh.
+ */
 
 import { readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { alternateEntries } from '../helpers/terminal-bytes.ts';
+import { EXIT } from '../sim/harness/exit-codes.ts';
 import { untilHeard } from './answer.ts';
 import type { ProcessSession } from './driver.ts';
 import { expectNormalScreen, HEALTHY, ownBash, ownCluster, ownConsole } from './owned.ts';
 import { childOf, sshMastersOf } from './processes.ts';
+
+const CTRL_Z = '\u001a';
 
 const LOG_VIEW = /\? help$/mu;
 
@@ -22,29 +28,29 @@ const openPager = async (PAGER: string): Promise<ProcessSession> => {
   return session;
 };
 
-const pagesOf = ({ pid }: ProcessSession): string[] =>
+const pagerTempFiles = ({ pid }: ProcessSession): string[] =>
   readdirSync(tmpdir()).filter((name) => name.startsWith(`plasmatop-page-${pid}-`));
 
-it('the pager is less, which starts no shell, leaves no file behind, and ends with the console', async () => {
+it('the default pager is less with shell escapes disabled, leaves no temporary file, and exits with the console', async () => {
   const session = await openPager('');
   const PAGE = /listening on :9092.*\(END\)/su;
   await session.until(PAGE);
-  expect(pagesOf(session)).toHaveLength(1);
+  expect(pagerTempFiles(session)).toHaveLength(1);
   session.type('!');
   await session.until(/Command not available/u);
   session.type('enter', 'q');
   await session.until(LOG_VIEW);
-  expect(pagesOf(session)).toEqual([]);
+  expect(pagerTempFiles(session)).toEqual([]);
 
   await session.press(...palette('pager'));
   await session.until(PAGE);
   session.kill('SIGTERM');
-  expect((await session.exited).code).toBe(143);
+  expect((await session.exited).code).toBe(EXIT.sigterm);
   expectNormalScreen(session);
-  expect(pagesOf(session)).toEqual([]);
+  expect(pagerTempFiles(session)).toEqual([]);
 });
 
-it('the pager is the shell command in PAGER, gets Ctrl-C, and typed text that it did not read is dropped', async () => {
+it('a custom PAGER command receives Ctrl-C, and its unread input does not reach the console', async () => {
   const session = await openPager(
     'trap "echo interrupted; read line; exit 0" INT; echo "page: $(grep -c listening "$1")"; cat; :',
   );
@@ -70,7 +76,7 @@ it('Ctrl-Z stops the console and the script around it, and fg redraws the page a
   await bash.until(HEALTHY);
   await bash.press('?');
   // The keys after Ctrl-Z were typed for the shell.
-  bash.type('\u001aqq');
+  bash.type(`${CTRL_Z}qq`);
   await bash.until(/Stopped/u);
   await bash.untilRestored();
   expectNormalScreen(bash);
@@ -105,7 +111,7 @@ it('fg brings the console back after SIGTSTP, and after SIGSTOP, when the shell 
   expect(await bash.untilRestored()).toBe(0);
 });
 
-it('the console goes on after Ctrl-Z when no shell could continue it', async () => {
+it('the console keeps running after Ctrl-Z when there is no shell to resume it', async () => {
   // The console leads its own session without a shell above it, so the system does not stop it.
   const session = await ownConsole(await ownCluster());
   session.type('ctrl-z');

@@ -43,8 +43,8 @@ export const ownConsole = async (
   cluster: Configured,
   { script, ...options }: Partial<LaunchOptions> & { readonly script?: string } = {},
 ): Promise<ProcessSession> => {
-  const words = consoleOn(cluster);
-  const session = ownSession({ command: script ? ['sh', '-c', script, 'sh', ...words] : words, ...options });
+  const argv = consoleOn(cluster);
+  const session = ownSession({ command: script ? ['sh', '-c', script, 'sh', ...argv] : argv, ...options });
   await session.until(HEALTHY);
   return session;
 };
@@ -65,8 +65,8 @@ export const ownBash = async (cluster: Configured) => {
     await untilPrompt();
     checks += 1;
     session.type(`echo "${checks}: $? $([ "$cooked" = "$(stty -g)" ] && echo same || echo other)"\r`);
-    const answer = new RegExp(`^${checks}: (\\d+) (\\w+)\\nshell>`, 'mu');
-    const [, code, modes] = answer.exec(await session.until(answer)) ?? [];
+    const resultPattern = new RegExp(`^${checks}: (\\d+) (\\w+)\\nshell>`, 'mu');
+    const [, code, modes] = resultPattern.exec(await session.until(resultPattern)) ?? [];
     expect(modes).toBe('same');
     return Number(code);
   };

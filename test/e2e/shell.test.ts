@@ -1,35 +1,40 @@
-/** Tests the key `S`: it runs a shell on a node in the foreground, and the console always gets the terminal back. */
+/**
+ * Tests the `shell` entry of the command palette, which opens an interactive ssh session on a node. The built program
+ * runs in a pseudo-terminal, and reaches the demo cluster over real ssh.
+ */
 
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { alternateEntries } from '../helpers/terminal-bytes.ts';
+import { EXIT } from '../sim/harness/exit-codes.ts';
 import { sayYes, untilHeard } from './answer.ts';
 import type { ProcessSession } from './driver.ts';
 import { expectNormalScreen, ownCluster, ownConsole, untilNothingLeft } from './owned.ts';
 import { childOf, sshClientsOf, sshMastersOf } from './processes.ts';
 
 /** Opens a shell on node02, and waits for its prompt. */
-const enter = async (session: ProcessSession): Promise<void> => {
+const openShell = async (session: ProcessSession): Promise<void> => {
   await session.press('2', 'g', 'down');
   await session.until(/❯node02.*ssh up/u);
-  const banners = (): number => session.output().split('This is node02').length;
-  const before = banners();
+  const bannerCount = (): number => session.output().split('This is node02').length;
+  const before = bannerCount();
   await session.press(...palette('shell'));
   await sayYes(session);
-  await session.until((text) => banners() > before && text.trimEnd().endsWith('ops@node02:~$'));
+  await session.until((text) => bannerCount() > before && text.trimEnd().endsWith('ops@node02:~$'));
   expectNormalScreen(session);
 };
 
-const killFirst = (clients: readonly string[], mark: string): void => {
-  process.kill(Number.parseInt(clients.find((line) => line.includes(mark)) ?? '', 10), 'SIGKILL');
+/** Kills the first process whose `ps` line contains the substring. */
+const killFirstMatching = (clients: readonly string[], substring: string): void => {
+  process.kill(Number.parseInt(clients.find((line) => line.includes(substring)) ?? '', 10), 'SIGKILL');
 };
 
-it('runs typed commands while nothing is drawn, returns to the view at the new size, and is audited', async () => {
+it('the shell runs typed commands undisturbed, is audited, and returns to the console at the new terminal size', async () => {
   const cluster = await ownCluster('--speed', '5');
   const session = await ownConsole(cluster);
-  await enter(session);
+  await openShell(session);
   const masters = await sshMastersOf(session.pid);
-  const written = session.output().length;
+  const outputLengthBefore = session.output().length;
   await cluster.ssh('node03', 'sudo systemctl stop k8shost');
   session.resize(120, 40);
   session.type('systemctl is-active chainfire; echo ki""mono\r');
@@ -37,7 +42,7 @@ it('runs typed commands while nothing is drawn, returns to the view at the new s
   // These are keys of the console, and Ctrl-C, which is a signal elsewhere.
   session.type('q!rS', 'ctrl-c');
   await session.until(/q!rS\^C/u);
-  expect(session.output().slice(written)).not.toContain('NODE');
+  expect(session.output().slice(outputLengthBefore)).not.toContain('NODE');
   session.type('exit 3\r');
   const text = await session.until(/^ demo +3 nodes.*❯node02.*shell on node02 ended \(3\) after/su);
   expect(text).not.toMatch(/kimono|plasmatop: shell/u);
@@ -55,18 +60,18 @@ it('runs typed commands while nothing is drawn, returns to the view at the new s
   ]);
 });
 
-it('says that ssh was killed or has lost its connection, and restores the modes of the terminal', async () => {
+it('the console reports a killed or disconnected shell, and restores the terminal modes', async () => {
   const cluster = await ownCluster();
   const session = await ownConsole(cluster, { script: '"$@"; stty -a' });
   const pid = await childOf(session.pid);
-  await enter(session);
-  killFirst(await sshClientsOf(pid), ' -tt ');
+  await openShell(session);
+  killFirstMatching(await sshClientsOf(pid), ' -tt ');
   await session.until(/shell on node02: ssh was ended by SIGKILL/u);
   await untilHeard(session);
-  await enter(session);
+  await openShell(session);
   // This shell has found the terminal in cooked mode: its lines begin in the first column.
   expect(session.text().match(/^This is node02/gmu)).toHaveLength(2);
-  killFirst(await sshMastersOf(pid), 'node02');
+  killFirstMatching(await sshMastersOf(pid), 'node02');
   await session.until(/shell on node02 lost after/u);
   await untilHeard(session);
   await session.press('1', 'q');
@@ -74,15 +79,18 @@ it('says that ssh was killed or has lost its connection, and restores the modes 
   expect((await cluster.audit()).at(-1)).toMatchObject({ outcome: 'failed', exitCode: 255 });
 });
 
-it.each(['a signal', 'the loss of the terminal'])('ends with the console at %s', async (how) => {
-  const cluster = await ownCluster();
-  const session = await ownConsole(cluster);
-  await enter(session);
-  if (how === 'a signal') {
-    session.kill('SIGTERM');
-    expect((await session.exited).code).toBe(143);
-    expectNormalScreen(session);
-  } else session.hangUp();
-  await untilNothingLeft(session.pid);
-  expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome' }]);
-});
+it.each(['a signal', 'the loss of the terminal'])(
+  'an open shell exits together with the console after %s',
+  async (trigger) => {
+    const cluster = await ownCluster();
+    const session = await ownConsole(cluster);
+    await openShell(session);
+    if (trigger === 'a signal') {
+      session.kill('SIGTERM');
+      expect((await session.exited).code).toBe(EXIT.sigterm);
+      expectNormalScreen(session);
+    } else session.hangUp();
+    await untilNothingLeft(session.pid);
+    expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome' }]);
+  },
+);

@@ -1,4 +1,7 @@
-/** Ends each command with SIGINT and SIGTERM while no node answers. endless.test.ts ends those that have connected. */
+/**
+ * Sends SIGINT and SIGTERM to each command of the built program while its ssh connection hangs. long-running.test.ts
+ * covers commands that have connected.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -6,7 +9,7 @@ import { ownDirectory } from './owned.ts';
 import { expectEndAtSignals, RUNS } from './signals.ts';
 
 /** A configuration whose ssh waits for a proxy that never answers, and does not end when its input is closed. */
-const silentCluster = (settings: object): string => {
+const writeHangingSshConfig = (settings: object): string => {
   const directory = ownDirectory();
   const config = { nodes: ['node01'], ssh: { config: 'ssh_config' }, ...settings };
   writeFileSync(join(directory, 'ssh_config'), 'ProxyCommand sleep 100\nConnectTimeout 100\n');
@@ -14,15 +17,18 @@ const silentCluster = (settings: object): string => {
   return join(directory, 'plasmatop.yaml');
 };
 
-const DESCRIBED = { topology: 'plasmacloud' };
+const WITH_TOPOLOGY = { topology: 'plasmacloud' };
 
+/** Each command runs with a topology, and without one, in which case it first discovers the services. */
 const runs = Object.entries(RUNS).flatMap(([name, { connects, searches = connects }]) => [
-  ...(connects ? [[name, 'connects', connects, DESCRIBED] as const] : []),
+  ...(connects ? [[name, 'connects', connects, WITH_TOPOLOGY] as const] : []),
   ...(searches ? [[name, 'searches for services', searches, {}] as const] : []),
 ]);
 
-it.each(runs)('%s ends at a signal while it %s, and leaves nothing behind', (name, _, args, settings) =>
-  expectEndAtSignals([name, ...args, '--config', silentCluster(settings)], ({ processes }) =>
-    expect(processes).toContain('sleep 100'),
-  ),
+it.each(runs)(
+  'plasmatop %s exits on a signal while it %s, and leaves no process or socket',
+  (name, _, args, settings) =>
+    expectEndAtSignals([name, ...args, '--config', writeHangingSshConfig(settings)], ({ processes }) =>
+      expect(processes).toContain('sleep 100'),
+    ),
 );

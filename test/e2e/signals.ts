@@ -45,7 +45,7 @@ export const RUNS: Readonly<Record<CommandName, Runs>> = {
   discover: { connects: ['--out', '-'] },
   doctor: { connects: [] },
   replay: { endless: [[[], /\d:\d\d/u]] },
-  // endless.test.ts stops a service to make it wait.
+  // long-running.test.ts stops a service to make it wait.
   wait: { connects: [] },
   record: { endless: [[[], /Recording/u]], connects: [] },
   audit: {},
@@ -74,8 +74,8 @@ const processesWith = async (variable: string): Promise<readonly string[]> => {
     .stdout;
 };
 
-/** Each look runs `ps`, so it is repeated less often than in `waitFor`. */
-const SLOWLY = { timeout: PATIENCE_MS, interval: 250 };
+/** Each attempt runs `ps`, so it is repeated less often than in `waitFor`. */
+const SLOW_POLLING = { timeout: PATIENCE_MS, interval: 250 };
 
 type Progress = { readonly output: string; readonly processes: readonly string[] };
 
@@ -104,11 +104,11 @@ export const expectEndAtSignals = async (
       output += chunk;
     });
     const processes = () => processesWith(`STARTED_IN=${cwd}`);
-    await vi.waitFor(async () => expectUnderWay({ output, processes: await processes() }), SLOWLY);
+    await vi.waitFor(async () => expectUnderWay({ output, processes: await processes() }), SLOW_POLLING);
     // execa's own kill() follows a SIGTERM with a SIGKILL.
     process.kill(child.pid ?? Number.NaN, signal);
     await waitFor(() => expect(child.nodeChildProcess.exitCode, output).toBe(EXIT_CODES[signal]), PROMPT_MS);
-    await vi.waitFor(async () => expect(await processes(), `after ${signal}`).toEqual([]), SLOWLY);
+    await vi.waitFor(async () => expect(await processes(), `after ${signal}`).toEqual([]), SLOW_POLLING);
     expect(socketDirectoriesOf(child.pid ?? 0)).toEqual([]);
   };
   await Promise.all([endWith('SIGINT'), endWith('SIGTERM')]);

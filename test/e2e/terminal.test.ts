@@ -1,4 +1,7 @@
-/** Tests the console on real terminals: their sizes, their pasted text, and tmux, where most consoles run. */
+/**
+ * Tests the console on real terminals: their sizes, their pasted text, and tmux, where most consoles run. The built
+ * program runs in a pseudo-terminal, and reaches the demo cluster over real ssh.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -17,10 +20,10 @@ import {
 } from './owned.ts';
 import { sshClientsOf } from './processes.ts';
 
-/** The help below the header: it has no number that moves. */
+/** The help page of a screen. It has no clock or counter, so two frames can be compared. */
 const helpOf = (text: string): string => /^.*HELP[\s\S]*/mu.exec(text)?.[0].trimEnd() ?? '';
 
-it('draws the same frame after two hundred sizes, and after the terminal has lost its lines', async () => {
+it('redraws the same frame after 200 resizes, and after a resize has erased the screen', async () => {
   // Where CI is set, Ink would draw only its last frame.
   const session = await ownConsole(await ownCluster(), { env: { CI: 'true' } });
   const help = helpOf(await session.press('?'));
@@ -41,20 +44,20 @@ it('draws the same frame after two hundred sizes, and after the terminal has los
   await session.until((text) => helpOf(text) === help);
 });
 
-it('sets only flags that V8 knows, because V8 would report any other on the terminal', async () => {
+it('--version prints no warning about unknown V8 flags', async () => {
   const session = ownSession({ args: ['--version'] });
   expect((await session.exited.then(session.text)).trim()).toMatch(/^plasmatop [\d.]+$/u);
 });
 
-it('reads a file that it has inherited, as with `--config <(…)`', async () => {
-  const words = consoleOn({ configFile: '/dev/fd/3' });
+it('reads the configuration from an inherited file descriptor, as with `--config <(…)`', async () => {
+  const argv = consoleOn({ configFile: '/dev/fd/3' });
   const file = join(ownDirectory(), 'plasmatop.yaml');
   writeFileSync(file, 'misspelt: true\n');
-  const session = ownSession({ command: ['sh', '-c', '"$@" 3<"$0"', file, ...words] });
+  const session = ownSession({ command: ['sh', '-c', '"$@" 3<"$0"', file, ...argv] });
   expect(await session.exited.then(session.text)).toContain('misspelt');
 });
 
-it('takes two megabytes of pasted text as text for the filter', async () => {
+it('accepts a paste of two megabytes into the filter', async () => {
   const session = await ownConsole(await ownCluster());
   await session.press('/');
   expect(await session.press(`\u001b[200~${'rm -rf / \r\n'.repeat(180_000)}\u001b[201~`)).toContain('rm -rf');
@@ -67,24 +70,24 @@ it.skipIf(toolOrSkip('tmux'))('draws in tmux as on a plain terminal, and ends wi
   const socket = join(ownDirectory(), 'socket');
   const env = { PATH: process.env.PATH, LC_ALL: 'C.UTF-8', XDG_STATE_HOME: newStateHome() };
   const tmux = async (line: string, ...more: readonly string[]): Promise<string> => {
-    const words = ['-S', socket, '-f', '/dev/null', ...line.split(' '), ...more];
-    return (await execa('tmux', words, { env, extendEnv: false, stdin: 'ignore', reject: false })).stdout;
+    const argv = ['-S', socket, '-f', '/dev/null', ...line.split(' '), ...more];
+    return (await execa('tmux', argv, { env, extendEnv: false, stdin: 'ignore', reject: false })).stdout;
   };
-  const untilShown = (what: RegExp) =>
-    waitFor(async () => expect(await tmux('capture-pane -p')).toMatch(what));
+  const untilPaneMatches = (expected: RegExp) =>
+    waitFor(async () => expect(await tmux('capture-pane -p')).toMatch(expected));
   const untilHelp = () => waitFor(async () => expect(helpOf(await tmux('capture-pane -p'))).toBe(help));
   onTestFinished(async () => void (await tmux('kill-server')));
   await tmux(
     'set-option -g default-terminal screen-256color ; new-session -d -x 80 -y 24',
     ...consoleOn(cluster),
   );
-  await untilShown(HEALTHY);
+  await untilPaneMatches(HEALTHY);
   expect(await tmux('capture-pane -p -e')).toMatch(/38[;:][25][;:][\d;:]*m●/u);
   expect(await tmux('display-message -p #{alternate_on},#{cursor_flag}')).toBe('1,0');
   await tmux('send-keys ?');
   await untilHelp();
   await tmux('resize-window -x 20 -y 5');
-  await untilShown(/20x5 is too small/u);
+  await untilPaneMatches(/20x5 is too small/u);
   await tmux('resize-window -x 300 -y 100 ; resize-window -x 1 -y 1 ; resize-window -x 80 -y 24');
   await untilHelp();
 

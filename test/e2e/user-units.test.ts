@@ -12,15 +12,18 @@ import { toolOrSkip, toolPath } from '../helpers/tool.ts';
 import { clusterAt } from './demo-cluster.ts';
 
 /** systemd runs only where it believes that it has booted the machine, which only root can feign. */
-const whyNot =
+const skipReason =
   process.getuid?.() === 0
     ? (toolOrSkip('sshd') ?? toolOrSkip('systemd'))
     : 'only root can start systemd here';
-const START =
+const START_USER_MANAGER =
   'mount -t tmpfs tmpfs /run/systemd && mkdir /run/systemd/system && exec systemd --user --log-target=null';
 
-/** This machine may have no systemd of its own: then a recording answers for it. */
-const OF_MACHINE = `#!/bin/sh
+/**
+ * Passes `--user` calls to the real systemctl, and answers the others from a fixture, because this machine may not run
+ * systemd.
+ */
+const SYSTEMCTL_STUB = `#!/bin/sh
 case "$*" in
   --user*) exec ${toolPath('systemctl')} "$@" ;;
   *Version*) cat ${fileURLToPath(new URL('../fixtures/systemd/show-manager.out', import.meta.url))} ;;
@@ -28,6 +31,7 @@ case "$*" in
 esac
 `;
 
+/** Starts a user manager with the unit sync.service, and an sshd whose sessions reach it. */
 const startAccount = async (): Promise<{ readonly env: NodeJS.ProcessEnv; readonly sshConfig: string }> => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-user-'));
   const runtime = join(directory, 'run');
@@ -39,8 +43,8 @@ const startAccount = async (): Promise<{ readonly env: NodeJS.ProcessEnv; readon
     '[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=default.target\n',
   );
   const env = { PATH: process.env.PATH, XDG_RUNTIME_DIR: runtime, XDG_CONFIG_HOME: config, HOME: directory };
-  const manager = spawn('unshare', ['--mount', 'sh', '-c', START], { env, stdio: 'ignore' });
-  writeFileSync(join(directory, 'systemctl'), OF_MACHINE, { mode: 0o755 });
+  const manager = spawn('unshare', ['--mount', 'sh', '-c', START_USER_MANAGER], { env, stdio: 'ignore' });
+  writeFileSync(join(directory, 'systemctl'), SYSTEMCTL_STUB, { mode: 0o755 });
   const sshd = await startSshd(`SetEnv XDG_RUNTIME_DIR=${runtime} PATH=${directory}:/usr/bin:/bin`);
   onTestFinished(async () => {
     await execa('systemctl', ['--user', 'exit'], { env, reject: false });
@@ -51,11 +55,11 @@ const startAccount = async (): Promise<{ readonly env: NodeJS.ProcessEnv; readon
   return { env, sshConfig: sshd.configFile };
 };
 
-describe.skipIf(whyNot !== undefined)('a service of the account that logs in', () => {
+describe.skipIf(skipReason !== undefined)('a systemd user service of the ssh account', () => {
   it('is watched, and restarted without sudo', async () => {
     const { env, sshConfig } = await startAccount();
-    const systemctl = async (...words: readonly string[]): Promise<string> =>
-      (await execa('systemctl', ['--user', ...words], { env, reject: false })).stdout;
+    const systemctl = async (...args: readonly string[]): Promise<string> =>
+      (await execa('systemctl', ['--user', ...args], { env, reject: false })).stdout;
     await expect.poll(() => systemctl('show', '-P', 'SystemState')).toBe('running');
     await systemctl('enable', '--now', 'sync.service');
 
@@ -77,8 +81,8 @@ describe.skipIf(whyNot !== undefined)('a service of the account that logs in', (
     await systemctl('kill', '--signal=KILL', 'sync.service');
     await expect.poll(() => systemctl('is-active', 'sync.service')).toBe('failed');
     expect((await cluster.run('status')).stdout).toContain(`failed, ${KILLED}`);
-    const end = await cluster.run('restart', 'sync@node01', '--yes');
-    expect(end).toMatchObject({ exitCode: 0 });
+    const result = await cluster.run('restart', 'sync@node01', '--yes');
+    expect(result).toMatchObject({ exitCode: 0 });
     expect(await systemctl('is-active', 'sync.service')).toBe('active');
     const [intent] = await cluster.audit();
     expect(intent).toMatchObject({

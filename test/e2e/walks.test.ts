@@ -11,26 +11,26 @@ import {
 } from '../helpers/screen-text.ts';
 import { launch } from './driver.ts';
 
-const LOST = patternWith(
+const LOST_QUORUM_HEADER = patternWith(
   'mu',
 )`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}100 % of requests fail .*\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
 const TREE = /SERVICE +STATE/u;
 
-it('README: the first screen and the keys of an outage', async () => {
+it('the quorum-loss demo shows the screen and responds to the keys that README.md describes', async () => {
   const session = launch({
     args: ['demo', '--scenario', 'quorum-loss', '--speed', '4'],
     columns: 80,
     rows: 24,
   });
   onTestFinished(session.dispose);
-  const page = readFileSync('README.md', 'utf8');
-  /** Presses a key, which the page must name, and waits for what the page says of it. */
-  const press = async (key: string, shows: RegExp): Promise<void> => {
-    expect(page).toContain(`\`${key}\``);
+  const readme = readFileSync('README.md', 'utf8');
+  /** Presses a key, which the README must mention, and waits for the expected screen. */
+  const press = async (key: string, expected: RegExp): Promise<void> => {
+    expect(readme).toContain(`\`${key}\``);
     await session.press(key);
-    await session.until(shows);
+    await session.until(expected);
   };
-  await session.until(LOST);
+  await session.until(LOST_QUORUM_HEADER);
   await session.until(
     pattern`^ demo {2}3 nodes .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +⊘ blocked`,
   );

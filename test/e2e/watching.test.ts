@@ -19,6 +19,7 @@ import {
   restartTitle,
 } from '../helpers/screen-text.ts';
 import { newStateHome } from '../helpers/state-home.ts';
+import { EXIT } from '../sim/harness/exit-codes.ts';
 import { startDemoCluster } from './demo-cluster.ts';
 import { launch, program } from './driver.ts';
 import { socketDirectoriesOf, sshClientsOf, sshMastersOf } from './processes.ts';
@@ -26,7 +27,7 @@ import { socketDirectoriesOf, sshClientsOf, sshMastersOf } from './processes.ts'
 const HEALTHY = healthyPattern({ services: 9, nodes: 3 });
 
 /** Starts a cluster for this test. */
-const ownCluster = async (...args: readonly string[]) => {
+const startEditableCluster = async (...args: readonly string[]) => {
   const cluster = await startDemoCluster(...args);
   onTestFinished(cluster.stop);
   const { configFile } = cluster;
@@ -38,9 +39,9 @@ const ownCluster = async (...args: readonly string[]) => {
     /** Replaces text in one of the cluster's files. */
     edit: (name: string, from: string | RegExp, to: string) =>
       writeFileSync(pathOf(name), read(name).replace(from, to)),
-    /** Starts the console, or the command in `words`, in a pty. */
-    open: (words: readonly string[] = [], env = {}) => {
-      const session = launch({ args: [...words, '--config', configFile], columns: 100, rows: 50, env });
+    /** Starts the console, or the command in `args`, in a pty. */
+    open: (args: readonly string[] = [], env = {}) => {
+      const session = launch({ args: [...args, '--config', configFile], columns: 100, rows: 50, env });
       onTestFinished(session.dispose);
       return session;
     },
@@ -49,7 +50,7 @@ const ownCluster = async (...args: readonly string[]) => {
 
 describe('the console', () => {
   it('shows a stopped service, restarts it, and restores the terminal', async () => {
-    const cluster = await ownCluster('--speed', '20');
+    const cluster = await startEditableCluster('--speed', '20');
     const session = cluster.open();
     // The first frame was drawn before Ink was loaded. Nothing of it may remain.
     await session.until(pattern`^ demo {2}3 nodes +\d\d:\d\d:\d\d {2}live\n.*${ARE_HEALTHY}`);
@@ -71,16 +72,18 @@ describe('the console', () => {
     expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-6]|101[56])h/u);
   });
 
-  it('keeps a log open over new ssh settings, shows it in the pager, and ends the clients that it no longer needs', async () => {
-    const cluster = await ownCluster('--speed', '20');
+  it('keeps following a log when the ssh settings change, opens it in the pager, and closes unused ssh clients', async () => {
+    const cluster = await startEditableCluster('--speed', '20');
     cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, follow: false');
     const session = cluster.open([], { PAGER: 'head -n 1 "$1"; read line; :' });
     await session.until(HEALTHY);
     await session.press('l', 'j', 'j', 'L');
     await session.until(/LOG chainfire on node02 .*following.*listening on/su);
     cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, options: [ConnectTimeout=31]');
-    const isNew = (line: string): boolean => line.includes('ConnectTimeout=31');
-    await expect.poll(async () => (await sshMastersOf(session.pid)).map(isNew)).toEqual([true, true, true]);
+    const hasNewOption = (line: string): boolean => line.includes('ConnectTimeout=31');
+    await expect
+      .poll(async () => (await sshMastersOf(session.pid)).map(hasNewOption))
+      .toEqual([true, true, true]);
     await cluster.ssh('node02', 'sudo systemctl stop chainfire');
     const log = await session.until(/Stopped chainfire/iu);
     expect(log.match(/listening on/gu)).toHaveLength(1);
@@ -95,8 +98,8 @@ describe('the console', () => {
     await expect.poll(() => sshClientsOf(session.pid)).toEqual([]);
   });
 
-  it('that is killed in a rollout leaves a recording, and the next console offers to continue', async () => {
-    const cluster = await ownCluster();
+  it('offers to continue a rollout that a killed console has recorded', async () => {
+    const cluster = await startEditableCluster();
     const home = newStateHome();
     const env = { XDG_STATE_HOME: home };
     const first = cluster.open([], env);
@@ -105,37 +108,37 @@ describe('the console', () => {
     await first.until(patternWith('su')`${restartTitle('chainfire', '3 nodes')}.*${READY_FOR_YES}`);
     await first.press('ctrl-y');
     const loaded = loadConfig({ env, cwd: home, home, file: cluster.configFile });
-    const recorded = async () => {
+    const recordedRollouts = async () => {
       const recording = await openRecording(loaded.ok ? [loaded.config.record.directory] : []);
       return (await recording.at(recording.toMs))?.rollouts;
     };
-    await expect.poll(recorded).toHaveLength(1);
+    await expect.poll(recordedRollouts).toHaveLength(1);
     first.kill('SIGKILL');
     await first.exited;
-    expect(await recorded()).toHaveLength(1);
+    expect(await recordedRollouts()).toHaveLength(1);
     await cluster
       .open([], env)
       .until(/restart chainfire on 3 nodes was interrupted: .* left\. Type :continue/u);
   });
 
-  it('lets ssh ask about an unknown host key before the screen opens: a signal ends it, no goes on, yes connects', async () => {
-    const cluster = await ownCluster();
+  it('shows the host key prompt of ssh at start-up: SIGTERM exits, "no" skips ssh to the node, "yes" connects', async () => {
+    const cluster = await startEditableCluster();
     cluster.edit('ssh_config', 'StrictHostKeyChecking yes', 'StrictHostKeyChecking ask');
     cluster.edit('known_hosts', /^node02 .*\n/mu, '');
-    const atPrompt = async () => {
+    const openUntilHostKeyPrompt = async () => {
       const session = cluster.open();
       await session.until(/continue connecting \(yes\/no/u);
       expect(session.alternate()).toBe(false);
       return session;
     };
-    const stopped = await atPrompt();
+    const stopped = await openUntilHostKeyPrompt();
     stopped.kill('SIGTERM');
-    expect((await stopped.exited).code).toBe(143);
+    expect((await stopped.exited).code).toBe(EXIT.sigterm);
     for (const [answer, row] of [
       ['no', /node02.*ssh fails/u],
       ['yes', /node02.*ssh up/u],
     ] as const) {
-      const session = await atPrompt();
+      const session = await openUntilHostKeyPrompt();
       session.type(answer, 'enter');
       await session.until(HEALTHY);
       await session.press('2');
@@ -146,12 +149,12 @@ describe('the console', () => {
   });
 });
 
-it('wait names what is missing at Ctrl-C, ends with 141 when its reader goes away, and leaves nothing behind', async () => {
-  const cluster = await ownCluster('--scenario', 'first-boot');
+it('plasmatop wait lists the missing units on Ctrl-C, exits with 141 on a closed pipe, and leaves no ssh process', async () => {
+  const cluster = await startEditableCluster('--scenario', 'first-boot');
   const session = cluster.open(['wait']);
   await session.until(/ starting/u);
   session.type('ctrl-c');
-  expect((await session.exited).code).toBe(130);
+  expect((await session.exited).code).toBe(EXIT.sigint);
   expect(session.text()).toMatch(/stopped after \d:\d\d: missing /u);
   expect([...(await sshClientsOf(session.pid)), ...socketDirectoriesOf(session.pid)]).toEqual([]);
 
@@ -160,26 +163,27 @@ it('wait names what is missing at Ctrl-C, ends with 141 when its reader goes awa
     buffer: false,
   });
   piped.stdout.destroy();
-  expect((await piped).exitCode).toBe(141);
+  expect((await piped).exitCode).toBe(EXIT.sigpipe);
   expect(await sshClientsOf(piped.pid ?? 0)).toEqual([]);
 });
 
-it('metrics serves the expiry of real certificates, warns of an open address, and leaves nothing behind', async () => {
-  const cluster = await ownCluster('--scenario', 'cert-expiry');
+it('plasmatop metrics exports certificate expiry, warns about a public listen address, and leaves no ssh process', async () => {
+  const cluster = await startEditableCluster('--scenario', 'cert-expiry');
   const session = cluster.open(['metrics', '--listen', '[::]:0']);
   const text = await session.until(
     /anyone who can reach this address.*Serving http:\/\/\[::\]:\d+\/metrics/su,
   );
   const url = `http://[::1]:${/:(\d+)\/metrics/u.exec(text)?.[1]}`;
-  const expired = async () => {
+  const expiredFlags = async () => {
     const families = readPrometheus(await (await fetch(`${url}/metrics`)).text());
     const { samples = [] } = families.get('plasmatop_certificate_expiry_timestamp_seconds') ?? {};
     const byNode = new Map(samples.map(({ labels, value }) => [labels.node, value < Date.now() / 1000]));
     return [...byNode.values()].toSorted();
   };
-  await expect.poll(expired).toEqual([false, false, true]);
+  await expect.poll(expiredFlags).toEqual([false, false, true]);
+  await expect.poll(async () => (await fetch(`${url}/healthz`)).status).toBe(200);
   expect((await cluster.run('status')).stdout).toMatch(/certificate.*expired/iu);
   session.kill('SIGTERM');
-  expect((await session.exited).code).toBe(143);
+  expect((await session.exited).code).toBe(EXIT.sigterm);
   expect([...(await sshClientsOf(session.pid)), ...socketDirectoriesOf(session.pid)]).toEqual([]);
 });

@@ -1,11 +1,15 @@
-/** Scenes of the confirmations. */
+/**
+ * Tests how confirmation dialogs are drawn. Each scene opens the sample cluster in a `situation`, presses `keys`, and
+ * expects the texts in `shows`. `withPlanner` lets the store plan actions.
+ */
+
 import { palette } from '../helpers/keys.ts';
 import { withPlanner } from '../helpers/planner.ts';
 import { READY_FOR_YES, restartStep, restartTitle } from '../helpers/screen-text.ts';
 import { DOWN_TO_NODE02, ENTER, testShots, withPending } from './sample-scenes.ts';
 
-const REASON = { needsReason: true } as const;
-const DOWN = '\u001b[B';
+const REASON_REQUIRED = { needsReason: true } as const;
+const ARROW_DOWN = '\u001b[B';
 
 testShots([
   {
@@ -117,7 +121,7 @@ testShots([
     situation: 'quorum-lost',
     keys: ['2', ...palette('stop'), 'disk', ENTER, 'node'],
     prepare: withPlanner,
-    mode: REASON,
+    mode: REASON_REQUIRED,
     shows: ['why disk', 'Type node01 to continue: node▏'],
   },
   {
@@ -167,7 +171,7 @@ testShots([
   {
     name: 'confirm-typed-more',
     situation: 'node-lost',
-    keys: ['g', 'l', 'j', 'r', 'chainf', DOWN],
+    keys: ['g', 'l', 'j', 'r', 'chainf', ARROW_DOWN],
     prepare: withPlanner,
     size: [60, 16],
     hasSnapshot: true,
@@ -178,7 +182,7 @@ testShots([
     situation: 'healthy',
     keys: [...DOWN_TO_NODE02, 'r', 'new certif'],
     prepare: withPlanner,
-    mode: REASON,
+    mode: REASON_REQUIRED,
     hasSnapshot: true,
     shows: ['why new certif▏', 'A reason is required; the audit keeps it.', 'enter continue'],
   },
@@ -187,7 +191,7 @@ testShots([
     situation: 'healthy',
     keys: [...DOWN_TO_NODE02, 'r', ENTER],
     prepare: withPlanner,
-    mode: REASON,
+    mode: REASON_REQUIRED,
     shows: ['a reason is required (audit.reason)'],
   },
   {
@@ -195,7 +199,7 @@ testShots([
     situation: 'node-lost',
     keys: ['g', 'l', 'j', 'r', 'new certificate', ENTER, 'chainf'],
     prepare: withPlanner,
-    mode: REASON,
+    mode: REASON_REQUIRED,
     shows: ['why new certificate', 'Type chainfire to continue: chainf▏'],
   },
   {
@@ -211,14 +215,14 @@ testShots([
     situation: 'healthy',
     keys: ['r', 'new certificate', ENTER],
     prepare: withPlanner,
-    mode: REASON,
+    mode: REASON_REQUIRED,
     shows: ['+2 more', 'why new certificate', READY_FOR_YES],
   },
   {
     name: 'confirm-reason-shell',
     situation: 'healthy',
     keys: ['2', ...palette('shell'), 'disk'],
-    mode: REASON,
+    mode: REASON_REQUIRED,
     shows: ['Shell on node01?', 'why disk▏'],
   },
 ]);

@@ -1,13 +1,18 @@
+/**
+ * Tests how the impact view is drawn. Each scene opens the view on the sample cluster in a `situation`, and expects
+ * the texts in `shows`.
+ */
+
 import { openScreen } from '../helpers/frame.tsx';
 import { palette } from '../helpers/keys.ts';
 import { type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 import { ASCII, type Scene, testScenes } from './scenes.ts';
 
-type Shot = Scene & {
+type ImpactScene = Scene & {
   readonly situation: Situation;
 };
 
-const SHOTS: readonly Shot[] = [
+const SCENES: readonly ImpactScene[] = [
   {
     name: 'impact-steady',
     situation: 'healthy',
@@ -55,7 +60,7 @@ const SHOTS: readonly Shot[] = [
   },
 ];
 
-testScenes(SHOTS, async ({ situation, theme }, columns, rows) => {
+testScenes(SCENES, async ({ situation, theme }, columns, rows) => {
   const screen = await openScreen(sampleStore(situation), columns, rows, theme);
   for (const key of palette('impact')) await screen.press(key);
   return screen;

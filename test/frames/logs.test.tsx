@@ -1,4 +1,8 @@
-/** Scenes of the logs view. */
+/**
+ * Tests how the logs view is drawn. Each scene opens the view on the healthy sample cluster, receives log lines in
+ * `prepare`, presses `keys`, and expects the texts in `shows`.
+ */
+
 import { expect, it } from 'vitest';
 import type { AppStore } from '../../src/state/store.ts';
 import { logFlags } from '../../src/views/logs/log-status.ts';
@@ -7,13 +11,17 @@ import { hearLogs, logEntry, manyLines } from '../helpers/log-news.ts';
 import { sampleStore } from '../helpers/sample-cluster.ts';
 import { ASCII, type Scene, testScenes } from './scenes.ts';
 
-const LONG =
+const LONG_MESSAGE =
   'cannot open raft log /var/lib/chainfire/wal-000042.log: checksum mismatch at offset 1048576, refusing to start with a torn log';
 
-const live = { node01: { state: 'live' }, node02: { state: 'live' }, node03: { state: 'live' } } as const;
+const ALL_SOURCES_LIVE = {
+  node01: { state: 'live' },
+  node02: { state: 'live' },
+  node03: { state: 'live' },
+} as const;
 
-/** Three nodes, one of which reboots and one of which writes faster than it can be read. */
-const cluster = (store: AppStore): void => {
+/** Delivers the logs of three nodes. node02 reboots, and node03 logs so fast that lines are dropped (`shed`). */
+const withThreeNodeLogs = (store: AppStore): void => {
   const boot = (digit: string) => ({ boot: digit.repeat(32) });
   hearLogs(
     store,
@@ -30,7 +38,7 @@ const cluster = (store: AppStore): void => {
         node: 'node02',
         entries: [
           { ...logEntry(-86_400_000, 'listening on :2379'), ...boot('a') },
-          { ...logEntry(-42_000, LONG, { priority: 3 }), ...boot('a') },
+          { ...logEntry(-42_000, LONG_MESSAGE, { priority: 3 }), ...boot('a') },
           {
             ...logEntry(-41_900, "chainfire.service: Failed with result 'exit-code'.", {
               from: 'systemd',
@@ -45,11 +53,12 @@ const cluster = (store: AppStore): void => {
       { node: 'node03', entries: [logEntry(-1000, 'peer 日本語 answered')], shed: 312 },
       { node: 'node03', entries: [logEntry(-500, 'peer is slow', { priority: 4 })], shed: 312 },
     ],
-    live,
+    ALL_SOURCES_LIVE,
   );
 };
 
-const withoutRights = (store: AppStore): void =>
+/** Delivers a line from node01, while the journals of the other nodes cannot be read. */
+const withUnreadableJournals = (store: AppStore): void =>
   hearLogs(store, [{ node: 'node01', entries: [logEntry(-1000, 'raft: became leader, term 5')], shed: 0 }], {
     node01: { state: 'live' },
     node02: {
@@ -60,18 +69,18 @@ const withoutRights = (store: AppStore): void =>
     node03: { state: 'failed', detail: 'Connection timed out', remedy: 'check that the node is up' },
   });
 
-type Shot = Scene & {
-  readonly before?: readonly string[];
+type LogsScene = Scene & {
+  readonly keysBeforeOpening?: readonly string[];
   readonly prepare?: (store: AppStore) => void;
   readonly keys?: readonly string[];
 };
 
 const ENTER = '\r';
 
-const SHOTS: readonly Shot[] = [
+const SCENES: readonly LogsScene[] = [
   {
     name: 'logs',
-    prepare: cluster,
+    prepare: withThreeNodeLogs,
     hasSnapshot: true,
     shows: [
       '624 dropped · following',
@@ -80,29 +89,29 @@ const SHOTS: readonly Shot[] = [
       '312 lines of node03 dropped',
     ],
   },
-  { name: 'logs-ascii', prepare: cluster, theme: ASCII, shows: ['624 dropped . following'] },
+  { name: 'logs-ascii', prepare: withThreeNodeLogs, theme: ASCII, shows: ['624 dropped . following'] },
   {
     name: 'logs-wrapped',
-    prepare: cluster,
+    prepare: withThreeNodeLogs,
     keys: ['w'],
     hasSnapshot: true,
     shows: ['refusing to start with a torn log', 'w cut'],
   },
   {
     name: 'logs-search',
-    prepare: cluster,
+    prepare: withThreeNodeLogs,
     keys: ['/', 'raft'],
     shows: ['/raft: 3 lines', '/ raft▏ enter find'],
   },
   {
     name: 'logs-found',
-    prepare: cluster,
+    prepare: withThreeNodeLogs,
     keys: ['/', 'raft', ENTER, 'n'],
     shows: ['/raft: 3 lines', '❯14:01:49 node02 error'],
   },
   {
     name: 'logs-errors',
-    prepare: cluster,
+    prepare: withThreeNodeLogs,
     keys: ['v', 'v', 'v', 'v'],
     hasSnapshot: true,
     shows: ['error+', 'error cannot open raft log'],
@@ -110,14 +119,14 @@ const SHOTS: readonly Shot[] = [
   { name: 'logs-opening', shows: ['Opening the journal …'] },
   {
     name: 'logs-without-rights',
-    prepare: withoutRights,
+    prepare: withUnreadableJournals,
     hasSnapshot: true,
     shows: ['following 1 of 3', 'node02 no permission to read the journal', 'node03 Connection timed out'],
   },
   {
     name: 'logs-paused',
     prepare: (store) => {
-      hearLogs(store, [manyLines('node01', 200)], live);
+      hearLogs(store, [manyLines('node01', 200)], ALL_SOURCES_LIVE);
       store.dispatch({ kind: 'command', command: 'page-up' });
       hearLogs(store, [{ node: 'node02', entries: [logEntry(0, 'one more')], shed: 0 }]);
     },
@@ -125,13 +134,13 @@ const SHOTS: readonly Shot[] = [
   },
   {
     name: 'logs-first',
-    prepare: (store) => hearLogs(store, [manyLines('node01', 9000)], live),
+    prepare: (store) => hearLogs(store, [manyLines('node01', 9000)], ALL_SOURCES_LIVE),
     keys: ['g'],
     shows: ['6334 older lines are no longer kept', 'line 6335'],
   },
   {
     name: 'logs-node',
-    before: ['2'],
+    keysBeforeOpening: ['2'],
     prepare: (store) =>
       hearLogs(
         store,
@@ -152,10 +161,10 @@ const SHOTS: readonly Shot[] = [
   },
 ];
 
-testScenes(SHOTS, async ({ theme, before = [], prepare, keys = [] }, columns, rows) => {
+testScenes(SCENES, async ({ theme, keysBeforeOpening = [], prepare, keys = [] }, columns, rows) => {
   const store = sampleStore('healthy');
   const screen = await openScreen(store, columns, rows, theme);
-  for (const key of [...before, 'L']) await screen.press(key);
+  for (const key of [...keysBeforeOpening, 'L']) await screen.press(key);
   prepare?.(store);
   await screen.settle();
   for (const key of keys) await screen.press(key);
@@ -163,21 +172,21 @@ testScenes(SHOTS, async ({ theme, before = [], prepare, keys = [] }, columns, ro
   return screen;
 });
 
-it('a log line that this terminal measures differently leaves nothing behind on other views', async () => {
+it('a log line whose width the terminal measures differently leaves no stray characters in other views', async () => {
   const store = sampleStore('healthy');
   const screen = await openScreen(store, 80, 24, undefined, true);
-  const home = screen.lines();
+  const treeLines = screen.lines();
   await screen.press('L');
   // A circled number on a square has one column for Ink, and two in this terminal.
-  const wide = '\u3248'.repeat(60);
-  const texts = ['plain', wide, wide, 'last plain line'];
+  const wideText = '\u3248'.repeat(60);
+  const texts = ['plain', wideText, wideText, 'last plain line'];
   const entries = texts.map((text, index) => logEntry(index, text));
-  hearLogs(store, [{ node: 'node01', entries, shed: 0 }], live);
+  hearLogs(store, [{ node: 'node01', entries, shed: 0 }], ALL_SOURCES_LIVE);
   await screen.settle();
   const rowOf = (text: string) => screen.lines().findIndex((line) => line.includes(text));
   expect(rowOf('last plain line') - rowOf('plain')).toBe(3);
   await screen.press('1');
-  expect(screen.lines()).toEqual(home);
+  expect(screen.lines()).toEqual(treeLines);
   screen.close();
 });
 
@@ -185,7 +194,7 @@ it.each([
   [{ state: 'opening' }, '1 line, searching on 1 of 3 nodes'],
   [{ state: 'failed', detail: 'no permission', remedy: '' }, '1 line, incomplete on 1 of 3 nodes'],
 ] as const)(
-  'counts the nodes whose search is unfinished, although they may have hits: %j',
+  'the search summary counts a node as unfinished although it already has matches: %j',
   (source, text) => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'command', command: 'logs' });

@@ -1,4 +1,8 @@
-/** Scenes of the pages, the help and the next steps. */
+/**
+ * Tests how the help and the detail, next-steps and what-if pages are drawn. Each scene opens the sample cluster in a
+ * `situation`, presses `keys`, and expects the texts in `shows`.
+ */
+
 import { palette } from '../helpers/keys.ts';
 import { withPlanner } from '../helpers/planner.ts';
 import { readLogStep } from '../helpers/screen-text.ts';

@@ -17,7 +17,7 @@ import { type Scene, testScenes } from './scenes.ts';
 /** Adds three actions in different states to a store that can plan. */
 export const withActions = (store: AppStore): void => {
   withPlanner(store);
-  const ended: readonly (readonly [Partial<Action>, string])[] = [
+  const actionStates: readonly (readonly [Partial<Action>, string])[] = [
     [
       { phase: 'done', outcome: 'failed', endedAtMs: NOW_MS - 90_000 },
       'failed, exit 1: sudo: a password is required',
@@ -34,7 +34,7 @@ export const withActions = (store: AppStore): void => {
   const plan = askedPlan(store);
   store.dispatch({ kind: 'command', command: 'cancel' });
   store.dispatch({ kind: 'command', command: 'view-tree' });
-  for (const [index, [change, message]] of ended.entries()) {
+  for (const [index, [change, message]] of actionStates.entries()) {
     const startedAtMs = NOW_MS - 96_000 + index * 36_000;
     store.dispatch({
       kind: 'action',
@@ -48,11 +48,11 @@ export const PAST = { readOnly: true, source: 'past' } as const;
 /** Shows the moment when the quorum was lost, from a console whose cluster has lost a node by now. */
 export const inThePast = (store: AppStore): void => {
   const state = store.getState();
-  const later = state.events.slice(0, 8);
+  const laterEvents = state.events.slice(0, 8);
   const events = state.events.slice(8);
   const nowMs = events[0]?.atMs ?? NOW_MS;
   store.dispatch({ kind: 'moment', moment: { ...state, events, nowMs }, isHeld: true });
-  store.dispatch({ kind: 'later', events: later, operatorActions: [] });
+  store.dispatch({ kind: 'later', events: laterEvents, operatorActions: [] });
   store.dispatch({ kind: 'loaded', data: { liveStatus: liveStatusOf(sampleStore('node-lost').getState()) } });
 };
 
@@ -67,14 +67,14 @@ export const withRollout = (store: AppStore): void => {
     cluster,
     sudo: true,
   });
-  const message = ['recovered in 12 s: active after 2 s, healthy 10 s later', 'active, not healthy yet'];
+  const messages = ['recovered in 12 s: active after 2 s, healthy 10 s later', 'active, not healthy yet'];
   const steps = plan.steps.map((step, index): RolloutStep => {
     const startedAtMs = NOW_MS - 40_000 + index * 31_000;
     const action = {
       id: `s${index}`,
       plan: step.plan,
       startedAtMs,
-      message: message[index] ?? '',
+      message: messages[index] ?? '',
     };
     if (index === 0) {
       return {
@@ -126,11 +126,11 @@ export const insecure = (store: AppStore): void => {
 
 /** On node01, the feeds of the system bus and the journal have failed, and log lines were dropped. */
 export const withoutFeeds = (store: AppStore): void => {
-  const failed = (feed: FeedName, detail: string, remedy: string): Observation => ({
+  const failedFeed = (feed: FeedName, detail: string, remedy: string): Observation => ({
     ...{ kind: 'feed', node: 'node01', feed },
     state: { state: 'failed', sinceMs: NOW_MS, detail, remedy },
   });
-  const spot = {
+  const blindSpot = {
     subject: 'errors in the logs',
     why: 'no permission to read the journal',
     remedy: 'add the user to group systemd-journal',
@@ -139,8 +139,8 @@ export const withoutFeeds = (store: AppStore): void => {
   store.dispatch({
     kind: 'observed',
     observations: [
-      failed('bus', 'systemd-stdio-bridge is not there', 'install systemd, or poll only'),
-      { kind: 'blindSpots', node: 'node01', response: [spot] },
+      failedFeed('bus', 'systemd-stdio-bridge is not there', 'install systemd, or poll only'),
+      { kind: 'blindSpots', node: 'node01', response: [blindSpot] },
       { kind: 'log', node: 'node01', lines: [], dropped: 1234 },
     ],
     nowMs: NOW_MS,
@@ -172,7 +172,7 @@ export const withTwoLeaders = (store: AppStore): void => {
 export const withPending = (store: AppStore): void => {
   withPlanner(store);
   const snapshot = store.getState().facts.units.get('node02');
-  if (snapshot === undefined) throw new Error('node02 was not looked at');
+  if (snapshot === undefined) throw new Error('node02 has no snapshot');
   const unit = 'flaredb.service';
   const units = snapshot.units.map((facts) => (facts.unit === unit ? { ...facts, job: 812 } : facts));
   const jobs = [{ id: 812, unit, type: 'start', state: 'waiting' }] as const;
@@ -187,7 +187,7 @@ export type Shot = Scene & {
   readonly situation: Situation;
   readonly keys?: readonly string[];
   readonly mode?: Partial<Mode>;
-  /** So much time passes after the keys. */
+  /** The time that passes after the keys are pressed. */
   readonly laterMs?: number;
   readonly prepare?: (store: AppStore) => void;
 };
@@ -197,8 +197,8 @@ export const ENTER = '\r';
 export const DOWN_TO_NODE02 = ['l', 'j', 'j'];
 
 /** Defines the tests of these scenes. */
-export const testShots = (shots: readonly Shot[]): void =>
-  testScenes(shots, async ({ situation, mode, prepare, theme, keys = [], laterMs }, columns, rows) => {
+export const testShots = (scenes: readonly Shot[]): void =>
+  testScenes(scenes, async ({ situation, mode, prepare, theme, keys = [], laterMs }, columns, rows) => {
     const store = sampleStore(situation, mode);
     prepare?.(store);
     const screen = await openScreen(store, columns, rows, theme);

@@ -35,7 +35,7 @@ export const testScenes = <S extends Scene>(
   scenes: readonly S[],
   open: (scene: S, columns: number, rows: number) => Promise<Screen>,
 ): void => {
-  /** The scene's frame, once it has passed what holds for all frames. */
+  /** Draws the scene, asserts the rules that apply to every frame, and returns the frame. */
   const frameOf = async (scene: S, [columns, rows]: Size): Promise<string> => {
     const screen = await open(scene, columns, rows);
     onTestFinished(screen.close);
@@ -50,7 +50,7 @@ export const testScenes = <S extends Scene>(
   };
   const namesByFrame = new Map<string, string>();
 
-  it.each(scenes)('$name shows its texts', async (scene) => {
+  it.each(scenes)('the scene $name contains its expected texts', async (scene) => {
     const size = scene.size ?? STANDARD;
     const frame = await frameOf(scene, size);
     for (const text of scene.shows) expect(frame.replaceAll(/\s+/gu, ' '), frame).toContain(text);
@@ -61,10 +61,13 @@ export const testScenes = <S extends Scene>(
       await expect(`${frame}\n`).toMatchFileSnapshot(join(SNAPSHOTS, `${scene.name}.txt`));
   });
 
-  const others = scenes.flatMap((scene) =>
+  const scenesAtOtherSizes = scenes.flatMap((scene) =>
     SIZES.filter((size) => String(size) !== String(scene.size ?? STANDARD)).map((size) => ({ scene, size })),
   );
-  it.each(others)('$scene.name fits $size', async ({ scene, size }) => {
-    await frameOf(scene, size);
-  });
+  it.each(scenesAtOtherSizes)(
+    'the scene $scene.name fits a terminal of size $size',
+    async ({ scene, size }) => {
+      await frameOf(scene, size);
+    },
+  );
 };

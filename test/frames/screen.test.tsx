@@ -11,8 +11,8 @@ import { CONTROL_PLANE_FAILS, NO_QUORUM } from '../helpers/screen-text.ts';
 const VERMILLION = 0xd9480f;
 const ORANGE = 0xc77d00;
 
-describe('keys', () => {
-  it('are all handled when they arrive in one chunk', async () => {
+describe('keyboard input', () => {
+  it('handles every key when several arrive in one chunk', async () => {
     const store = sampleStore('healthy');
     const screen = await openScreen(store, 80, 24);
     await screen.press('jj');
@@ -23,7 +23,7 @@ describe('keys', () => {
     screen.close();
   });
 
-  it('quit from inside an input with Ctrl-C, but not with q', async () => {
+  it('Ctrl-C quits from inside a text field, but q does not', async () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
@@ -36,7 +36,7 @@ describe('keys', () => {
     screen.close();
   });
 
-  it('do nothing inside a bracketed paste', async () => {
+  it('ignores keys inside a bracketed paste', async () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
@@ -48,7 +48,7 @@ describe('keys', () => {
     screen.close();
   });
 
-  it('open the question about a restart, which Enter closes and Ctrl-Y answers with yes', async () => {
+  it('r opens the restart confirmation, Enter cancels it, and Ctrl-Y confirms it', async () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     const screen = await openScreen(store, 80, 24);
@@ -64,7 +64,7 @@ describe('keys', () => {
   });
 });
 
-describe("the operator's own keys", () => {
+describe('custom key bindings', () => {
   const keys = new Map<string, readonly string[]>([
     ['act', ['Z']],
     ['next-problem', ['tab']],
@@ -101,9 +101,9 @@ describe('the impact on users', () => {
   it.each([
     [15, 'New VMs, API logins, metrics'],
     [24, 'New VMs, API logins, metrics'],
-  ])('is named in 40 columns at %i rows', async (rows, words) => {
+  ])('is displayed in a terminal of 40 columns and %i rows', async (rows, impactText) => {
     const screen = await openScreen(sampleStore('quorum-lost'), 40, rows);
-    expect(screen.text().replaceAll(/\s+/gu, ' ')).toContain(words);
+    expect(screen.text().replaceAll(/\s+/gu, ' ')).toContain(impactText);
     expect(screen.overflowed()).toBe(false);
     screen.close();
   });
@@ -113,10 +113,10 @@ describe('the theme', () => {
   it.each([
     ['light', 0x00_5f_00, 0xaf_00_00],
     ['colour-blind', 0x5f_af_ff, 0xff_87_87],
-  ] as const)('%s colours the verdicts on the screen', async (name, ok, down) => {
+  ] as const)('%s colours the verdicts on the screen', async (name, okColour, downColour) => {
     const store = sampleStore('quorum-lost');
     const screen = await openScreen(store, 80, 24, { ascii: false, color: 'truecolor', name });
-    expect(screen.find('✖ down').color).toBe(down);
+    expect(screen.find('✖ down').color).toBe(downColour);
     expect(screen.find('SERVICE').dim).toBe(false);
     screen.close();
     const healthy = await openScreen(sampleStore('healthy'), 80, 24, {
@@ -124,7 +124,7 @@ describe('the theme', () => {
       color: 'truecolor',
       name,
     });
-    expect(healthy.find('● All 9').color).toBe(ok);
+    expect(healthy.find('● All 9').color).toBe(okColour);
     healthy.close();
   });
 });
@@ -132,8 +132,24 @@ describe('the theme', () => {
 describe('a banner', () => {
   const FLAGS = { readOnly: true, source: 'demo' } as const;
 
-  it('is shown at every size, also beside other flags, and does not move the verdict', async () => {
+  it('is visible at every size next to the mode flags, and does not move the headline', async () => {
     const text = 'PRODUCTION EU-WEST-1';
+    /** Draws the screen, checks the banner, and returns the lines that hold the headline. */
+    const headlineLines = async (
+      columns: number,
+      rows: number,
+      hasBanner: boolean,
+    ): Promise<readonly string[]> => {
+      const mode = { ...FLAGS, ...(hasBanner ? { banner: text } : {}) };
+      const store = sampleStore('quorum-lost', mode);
+      const screen = await openScreen(store, columns, rows);
+      await screen.press('p');
+      expect(screen.overflowed()).toBe(false);
+      const lines = screen.lines();
+      if (hasBanner) expect(lines.join('\n')).toContain(columns > 40 ? text : ' PRO');
+      screen.close();
+      return lines.slice(columns < 40 ? 0 : 1, columns < 40 ? 2 : 5);
+    };
     for (const [columns, rows] of [
       [200, 60],
       [120, 40],
@@ -141,18 +157,7 @@ describe('a banner', () => {
       [40, 15],
       [38, 10],
     ] as const) {
-      const verdict = async (banner: boolean): Promise<readonly string[]> => {
-        const mode = { ...FLAGS, ...(banner ? { banner: text } : {}) };
-        const store = sampleStore('quorum-lost', mode);
-        const screen = await openScreen(store, columns, rows);
-        await screen.press('p');
-        expect(screen.overflowed()).toBe(false);
-        const lines = screen.lines();
-        if (banner) expect(lines.join('\n')).toContain(columns > 40 ? text : ' PRO');
-        screen.close();
-        return lines.slice(columns < 40 ? 0 : 1, columns < 40 ? 2 : 5);
-      };
-      expect(await verdict(true)).toEqual(await verdict(false));
+      expect(await headlineLines(columns, rows, true)).toEqual(await headlineLines(columns, rows, false));
     }
   });
 
@@ -180,7 +185,7 @@ describe('a resize', () => {
     const store = sampleStore('quorum-lost');
     const screen = await openScreen(store, 120, 40);
     await screen.press('G');
-    const chosen = selectedRow(store.getState());
+    const initialSelection = selectedRow(store.getState());
     for (const [columns, rows] of [
       [80, 24],
       [40, 15],
@@ -191,19 +196,19 @@ describe('a resize', () => {
       await screen.resize(columns, rows);
       expect(screen.lines()).toHaveLength(rows);
       expect(screen.overflowed()).toBe(false);
-      expect(selectedRow(store.getState())).toBe(chosen);
+      expect(selectedRow(store.getState())).toBe(initialSelection);
       if (columns >= 40) expect(screen.text()).toContain('k8shost');
     }
     screen.close();
   });
 
   it('leaves nothing of the old frame on the screen', async () => {
-    const fresh = await openScreen(sampleStore('quorum-lost'), 80, 24);
-    const resized = await openScreen(sampleStore('quorum-lost'), 200, 60);
-    await resized.resize(80, 24);
-    expect(resized.lines()).toEqual(fresh.lines());
-    fresh.close();
-    resized.close();
+    const freshScreen = await openScreen(sampleStore('quorum-lost'), 80, 24);
+    const resizedScreen = await openScreen(sampleStore('quorum-lost'), 200, 60);
+    await resizedScreen.resize(80, 24);
+    expect(resizedScreen.lines()).toEqual(freshScreen.lines());
+    freshScreen.close();
+    resizedScreen.close();
   });
 });
 
@@ -214,15 +219,18 @@ describe('the warning that this host is too busy', () => {
     [80, 24, CONTROL_PLANE_FAILS],
     [40, 24, 'New VMs, API logins, metrics'],
     [30, 10, 'Chainfire'],
-  ] as const)('leaves on the screen what users lose at %i×%i', async (columns, rows, loss) => {
-    const store = sampleStore('quorum-lost');
-    store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
-    const screen = await openScreen(store, columns, rows);
-    const head = screen.lines().slice(0, 7).join('\n');
-    expect(head).toContain('Local host is too busy');
-    expect(head).toContain(loss);
-    screen.close();
-  });
+  ] as const)(
+    'does not displace the user impact from the header at %i×%i',
+    async (columns, rows, impactText) => {
+      const store = sampleStore('quorum-lost');
+      store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
+      const screen = await openScreen(store, columns, rows);
+      const header = screen.lines().slice(0, 7).join('\n');
+      expect(header).toContain('Local host is too busy');
+      expect(header).toContain(impactText);
+      screen.close();
+    },
+  );
 
   it.each([
     ['healthy', 80, 24],
@@ -243,7 +251,7 @@ describe('the warning that this host is too busy', () => {
   });
 });
 
-describe('drawing', () => {
+describe('redrawing', () => {
   it('does not happen when nothing visible changed', async () => {
     const store = sampleStore('healthy');
     const screen = await openScreen(store, 80, 24);
@@ -277,7 +285,7 @@ describe('drawing', () => {
 });
 
 describe('colour', () => {
-  it('is green, and not bold, for what is healthy', async () => {
+  it('of a healthy service is green and not bold', async () => {
     const screen = await openScreen(sampleStore('healthy'), 120, 40);
     expect(screen.find('● ok  42 VMs')).toMatchObject({ color: 0x009e73, bold: false });
     screen.close();

@@ -1,4 +1,8 @@
-/** Scenes of the tree, the nodes, the events, the palette and running actions. */
+/**
+ * Tests how the tree, the nodes view, the events view, the palette and running actions are drawn. Each scene opens the
+ * sample cluster in a `situation`, presses `keys`, and expects the texts in `shows`.
+ */
+
 import { palette } from '../helpers/keys.ts';
 import { NOW_MS } from '../helpers/sample-cluster.ts';
 import {

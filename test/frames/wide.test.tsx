@@ -1,4 +1,8 @@
-/** Scenes with the panes of a large terminal, and with the hosts' curves of the last hour. */
+/**
+ * Tests the extra panes of a large terminal and the graphs of host usage. Each scene opens the sample cluster in a
+ * `situation`, presses `keys`, and expects the texts in `shows`.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../src/model/observation.ts';
 import type { AppStore } from '../../src/state/store.ts';
@@ -6,39 +10,42 @@ import { openScreen } from '../helpers/frame.tsx';
 import { NOW_MS, type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 import { ASCII, type Scene, testScenes } from './scenes.ts';
 
-const GIB = 1024 ** 2;
+const KIB_PER_GIB = 1024 ** 2;
 const MINUTE_MS = 60_000;
-const SILENT_MINUTES = [20, 21, 22, 23, 24, 25, 26, 27];
+const MINUTES_WITHOUT_DATA = [20, 21, 22, 23, 24, 25, 26, 27];
 
-/** An hour of answers from each host: a peak of load on node01, a disk that fills up on node02, and some silence there. */
-const withHour = (store: AppStore): void => {
+/** Adds an hour of host readings: a load peak on node01, and a filling disk and a gap in the data on node02. */
+const addHourOfHostReadings = (store: AppStore): void => {
   const minutes = Array.from({ length: 60 }, (_, minute) => minute);
   const observations = minutes.flatMap((minute): Observation[] =>
     store.getState().inventory.nodes.flatMap(({ name }, index) => {
-      if (index === 1 && SILENT_MINUTES.includes(minute)) return [];
-      const free = index === 1 ? 20 - minute / 8 : 25;
+      if (index === 1 && MINUTES_WITHOUT_DATA.includes(minute)) return [];
+      const freeGib = index === 1 ? 20 - minute / 8 : 25;
       const host = {
         atMs: NOW_MS - (59 - minute) * MINUTE_MS,
         load: index === 0 && minute > 30 && minute < 40 ? 6.5 : 0.2 + (minute % 7) / 10,
-        memoryKib: { total: 8 * GIB, available: ((index % 3) + 2) * GIB + (minute * GIB) / 60 },
-        fileSystems: [{ mounts: ['/'], sizeKib: 40 * GIB, freeKib: free * GIB }],
+        memoryKib: {
+          total: 8 * KIB_PER_GIB,
+          available: ((index % 3) + 2) * KIB_PER_GIB + (minute * KIB_PER_GIB) / 60,
+        },
+        fileSystems: [{ mounts: ['/'], sizeKib: 40 * KIB_PER_GIB, freeKib: freeGib * KIB_PER_GIB }],
       };
       return [{ kind: 'host', node: name, host }];
     }),
   );
   store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS });
-  // The next sample of the curves has the hosts.
+  // The graphs include the host readings from their next sample on.
   store.dispatch({ kind: 'observed', observations: [], nowMs: NOW_MS + 5000 });
 };
 
-type Shot = Scene & {
+type WideScene = Scene & {
   readonly situation: Situation;
   readonly keys?: readonly string[];
 };
 
 const LARGE = [200, 60] as const;
 const ENTER = '\r';
-const SHOTS: readonly Shot[] = [
+const SCENES: readonly WideScene[] = [
   {
     name: 'hosts-tree-healthy',
     situation: 'healthy',
@@ -126,36 +133,36 @@ const SHOTS: readonly Shot[] = [
   },
 ];
 
-testScenes(SHOTS, async ({ situation, theme, keys = [] }, columns, rows) => {
+testScenes(SCENES, async ({ situation, theme, keys = [] }, columns, rows) => {
   const store = sampleStore(situation);
-  withHour(store);
+  addHourOfHostReadings(store);
   const screen = await openScreen(store, columns, rows, theme);
   for (const key of keys) await screen.press(key);
   return screen;
 });
 
 describe('the home view of a large terminal', () => {
-  it('keeps every title in its place when log lines arrive', async () => {
+  it('keeps the title of each pane on the same row when log lines arrive', async () => {
     const store = sampleStore('healthy');
-    withHour(store);
+    addHourOfHostReadings(store);
     const screen = await openScreen(store, ...LARGE);
-    const titles = (): readonly number[] =>
+    const titleRows = (): readonly number[] =>
       ['SERVICE', '─ graphs', 'chainfire: [log]'].map((title) =>
         screen.lines().findIndex((line) => line.includes(` ${title} `)),
       );
-    const log = async (text: string, length: number): Promise<void> => {
+    const receiveLogLines = async (text: string, length: number): Promise<void> => {
       const entry = { unit: 'chainfire.service', priority: 6, from: 'unit', text } as const;
-      const lines = Array.from({ length }, (_, at) => ({ ...entry, atMs: NOW_MS + length + at }));
+      const lines = Array.from({ length }, (_, index) => ({ ...entry, atMs: NOW_MS + length + index }));
       const observations = [{ kind: 'log', node: 'node01', lines, dropped: 0 }] as const;
       store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS + 5000 });
       await screen.settle();
       expect(screen.text()).toContain(text);
     };
-    await log('elected', 1);
-    const before = titles();
+    await receiveLogLines('elected', 1);
+    const before = titleRows();
     expect(Math.min(...before)).toBeGreaterThan(0);
-    await log('compacted', 40);
-    expect(titles()).toEqual(before);
+    await receiveLogLines('compacted', 40);
+    expect(titleRows()).toEqual(before);
     screen.close();
   });
 });

@@ -24,7 +24,7 @@ for (let number = 0; number < Number(count); number += 1) {
     propagatesTo: [],
     starts: [],
     expectedMs: 0,
-    before: {},
+    previousRuns: {},
   });
   process.stdout.write(`${written.ok ? id : `! ${written.problem}`}\n`);
 }

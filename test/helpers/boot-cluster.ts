@@ -36,6 +36,7 @@ type Options = {
 
 const SNAPSHOT_MS = 1000;
 
+/** Returns the result of a check against the simulated world: a timeout, a refusal or a response. */
 export const probed = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
   const { service, node, host, port } = target;
   const endpoint = world.endpoint(node, service);
@@ -48,15 +49,15 @@ export const probed = (world: World, target: CheckTarget, atMs: number): ProbeRe
   return endpoint.delayMs === 0 ? result : { ...result, phases: { ...phases, totalMs: endpoint.delayMs } };
 };
 
-/** The answer of an instance that runs. */
+/** Returns the result of a check against a running instance. */
 export const answered = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
   const { service, node, spec } = target;
-  const good = answerOk(target, atMs, 0);
-  if (spec.kind !== 'https' || !spec.json) return good;
+  const healthyResult = answerOk(target, atMs, 0);
+  if (spec.kind !== 'https' || !spec.json) return healthyResult;
   const { status, body } = world.response(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
   const response = { kind: 'http' as const, status, body, json };
-  if (spec.status.includes(status)) return { ...good, response, ok: true };
+  if (spec.status.includes(status)) return { ...healthyResult, response, ok: true };
   return { ...failed(atMs, 'status', `${status} Service Unavailable`), response };
 };
 
@@ -72,8 +73,11 @@ export const watchBoot = ({
   const world = worldOf(scenario, { nodes, seed, change });
   const { topology } = world;
   const sample = sampleInventory(nodes);
-  const placed = sample.nodes.map((node) => ({ ...node, services: world.node(node.name)?.services ?? [] }));
-  const inventory = { ...sample, nodes: placed };
+  const nodesWithServices = sample.nodes.map((node) => ({
+    ...node,
+    services: world.node(node.name)?.services ?? [],
+  }));
+  const inventory = { ...sample, nodes: nodesWithServices };
   const targets = expectedTargets(topology, inventory);
   const wallMs = (worldMs: number): number => NOW_MS - endMs + worldMs;
   const store = createAppStore({
@@ -102,20 +106,20 @@ export const watchBoot = ({
       ];
     }),
   );
-  const tracked = new Map<string, ReturnType<typeof begin>>();
-  /** What the node's own journalctl has written since the last poll. */
+  const journalFollowers = new Map<string, ReturnType<typeof begin>>();
+  /** Returns the lines that journalctl on the node has printed since the last poll. */
   const logOf = (node: string): readonly Observation[] => {
     const journal = journals.get(node);
     if (journal === undefined) return [];
-    const run = tracked.get(node) ?? begin(world, node, remoteCommand(journal.command), wallMs);
-    tracked.set(node, run);
+    const run = journalFollowers.get(node) ?? begin(world, node, remoteCommand(journal.command), wallMs);
+    journalFollowers.set(node, run);
     journal.intake.take(Buffer.from(run.poll().out));
     const { entries, dropped } = journal.intake.drain();
     return [{ kind: 'log', node, lines: entries.map(({ line }) => line), dropped }];
   };
-  const connections = new Set<string>();
+  const connectedNodes = new Set<string>();
   const snapshotOf = snapshotsOf(world);
-  const look = (): void => {
+  const pollAll = (): void => {
     const atMs = wallMs(world.nowMs);
     const observations: Observation[] = targets.map((target) => ({
       kind: 'probe',
@@ -126,7 +130,7 @@ export const watchBoot = ({
       if (world.node(node.name)?.power !== 'up') continue;
       const snapshot = snapshotOf(node.name, watchedUnits(topology, node), atMs);
       observations.push({ kind: 'units', node: node.name, snapshot });
-      if (!connections.has(node.name)) {
+      if (!connectedNodes.has(node.name)) {
         observations.push(
           { kind: 'connection', node: node.name, connection: { state: 'up', sinceMs: atMs } },
           { kind: 'logErrors', node: node.name, response: { errors: [] } },
@@ -134,7 +138,7 @@ export const watchBoot = ({
           { kind: 'feed', node: node.name, feed: 'journal', state: { state: 'live', sinceMs: atMs } },
         );
       }
-      connections.add(node.name);
+      connectedNodes.add(node.name);
       observations.push(...logOf(node.name));
     }
     const before = store.getState();
@@ -147,7 +151,7 @@ export const watchBoot = ({
     watch: (toMs) => {
       while (world.nowMs < toMs) {
         world.advance(Math.min(toMs, world.nowMs + SNAPSHOT_MS));
-        look();
+        pollAll();
       }
       store.dispatch({ kind: 'tick', nowMs: wallMs(world.nowMs) });
     },

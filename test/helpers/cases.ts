@@ -1,4 +1,8 @@
-/** Decides what the gate leaves to `npm run test:deep`: most cases of a property, and tests that compute for seconds. */
+/**
+ * Limits the quick test run. Most cases of a property test, and tests that compute for seconds, run only in `npm run
+ * test:deep`.
+ */
+
 import fc from 'fast-check';
 import { test } from 'vitest';
 
@@ -9,7 +13,7 @@ export const isQuick = process.env.TEST_CASES === 'few';
 export const cases = (all: number, few = QUICK_CASES): number => (isQuick ? Math.min(all, few) : all);
 
 /** How many cases must have met a condition for a property to prove something. A few cases need only one. */
-export const enough = (ofAll: number): number => (isQuick ? 0 : ofAll);
+export const enough = (inDeepRun: number): number => (isQuick ? 0 : inDeepRun);
 
 /** A test that computes for seconds. Only `npm run test:deep` has it. */
 export const deepTest = (name: string, body: () => void | Promise<void>): void => {

@@ -1,4 +1,5 @@
-/** Runs one collector over a link, without a poller. */
+/** Runs one collector over a connection, without a poller. */
+
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import type { Collector, CollectorRun } from '../../src/observe/collect/collector.ts';
@@ -6,10 +7,10 @@ import { shellOn } from '../../src/observe/collect/shell.ts';
 import type { SshConnection } from '../../src/observe/ssh/types.ts';
 
 /** Returns a function that runs the collector, which keeps its state between the calls. */
-export const collectorOn = <State, Answer>(
-  collector: Collector<string, State, Answer>,
+export const collectorOn = <State, Result>(
+  collector: Collector<string, State, Result>,
   connection: object,
-  always: Partial<CollectorRun> = {},
+  commonOptions: Partial<CollectorRun> = {},
 ) => {
   const state = collector.newState?.() as State;
   const defaults: CollectorRun = {
@@ -23,5 +24,6 @@ export const collectorOn = <State, Answer>(
     fileTallies: new Map(),
     cluster: undefined,
   };
-  return (now: Partial<CollectorRun> = {}) => collector.read({ ...defaults, ...always, ...now }, state);
+  return (runOptions: Partial<CollectorRun> = {}) =>
+    collector.read({ ...defaults, ...commonOptions, ...runOptions }, state);
 };

@@ -2,10 +2,10 @@
 
 import { expect } from 'vitest';
 
-export const WIDTHS = Array.from({ length: 121 }, (_, at) => 80 + at);
+export const WIDTHS = Array.from({ length: 121 }, (_, index) => 80 + index);
 
 /** A figure, a mark or a curve that directly follows another cell, or that another cell directly follows. */
-const TOUCHING = /(?:%|[KMG]iB)[\w■⣀-⣿●✖◐⊘]|[\w…][●✖◐⊘■⣀-⣿]|[●✖◐⊘■⣀-⣿][\w<]|…\w|[a-z][\d.]+ (?:%|MiB)/u;
+const TOUCHING_CELLS = /(?:%|[KMG]iB)[\w■⣀-⣿●✖◐⊘]|[\w…][●✖◐⊘■⣀-⣿]|[●✖◐⊘■⣀-⣿][\w<]|…\w|[a-z][\d.]+ (?:%|MiB)/u;
 
 /** The first half of a unit's name that is clipped in the middle. */
 const CLIPPED_UNIT = /^[ ❯]\S [\w-]+…/u;
@@ -17,7 +17,7 @@ const HEADING = /\b(?!SERVICES\b)[A-Z][A-Z/\d]+\b/gu;
 export const headingsOf = (table: readonly string[], width: number): readonly string[] => {
   expect(table.length, `rows at ${width} columns`).toBeGreaterThan(1);
   expect(
-    table.filter((line) => TOUCHING.test(line.replace(CLIPPED_UNIT, ''))),
+    table.filter((line) => TOUCHING_CELLS.test(line.replace(CLIPPED_UNIT, ''))),
     `at ${width} columns`,
   ).toEqual([]);
   // The headings of the boot are the names of its steps.
@@ -26,9 +26,9 @@ export const headingsOf = (table: readonly string[], width: number): readonly st
 
 /** Fails if a heading disappears from one width to the next. */
 export const expectNoLostColumn = (byWidth: readonly (readonly string[])[]): void => {
-  for (const [at, headings] of byWidth.entries())
-    expect(headings, `at ${WIDTHS[at]} columns`).toEqual(
-      expect.arrayContaining([...(byWidth[at - 1] ?? [])]),
+  for (const [index, headings] of byWidth.entries())
+    expect(headings, `at ${WIDTHS[index]} columns`).toEqual(
+      expect.arrayContaining([...(byWidth[index - 1] ?? [])]),
     );
 };
 

@@ -26,10 +26,10 @@ export const shownUnit = (command: string, ...more: readonly string[]): string =
   ].join('\n');
 
 /**
- * Writes the files into a folder that lasts for one test. `ROOT` stands for that folder in the files, in `shown` (the
+ * Writes the files into a folder that lasts for one test. `ROOT` stands for that folder in the files, in `showOutput` (the
  * output of systemctl) and in the results.
  */
-export const configuredNode = (shown: string, files: Readonly<Record<string, string>> = {}) => {
+export const configuredNode = (showOutput: string, files: Readonly<Record<string, string>> = {}) => {
   const root = realpathSync(mkdtempSync(join(tmpdir(), 'plasmatop-servers-')));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   chmodSync(root, 0o755);
@@ -37,7 +37,7 @@ export const configuredNode = (shown: string, files: Readonly<Record<string, str
     mkdirSync(dirname(join(root, name)), { recursive: true });
     writeFileSync(join(root, name), text.replaceAll('ROOT', root), { mode });
   };
-  for (const [name, text] of Object.entries({ ...files, '.shown': shown })) write(name, text);
+  for (const [name, text] of Object.entries({ ...files, '.shown': showOutput })) write(name, text);
   for (const awk of AWKS) {
     write(`.${awk}/systemctl`, '#!/bin/sh\ncat ROOT/.shown\n', 0o755);
     symlinkSync(toolPath(awk) ?? '', join(root, `.${awk}/awk`));
@@ -63,7 +63,7 @@ export const configuredNode = (shown: string, files: Readonly<Record<string, str
     };
     return shellOn({
       runLine,
-      run: (words: string[]) => runLine(remoteCommand(words)),
+      run: (argv: string[]) => runLine(remoteCommand(argv)),
     } as unknown as SshConnection);
   };
 
@@ -76,7 +76,7 @@ export const configuredNode = (shown: string, files: Readonly<Record<string, str
       if (typeof value === 'string') return value.replaceAll(root, 'ROOT');
       if (Array.isArray(value)) return value.map(withoutRoot);
       if (typeof value !== 'object' || value === null) return value;
-      return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, withoutRoot(one)]));
+      return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withoutRoot(item)]));
     };
     return withoutRoot(results[0]) as T;
   };

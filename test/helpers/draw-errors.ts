@@ -3,15 +3,15 @@ import { afterEach, beforeEach, expect } from 'vitest';
 import { type DebugNote, debugChannel } from '../../src/lib/debug-channel.ts';
 
 const notes: DebugNote[] = [];
-const hear = (note: unknown): void => {
+const recordCaughtError = (note: unknown): void => {
   if ((note as DebugNote).what === 'error caught') notes.push(note as DebugNote);
 };
 
-/** What the debug log got about such errors since the last call. A test that expects some must take them. */
+/** Returns and clears the errors caught since the last call. A test that expects errors must call this. */
 export const takeDrawErrors = (): readonly DebugNote[] => notes.splice(0);
 
-beforeEach(() => debugChannel.subscribe(hear));
+beforeEach(() => debugChannel.subscribe(recordCaughtError));
 afterEach(() => {
-  debugChannel.unsubscribe(hear);
+  debugChannel.unsubscribe(recordCaughtError);
   expect(takeDrawErrors()).toEqual([]);
 });

@@ -1,28 +1,31 @@
 /** Splits an example of the command table into words like a shell, as far as the examples need it. */
 
-/** The words of each command of a line: `a 'b c' | d && e > f` has three and a file. Throws at an open quote. */
+/**
+ * Returns the argv of each command in a line. The target of a redirection counts as a command. Throws at an unclosed
+ * quote.
+ */
 export const commandsOf = (line: string): readonly (readonly string[])[] => {
-  const found: string[][] = [[]];
-  let word: string | undefined;
+  const commands: string[][] = [[]];
+  let token: string | undefined;
   let quote = '';
-  const endLabel = (): void => {
-    if (word !== undefined) found.at(-1)?.push(word);
-    word = undefined;
+  const endToken = (): void => {
+    if (token !== undefined) commands.at(-1)?.push(token);
+    token = undefined;
   };
   for (const char of line) {
     if (quote !== '') {
       if (char === quote) quote = '';
-      else word = `${word ?? ''}${char}`;
+      else token = `${token ?? ''}${char}`;
     } else if (char === '"' || char === "'") {
       quote = char;
-      word ??= '';
-    } else if (char === ' ') endLabel();
+      token ??= '';
+    } else if (char === ' ') endToken();
     else if ('|&<>()'.includes(char)) {
-      endLabel();
-      if (found.at(-1)?.length !== 0) found.push([]);
-    } else word = `${word ?? ''}${char}`;
+      endToken();
+      if (commands.at(-1)?.length !== 0) commands.push([]);
+    } else token = `${token ?? ''}${char}`;
   }
   if (quote !== '') throw new Error(`an open ${quote} in: ${line}`);
-  endLabel();
-  return found;
+  endToken();
+  return commands;
 };

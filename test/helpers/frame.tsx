@@ -25,7 +25,7 @@ export type Screen = {
   readonly cell: (row: number, column: number) => Cell;
   /** The first cell of the first occurrence of the text on screen. */
   readonly find: (text: string) => Cell;
-  /** Types the bytes in one chunk, simulates the pause before an answer to a question, and waits for the frame. */
+  /** Types the bytes in one chunk, simulates the pause that a confirmation requires, and waits for the frame. */
   readonly press: (bytes: string) => Promise<void>;
   readonly resize: (columns: number, rows: number) => Promise<void>;
   /** Waits until everything that happened is on the screen. */
@@ -103,10 +103,10 @@ export const openScreen = async (
     stdout: stdout as unknown as NodeJS.WriteStream,
     stdin: stdin as unknown as NodeJS.ReadStream,
   });
-  const parsed = (): Promise<void> => new Promise((resolve) => terminal.write('', resolve));
+  const untilParsed = (): Promise<void> => new Promise((resolve) => terminal.write('', resolve));
   const settle = async (): Promise<void> => {
     await screen.drawn();
-    await parsed();
+    await untilParsed();
   };
   const line = (row: number) => terminal.buffer.active.getLine(row);
   const lines = (): string[] =>
@@ -114,22 +114,25 @@ export const openScreen = async (
       (line(row)?.translateToString(true, 0, terminal.cols) ?? '').trimEnd(),
     );
   const cell = (row: number, column: number): Cell => {
-    const found = line(row)?.getCell(column);
-    if (found === undefined) throw new Error(`no cell at ${row},${column}`);
+    const bufferCell = line(row)?.getCell(column);
+    if (bufferCell === undefined) throw new Error(`no cell at ${row},${column}`);
     return {
-      text: found.getChars(),
-      bold: found.isBold() !== 0,
-      dim: found.isDim() !== 0,
-      inverse: found.isInverse() !== 0,
-      color: found.isFgDefault() ? undefined : found.getFgColor(),
-      ground: found.isBgDefault() ? undefined : found.getBgColor(),
+      text: bufferCell.getChars(),
+      bold: bufferCell.isBold() !== 0,
+      dim: bufferCell.isDim() !== 0,
+      inverse: bufferCell.isInverse() !== 0,
+      color: bufferCell.isFgDefault() ? undefined : bufferCell.getFgColor(),
+      ground: bufferCell.isBgDefault() ? undefined : bufferCell.getBgColor(),
     };
   };
   /** True if the screen has a rule from edge to edge and a footer, or the message that the terminal is too small. */
   const isDrawnFor = (width: number, height: number): boolean => {
-    const now = lines();
-    const hasRule = now.some((text) => text.length === width && /^[─-].*[─-]{2}$/u.test(text));
-    return (hasRule && now[height - 1] !== '') || now.some((text) => text.includes(`${width}x${height}`));
+    const currentLines = lines();
+    const hasRule = currentLines.some((text) => text.length === width && /^[─-].*[─-]{2}$/u.test(text));
+    return (
+      (hasRule && currentLines[height - 1] !== '') ||
+      currentLines.some((text) => text.includes(`${width}x${height}`))
+    );
   };
   await settle();
   return {
@@ -143,14 +146,14 @@ export const openScreen = async (
           throw new Error(`not on screen: ${text}\n${lines().join('\n')}`);
       }),
     find: (text) => {
-      for (const [row, words] of lines().entries()) {
-        const index = words.indexOf(text);
+      for (const [row, lineText] of lines().entries()) {
+        const index = lineText.indexOf(text);
         if (index < 0) continue;
         // Counts columns, not characters: a wide character takes two cells, the second without width, and a blank has none.
         let column = 0;
-        for (let seen = 0; seen < index; column += 1) {
-          const at = line(row)?.getCell(column);
-          seen += at?.getWidth() === 0 ? 0 : at?.getChars().length || 1;
+        for (let charCount = 0; charCount < index; column += 1) {
+          const bufferCell = line(row)?.getCell(column);
+          charCount += bufferCell?.getWidth() === 0 ? 0 : bufferCell?.getChars().length || 1;
         }
         return cell(row, column);
       }

@@ -11,19 +11,19 @@ export type BehindJump = {
   readonly node: SshServer;
 };
 
-/** `way`: the line of ssh_config that leads to the node; `CONFIG` stands for the path of that file. */
+/** `proxySetting` is the line of ssh_config that leads to the node; `CONFIG` stands for the path of that file. */
 export const behindJump = async (
   options: SshServerOptions,
-  way = 'ProxyJump jump',
-  ofNode: SshServerOptions = {},
+  proxySetting = 'ProxyJump jump',
+  nodeOptions: SshServerOptions = {},
 ): Promise<BehindJump> => {
   const jump = await startSshServer({ ...options, forwards: true });
   onTestFinished(jump.close);
-  const node = await startSshServer(ofNode);
+  const node = await startSshServer(nodeOptions);
   onTestFinished(node.close);
   const configFile = join(node.directory, 'both');
   const sections = [
-    `${readFileSync(node.configFile, 'utf8')}\n  ${way.replaceAll('CONFIG', configFile)}`,
+    `${readFileSync(node.configFile, 'utf8')}\n  ${proxySetting.replaceAll('CONFIG', configFile)}`,
     readFileSync(jump.configFile, 'utf8').replace('Host node01', 'Host jump outer'),
   ];
   writeFileSync(configFile, `${sections.join('\n')}\n`);

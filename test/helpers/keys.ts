@@ -1,3 +1,5 @@
+/** Names the keys that tests press, and builds the key sequences for the command palette. */
+
 import { press } from '../../src/state/keys/resolve.ts';
 
 /** The bytes of the named keys. Any other text is typed as it is. */
@@ -18,10 +20,10 @@ export const named: Readonly<Record<string, string>> = {
 };
 
 /** The keys that run a command of the palette: `press(...palette('what if'))`. Each must be a read of its own. */
-export const palette = (words: string): readonly string[] => [':', words, '\r'];
+export const palette = (query: string): readonly string[] => [':', query, '\r'];
 
 /** The same for a store without a terminal. */
-export const choose = (store: Parameters<typeof press>[0], words: string): void => {
-  press(store, [':', ...words]);
+export const choose = (store: Parameters<typeof press>[0], query: string): void => {
+  press(store, [':', ...query]);
   press(store, ['enter']);
 };

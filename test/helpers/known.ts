@@ -1,4 +1,5 @@
-/** Looks up known software for tests, and reads what it has really answered. */
+/** Looks up known software, and replays the responses that were recorded from the real programs. */
+
 import { readFileSync } from 'node:fs';
 import { type KnownSoftware, knownSoftware } from '../../src/config/topology/known-software.ts';
 import { systemClock } from '../../src/lib/clock.ts';
@@ -17,53 +18,53 @@ export const known = (name: string): KnownSoftware => {
   return software;
 };
 
-type Ran = { readonly exit: number; readonly stdout: string; readonly stderr: string };
+type RecordedCommand = { readonly exit: number; readonly stdout: string; readonly stderr: string };
 
-/** An answer over HTTP has a status, and that of a command an exit code. One that is no text is kept in base64. */
-type Recorded = {
+/** A fixture. An HTTP response has a status, a command has an exit code, and binary data is in base64. */
+type RecordedResponse = {
   /** The name of the program, then its version. */
   readonly software: string;
   readonly request: string;
-  /** The program was not well. */
+  /** The program was unhealthy. */
   readonly sick?: true;
-  /** Why this answer does not show that the program was sick. */
+  /** Why this response does not reveal that the program was unhealthy. */
   readonly unseen?: string;
-  /** The program was well, but did not let the console ask. */
+  /** The program was healthy, but denied the console access. */
   readonly refused?: true;
 } & (
-  | Ran
+  | RecordedCommand
   | { readonly status: number; readonly body: string }
   | { readonly body: string }
   | { readonly base64: string }
 );
 
-export const recordedAs = (name: string): Recorded =>
+export const recordedAs = (name: string): RecordedResponse =>
   JSON.parse(readFileSync(new URL(`../fixtures/known/${name}.json`, import.meta.url), 'utf8'));
 
-const speaksItsOwn = (check: CheckSpec): check is HandshakeCheck & CheckSpec =>
+const isHandshakeCheck = (check: CheckSpec): check is HandshakeCheck & CheckSpec =>
   ['ldap', 'line', 'mariadb', 'mongodb', 'mqtt', 'mysql', 'postgresql'].includes(check.kind);
 
-/** Reads the answer as the probe of the check does. */
-const readRecorded = async (check: CheckSpec, recorded: Exclude<Recorded, Ran>) => {
-  if (speaksItsOwn(check))
+/** Interprets the response as the probe of the check does. */
+const readRecorded = async (check: CheckSpec, recorded: Exclude<RecordedResponse, RecordedCommand>) => {
+  if (isHandshakeCheck(check))
     return handshakeOf(check).read(
       'base64' in recorded ? Buffer.from(recorded.base64, 'base64') : Buffer.from(recorded.body),
     );
-  // Each question was sent with the id 1.
+  // Each DNS query was sent with the id 1.
   const isDns = check.kind === 'dns' && 'base64' in recorded;
-  const read = isDns ? readDnsResponse(Buffer.from(recorded.base64, 'base64'), 1, check) : undefined;
-  if (read?.response) return { response: read.response, failure: read.failure };
+  const dnsResult = isDns ? readDnsResponse(Buffer.from(recorded.base64, 'base64'), 1, check) : undefined;
+  if (dnsResult?.response) return { response: dnsResult.response, failure: dnsResult.failure };
   if (!isHttp(check) || !('status' in recorded)) throw new Error(`${check.id} does not ask for this`);
   return readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
 };
 
 /** The exit code of a command that was killed when its time was up. */
-const KILLED = 137;
+const EXIT_KILLED = 137;
 
-const replay = (check: CheckSpec, { exit, stdout, stderr }: Ran): Promise<ProbeResult> => {
+const replay = (check: CheckSpec, { exit, stdout, stderr }: RecordedCommand): Promise<ProbeResult> => {
   if (check.kind !== 'command') throw new Error(`${check.id} runs no command`);
-  const durationMs = exit === KILLED ? COMMAND_TIMEOUT_MS : 1;
-  const ran = {
+  const durationMs = exit === EXIT_KILLED ? COMMAND_TIMEOUT_MS : 1;
+  const runResult = {
     ok: true,
     exitCode: exit,
     stdout: `plasmatop:begin\n${stdout}`,
@@ -71,7 +72,7 @@ const replay = (check: CheckSpec, { exit, stdout, stderr }: Ran): Promise<ProbeR
     durationMs,
     truncated: false,
   } as const;
-  return probeCommand(check, { runLine: async () => ran }, systemClock, new AbortController().signal);
+  return probeCommand(check, { runLine: async () => runResult }, systemClock, new AbortController().signal);
 };
 
 export const recordedResult = async (check: CheckSpec, name: string): Promise<ProbeResult> => {

@@ -31,10 +31,10 @@ export const hearLogs = (
 };
 
 /** `count` lines of one node, one per second up to NOW_MS. */
-export const manyLines = (node: string, count: number, word = 'line'): LogBatch => ({
+export const manyLines = (node: string, count: number, prefix = 'line'): LogBatch => ({
   node,
   entries: Array.from({ length: count }, (_, index) =>
-    logEntry((index + 1 - count) * 1000, `${word} ${index + 1}`),
+    logEntry((index + 1 - count) * 1000, `${prefix} ${index + 1}`),
   ),
   shed: 0,
 });

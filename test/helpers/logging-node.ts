@@ -80,12 +80,12 @@ export const loggingNode = ({ command, files = {}, service = '' }: Setup) => {
 
   const runLine = async (line: string) => {
     // The programs that read a configuration name default paths, which must stay as they are.
-    const moved = line.includes('MainPID')
+    const relocatedLine = line.includes('MainPID')
       ? line
       : line.replaceAll(/(?<= )\/(?:var\/log|etc|srv)\b/gu, `${root}$&`);
-    const ran = spawnSync(
+    const result = spawnSync(
       '/bin/sh',
-      ['-c', moved.replace('date +%s.%N', `echo ${(nowMs / 1000).toFixed(3)}`)],
+      ['-c', relocatedLine.replace('date +%s.%N', `echo ${(nowMs / 1000).toFixed(3)}`)],
       {
         env: { PATH: `${root}/bin:/usr/bin:/bin`, SSH_CLIENT: '192.0.2.1 50000 22' },
         encoding: 'utf8',
@@ -93,13 +93,13 @@ export const loggingNode = ({ command, files = {}, service = '' }: Setup) => {
         ...(process.getuid?.() === 0 && { uid: NOBODY, gid: NOBODY }),
       },
     );
-    const stdout = ran.stdout.replaceAll(root, '');
-    const stderr = ran.stderr.replaceAll(root, '');
-    return { ok: true, exitCode: ran.status, stdout, stderr, truncated: false };
+    const stdout = result.stdout.replaceAll(root, '');
+    const stderr = result.stderr.replaceAll(root, '');
+    return { ok: true, exitCode: result.status, stdout, stderr, truncated: false };
   };
   let blindSpots: BlindSpotReason[] = [];
-  const link = { runLine, run: (words: string[]) => runLine(remoteCommand(words)) };
-  const shell = shellOn(link as never, {}, (found) => blindSpots.push(...found));
+  const connection = { runLine, run: (argv: string[]) => runLine(remoteCommand(argv)) };
+  const shell = shellOn(connection as never, {}, (found) => blindSpots.push(...found));
   const topology = topologyOf(`
 name: site
 services:
@@ -119,7 +119,7 @@ services:
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
   ]);
 
-  /** Runs the collector once, and judges its answer on a node that is otherwise healthy. */
+  /** Runs the collector once, and evaluates its result on a node that is otherwise healthy. */
   const read = async () => {
     blindSpots = [];
     const response = (await collect()) ?? [];

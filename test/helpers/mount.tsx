@@ -1,4 +1,4 @@
-/** Renders components for tests of what they say, and of keys. Colours, widths and resizing need `frame.tsx`. */
+/** Renders components for tests of their text and their keys. Colours, widths and resizing need `frame.tsx`. */
 
 import { Box } from 'ink';
 import { render } from 'ink-testing-library';
@@ -32,7 +32,7 @@ const WithKeys = () => {
 export type Mounted = {
   /** The frame that shows the store's present state. */
   readonly text: () => string;
-  /** Types each key in a read of its own, and lets the pause before an answer pass. Returns the frame after it. */
+  /** Types each key in a read of its own, and lets a confirmation's pause pass. Returns the frame after it. */
   readonly press: (...keys: readonly string[]) => string;
   /** For a test that mounts many. */
   readonly unmount: () => void;

@@ -33,6 +33,6 @@ export const linksTo = (
     rmSync(runtimeDir, { recursive: true, force: true });
   });
   const connection = connections.connection(names[0] ?? '');
-  if (connection === undefined) throw new Error('no link');
+  if (connection === undefined) throw new Error('no connection');
   return { connections, connection, runtimeDir, states };
 };

@@ -1,4 +1,5 @@
-/** Shows what a tone of a theme sends to the terminal. */
+/** Renders a text in one tone of a theme, including its escape sequences. */
+
 import { renderToString } from 'ink';
 import type { Theme, Tone } from '../../src/hooks/screen/theme.ts';
 import { Label } from '../../src/views/parts/text.tsx';

@@ -1,4 +1,4 @@
-/** Reads the Prometheus text format, version 0.0.4, and refuses what it does not know. */
+/** Parses the Prometheus text format, version 0.0.4, strictly. */
 
 export type Sample = {
   readonly name: string;
@@ -42,35 +42,41 @@ const sampleOf = (line: string): Sample => {
 
 const suffixes = { gauge: [''], counter: [''], histogram: ['_bucket', '_sum', '_count'] } as const;
 
+type OpenFamily = Family & { readonly samples: Sample[] };
+
+/** Adds the sample in `line` to the current family. Throws if it belongs to another family, or is a duplicate. */
+const addSample = (line: string, family: OpenFamily | undefined, seenSeries: Set<string>): void => {
+  const sample = sampleOf(line);
+  const allowedSuffixes: readonly string[] = family === undefined ? [] : suffixes[family.type];
+  if (family === undefined || !allowedSuffixes.some((suffix) => sample.name === `${family?.name}${suffix}`))
+    throw new Error(`not of the family above: ${line}`);
+  const series = line.slice(0, line.lastIndexOf(' '));
+  if (seenSeries.has(series)) throw new Error(`twice: ${series}`);
+  seenSeries.add(series);
+  family.samples.push(sample);
+};
+
 /** Throws at everything that the format does not allow. */
 export const readPrometheus = (text: string): ReadonlyMap<string, Family> => {
   if (!text.endsWith('\n')) throw new Error('the last line does not end');
-  const families = new Map<string, { name: string; type: Family['type']; help: string; samples: Sample[] }>();
-  const seen = new Set<string>();
+  const families = new Map<string, OpenFamily>();
+  const seenSeries = new Set<string>();
   let help: { readonly name: string; readonly text: string } | undefined;
-  let family: { name: string; type: Family['type']; help: string; samples: Sample[] } | undefined;
-  for (const line of text.split('\n')) {
-    if (line === '') continue;
-    const [, word, name = '', rest = ''] = /^# (HELP|TYPE) (\S+) (.*)$/u.exec(line) ?? [];
-    if (word === 'HELP') {
+  let family: OpenFamily | undefined;
+  for (const line of text.split('\n').filter(Boolean)) {
+    const [, keyword, name = '', rest = ''] = /^# (HELP|TYPE) (\S+) (.*)$/u.exec(line) ?? [];
+    if (keyword === 'HELP') {
       if (families.has(name)) throw new Error(`${name} is listed twice`);
       help = { name, text: rest };
-    } else if (word === 'TYPE') {
+    } else if (keyword === 'TYPE') {
       if (help?.name !== name || !Object.hasOwn(suffixes, rest))
         throw new Error(`not after its help: ${line}`);
       family = { name, type: rest as Family['type'], help: help.text, samples: [] };
       families.set(name, family);
     } else if (line.startsWith('#')) {
-      throw new Error(`a comment that is none of ours: ${line}`);
+      throw new Error(`unexpected comment: ${line}`);
     } else {
-      const sample = sampleOf(line);
-      const known: readonly string[] = family === undefined ? [] : suffixes[family.type];
-      if (family === undefined || !known.some((end) => sample.name === `${family?.name}${end}`))
-        throw new Error(`not of the family above: ${line}`);
-      const series = line.slice(0, line.lastIndexOf(' '));
-      if (seen.has(series)) throw new Error(`twice: ${series}`);
-      seen.add(series);
-      family.samples.push(sample);
+      addSample(line, family, seenSeries);
     }
   }
   return families;

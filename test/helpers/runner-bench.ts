@@ -1,4 +1,7 @@
-/** Sets up an action runner on given links. The test says what the polls find; the real core judges it. */
+/**
+ * Sets up an action runner on the given connections. The test sets the poll results, and the real code evaluates them.
+ */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,14 +70,14 @@ export const runnerBench = async (
   } = changes;
   const world = healthyWorld(inventory, Date.now());
   const actions: Action[] = [];
-  const due: (() => void)[] = [];
-  const later: Poller['later'] = (change) => void due.push(change);
+  const pendingChanges: (() => void)[] = [];
+  const later: Poller['later'] = (change) => void pendingChanges.push(change);
   const poller: Poller = { down: [], invocation: 'before', active: 'active', on: true, units, later };
-  let watched = 0;
+  let watchedPolls = 0;
   const poll = (): void => {
     if (!poller.on) return;
-    watched = due.length > 0 && actions.at(-1)?.phase === 'watching' ? watched + 1 : 0;
-    if (watched > 0 && watched % POLLS_PER_STATE === 0) due.shift()?.();
+    watchedPolls = pendingChanges.length > 0 && actions.at(-1)?.phase === 'watching' ? watchedPolls + 1 : 0;
+    if (watchedPolls > 0 && watchedPolls % POLLS_PER_STATE === 0) pendingChanges.shift()?.();
     world.poll(Date.now(), poller.down);
     if (!looks) return;
     world.look(Date.now(), 'node02', {

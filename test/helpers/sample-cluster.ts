@@ -1,4 +1,4 @@
-/** Creates stores in named situations, from hand-written probe results that go through the real reducer and judge. */
+/** Creates stores in named situations, from hand-written probe results that go through the real reducer and evaluation. */
 
 import { builtinTopology } from '../../src/config/topology/builtin.ts';
 import type { JsonScalar } from '../../src/model/checks/check-kind.ts';
@@ -15,6 +15,9 @@ import type {
 import { expectedTargets } from '../../src/model/topology/graph.ts';
 import type { AppState, Mode } from '../../src/state/state.ts';
 import { type AppStore, createAppStore, createStoreFrom } from '../../src/state/store.ts';
+
+/** The poll round in which a fault begins, in the situations that start healthy. */
+const FAULT_ROUND = 8;
 
 /** 2026-11-23 14:02:31 UTC: the current time on every sample screen. */
 export const NOW_MS = Date.UTC(2026, 10, 23, 14, 2, 31);
@@ -83,7 +86,7 @@ const phases = (totalMs: number) => ({
   totalMs,
 });
 
-/** What a healthy target answers; `fields` replaces some of the JSON. */
+/** Returns the result of a healthy target. `fields` replaces parts of its JSON. */
 export const answerOk = (
   target: CheckTarget,
   atMs: number,
@@ -91,8 +94,11 @@ export const answerOk = (
   fields: Readonly<Record<string, JsonScalar>> = {},
 ): ProbeResult => {
   const { spec } = target;
-  const leads = target.node.endsWith('1');
-  const response = checkKindOf(spec).healthyResponse(spec, { raft: leads ? 'leader' : 'follower', size: 3 });
+  const isLeader = target.node.endsWith('1');
+  const response = checkKindOf(spec).healthyResponse(spec, {
+    raft: isLeader ? 'leader' : 'follower',
+    size: 3,
+  });
   const common = { atMs, phases: phases(latencyOf(target, round)), ok: true as const };
   if (response.kind !== 'http') return { ...common, response };
   const json = response.json && { ...response.json, ...fields };
@@ -110,7 +116,7 @@ export const failed = (atMs: number, kind: ProbeFailureKind, detail: string, tot
   failure: { kind, detail },
 });
 
-const unavailable = (
+const unavailableResult = (
   target: CheckTarget,
   atMs: number,
   json: Readonly<Record<string, JsonScalar>>,
@@ -145,11 +151,11 @@ type Script = {
   readonly lostNode?: string;
 };
 
-const refused = (atMs: number, target: CheckTarget): ProbeResult =>
+const refusedResult = (atMs: number, target: CheckTarget): ProbeResult =>
   failed(atMs, 'refused', `connect ECONNREFUSED ${target.host}:${target.port}`);
 
-const lateFrom8 = (atMs: number, round: number): ProbeResult | undefined =>
-  round < 8 ? undefined : failed(atMs, 'timeout', 'no connection within 1500 ms', 1500);
+const timeoutFromFaultRound = (atMs: number, round: number): ProbeResult | undefined =>
+  round < FAULT_ROUND ? undefined : failed(atMs, 'timeout', 'no connection within 1500 ms', 1500);
 
 const servfail = (target: CheckTarget, atMs: number): ProbeResult | undefined =>
   target.spec.kind === 'dns'
@@ -182,22 +188,26 @@ const failedStart = (agoMs: number): readonly LogLine[] => [
 const quorumLost: Script = {
   probe: (target, atMs, round) => {
     // The first rounds are healthy, because only a cluster that had a quorum can lose it.
-    if (round < 8) return undefined;
+    if (round < FAULT_ROUND) return undefined;
     const { service, node } = target;
     if (service === 'chainfire') {
       return node === 'node01'
-        ? unavailable(target, atMs, { status: 'unhealthy', raft: 'candidate', error: 'no leader, term 5' })
-        : refused(atMs, target);
+        ? unavailableResult(target, atMs, {
+            status: 'unhealthy',
+            raft: 'candidate',
+            error: 'no leader, term 5',
+          })
+        : refusedResult(atMs, target);
     }
     if (service === 'flaredb') {
-      return unavailable(target, atMs, {
+      return unavailableResult(target, atMs, {
         status: 'unhealthy',
         raft: node === 'node01' ? 'leader' : 'follower',
         chainfire: 'disconnected',
       });
     }
     if (service === 'iam')
-      return unavailable(target, atMs, { status: 'unhealthy', database: 'disconnected' });
+      return unavailableResult(target, atMs, { status: 'unhealthy', database: 'disconnected' });
     return node === 'node02' ? servfail(target, atMs) : undefined;
   },
   logs: (node) =>
@@ -211,7 +221,7 @@ const quorumLost: Script = {
           sub: 'failed',
           result: 'start-limit-hit',
           exitCode: 3,
-          exitHow: 1,
+          execMainCode: 1,
           restarts: 5,
           mainPid: 0,
         }
@@ -221,7 +231,7 @@ const quorumLost: Script = {
           sub: 'auto-restart',
           result: 'exit-code',
           exitCode: 3,
-          exitHow: 1,
+          execMainCode: 1,
           restarts: 2,
           mainPid: 0,
         };
@@ -233,21 +243,22 @@ const SCRIPTS: Readonly<Record<Exclude<Situation, 'unseen'>, Script>> = {
   'quorum-lost': quorumLost,
   'node-lost': {
     probe: (target, atMs, round) =>
-      round >= 8 && target.node === 'node02'
+      round >= FAULT_ROUND && target.node === 'node02'
         ? failed(atMs, 'timeout', 'no answer within 1500 ms', 1500)
         : undefined,
     lostNode: 'node02',
   },
   'node-late': {
-    probe: (target, atMs, round) => (target.node === 'node02' ? lateFrom8(atMs, round) : undefined),
+    probe: (target, atMs, round) =>
+      target.node === 'node02' ? timeoutFromFaultRound(atMs, round) : undefined,
   },
-  'all-late': { probe: (_target, atMs, round) => lateFrom8(atMs, round) },
+  'all-late': { probe: (_target, atMs, round) => timeoutFromFaultRound(atMs, round) },
   'degraded-dns': {
     probe: (target, atMs) => (target.node === 'node02' ? servfail(target, atMs) : undefined),
   },
   'dns-lost': { probe: servfail },
   starting: {
-    probe: (target, atMs) => (target.service === 'chainfire' ? undefined : refused(atMs, target)),
+    probe: (target, atMs) => (target.service === 'chainfire' ? undefined : refusedResult(atMs, target)),
     unit: (unit) =>
       unit.unit === 'chainfire.service'
         ? { ...unit, activeEnterMs: 95_000, stateChangeMs: 95_000 }
@@ -279,7 +290,7 @@ const SCRIPTS: Readonly<Record<Exclude<Situation, 'unseen'>, Script>> = {
   'forty-nodes': {
     probe: (target, atMs) =>
       target.service === 'plasmavmc' && ['node07', 'node23'].includes(target.node)
-        ? refused(atMs, target)
+        ? refusedResult(atMs, target)
         : undefined,
   },
   'two-hundred-nodes': {
@@ -311,7 +322,7 @@ const roundOf = (
     }),
   ),
   ...inventory.nodes
-    .filter((node) => node.name !== script.lostNode || round < 8)
+    .filter((node) => node.name !== script.lostNode || round < FAULT_ROUND)
     .map(
       (node): Observation => ({
         kind: 'units',
@@ -323,7 +334,9 @@ const roundOf = (
           systemState: 'running',
           units: builtinTopology().services.map((service) => {
             const unit = activeUnit(service.unit);
-            return round < 8 && script === quorumLost ? unit : (script.unit?.(unit, node.name) ?? unit);
+            return round < FAULT_ROUND && script === quorumLost
+              ? unit
+              : (script.unit?.(unit, node.name) ?? unit);
           }),
         },
       }),
@@ -333,16 +346,16 @@ const roundOf = (
 const ROUNDS = 28;
 
 /** States are never changed, so each situation is played once. */
-const played = new Map<Situation, AppState>();
+const stateCache = new Map<Situation, AppState>();
 
 /** A store in the named situation, at NOW_MS; failures of `quorum-lost` and `node-lost` began 40 s before. */
 export const sampleStore = (situation: Situation, mode: Partial<Mode> = {}): AppStore => {
-  const state = played.get(situation) ?? play(situation).getState();
-  played.set(situation, state);
+  const state = stateCache.get(situation) ?? simulate(situation).getState();
+  stateCache.set(situation, state);
   return createStoreFrom({ ...state, mode: { ...state.mode, ...mode } });
 };
 
-const play = (situation: Situation): AppStore => {
+const simulate = (situation: Situation): AppStore => {
   const topology = builtinTopology();
   const inventory = sampleInventory(NODE_COUNT[situation] ?? 3);
   const startMs = NOW_MS - (ROUNDS - 1) * INTERVAL_MS - 1000;

@@ -1,4 +1,5 @@
-/** Answers yes like an operator who has read the question: the keyboard was quiet, and the key for yes comes alone. */
+/** Confirms the open dialog as an operator does: with a pause in typing, and then Ctrl-Y. */
+
 import { press } from '../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../src/state/store.ts';
 

@@ -1,18 +1,21 @@
-/** Matches a reason by its text: `toMatchObject({ reason: saying('slow 812 ms') })`. */
+/** Provides an asymmetric matcher that compares a reason by its displayed text, for use in `toMatchObject`. */
+
 import { expect } from 'vitest';
 import { reasonText } from '../../src/diagnose/reasons/text.ts';
 import type { Reason } from '../../src/model/reason.ts';
 
 expect.extend({
-  saying(reason: Reason | undefined, words: string | RegExp) {
+  reasonWithText(reason: Reason | undefined, expected: string | RegExp) {
     const text = reasonText(reason);
     return {
-      pass: typeof words === 'string' ? text === words : words.test(text),
-      message: () => `expected the reason to say "${words}", and it says "${text}"`,
+      pass: typeof expected === 'string' ? text === expected : expected.test(text),
+      message: () => `expected the reason to say "${expected}", and it says "${text}"`,
     };
   },
 });
 
 /** Matches any reason with this text. */
-export const saying = (words: string | RegExp): Reason =>
-  (expect as unknown as { readonly saying: (words: string | RegExp) => Reason }).saying(words);
+export const saying = (expected: string | RegExp): Reason =>
+  (expect as unknown as { readonly reasonWithText: (expected: string | RegExp) => Reason }).reasonWithText(
+    expected,
+  );

@@ -29,7 +29,7 @@ export type Servers = {
   readonly tcp: (onSocket: (socket: Socket) => void, host?: string, port?: number) => Promise<Listening>;
   /** `reply` sends datagrams back to the collector. */
   readonly udp: (
-    onMessage: (message: Buffer, reply: (answer: Buffer) => void) => void,
+    onMessage: (message: Buffer, reply: (response: Buffer) => void) => void,
     host?: string,
   ) => Promise<Listening>;
   /** A TCP and UDP port of 127.0.0.1 where nothing listens. */
@@ -70,27 +70,27 @@ const listen = async (server: Server, host = '127.0.0.1', port = 0): Promise<Lis
 
 /** Creates an empty set of servers; call `closeAll` after each test. */
 export const createServers = (): Servers => {
-  const all: Listening[] = [];
-  const keep = (listening: Listening): Listening => {
-    all.push(listening);
+  const servers: Listening[] = [];
+  const track = (listening: Listening): Listening => {
+    servers.push(listening);
     return listening;
   };
   return {
-    https: async (options, onRequest) => keep(await listen(createHttpsServer(options, onRequest))),
+    https: async (options, onRequest) => track(await listen(createHttpsServer(options, onRequest))),
     tls: async (options, onSocket, port) =>
-      keep(await listen(createTlsServer(options, onSocket), undefined, port)),
-    tcp: async (onSocket, host, port) => keep(await listen(createTcpServer(onSocket), host, port)),
+      track(await listen(createTlsServer(options, onSocket), undefined, port)),
+    tcp: async (onSocket, host, port) => track(await listen(createTcpServer(onSocket), host, port)),
     udp: async (onMessage, host = '127.0.0.1') => {
       const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
       let received = 0;
       socket.on('message', (message: Buffer, from: RemoteInfo) => {
         received += 1;
-        onMessage(message, (answer) => socket.send(answer, from.port, from.address));
+        onMessage(message, (response) => socket.send(response, from.port, from.address));
       });
       socket.bind(0, host);
       await once(socket, 'listening');
       let closed = false;
-      return keep({
+      return track({
         port: socket.address().port,
         accepted: () => received,
         open: () => 0,
@@ -98,9 +98,9 @@ export const createServers = (): Servers => {
         close: async () => {
           if (closed) return;
           closed = true;
-          const gone = once(socket, 'close');
+          const closeEvent = once(socket, 'close');
           socket.close();
-          await gone;
+          await closeEvent;
         },
       });
     },
@@ -111,7 +111,7 @@ export const createServers = (): Servers => {
       return port;
     },
     closeAll: async () => {
-      await Promise.all(all.splice(0).map(({ close }) => close()));
+      await Promise.all(servers.splice(0).map(({ close }) => close()));
     },
   };
 };

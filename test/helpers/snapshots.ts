@@ -8,17 +8,17 @@ import { run } from '../unit/demo/shells.ts';
 
 const MAX_AGE_MS = 27_000;
 
-/** Like the console, the returned function asks only if something may have changed, or if its last answer is old. */
+/** Like the console, the returned function reads again only after a change, or if its last snapshot is old. */
 export const snapshotsOf = (world: World) => {
-  const taken = new Map<NodeName, { readonly changes: number; readonly snapshot: NodeUnits }>();
+  const lastSnapshots = new Map<NodeName, { readonly changes: number; readonly snapshot: NodeUnits }>();
   return (node: NodeName, units: readonly UnitName[], atMs: number): NodeUnits => {
-    const last = taken.get(node);
+    const last = lastSnapshots.get(node);
     const ageMs = atMs - (last?.snapshot.atMs ?? 0);
     if (last?.changes === world.changes && ageMs < MAX_AGE_MS)
       return { ...last.snapshot, atMs, monotonicMs: (last.snapshot.monotonicMs ?? 0) + ageMs };
     const parsed = parseSnapshot(run(world, node, snapshotCommand(units)).out, units, atMs);
     if (!parsed.ok) throw new Error(parsed.detail);
-    taken.set(node, { changes: world.changes, snapshot: parsed.snapshot });
+    lastSnapshots.set(node, { changes: world.changes, snapshot: parsed.snapshot });
     return parsed.snapshot;
   };
 };

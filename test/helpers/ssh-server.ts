@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { WHICH_SHELL } from '../../src/observe/ssh/login-shell.ts';
 
+const SSH_MSG_USERAUTH_BANNER = 53;
+
 const { Server, utils } = ssh2;
 
 /** Tries again when ssh2 cannot read its own new key, which happens about once in 300 times. */
@@ -57,7 +59,7 @@ export type SshServer = {
   readonly peakSessions: () => number;
   /** Every command line that clients have sent. */
   readonly commands: () => readonly string[];
-  /** Every answer that clients have given when they were asked for the code. */
+  /** The codes that clients have entered at the prompt. */
   readonly answers: () => readonly string[];
   /** Changes how commands are handled from now on. */
   readonly handle: (exec: Exec) => void;
@@ -84,11 +86,11 @@ export type SshServerOptions = {
   readonly banner?: string;
   /** Every login ends with this text instead of a session, as when PAM does not let the account in. */
   readonly refusal?: string;
-  /** Asked for after the key. */
+  /** A one-time code that the server requires after the key. */
   readonly code?: string;
   /** A login with the right key waits for this. */
   readonly approval?: Promise<void>;
-  /** It connects its clients to other ports, as a jump host does. */
+  /** The server forwards its clients to other ports, as a jump host does. */
   readonly forwards?: boolean;
   /** The port to listen on; a free one by default. */
   readonly port?: number;
@@ -100,7 +102,7 @@ const sendBanner = (client: Connection, text: string): void => {
   const bytes = Buffer.from(text);
   const packet = packets.write.alloc(1 + 4 + bytes.length + 4);
   const start = packets.write.allocStart;
-  packet[start] = 53;
+  packet[start] = SSH_MSG_USERAUTH_BANNER;
   packet.writeUInt32BE(bytes.length, start + 1);
   packet.set(bytes, start + 5);
   packet.writeUInt32BE(0, start + 5 + bytes.length);
@@ -123,8 +125,8 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
   const hostKey = newKeyPair();
   const clientKey = newKeyPair();
   const otherKey = newKeyPair();
-  const allowed = utils.parseKey(clientKey.public);
-  if (allowed instanceof Error) throw allowed;
+  const allowedKey = utils.parseKey(clientKey.public);
+  if (allowedKey instanceof Error) throw allowedKey;
 
   const clients = new Set<Connection>();
   const sockets = new Set<{ destroy: () => void }>();
@@ -144,38 +146,39 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
     let hasKey = false;
     client.on('authentication', (context) => {
       if (hasKey && context.method === 'keyboard-interactive') {
-        context.prompt('Code: ', (given) => {
+        context.prompt('Code: ', (responses) => {
           // ssh2 passes an error if the client has given up.
-          if (!Array.isArray(given)) return;
-          answers.push(...given);
-          if (given[0] === options.code) context.accept();
+          if (!Array.isArray(responses)) return;
+          answers.push(...responses);
+          if (responses[0] === options.code) context.accept();
           else context.reject(['keyboard-interactive']);
         });
         return;
       }
-      const right = context.method === 'publickey' && context.key.data.equals(allowed.getPublicSSH());
-      if (right && options.refusal !== undefined) {
+      const isAllowedKey =
+        context.method === 'publickey' && context.key.data.equals(allowedKey.getPublicSSH());
+      if (!isAllowedKey) context.reject(['publickey']);
+      else if (options.refusal !== undefined) {
         sendBanner(client, options.refusal);
         client.end();
-      } else if (right && options.code !== undefined && context.signature !== undefined) {
+      } else if (options.code !== undefined && context.signature !== undefined) {
         hasKey = true;
         context.reject(['keyboard-interactive'], true);
-      } else if (right && options.approval !== undefined) void options.approval.then(() => context.accept());
-      else if (right) context.accept();
-      else context.reject(['publickey']);
+      } else if (options.approval !== undefined) void options.approval.then(() => context.accept());
+      else context.accept();
     });
     if (options.forwards) {
       client.on('tcpip', (accept, reject, { destIP, destPort }) => {
-        const onward = connect(destPort, destIP).once('error', reject);
-        onward.once('connect', () => {
+        const upstream = connect(destPort, destIP).once('error', reject);
+        upstream.once('connect', () => {
           const channel = accept();
-          onward.off('error', reject).on('error', () => {});
+          upstream.off('error', reject).on('error', () => {});
           channel
             .on('error', () => {})
-            .pipe(onward)
+            .pipe(upstream)
             .pipe(channel);
         });
-        client.on('close', () => onward.destroy());
+        client.on('close', () => upstream.destroy());
       });
     }
     let accepted = 0;
@@ -226,10 +229,10 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
     return path;
   };
   const identity = file('id', options.wrongKey ? otherKey.private : clientKey.private);
-  const known = { right: hostKey.public, wrong: otherKey.public, nothing: undefined }[
+  const knownKey = { right: hostKey.public, wrong: otherKey.public, nothing: undefined }[
     options.known ?? 'right'
   ];
-  const knownHosts = file('known_hosts', known === undefined ? '' : `[127.0.0.1]:${port} ${known}\n`);
+  const knownHosts = file('known_hosts', knownKey === undefined ? '' : `[127.0.0.1]:${port} ${knownKey}\n`);
   const configFile = file(
     'ssh_config',
     [

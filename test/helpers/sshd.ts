@@ -1,4 +1,5 @@
-/** Starts a real sshd of OpenSSH on loopback, for what a node decides about forwarded connections. */
+/** Starts a real OpenSSH sshd on loopback, for tests of the settings that restrict forwarded connections. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -5,13 +5,13 @@ const RUN_MS = 100;
 const STOP_MS = 900;
 
 /** The process and all its descendants, without those that have ended. */
-const familyOf = (pid: number): readonly number[] => {
+const processTree = (pid: number): readonly number[] => {
   try {
     const threads = readdirSync(`/proc/${pid}/task`);
     const children = threads.flatMap((thread) =>
       readFileSync(`/proc/${pid}/task/${thread}/children`, 'utf8').trim().split(' ').filter(Boolean),
     );
-    return [pid, ...children.flatMap((child) => familyOf(Number(child)))];
+    return [pid, ...children.flatMap((child) => processTree(Number(child)))];
   } catch {
     return [];
   }
@@ -32,23 +32,23 @@ const signal = (pids: readonly number[], name: 'SIGSTOP' | 'SIGCONT'): void => {
  * Ctrl-Z and drops what was typed before it, so tests must not type meanwhile.
  */
 export const starve = (pid: number): (() => void) => {
-  let stopped: readonly number[] = [];
+  let suspendedPids: readonly number[] = [];
   let timer: NodeJS.Timeout | undefined;
-  const stop = (): void => {
-    stopped = familyOf(pid);
-    signal(stopped, 'SIGSTOP');
-    timer = setTimeout(go, STOP_MS);
+  const suspend = (): void => {
+    suspendedPids = processTree(pid);
+    signal(suspendedPids, 'SIGSTOP');
+    timer = setTimeout(resume, STOP_MS);
   };
-  const go = (): void => {
-    signal(stopped, 'SIGCONT');
-    timer = setTimeout(stop, RUN_MS);
+  const resume = (): void => {
+    signal(suspendedPids, 'SIGCONT');
+    timer = setTimeout(suspend, RUN_MS);
   };
-  stop();
+  suspend();
   return () => {
     // A second call sends nothing: the console would drop the key that comes next.
     if (timer === undefined) return;
     clearTimeout(timer);
     timer = undefined;
-    signal(stopped, 'SIGCONT');
+    signal(suspendedPids, 'SIGCONT');
   };
 };

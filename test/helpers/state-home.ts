@@ -6,14 +6,14 @@ import { join } from 'node:path';
 let stateHomes: string | undefined;
 
 /**
- * A new, empty state directory. Tests use it instead of the user's own. Each
- * console has one of its own: all simulated clusters have the same name, and a console tells what others have recorded.
+ * Creates an empty state directory. Each console needs a separate one, because all simulated clusters have the same
+ * name, and a console would display the recordings of the others.
  */
 export const newStateHome = (): string => {
   if (stateHomes === undefined) {
-    const all = mkdtempSync(join(tmpdir(), 'pt-state-'));
-    process.once('exit', () => rmSync(all, { recursive: true, force: true }));
-    stateHomes = all;
+    const parent = mkdtempSync(join(tmpdir(), 'pt-state-'));
+    process.once('exit', () => rmSync(parent, { recursive: true, force: true }));
+    stateHomes = parent;
   }
   const directory = mkdtempSync(join(stateHomes, 'home-'));
   mkdirSync(join(directory, 'plasmatop'), { mode: 0o700 });

@@ -1,4 +1,5 @@
-/** Writes the subjects of causes as they are shown: "iam@node02" for an instance, "node02" for a node. */
+/** Builds the subject of a finding from its name: "iam@node02" for an instance, "node02" for a node. */
+
 import { instanceSubject, nodeSubject, type Subject } from '../../src/model/finding.ts';
 
 export const named = (name: string): Subject => {

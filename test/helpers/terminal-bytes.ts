@@ -1,6 +1,6 @@
 /**
- * Reads the raw output of the program to its terminal, and finds what is not the console's own. The output is split
- * from the first byte to the last, and everything unknown is foreign.
+ * Splits the program's raw terminal output into tokens, and finds the "foreign" ones: control sequences that the
+ * console never sends itself.
  */
 
 /** Control characters, and characters that change the direction of text, are invisible, or end a line. */
@@ -12,7 +12,8 @@ const ESCAPE =
 const TOKENS = new RegExp(`[^${UNPRINTABLE}]+|[\\r\\n]+|(?<foreign>${ESCAPE}|.)`, 'gsu');
 
 /** Cursor movements, erasing, and the modes of a full screen: wrapping, cursor, alternate screen, paste, synchronised output. */
-const OURS = /^\u001b\[(?:\d*[ABCDEFGK]|J|\d*(?:;\d*)?H|\?(?:7|25|1007|1049|2004|2026)[hl]|\?1007[rs])$/u;
+const ALLOWED_CONTROLS =
+  /^\u001b\[(?:\d*[ABCDEFGK]|J|\d*(?:;\d*)?H|\?(?:7|25|1007|1049|2004|2026)[hl]|\?1007[rs])$/u;
 /** Colours, bold, dim, italic, underlined and reversed. The console never writes text that blinks or is concealed. */
 const COLOURS =
   /^\u001b\[(?:(?:[012347]|2[2347]|[34][0-79]|(?:9|10)[0-7]|[34]8;(?:5;\d{1,3}|2;\d{1,3};\d{1,3};\d{1,3}))(?:;|(?=m)))*m$/u;
@@ -25,10 +26,10 @@ export type TerminalBytes = {
   readonly copied: readonly string[];
 };
 
-const readable = (text: string): string =>
+const escapeUnprintable = (text: string): string =>
   JSON.stringify(text).replace(
     new RegExp(`[${UNPRINTABLE}]`, 'gu'),
-    (one) => `\\u{${one.codePointAt(0)?.toString(16)}}`,
+    (char) => `\\u{${char.codePointAt(0)?.toString(16)}}`,
   );
 
 /** Finds the foreign sequences and the clipboard texts in the output of a console. */
@@ -37,9 +38,9 @@ export const readTerminal = (output: string): TerminalBytes => {
   const copied: string[] = [];
   for (const { groups } of output.matchAll(TOKENS)) {
     const token = groups?.foreign;
-    if (token === undefined || OURS.test(token) || COLOURS.test(token)) continue;
+    if (token === undefined || ALLOWED_CONTROLS.test(token) || COLOURS.test(token)) continue;
     const [, payload] = CLIPBOARD.exec(token) ?? [];
-    if (payload === undefined) foreign.add(readable(token));
+    if (payload === undefined) foreign.add(escapeUnprintable(token));
     else copied.push(Buffer.from(payload, 'base64').toString('utf8'));
   }
   return { foreign: [...foreign], copied };
@@ -47,7 +48,9 @@ export const readTerminal = (output: string): TerminalBytes => {
 
 /** Everything in a plain stream that is neither text nor the end of a line. */
 export const unprintable = (output: string): readonly string[] => [
-  ...new Set([...output.matchAll(TOKENS)].flatMap(({ groups }) => groups?.foreign ?? []).map(readable)),
+  ...new Set(
+    [...output.matchAll(TOKENS)].flatMap(({ groups }) => groups?.foreign ?? []).map(escapeUnprintable),
+  ),
 ];
 
 /** How often the alternate screen was entered. Throws if it is left without having been entered, or is never left. */

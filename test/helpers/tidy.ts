@@ -4,7 +4,7 @@ import { afterAll, expect, vi } from 'vitest';
 import { PROMPT_MS, waitFor } from './wait-for.ts';
 
 type Resource = { readonly hasRef?: () => boolean | undefined; readonly _repeat?: number | null };
-type Opened = { readonly what: string; readonly resource: Resource; readonly origin: Error };
+type TrackedResource = { readonly kind: string; readonly resource: Resource; readonly origin: Error };
 
 /** Node's names of the resources that outlive a test if nobody ends them. */
 const WATCHED: ReadonlyMap<string, string> = new Map([
@@ -17,23 +17,23 @@ const WATCHED: ReadonlyMap<string, string> = new Map([
 
 const environment = { ...process.env };
 const directory = process.cwd();
-const open = new Map<number, Opened>();
-const sockets = new Set<Opened>();
+const openResources = new Map<number, TrackedResource>();
+const sockets = new Set<TrackedResource>();
 
 const hook = createHook({
   trackPromises: false,
   init: (id, type, _trigger, resource) => {
-    const what = type === 'TCPWRAP' ? 'connection' : WATCHED.get(type);
-    if (what === undefined) return;
-    const opened = { what, resource, origin: new Error() };
-    if (WATCHED.has(type)) open.set(id, opened);
-    if (what !== 'timer') sockets.add(opened);
+    const kind = type === 'TCPWRAP' ? 'connection' : WATCHED.get(type);
+    if (kind === undefined) return;
+    const tracked = { kind, resource, origin: new Error() };
+    if (WATCHED.has(type)) openResources.set(id, tracked);
+    if (kind !== 'timer') sockets.add(tracked);
   },
-  destroy: (id) => void open.delete(id),
+  destroy: (id) => void openResources.delete(id),
 }).enable();
 
 /** The first place in our own code that led to the resource. */
-const placeOf = ({ origin }: Opened): string | undefined =>
+const callSiteOf = ({ origin }: TrackedResource): string | undefined =>
   origin.stack
     ?.split('\n')
     .find(
@@ -46,13 +46,13 @@ const placeOf = ({ origin }: Opened): string | undefined =>
  * The test runner has timers of its own, and the clock has one for the life of the process. One that fires once and
  * holds no process does no harm.
  */
-const isLeftover = (one: Opened): boolean => {
-  if (one.what !== 'timer') return true;
-  const isLasting = one.resource.hasRef?.() === true || Boolean(one.resource._repeat);
-  return isLasting && placeOf(one)?.includes('servedMs') === false;
+const isLeftover = (tracked: TrackedResource): boolean => {
+  if (tracked.kind !== 'timer') return true;
+  const isLasting = tracked.resource.hasRef?.() === true || Boolean(tracked.resource._repeat);
+  return isLasting && callSiteOf(tracked)?.includes('activeTimeMs') === false;
 };
 
-const describe = (one: Opened): string => `${one.what} ${placeOf(one) ?? ''}`;
+const describe = (tracked: TrackedResource): string => `${tracked.kind} ${callSiteOf(tracked) ?? ''}`;
 
 afterAll(async () => {
   try {
@@ -65,10 +65,12 @@ afterAll(async () => {
     ).toEqual([]);
     if (process.env.TEST_IO === 'none')
       expect([...sockets].map(describe), 'this file belongs in test/io').toEqual([]);
-    // What has been told to end needs a moment. The timers of this wait are not leftovers.
-    const left = [...open];
+    // A closed resource needs a moment to end. The timers of this wait are not leftovers.
+    const remaining = [...openResources];
     const stillOpen = (): string[] =>
-      left.filter(([id, one]) => open.has(id) && isLeftover(one)).map(([, one]) => describe(one));
+      remaining
+        .filter(([id, tracked]) => openResources.has(id) && isLeftover(tracked))
+        .map(([, tracked]) => describe(tracked));
     await waitFor(() => expect(stillOpen(), 'left behind').toEqual([]), PROMPT_MS);
   } finally {
     hook.disable();

@@ -51,12 +51,12 @@ const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> =
   const now = Date.now();
   const keys = await newKeys();
   const subject = `CN=${name}`;
-  const own: Signer = { subject, privateKey: keys.privateKey };
+  const thisAuthority: Signer = { subject, privateKey: keys.privateKey };
   const ca = await x509.X509CertificateGenerator.create({
     subject,
-    issuer: (signer ?? own).subject,
+    issuer: (signer ?? thisAuthority).subject,
     publicKey: keys.publicKey,
-    signingKey: (signer ?? own).privateKey,
+    signingKey: (signer ?? thisAuthority).privateKey,
     signingAlgorithm: ALGORITHM,
     notBefore: new Date(now - 3650 * DAY_MS),
     notAfter: new Date(now + 3650 * DAY_MS),
@@ -69,11 +69,11 @@ const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> =
     cert: ca.toString('pem'),
     issue: async (options = {}) => {
       const names = options.names ?? ['localhost', '127.0.0.1', '::1'];
-      const theirs = await newKeys();
+      const leafKeys = await newKeys();
       const certificate = await x509.X509CertificateGenerator.create({
         subject: options.subject ?? `CN=${names[0] ?? 'nobody'}`,
         issuer: subject,
-        publicKey: theirs.publicKey,
+        publicKey: leafKeys.publicKey,
         signingKey: keys.privateKey,
         signingAlgorithm: ALGORITHM,
         notBefore: options.notBefore ?? new Date(now - DAY_MS),
@@ -86,10 +86,10 @@ const createAuthority = async (name: string, signer?: Signer): Promise<TestCa> =
       });
       return {
         cert: certificate.toString('pem'),
-        key: pem('PRIVATE KEY', await webcrypto.subtle.exportKey('pkcs8', theirs.privateKey)),
+        key: pem('PRIVATE KEY', await webcrypto.subtle.exportKey('pkcs8', leafKeys.privateKey)),
       };
     },
-    issueAuthority: (other) => createAuthority(other, own),
+    issueAuthority: (other) => createAuthority(other, thisAuthority),
   };
 };
 

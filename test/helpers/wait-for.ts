@@ -5,8 +5,8 @@ import { PATIENCE_MS } from './patience.ts';
 /** The limit for an exit that must not wait for anything. An exit that hangs on ssh takes three times as long. */
 export const PROMPT_MS = 10_000;
 
-/** Calls `look` until it does not throw. Fails with its last error. */
+/** Calls `check` until it does not throw. Fails with its last error. */
 export const waitFor = <Result>(
-  look: () => Result | Promise<Result>,
+  check: () => Result | Promise<Result>,
   timeoutMs = PATIENCE_MS,
-): Promise<Result> => vi.waitFor(look, { timeout: timeoutMs, interval: 50 });
+): Promise<Result> => vi.waitFor(check, { timeout: timeoutMs, interval: 50 });

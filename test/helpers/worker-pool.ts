@@ -27,7 +27,7 @@ export const poolTopology = (): Topology => {
 };
 
 export const failed: Partial<UnitFacts> = {
-  ...{ active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 3 },
+  ...{ active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode: 3 },
 };
 export const stopped: Partial<UnitFacts> = { active: 'inactive', sub: 'dead', inactiveEnterMs: 990_000 };
 

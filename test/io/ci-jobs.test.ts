@@ -1,4 +1,8 @@
-/** Checks that the jobs of .ci/full cover every story, incident script and cluster. */
+/**
+ * Checks that the CI jobs listed by .ci/full cover every lab story (end-to-end test), incident script and lab
+ * cluster.
+ */
+
 import { globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { execa } from 'execa';
@@ -8,30 +12,30 @@ import { incidentFiles } from '../../bench/faults/incident.ts';
 import { parseScript } from '../../bench/faults/script.ts';
 import { repository } from '../e2e/driver.ts';
 
-const full = join(repository, '.ci', 'full');
+const ciScript = join(repository, '.ci', 'full');
 
 /** The commands of the jobs whose failure counts. */
 let commands: readonly string[];
 beforeAll(async () => {
-  const { stdout } = await execa(full, ['--list'], { lines: true });
+  const { stdout } = await execa(ciScript, ['--list'], { lines: true });
   commands = stdout.filter((line) => !line.startsWith('unstable'));
 });
 
-/** Expects jobs with this text, which together run all parts of one division. */
-const expectAllParts = (text: string): void => {
-  const parts = commands.filter((line) => line.includes(text)).map((line) => /\d+\/\d+/u.exec(line)?.[0]);
-  expect(parts, text).not.toEqual([]);
-  expect(parts, text).toEqual(parts.map((_, at) => `${at + 1}/${parts.length}`));
+/** Expects that the jobs whose command contains `text` form a complete set of shards, 1/n to n/n. */
+const expectAllShards = (text: string): void => {
+  const shards = commands.filter((line) => line.includes(text)).map((line) => /\d+\/\d+/u.exec(line)?.[0]);
+  expect(shards, text).not.toEqual([]);
+  expect(shards, text).toEqual(shards.map((_, index) => `${index + 1}/${shards.length}`));
 };
 
-it('has jobs for each file of stories', () => {
+it('has CI jobs for every test file in test/lab/stories', () => {
   const files = globSync('test/lab/stories/**/*.test.*', { cwd: repository });
   expect(files).toContain('test/lab/stories/boot.test.ts');
   for (const file of files) {
     expect(file).toMatch(/\.test\.ts$/u);
     const folder = basename(dirname(file));
-    if (folder === 'trixie') expectAllParts(file);
-    else expectAllParts(folder === 'stories' ? 'plasmacloud LAB_SUITE=bookworm' : `=${folder} LAB_SUITE=`);
+    if (folder === 'trixie') expectAllShards(file);
+    else expectAllShards(folder === 'stories' ? 'plasmacloud LAB_SUITE=bookworm' : `=${folder} LAB_SUITE=`);
   }
 });
 
@@ -40,13 +44,16 @@ it.each(['plasmacloud', 'cloud', 'shop'])('has a job for the first boot of %s', 
 });
 
 it('has jobs for each incident script, for the fixed faults, and for each healthy cluster', () => {
-  for (const file of incidentFiles().filter((one) => basename(one) !== 'run.sh'))
-    expectAllParts(`--incidents --cluster ${parseScript(readFileSync(file, 'utf8')).cluster} `);
-  expectAllParts('--fixed');
+  for (const file of incidentFiles().filter((path) => basename(path) !== 'run.sh'))
+    expectAllShards(`--incidents --cluster ${parseScript(readFileSync(file, 'utf8')).cluster} `);
+  expectAllShards('--fixed');
   for (const cluster of CLUSTERS)
     expect(commands).toContainEqual(expect.stringContaining(`--healthy 10 --cluster ${cluster}`));
 });
 
-it('refuses a name that is no job before it runs any', async () => {
-  expect(await execa(full, ['deep', 'shpo'], { reject: false })).toMatchObject({ exitCode: 64, stdout: '' });
+it('rejects an unknown job name before running any job', async () => {
+  expect(await execa(ciScript, ['deep', 'shpo'], { reject: false })).toMatchObject({
+    exitCode: 64,
+    stdout: '',
+  });
 });

@@ -65,7 +65,7 @@ it('falls back to npm if micromamba fails, and keeps nothing of a download with 
   expect(existsSync(target) ? readdirSync(target) : []).toEqual([]);
 });
 
-it('accepts every Node from the minimum on', async () => {
+it('accepts Node versions from 22.19.0 upward', async () => {
   const { isNewEnough } = await import(script);
   const versions = ['20.20.2', '22.9.0', '22.18.0', '22.19.0', '22.100.0', '24.0.0', '100.0.0'];
   expect(versions.filter((version) => isNewEnough(version))).toEqual(versions.slice(3));

@@ -1,21 +1,25 @@
-/** Checks how the stories are divided into parts. The tests of this file stand in for stories. */
+/**
+ * Tests how the lab's end-to-end tests (stories) are sharded across CI jobs. The three tests of this file serve as
+ * input, and each must land in a different one of three shards.
+ */
+
 import { describe, expect, it, type RunnerTestCase } from 'vitest';
 import { isInPart } from '../lab/parts.ts';
 
-const taken: string[] = [];
+const usedShards: string[] = [];
 
-const expectOneNewPart = ({ task }: { readonly task: Readonly<RunnerTestCase> }): void => {
-  const parts = ['1/3', '2/3', '3/3'].filter((part) => isInPart(task, part));
-  expect(parts).toHaveLength(1);
-  expect(taken).not.toContain(parts[0]);
-  taken.push(...parts);
+const expectOneUnusedShard = ({ task }: { readonly task: Readonly<RunnerTestCase> }): void => {
+  const shards = ['1/3', '2/3', '3/3'].filter((shard) => isInPart(task, shard));
+  expect(shards).toHaveLength(1);
+  expect(usedShards).not.toContain(shards[0]);
+  usedShards.push(...shards);
   expect(isInPart(task)).toBe(true);
   expect(() => isInPart(task, '4/3')).toThrow('4/3');
 };
 
-it('puts a story into exactly one part', expectOneNewPart);
+it('assigns the first test to exactly one of three shards', expectOneUnusedShard);
 
-describe('within a group', () => {
-  it('puts the second story into another part', expectOneNewPart);
-  it('puts the third story into the remaining part', expectOneNewPart);
+describe('sharding inside a describe block', () => {
+  it('assigns the second test to a different shard', expectOneUnusedShard);
+  it('assigns the third test to the remaining shard', expectOneUnusedShard);
 });

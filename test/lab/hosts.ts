@@ -15,6 +15,9 @@ export type Node = (typeof nodes)[number];
 /** The headline of `status` and of the screen when nothing is wrong. */
 export const healthy = healthyPattern({ services: 9, nodes: 3 });
 
+/** The exit code of an action that did not run, because it needs a stronger confirmation than it was given. */
+export const EXIT_NOT_CONFIRMED = 77;
+
 const services = [
   ...['chainfire', 'chainfire-cluster-join', 'flaredb', 'flaredb-cluster-join', 'iam', 'iam-initial-setup'],
   ...['plasmavmc', 'novanet', 'flashdns', 'fiberlb', 'lightningstor', 'k8shost', 'cluster-health-check'],
@@ -24,18 +27,18 @@ const services = [
 export const plain = (text: string): string => text.replace(/[│\s]+/g, ' ');
 
 /** Runs a command of the lab, which breaks or repairs something. */
-export const lab = async (...words: readonly string[]): Promise<string> =>
-  (await execa(labScript, words, { stdin: 'ignore', env: ownLab(), timeout: HANG_MS })).stdout;
+export const lab = async (...argv: readonly string[]): Promise<string> =>
+  (await execa(labScript, argv, { stdin: 'ignore', env: ownLab(), timeout: HANG_MS })).stdout;
 
 /** Runs a command as root on the host, without the network. Returns its output, whatever its exit code. */
 export const onHost = async (node: Node, ...command: readonly string[]): Promise<string> => {
-  const end = await execa(labScript, ['exec', node, ...command], {
+  const result = await execa(labScript, ['exec', node, ...command], {
     stdin: 'ignore',
     env: ownLab(),
     reject: false,
     timeout: HANG_MS,
   });
-  return end.stdout.trim();
+  return result.stdout.trim();
 };
 
 /** The same for a shell script. */
@@ -77,19 +80,19 @@ export const allActiveOn = (node: Node): Promise<void> =>
   expect.poll(() => statesOn(node)).toEqual(['active']);
 
 /** The reported status of a service, an instance or a node. */
-type Standing = Readonly<Record<string, unknown>>;
+type StatusEntry = Readonly<Record<string, unknown>>;
 /** The output of `status --json`. */
 export type Status = {
   readonly verdict: string;
-  readonly headline: { readonly sentence: string; readonly cause?: string };
+  readonly headline: { readonly summary: string; readonly cause?: string };
   readonly counts: Readonly<Record<string, number>>;
-  readonly services: readonly Standing[];
-  readonly instances: readonly Standing[];
-  readonly nodes: readonly Standing[];
+  readonly services: readonly StatusEntry[];
+  readonly instances: readonly StatusEntry[];
+  readonly nodes: readonly StatusEntry[];
 };
 export type AuditLine = Readonly<Record<string, unknown>>;
 
-/** An operator's place beside the hosts, with its own configuration, state and audit file. */
+/** The machine from which an operator runs plasmatop, with a separate configuration, state and audit file. */
 export type Desk = {
   /** Opens the built console in a terminal, and quits it when the story ends. */
   readonly open: (columns?: number, rows?: number) => Promise<ProcessSession>;
@@ -99,7 +102,7 @@ export type Desk = {
   readonly openUnderShell: () => Promise<ProcessSession>;
   /** Runs the program to its end, without a terminal. */
   readonly run: (
-    ...words: readonly string[]
+    ...argv: readonly string[]
   ) => Promise<{ readonly exitCode: number; readonly stdout: string }>;
   /** `plasmatop status --json`. */
   readonly status: () => Promise<Status>;
@@ -107,7 +110,7 @@ export type Desk = {
   readonly audit: () => readonly AuditLine[];
 };
 
-type DeskOptions = {
+type OperatorOptions = {
   /** `viewer` can log in, but has no sudo rights. */
   readonly as?: 'ops' | 'viewer';
   /** The section `poll` of the configuration. */
@@ -118,14 +121,20 @@ type DeskOptions = {
   readonly env?: Readonly<Record<string, string>>;
 };
 
+/** Creates a directory that is removed when the story ends. */
 export const ownDirectory = (): string => {
   const directory = mkdtempSync(join(tmpdir(), 'plasmatop-story-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 };
 
-/** The place of an operator who watches PlasmaCloud on all three hosts. */
-export const desk = ({ as = 'ops', poll = '', sudoNeedsPassword = false, env }: DeskOptions = {}): Desk => {
+/** Creates the host of an operator who watches PlasmaCloud on all three hosts. */
+export const desk = ({
+  as = 'ops',
+  poll = '',
+  sudoNeedsPassword = false,
+  env,
+}: OperatorOptions = {}): Desk => {
   const directory = ownDirectory();
   const auditFile = join(directory, 'audit.jsonl');
   const configFile = join(directory, 'plasmatop.yaml');
@@ -133,26 +142,26 @@ export const desk = ({ as = 'ops', poll = '', sudoNeedsPassword = false, env }: 
     join(labDirectory(), as === 'ops' ? 'plasmatop.yaml' : 'viewer.yaml'),
     'utf8',
   );
-  const audited = template
+  const configText = template
     .replace(/^audit: .*$/m, `audit: { file: ${auditFile} }`)
     .replace(/^(ssh: \{)/m, sudoNeedsPassword ? '$1 sudoNeedsPassword: true,' : '$1');
-  writeFileSync(configFile, `${audited}${poll === '' ? '' : `poll: ${poll}\n`}`);
-  return deskWith(['--config', configFile], auditFile, { XDG_STATE_HOME: directory, ...env });
+  writeFileSync(configFile, `${configText}${poll === '' ? '' : `poll: ${poll}\n`}`);
+  return createOperatorHost(['--config', configFile], auditFile, { XDG_STATE_HOME: directory, ...env });
 };
 
-/** The place of an operator who has no configuration, only the names of the nodes, or what is in the directory. */
+/** Creates the host of an operator who has no configuration, only the names of the nodes, or what is in the directory. */
 export const bareDesk = (
   flags: readonly string[] = ['--nodes', nodes.join(',')],
   directory = ownDirectory(),
   moreEnv: Readonly<Record<string, string>> = {},
 ): Desk => {
   const env = { XDG_CONFIG_HOME: directory, XDG_STATE_HOME: directory, ...moreEnv };
-  return deskWith(flags, join(directory, 'plasmatop', 'audit.jsonl'), env);
+  return createOperatorHost(flags, join(directory, 'plasmatop', 'audit.jsonl'), env);
 };
 
 /**
- * The place of an operator with this configuration, which lacks the sections `ssh` and `audit`. `files` lie beside it,
- * by name, and may replace the ssh_config. `ssh`: further settings of that section.
+ * Creates the host of an operator with this configuration, to which the sections `ssh` and `audit` are added. `files`
+ * are written next to it, and may replace the ssh_config. `ssh` holds further settings of that section.
  */
 export const configDesk = (config: string, files: Readonly<Record<string, string>> = {}, ssh = ''): Desk => {
   const directory = ownDirectory();
@@ -163,10 +172,10 @@ export const configDesk = (config: string, files: Readonly<Record<string, string
   };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(directory, name), text, { mode: 0o600 });
   const flags = ['--config', join(directory, 'plasmatop.yaml')];
-  return deskWith(flags, join(directory, 'audit.jsonl'), { XDG_STATE_HOME: directory });
+  return createOperatorHost(flags, join(directory, 'audit.jsonl'), { XDG_STATE_HOME: directory });
 };
 
-/** The place of an operator who watches these services, as a topology lists them, on one host. */
+/** Creates the host of an operator who watches these services, as a topology lists them, on one host. */
 export const servicesDesk = (node: string, services: readonly object[]): Desk =>
   configDesk(`topology: topology.yaml\nnodes: [${node}]`, {
     'topology.yaml': JSON.stringify({ name: 'shop', services }),
@@ -175,16 +184,16 @@ export const servicesDesk = (node: string, services: readonly object[]): Desk =>
 /** The text of the ssh_config that leads to the hosts. */
 export const sshConfig = (): string => readFileSync(join(labDirectory(), 'ssh_config'), 'utf8');
 
-const deskWith = (
+const createOperatorHost = (
   flags: readonly string[],
   auditFile: string,
-  ownEnv: Readonly<Record<string, string>>,
+  operatorEnv: Readonly<Record<string, string>>,
 ): Desk => {
-  const console = [labScript, 'jump', process.execPath, program, ...flags] as const;
-  const env = { ...ownLab(), ...ownEnv };
-  const run: Desk['run'] = async (...words) => {
-    const [file, ...args] = console;
-    const { exitCode, stdout } = await execa(file, [...args, ...words], {
+  const consoleArgv = [labScript, 'jump', process.execPath, program, ...flags] as const;
+  const env = { ...ownLab(), ...operatorEnv };
+  const run: Desk['run'] = async (...argv) => {
+    const [file, ...args] = consoleArgv;
+    const { exitCode, stdout } = await execa(file, [...args, ...argv], {
       stdin: 'ignore',
       env,
       reject: false,
@@ -192,7 +201,11 @@ const deskWith = (
     });
     return { exitCode: exitCode ?? -1, stdout };
   };
-  const begin = (command: readonly [string, ...string[]], columns = 100, rows = 36): ProcessSession => {
+  const startSession = (
+    command: readonly [string, ...string[]],
+    columns = 100,
+    rows = 36,
+  ): ProcessSession => {
     const session = launch({ args: [], command, columns, rows, env });
     onTestFinished(async ({ task }) => {
       if (task.result?.state === 'fail') process.stderr.write(`${session.text()}\n`);
@@ -200,17 +213,17 @@ const deskWith = (
       await session.exited;
       session.dispose();
     });
-    return { ...session, until: (what) => session.until(what, HANG_MS) };
+    return { ...session, until: (expected) => session.until(expected, HANG_MS) };
   };
   return {
-    open: async (columns, rows) => begin(console, columns, rows),
+    open: async (columns, rows) => startSession(consoleArgv, columns, rows),
     openHealthy: async () => {
-      const session = begin(console);
+      const session = startSession(consoleArgv);
       await session.until(healthy);
       await untilConnected(session);
       return session;
     },
-    openUnderShell: async () => begin(['sh', '-c', '"$@"; read never', 'sh', ...console]),
+    openUnderShell: async () => startSession(['sh', '-c', '"$@"; read never', 'sh', ...consoleArgv]),
     run,
     status: async () => JSON.parse((await run('status', '--json')).stdout) as Status,
     audit: () => {
@@ -224,17 +237,17 @@ const deskWith = (
   };
 };
 
-/** Waits until the console has the answer of systemd on each host, without which it refuses actions. Ends in the tree. */
+/** Waits until the console has a systemd snapshot of each host, without which it refuses actions. Ends in the tree. */
 export const untilConnected = async (session: ProcessSession, connection = 'ssh up'): Promise<void> => {
   await session.press('2');
-  // The memory usage comes from the same answer as the states of the units.
+  // The memory usage comes from the same snapshot as the states of the units.
   await session.until((text) =>
     nodes.every((node) => new RegExp(`${node} .*\\d % .*(?:${connection})`).test(text)),
   );
   await session.press('1');
 };
 
-/** Presses the key of an action, and says yes to the confirmation with this title. Returns its text, on one line. */
+/** Presses the key of an action, and accepts the confirmation with this title. Returns its text, on one line. */
 export const confirm = async (
   session: ProcessSession,
   keys: string | readonly string[],
@@ -247,12 +260,12 @@ export const confirm = async (
 };
 
 /** Runs `status --json` until its headline matches, and returns that output. */
-export const statusSays = async (desk: Desk, sentence: RegExp): Promise<Status> => {
+export const statusSays = async (operator: Desk, sentence: RegExp): Promise<Status> => {
   let status: Status | undefined;
-  const look = async (): Promise<string> => {
-    status = await desk.status();
-    return status.headline.sentence;
+  const readHeadline = async (): Promise<string> => {
+    status = await operator.status();
+    return status.headline.summary;
   };
-  await expect.poll(look).toMatch(sentence);
+  await expect.poll(readHeadline).toMatch(sentence);
   return status as Status;
 };

@@ -2,11 +2,11 @@
 import { expect } from 'vitest';
 import type { Desk } from './hosts.ts';
 
-type Staged = {
+type StagedFault = {
   /** When the console was opened on the healthy cluster, just before the fault was staged. */
   readonly openedMs: number;
   /** When the screen showed the fault. */
-  readonly shownMs: number;
+  readonly displayedMs: number;
   /** The sentence about the cause. */
   readonly cause: RegExp;
   /** The rows of the timeline that say how the fault ended. */
@@ -22,19 +22,22 @@ export const secondsAfter = (sinceMs: number, time: string): number => {
 };
 
 /** The console may still be open: it records until the cluster is healthy, and the report is awaited until then. */
-export const expectReport = async (at: Desk, { openedMs, shownMs, cause, fixed }: Staged): Promise<void> => {
+export const expectReport = async (
+  operator: Desk,
+  { openedMs, displayedMs, cause, fixed }: StagedFault,
+): Promise<void> => {
   let report = '';
   const section = (title: string): string =>
     new RegExp(`^### ${title}\\n([\\s\\S]*?)(?=^### )`, 'm').exec(report)?.[1] ?? '';
-  const ending = async (): Promise<string> => {
-    report = (await at.run('report')).stdout;
+  const timelineOnceResolved = async (): Promise<string> => {
+    report = (await operator.run('report')).stdout;
     return /^The incident lasted .*, from [\d:]+ to /m.test(report) ? section('Timeline') : '';
   };
-  await expect.poll(ending).toMatch(fixed);
+  await expect.poll(timelineOnceResolved).toMatch(fixed);
   expect(section('Cause')).toMatch(cause);
   const [, from = '', to = from] =
     /The fault began (?:at|between) ([\d:]+)(?: and ([\d:]+))?/.exec(section('Cause')) ?? [];
   expect(secondsAfter(openedMs, to), report).toBeGreaterThanOrEqual(0);
-  expect(secondsAfter(shownMs, to), report).toBeLessThanOrEqual(0);
-  expect(secondsAfter(shownMs, from), report).toBeLessThanOrEqual(secondsAfter(shownMs, to));
+  expect(secondsAfter(displayedMs, to), report).toBeLessThanOrEqual(0);
+  expect(secondsAfter(displayedMs, from), report).toBeLessThanOrEqual(secondsAfter(displayedMs, to));
 };

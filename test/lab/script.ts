@@ -20,16 +20,18 @@ export const watchesFirstBoot = process.env.LAB_FIRST_BOOT === '1';
 export const runName = process.env.LAB_NAME || 'story';
 
 /** Each story file has a lab to itself while it runs, so as many files run at a time as there are labs. */
-export const storyLabs = (process.env.STORY_LABS === '1' ? [1] : [1, 2]).map((place) => `${runName}${place}`);
+export const storyLabs = (process.env.STORY_LABS === '1' ? [1] : [1, 2]).map(
+  (workerNumber) => `${runName}${workerNumber}`,
+);
 
 /** The folder of the packages and of all labs. */
 export const labHome = process.env.LAB_DIR || join(process.env.XDG_CACHE_HOME || '/var/tmp', 'plasmatop-lab');
 
 /** The environment that selects this worker's lab. vitest numbers the workers that run at a time from 1. */
 export const ownLab = (): { readonly LAB_NAME: string } => {
-  const place = process.env.VITEST_POOL_ID;
-  if (!place) throw new Error('only a story has a lab of its own: npm run test:lab tells them');
-  return { LAB_NAME: `${runName}${place}` };
+  const workerNumber = process.env.VITEST_POOL_ID;
+  if (!workerNumber) throw new Error('only a test worker has a lab: run the stories with npm run test:lab');
+  return { LAB_NAME: `${runName}${workerNumber}` };
 };
 
 /** The folder of this worker's lab. */

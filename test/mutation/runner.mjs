@@ -20,7 +20,7 @@ const MAX_IDLE_MS = 1000;
 const MUTANT_MS = Number(process.env.MUTANT_MS ?? Number.POSITIVE_INFINITY);
 
 /** A test of the mutated file is tried as early as the test at this place among the recent killers. */
-const OWN_TEST_RANK = 5;
+const MATCHING_TEST_RANK = 5;
 
 const cpuMs = () => process.cpuUsage().user / 1000;
 
@@ -47,9 +47,9 @@ const trackTimers = () => {
 const failureOf = async (test, untilCpuMs) => {
   const cancelTimers = trackTimers();
   const { promise: crashed, reject } = Promise.withResolvers();
-  const began = performance.eventLoopUtilization();
+  const utilizationAtStart = performance.eventLoopUtilization();
   setInterval(() => {
-    if (performance.eventLoopUtilization(began).idle > MAX_IDLE_MS || cpuMs() > untilCpuMs)
+    if (performance.eventLoopUtilization(utilizationAtStart).idle > MAX_IDLE_MS || cpuMs() > untilCpuMs)
       reject(new Error('the test hangs'));
   }, 250);
   process.on('uncaughtException', reject).on('unhandledRejection', reject);
@@ -112,11 +112,11 @@ class Runner {
 
   /** Returns the tests, beginning with those that are fast, have killed recently, or are named after the mutated file. */
   ordered(ids, mutatedFile) {
-    const ownTests = mutatedFile.replace(/^.*src\/(.*)\.ts$/u, 'test/unit/$1.test.ts');
+    const matchingTestFile = mutatedFile.replace(/^.*src\/(.*)\.ts$/u, 'test/unit/$1.test.ts');
     const rank = (test) =>
       Math.min(
         this.killers.indexOf(test) + 1 || this.tests.length,
-        test.fileName === ownTests ? OWN_TEST_RANK : Infinity,
+        test.fileName === matchingTestFile ? MATCHING_TEST_RANK : Infinity,
       );
     const cost = (test) => (this.durations.get(test) ?? 10) * rank(test);
     return ids.map((id) => this.tests[id]).toSorted((one, other) => cost(one) - cost(other));

@@ -36,7 +36,7 @@ const VIEWS: Readonly<Record<string, readonly string[]>> = {
   confirmation: ['1', 'r'],
 };
 
-it.each(Object.entries(SCENES))('%s', async (scene, options) => {
+it.each(Object.entries(SCENES))('renders every view of the scene %s', async (scene, options) => {
   const { screen, skip } = await openScene({ ...options, columns: 80, rows: 24 });
   await skip(options.afterMs);
   mkdirSync(folder, { recursive: true });
@@ -47,8 +47,8 @@ it.each(Object.entries(SCENES))('%s', async (scene, options) => {
     let page = '<!doctype html><body style="background:gray;white-space:nowrap">';
     for (const [columns, rows] of SIZES) {
       await screen.resize(columns, rows);
-      for (const [look, scheme] of Object.entries(SCHEMES)) {
-        const file = `${scene}-${view}-${columns}x${rows}-${look}.svg`;
+      for (const [schemeName, scheme] of Object.entries(SCHEMES)) {
+        const file = `${scene}-${view}-${columns}x${rows}-${schemeName}.svg`;
         writeFileSync(join(folder, file), screenToSvg(screen.terminal, file, scheme));
         page += `<img src="${file}"> `;
       }

@@ -10,19 +10,19 @@ vi.mock('node:os', async (original) => ({
 
 // The files are real, but each access ends at once. In the thread pool, the load would decide which one ends first.
 vi.mock('node:fs/promises', async (original) => {
-  const atOnce =
+  const viaSyncCall =
     (name: string, ...first: readonly unknown[]) =>
     async (...rest: readonly unknown[]) =>
       Reflect.get(fs, `${name}Sync`)(...first, ...rest);
   const real = await original<object>();
   const names = Object.keys(real).filter((name) => `${name}Sync` in fs);
-  const open = async (...given: Parameters<typeof fs.openSync>) => {
-    const fd = fs.openSync(...given);
+  const open = async (...args: Parameters<typeof fs.openSync>) => {
+    const fd = fs.openSync(...args);
     return {
-      stat: atOnce('fstat', fd),
-      sync: atOnce('fsync', fd),
-      close: atOnce('close', fd),
-      readFile: atOnce('readFile', fd),
+      stat: viaSyncCall('fstat', fd),
+      sync: viaSyncCall('fsync', fd),
+      close: viaSyncCall('close', fd),
+      readFile: viaSyncCall('readFile', fd),
       write: async (bytes: Buffer) => ({ bytesWritten: fs.writeSync(fd, bytes) }),
       read: async (buffer: Buffer, ...where: [number, number, number]) => ({
         buffer,
@@ -30,7 +30,7 @@ vi.mock('node:fs/promises', async (original) => {
       }),
     };
   };
-  return { ...real, ...Object.fromEntries(names.map((name) => [name, atOnce(name)])), open };
+  return { ...real, ...Object.fromEntries(names.map((name) => [name, viaSyncCall(name)])), open };
 });
 
 vi.spyOn(process, 'cpuUsage').mockReturnValue({ user: 0, system: 0 });

@@ -1,4 +1,5 @@
-/** Installs the .deb on Debian systems without Node, and uses there what it brings. Needs root, to change the root. */
+/** Installs the .deb in a Debian chroot without Node, and uses the installed files there. Needs root. */
+
 import { spawnSync } from 'node:child_process';
 import { chmod, copyFile, cp, mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,24 +15,24 @@ import { machine, released, version } from './files.ts';
 const HEALTHY = healthyPattern({ services: 9, nodes: 3 });
 const NOBODY = '65534';
 
-// The lab says why it cannot run. It makes the file systems, and needs more than these tests.
-const check = spawnSync(labScript, ['check'], { encoding: 'utf8' });
-const why = check.status === 0 ? '' : `no Debian to install on: ${check.stdout.trim()}`;
-if (why && process.env.CI === 'true') throw new Error(why);
-if (why) process.stderr.write(`skipped: ${why}\n`);
+// The lab's script builds the root file systems, so these tests are skipped where the lab cannot run.
+const labCheck = spawnSync(labScript, ['check'], { encoding: 'utf8' });
+const skipReason = labCheck.status === 0 ? '' : `no Debian to install on: ${labCheck.stdout.trim()}`;
+if (skipReason && process.env.CI === 'true') throw new Error(skipReason);
+if (skipReason) process.stderr.write(`skipped: ${skipReason}\n`);
 
-describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian %s', (suite) => {
+describe.skipIf(skipReason !== '').each(['bookworm', 'trixie'])('the package on Debian %s', (suite) => {
   const options = { tags: suite === 'bookworm' ? ['gate'] : [] };
   let root: string;
   let demo: Pick<DemoCluster, 'configFile' | 'stop'>;
 
   /** The command line that runs a command in `root`. Its mounts end with it. */
-  const inside = (...command: readonly string[]): [string, ...string[]] => {
+  const chrootArgv = (...command: readonly string[]): [string, ...string[]] => {
     const script = 'for at in proc dev; do mount --rbind /$at "$0/$at"; done; exec chroot "$0" "$@"';
     return ['unshare', '--mount', 'sh', '-ec', script, root, ...command];
   };
-  const run = async (...command: readonly string[]) => {
-    const [file, ...args] = inside(...command);
+  const runInChroot = async (...command: readonly string[]) => {
+    const [file, ...args] = chrootArgv(...command);
     return execa(file, args, { extendEnv: false, env: { PATH: process.env.PATH, HOME: '/root' }, all: true });
   };
 
@@ -40,23 +41,23 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     root = await mkdtemp(join(tmpdir(), 'pt-debian-'));
     await execa('cp', ['-a', `${join(labHome, suite)}/.`, root]);
     await cp(released(`plasmatop_${version}_${machine.deb}.deb`), join(root, 'plasmatop.deb'));
-    await expect(run('sh', '-c', 'command -v node')).rejects.toThrow('exit code 127');
-    await run('dpkg', '-i', '/plasmatop.deb');
-    demo = await serveDemo(...inside('plasmatop', 'demo', '--headless'));
+    await expect(runInChroot('sh', '-c', 'command -v node')).rejects.toThrow('exit code 127');
+    await runInChroot('dpkg', '-i', '/plasmatop.deb');
+    demo = await serveDemo(...chrootArgv('plasmatop', 'demo', '--headless'));
   });
   afterAll(async () => {
     await demo?.stop();
     await rm(root, { recursive: true, force: true });
   });
 
-  it('prints the status of the demo, which it serves itself', options, async () => {
-    const { all } = await run('plasmatop', 'status', '--config', demo.configFile);
+  it('serves the demo cluster and prints its status', options, async () => {
+    const { all } = await runInChroot('plasmatop', 'status', '--config', demo.configFile);
     expect(all).toMatch(HEALTHY);
     expect(all).not.toMatch(/warning|ssh/iu);
   });
 
   it('opens the console', options, async () => {
-    const session = launch({ args: [], command: inside('plasmatop', '--config', demo.configFile) });
+    const session = launch({ args: [], command: chrootArgv('plasmatop', '--config', demo.configFile) });
     await session.until(HEALTHY);
     session.type('q');
     expect(await session.exited).toEqual({ code: 0, signal: undefined });
@@ -66,7 +67,7 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
   it('completes commands in bash', options, async () => {
     const session = launch({
       args: [],
-      command: inside('bash', '--norc', '--noprofile', '-i'),
+      command: chrootArgv('bash', '--norc', '--noprofile', '-i'),
       columns: 100,
     });
     session.type("source /usr/share/bash-completion/completions/plasmatop; PS1='> '; clear", 'enter');
@@ -76,31 +77,35 @@ describe.skipIf(why !== '').each(['bookworm', 'trixie'])('the package on Debian 
     session.dispose();
   });
 
-  it('brings a page for man and a valid example', options, async () => {
+  it('installs a manual page and a valid example configuration', options, async () => {
     const page = await execa('man', ['-M', join(root, 'usr/share/man'), 'plasmatop'], {
       env: { MANPAGER: 'cat' },
     });
     expect(page.stdout).toMatch(/plasmatop\s+-\s+watch\s+a\s+cluster/u);
     const example = '/usr/share/doc/plasmatop/examples/plasmatop.yaml';
-    const { all } = await run('plasmatop', '__complete', `plasmatop logs --config ${example} `);
+    const { all } = await runInChroot('plasmatop', '__complete', `plasmatop logs --config ${example} `);
     expect(all).toContain('chainfire');
   });
 
-  it('is one file, which runs from a folder that nobody may write to, without a home', options, async () => {
-    const folder = join(root, 'srv/tools');
-    await mkdir(folder);
-    await copyFile(released(`plasmatop-linux-${process.arch}`), join(folder, 'plasmatop'));
-    await chmod(folder, 0o555);
-    const as = [
-      'setpriv',
-      `--reuid=${NOBODY}`,
-      `--regid=${NOBODY}`,
-      '--clear-groups',
-      'env',
-      'HOME=/nonexistent',
-    ];
-    await run('dpkg', '--remove', 'plasmatop');
-    const { all } = await run(...as, '/srv/tools/plasmatop', '--version');
-    expect(all).toBe(`plasmatop ${version}`);
-  });
+  it(
+    'the single executable runs from a read-only folder, as a user without a home directory',
+    options,
+    async () => {
+      const folder = join(root, 'srv/tools');
+      await mkdir(folder);
+      await copyFile(released(`plasmatop-linux-${process.arch}`), join(folder, 'plasmatop'));
+      await chmod(folder, 0o555);
+      const asNobody = [
+        'setpriv',
+        `--reuid=${NOBODY}`,
+        `--regid=${NOBODY}`,
+        '--clear-groups',
+        'env',
+        'HOME=/nonexistent',
+      ];
+      await runInChroot('dpkg', '--remove', 'plasmatop');
+      const { all } = await runInChroot(...asNobody, '/srv/tools/plasmatop', '--version');
+      expect(all).toBe(`plasmatop ${version}`);
+    },
+  );
 });

@@ -9,7 +9,8 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { repository } from '../e2e/driver.ts';
 import { toolOrSkip } from '../helpers/tool.ts';
 
-const evaluate = (settings: string): string => `
+/** Returns a Nix expression that evaluates the module with these settings. */
+const moduleExpression = (settings: string): string => `
   let
     lib = {
       mkEnableOption = text: { };
@@ -23,14 +24,14 @@ const evaluate = (settings: string): string => `
   in
   (import ./nix/module.nix { inherit lib config; pkgs = { }; }).config`;
 
-describe('for Nix', () => {
-  // Only when a test runs: the gate loads this file, too, and does not install that program.
+describe('the Nix files', () => {
+  // Checked for each test, because the quick CI job also loads this file but does not install Nix.
   beforeEach(({ skip }) => skip(toolOrSkip('nix-instantiate') !== undefined));
 
   const nix = async (...args: readonly string[]) =>
     execa('nix-instantiate', ['--store', 'dummy://', ...args], { cwd: repository });
 
-  it('every file can be parsed', async () => {
+  it('have valid syntax', async () => {
     const files = globSync('nix/*.nix', { cwd: repository });
     expect(files).toHaveLength(2);
     await nix('--parse', ...files);
@@ -41,15 +42,17 @@ describe('for Nix', () => {
       enable = true; package = "plasmatop"; settings.nodes = [ "node01" ];
       sudo = { users = [ "ops" ]; units = [ "*" ]; };
     }`;
-    const { stdout } = await nix('--eval', '--strict', '--json', '--expr', evaluate(settings));
+    const { stdout } = await nix('--eval', '--strict', '--json', '--expr', moduleExpression(settings));
     const config = JSON.parse(stdout);
     expect(config.environment.etc['plasmatop/plasmatop.yaml'].text).toBe('{"nodes":["node01"]}');
     const [rule] = config.security.sudo.extraRules;
     expect(rule).toMatchObject({ users: ['ops'], runAs: 'root' });
     const sudoers = readFileSync(join(repository, 'share/sudoers.all-units'), 'utf8');
-    const documented = sudoers.matchAll(/^%plasmatop ALL=\(root\) NOPASSWD: \/usr\/bin\/(systemctl .*)$/gmu);
+    const sudoersRules = sudoers.matchAll(
+      /^%plasmatop ALL=\(root\) NOPASSWD: \/usr\/bin\/(systemctl .*)$/gmu,
+    );
     expect(rule.commands).toEqual(
-      [...documented].map(([, command]) => ({
+      [...sudoersRules].map(([, command]) => ({
         command: `/run/current-system/sw/bin/${command}`,
         options: ['NOPASSWD'],
       })),

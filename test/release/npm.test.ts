@@ -22,7 +22,7 @@ describe('the npm package', () => {
   });
   afterAll(() => rm(prefix, { recursive: true, force: true }));
 
-  it('is small, depends on nothing and brings the manual page', async () => {
+  it('is smaller than 1.5 MB, has no dependencies and includes the manual page', async () => {
     expect((await stat(tarball)).size).toBeLessThan(1_500_000);
     const text = await readFile(join(prefix, 'lib/node_modules/plasmatop/package.json'), 'utf8');
     expect(text).not.toMatch(/dependencies|scripts/iu);
@@ -40,26 +40,33 @@ describe('the npm package', () => {
     }
   });
 
-  it('says on an old Node what to do', async () => {
-    const old = join(prefix, 'old.cjs');
-    await writeFile(old, "Object.defineProperty(process, 'versions', { value: { node: '12.22.12' } });\n");
-    const { exitCode, stderr } = await execa(process.execPath, ['--require', old, program(), 'status'], {
-      reject: false,
-    });
+  it('exits with upgrade advice on an unsupported Node version', async () => {
+    const oldNodeShim = join(prefix, 'old.cjs');
+    await writeFile(
+      oldNodeShim,
+      "Object.defineProperty(process, 'versions', { value: { node: '12.22.12' } });\n",
+    );
+    const { exitCode, stderr } = await execa(
+      process.execPath,
+      ['--require', oldNodeShim, program(), 'status'],
+      {
+        reject: false,
+      },
+    );
     expect(exitCode).toBe(70);
     expect(stderr).toContain('needs Node 22.19 or newer, and this is 12.22.12');
     expect(stderr).toContain('Install a newer Node, or use the single executable');
   });
 
-  it('keeps compiled code where no other user can leave any', async () => {
+  it('keeps the compile cache in the home directory, not in the shared temporary directory', async () => {
     const home = join(prefix, 'home');
-    const shared = await mkdtemp(join(prefix, 'tmp-'));
-    await chmod(shared, 0o1777);
+    const sharedTmp = await mkdtemp(join(prefix, 'tmp-'));
+    await chmod(sharedTmp, 0o1777);
     await execa(process.execPath, [program(), '--version'], {
       extendEnv: false,
-      env: { HOME: home, TMPDIR: shared },
+      env: { HOME: home, TMPDIR: sharedTmp },
     });
     await expect(stat(join(home, '.cache/plasmatop'))).resolves.toBeDefined();
-    await expect(stat(join(shared, 'node-compile-cache'))).rejects.toThrow('ENOENT');
+    await expect(stat(join(sharedTmp, 'node-compile-cache'))).rejects.toThrow('ENOENT');
   });
 });

@@ -1,4 +1,5 @@
-/** Reads the release with the tools of those who get it: sha256sum, rpm, and another kind of machine. */
+/** Checks the released files with the tools that users have: sha256sum, rpm, and an emulated arm64 machine. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +9,7 @@ import { toolOrSkip } from '../helpers/tool.ts';
 import { machine, released, version } from './files.ts';
 
 describe('the release', () => {
-  it('has the right sums', async () => {
+  it('has correct checksums in SHA256SUMS', async () => {
     const { stdout } = await execa('sha256sum', ['--check', 'SHA256SUMS'], { cwd: released('') });
     expect(stdout.match(/: OK$/gmu)).toHaveLength(9);
   });

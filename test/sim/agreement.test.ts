@@ -1,4 +1,7 @@
-/** Tests that `status` and the console, each asking the demo's nodes in its own way, know the same and say the same. */
+/**
+ * Tests that `status`, which polls once, and the console, which polls continuously, collect the same facts and reach
+ * the same diagnosis on the simulated demo cluster.
+ */
 import { expect, it } from 'vitest';
 import { plannedSteps } from '../../src/act/plan/steps.ts';
 import { createApp } from '../../src/app/app.ts';
@@ -13,12 +16,12 @@ import { type Simulation, simulate } from './harness/simulated.ts';
 const SETTLED_MS = 600_000;
 
 /** Only actions need the rights, and only the console has feeds. */
-const OF_CONSOLE = ['rights', 'pushed'];
+const CONSOLE_ONLY_FACTS = ['rights', 'pushed'];
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** What is said, without times and latencies; and which node has told which kind of fact. */
-const storyOf = (cluster: Cluster) => {
+/** The diagnosis without times and latencies, and the nodes that have supplied each kind of fact. */
+const diagnosisOf = (cluster: Cluster) => {
   const json = JSON.parse(statusJson(cluster));
   const lines = (rows: readonly Row[], ...fields: readonly string[]): readonly string[] =>
     rows.map((row) =>
@@ -35,49 +38,53 @@ const storyOf = (cluster: Cluster) => {
     causes: lines(json.causes, 'where', 'why'),
     logged: cluster.headline.causes?.map(({ log }) => log),
     next: lines(json.next, 'message', 'why'),
-    facts: Object.entries(cluster.facts).flatMap(([name, known]) =>
-      known instanceof Map && !OF_CONSOLE.includes(name) ? [`${name}: ${[...known.keys()].toSorted()}`] : [],
+    facts: Object.entries(cluster.facts).flatMap(([name, byNode]) =>
+      byNode instanceof Map && !CONSOLE_ONLY_FACTS.includes(name)
+        ? [`${name}: ${[...byNode.keys()].toSorted()}`]
+        : [],
     ),
   };
 };
 
-/** Creates a console without a screen, and a function that looks at the cluster once, as `status` does. */
-const observersOf = ({ clock, network, directory }: Simulation) => {
+/** Creates a console without a screen, and a function that polls the cluster once, as `status` does. */
+const createObservers = ({ clock, network, directory }: Simulation) => {
   const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
   const { config } = loaded;
   const runtime = { clock, network, random: () => 0.5, runtimeDir: directory };
   const nodes = config.inventory.nodes.map(({ name }) => ({ name, target: name }));
-  const lookOnce = async (): Promise<Cluster> => {
-    const links = network.createSshPool({ ...runtime, nodes, ssh: config.ssh, onState: () => {} });
+  const pollLikeStatus = async (): Promise<Cluster> => {
+    const pool = network.createSshPool({ ...runtime, nodes, ssh: config.ssh, onState: () => {} });
     const stopped = new AbortController().signal;
     const cluster = await clock.resolve(
-      pollOnce(config, links, { ...runtime, stopped, onFault: expect.fail }),
+      pollOnce(config, pool, { ...runtime, stopped, onFault: expect.fail }),
     );
-    await links.close();
+    await pool.close();
     return cluster;
   };
-  return { lookOnce, app: createApp({ ...runtime, config, source: 'demo' }) };
+  return { pollLikeStatus, app: createApp({ ...runtime, config, source: 'demo' }) };
 };
 
-/** Lets the cluster settle, and returns the story on which both then agree. */
-const agreedStory = async (simulation: Simulation) => {
-  const { clock, wires } = simulation;
+/** Lets the cluster settle, expects the same diagnosis from `status` and the console, and returns it. */
+const expectSameDiagnosis = async (simulation: Simulation) => {
+  const { clock, fakeSsh } = simulation;
   await clock.advance(SETTLED_MS);
   // The demo's units report nothing about their memory, so only the command shows that it was asked for.
-  const askedForMemory = () =>
-    new Set(wires.sent.splice(0).flatMap(({ node, line }) => (line.includes('MemoryCurrent') ? [node] : [])));
+  const takeNodesQueriedForMemory = () =>
+    new Set(
+      fakeSsh.sent.splice(0).flatMap(({ node, line }) => (line.includes('MemoryCurrent') ? [node] : [])),
+    );
 
-  const { lookOnce, app } = observersOf(simulation);
-  const story = storyOf(await lookOnce());
-  const byStatus = askedForMemory();
+  const { pollLikeStatus, app } = createObservers(simulation);
+  const diagnosis = diagnosisOf(await pollLikeStatus());
+  const queriedByStatus = takeNodesQueriedForMemory();
 
   app.start();
   await clock.advance(10_000);
   const { cluster } = app.store.getState();
   await clock.resolve(app.stop());
-  expect(storyOf(cluster)).toEqual(story);
-  return { ...story, memoryAsked: [byStatus, askedForMemory()] };
+  expect(diagnosisOf(cluster)).toEqual(diagnosis);
+  return { ...diagnosis, nodesQueriedForMemory: [queriedByStatus, takeNodesQueriedForMemory()] };
 };
 
 const stepsOf = (cluster: Cluster): string =>
@@ -86,27 +93,28 @@ const stepsOf = (cluster: Cluster): string =>
     .join(', ');
 
 it.each(scenarios.map(({ name }) => name))(
-  'status proposes the steps of a console that has watched %s from its beginning',
+  'status proposes the same next steps as a running console throughout the scenario %s',
   async (scenario) => {
     const simulation = simulate({ scenario });
     const { clock } = simulation;
-    const { lookOnce, app } = observersOf(simulation);
-    const ofConsole = new Set<string>();
+    const { pollLikeStatus, app } = createObservers(simulation);
+    const consoleSteps = new Set<string>();
     const verdicts: string[] = [];
     app.store.subscribe(() => {
       const { cluster } = app.store.getState();
-      ofConsole.add(stepsOf(cluster));
+      consoleSteps.add(stepsOf(cluster));
       if (verdicts.at(-1) !== cluster.headline.verdict) verdicts.push(cluster.headline.verdict);
     });
     app.start();
     const disagreements = [];
-    for (let look = 0; look < 10; look += 1) {
-      ofConsole.clear();
+    for (let poll = 0; poll < 10; poll += 1) {
+      consoleSteps.clear();
       await clock.advance(1300);
-      const ofStatus = stepsOf(await lookOnce());
+      const statusSteps = stepsOf(await pollLikeStatus());
       // The console needs two polls to confirm a change.
       await clock.advance(4000);
-      if (!ofConsole.has(ofStatus)) disagreements.push({ look, ofStatus, ofConsole: [...ofConsole] });
+      if (!consoleSteps.has(statusSteps))
+        disagreements.push({ poll, statusSteps, consoleSteps: [...consoleSteps] });
     }
     await clock.resolve(app.stop());
     expect(disagreements).toEqual([]);
@@ -114,15 +122,19 @@ it.each(scenarios.map(({ name }) => name))(
   },
 );
 
-it.each(scenarios.map(({ name }) => name))('status and the console agree on %s', async (scenario) => {
-  const { memoryAsked } = await agreedStory(simulate({ scenario }));
-  if (scenario === 'quorum-loss') for (const nodes of memoryAsked) expect(nodes).toContain('node02');
-});
+it.each(scenarios.map(({ name }) => name))(
+  'status and the console reach the same diagnosis in the scenario %s',
+  async (scenario) => {
+    const { nodesQueriedForMemory } = await expectSameDiagnosis(simulate({ scenario }));
+    if (scenario === 'quorum-loss')
+      for (const nodes of nodesQueriedForMemory) expect(nodes).toContain('node02');
+  },
+);
 
-it('both name the condition for which systemd has skipped a start, and advise no restart', async () => {
+it('status and the console both name the condition for which systemd has skipped a start, and advise no restart', async () => {
   const simulation = simulate({ scenario: 'missing-file' });
   await simulation.onNode('node02', 'sudo -n systemctl restart --no-block -- chainfire.service');
-  const { next } = await agreedStory(simulation);
+  const { next } = await expectSameDiagnosis(simulation);
   expect(next[0]).toContain('ConditionPathExists=/etc/chainfire/config.toml');
   expect(next.join('\n')).not.toMatch(/^(?:restart|start|rerun) chainfire/mu);
 });

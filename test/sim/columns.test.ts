@@ -1,11 +1,17 @@
-/** Tests that the columns of every view depend only on the terminal's size, and that their cells stay apart. */
+/**
+ * Tests that the columns of every view depend only on the terminal's size, and that their cells stay apart. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { expectNoLostColumn, headingsOf, WIDTHS } from '../helpers/columns.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { openSimulated, type Screen } from './harness/simulated.ts';
 
-/** Each view or tab with a table: the keys that open it, and a pattern for its row of headings. */
+/**
+ * Each table: its name, the keys that open it, and a pattern for its headings. Names without "the" are tabs of the
+ * lower pane, which are selected with Tab.
+ */
 const TABLES = [
   ['the tree', ['1'], /^ SERVICE /u],
   ['the nodes', ['2'], /^ NODE +STATE/u],
@@ -23,25 +29,25 @@ const headingsByWidth = async (
   screen: Screen,
   headingRow: RegExp,
 ): Promise<readonly (readonly string[])[]> => {
-  const all: (readonly string[])[] = [];
+  const headings: (readonly string[])[] = [];
   for (const width of WIDTHS) {
     await screen.resize(width, 34);
     const lines = screen.text().split('\n');
     const top = lines.findIndex((line) => headingRow.test(line));
     const table = lines.slice(
       top,
-      lines.findIndex((line, at) => at > top && line.startsWith('─')),
+      lines.findIndex((line, index) => index > top && line.startsWith('─')),
     );
     expect(top, screen.text()).toBeGreaterThan(0);
     // From 180 columns on, a second tab stands to the right of the pane.
-    const own = table.map((line) => (top > 12 && width >= 180 ? line.slice(0, width - 71) : line));
-    all.push(headingsOf(own, width));
+    const tableLines = table.map((line) => (top > 12 && width >= 180 ? line.slice(0, width - 71) : line));
+    headings.push(headingsOf(tableLines, width));
   }
-  return all;
+  return headings;
 };
 
 it.each(TABLES)(
-  'keeps the columns of %s as the width grows, and in an outage',
+  'the table of %s loses no column as the terminal widens, and has the same columns in an outage',
   async (name, keys, headingRow) => {
     const { screen, onNode, clock } = await openSimulated({ hasRoutine: true });
     await screen.until(/ REQ\/S .* CPU/u);
@@ -50,18 +56,18 @@ it.each(TABLES)(
     for (let turn = 0; !name.startsWith('the') && !screen.text().includes(`[${name}]`) && turn < 8; turn++)
       await screen.press('tab');
     await screen.until(new RegExp(headingRow, 'mu'));
-    const healthy = await headingsByWidth(screen, headingRow);
+    const healthyHeadings = await headingsByWidth(screen, headingRow);
     expect(screen.text()).toMatch(HEALTHY);
-    expectNoLostColumn(healthy);
+    expectNoLostColumn(healthyHeadings);
 
     for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
     await screen.until('lost its quorum');
     await clock.advance(20_000);
-    expect(await headingsByWidth(screen, headingRow)).toEqual(healthy);
+    expect(await headingsByWidth(screen, headingRow)).toEqual(healthyHeadings);
   },
 );
 
-it('keeps the cells of the impact apart while every capability works', async () => {
+it('the cells of the impact table do not touch at any width on a healthy cluster', async () => {
   const { screen } = await openSimulated();
   await screen.press(':', 'impact', 'enter');
   expectNoLostColumn(await headingsByWidth(screen, /^ ● Cluster operations +works/u));
@@ -72,11 +78,14 @@ it.each([
   ['the impact', [':', 'impact', 'enter'], undefined, /^ +CAPABILITY /u],
   ['the next steps', [':', 'next steps', 'enter'], undefined, /^ +STEP /u],
   ['the errors', ['1'], 'errors', /^ COUNT /u],
-] as const)('keeps the columns of %s in an outage as the width grows', async (_, keys, tab, headingRow) => {
-  const { screen, clock } = await openSimulated({ scenario: 'quorum-loss' });
-  await clock.advance(30_000);
-  await screen.press(...keys);
-  for (let turn = 0; tab && !screen.text().includes(`[${tab}]`) && turn < 8; turn++)
-    await screen.press('tab');
-  expectNoLostColumn(await headingsByWidth(screen, headingRow));
-});
+] as const)(
+  'the table of %s loses no column as the terminal widens during an outage',
+  async (_, keys, tab, headingRow) => {
+    const { screen, clock } = await openSimulated({ scenario: 'quorum-loss' });
+    await clock.advance(30_000);
+    await screen.press(...keys);
+    for (let turn = 0; tab && !screen.text().includes(`[${tab}]`) && turn < 8; turn++)
+      await screen.press('tab');
+    expectNoLostColumn(await headingsByWidth(screen, headingRow));
+  },
+);

@@ -1,16 +1,21 @@
-/** Walks through docs/daily.md, key by key. */
+/**
+ * Walks through docs/daily.md, key by key. `press(key, pattern)` checks that the page mentions the key, presses it,
+ * and waits for a matching screen. The whole program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import { HEALTHY, patternWith, READY_FOR_YES, restartTitle } from '../helpers/screen-text.ts';
 import { expectUntouched } from './act/helpers.ts';
 import { openSimulated } from './harness/simulated.ts';
 import { walk } from './harness/walk.ts';
 
+const CTRL_U = '\u0015';
+
 const open = async () => {
   const simulation = await openSimulated({ columns: 100, rows: 24, speed: 4 });
   return { ...simulation, press: walk('docs/daily.md', simulation.screen) };
 };
 
-it('finds what uses the memory, a timer and a log, and changes nothing', async () => {
+it('the documented keys sort by memory, find a timer and open a log, without changing a node', async () => {
   const { screen, press, ...simulation } = await open();
   // The CPU is known from the second reading on.
   await screen.until(/chainfire .*\d %/u);
@@ -23,7 +28,7 @@ it('finds what uses the memory, a timer and a log, and changes nothing', async (
   await press('3', /UNIT/u);
   await screen.press('/', 'backup.timer');
   await press('enter', /❯.*backup\.timer .*next/u);
-  await screen.press('/', '\u0015', 'flashdns');
+  await screen.press('/', CTRL_U, 'flashdns');
   await press('enter', /❯.*flashdns/u);
   await press('U', /identical on all.*Description=FlashDNS/su);
 
@@ -34,7 +39,7 @@ it('finds what uses the memory, a timer and a log, and changes nothing', async (
   expectUntouched(simulation);
 });
 
-it('rolls a restart out, finds it in the events and the journals, and announces maintenance', async () => {
+it('the documented keys run a rolling restart, find it in the events and journals, and start a maintenance window', async () => {
   const { screen, press, audit, run, onNode } = await open();
   await screen.press('/', 'flashdns', 'enter', 'g');
   await press(':what if', /What if flashdns/u);

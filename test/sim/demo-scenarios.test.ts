@@ -1,14 +1,17 @@
-/** Tests that the scenarios of the demo keep the promises of the README and of their hints. */
+/**
+ * Tests that the scenarios of the demo keep the promises of the README and of their hints. The whole program runs
+ * against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { HEALTHY, LOST_QUORUM } from '../helpers/screen-text.ts';
 import { plain, sayYes } from './act/helpers.ts';
 import { openSimulated } from './harness/simulated.ts';
 
-const SMALL = { columns: 80, rows: 24 };
+const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
-it('shows in quorum-loss that systemd has given up and that the obstacle was brief, and F fixes it', async () => {
-  const { screen, clock } = await openSimulated({ ...SMALL, scenario: 'quorum-loss' });
+it('quorum-loss shows a transient error with no automatic restart pending, and the key F fixes the cluster', async () => {
+  const { screen, clock } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'quorum-loss' });
   await screen.until(LOST_QUORUM);
   await clock.advance(2000);
   expect(plain(screen.text())).toContain('retry in 2 s');
@@ -22,9 +25,13 @@ it.each([
   ['no-sudo', /may not run anything with sudo on node02/u],
   ['stuck-restart', /Restart chainfire on node03/u],
   ['missing-file', /ConditionPathExists/u],
-] as const)('has a hint in %s that leads to its confirmation or refusal', async (scenario, expected) => {
-  const { screen, world } = await openSimulated({ ...SMALL, scenario });
-  await screen.until(HEALTHY);
-  await screen.press(...palette(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));
-  await screen.until(expected, 5000);
-});
+] as const)(
+  'the command in the hint of the scenario %s opens the expected confirmation or refusal',
+  async (scenario, expected) => {
+    const { screen, world } = await openSimulated({ ...SMALL_TERMINAL, scenario });
+    await screen.until(HEALTHY);
+    // The hint quotes a palette command, as in ":restart …".
+    await screen.press(...palette(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));
+    await screen.until(expected, 5000);
+  },
+);

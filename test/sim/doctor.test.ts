@@ -1,7 +1,11 @@
-/** Tests what `plasmatop doctor` finds out on the nodes. test/io has its logins and its certificates. */
+/**
+ * Tests the findings of `plasmatop doctor` on the simulated demo cluster. Real logins and certificates are tested in
+ * test/io.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { EXIT } from './harness/exit-codes.ts';
 import { simulate } from './harness/simulated.ts';
 
 it('prints the chosen nodes in the order of the configuration, each finding on one line, and changes nothing', async () => {
@@ -14,17 +18,17 @@ it('prints the chosen nodes in the order of the configuration, each finding on o
   expect(stdout).not.toMatch(/[^\n -~]/u);
   expect(audit()).toEqual([]);
   expect(await run('doctor', '--node', 'nod02')).toMatchObject({
-    exitCode: 64,
+    exitCode: EXIT.usage,
     stderr: 'plasmatop: no node is called "nod02"\n  did you mean node02?',
   });
 });
 
 const findingsOn = async ({ run }: ReturnType<typeof simulate>, node: string, ...flags: string[]) =>
   JSON.parse((await run('doctor', '--json', '--node', node, ...flags)).stdout).nodes[0].findings;
-const finding = (check: string, state: string, words = /./u) =>
-  expect.objectContaining({ check, state, message: expect.stringMatching(words) });
+const finding = (check: string, state: string, messagePattern = /./u) =>
+  expect.objectContaining({ check, state, message: expect.stringMatching(messagePattern) });
 
-it('reports which nodes lack sudo rights, unless it is read-only', async () => {
+it('reports missing sudo rights for each node, except with --read-only', async () => {
   const cluster = simulate({ scenario: 'no-sudo' });
   expect(await findingsOn(cluster, 'node02')).toContainEqual(finding('sudo', 'failed'));
   expect(await findingsOn(cluster, 'node03')).toContainEqual(finding('sudo', 'warning', /^sudo: restart/u));

@@ -1,23 +1,29 @@
-/** Tests everyday tasks in the whole program: processes, the job of a timer, reboots, and the search in a log. */
+/**
+ * Tests everyday tasks in the whole program: processes, the job of a timer, reboots, and the search in a log. The
+ * whole program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
-const SIZE = { columns: 120, rows: 60 };
+const CTRL_U = '\u0015';
+
+const TERMINAL_SIZE = { columns: 120, rows: 60 };
 
 it('lists the processes of a node and of a service, and reads them only while the page is open', async () => {
   const cluster = simulate();
-  let listings = 0;
-  cluster.wires.intercept = ({ line }) => {
-    listings += Number(line.includes('uunit'));
+  let processQueryCount = 0;
+  cluster.fakeSsh.intercept = ({ line }) => {
+    // Only the `ps` command that lists processes has the column "uunit".
+    processQueryCount += Number(line.includes('uunit'));
     return undefined;
   };
-  const screen = await cluster.open([], SIZE);
+  const screen = await cluster.open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
   await screen.press('2');
-  expect(listings).toBe(0);
+  expect(processQueryCount).toBe(0);
   await screen.press('enter');
   const page = await screen.until(/iam +\d+ +[\d.]+ % +\d+ MiB +sleeping +\/usr\/bin\/iam /u);
   expect(page).toMatch(
@@ -26,13 +32,13 @@ it('lists the processes of a node and of a service, and reads them only while th
   await screen.press('1', 'enter');
   expect(await screen.until(/node03 +\d+ +[\d.]+ % .*bin\/chainfire/u)).not.toContain('bin/iam');
   await screen.press('esc');
-  const before = listings;
+  const before = processQueryCount;
   await cluster.clock.advance(20_000);
-  expect(listings).toBe(before);
+  expect(processQueryCount).toBe(before);
 });
 
-it('runs the job of a timer, and not the timer', async () => {
-  const { screen, audit } = await openSimulated({ ...SIZE, args: ['--view', 'units'] });
+it('"run now" on a timer starts its service unit, not the timer unit', async () => {
+  const { screen, audit } = await openSimulated({ ...TERMINAL_SIZE, args: ['--view', 'units'] });
   await screen.until('backup.timer');
   expect(await screen.press('/', 'backup.timer', 'enter')).toContain('r run now');
   await screen.press('l', 'j', 'r');
@@ -46,13 +52,13 @@ it('runs the job of a timer, and not the timer', async () => {
 it('reboots all nodes in turn, the leader last, and keeps the quorum', async () => {
   const cluster = simulate({ speed: 4 });
   const reboots: string[] = [];
-  cluster.wires.intercept = ({ node, line }) => {
+  cluster.fakeSsh.intercept = ({ node, line }) => {
     const others = cluster.world.nodes().filter(({ name }) => name !== node);
-    const areUp = others.every(({ manager }) => manager?.unit('flaredb.service')?.serving);
-    if (line.endsWith('sudo -n systemctl reboot')) reboots.push(`${node} ${areUp}`);
+    const areOthersUp = others.every(({ manager }) => manager?.unit('flaredb.service')?.serving);
+    if (line.endsWith('sudo -n systemctl reboot')) reboots.push(`${node} ${areOthersUp}`);
     return undefined;
   };
-  const screen = await cluster.open([], SIZE);
+  const screen = await cluster.open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
   await screen.press(...palette('reboot all'));
   expect(await screen.until(READY_FOR_YES)).toMatch(/Reboot 3 nodes\?.*3\. node01 \(leader\)/su);
@@ -61,10 +67,10 @@ it('reboots all nodes in turn, the leader last, and keeps the quorum', async () 
   expect(reboots).toEqual(['node02 true', 'node03 true', 'node01 true']);
 });
 
-it('names the sudoers rule that a reboot lacks', async () => {
+it('shows the missing sudoers rule when sudo refuses a reboot', async () => {
   const cluster = simulate();
   const refusal = { out: '', err: 'sudo: a password is required', code: 1 };
-  cluster.wires.intercept = ({ line }) => (line.endsWith('sudo -n systemctl reboot') ? refusal : undefined);
+  cluster.fakeSsh.intercept = ({ line }) => (line.endsWith('sudo -n systemctl reboot') ? refusal : undefined);
   const screen = await cluster.open([], { columns: 200, rows: 40 });
   await screen.until(HEALTHY);
   await screen.press('2', ...palette('reboot'));
@@ -74,7 +80,7 @@ it('names the sudoers rule that a reboot lacks', async () => {
 });
 
 it('shows every attempt of a join step, and names it as the delay of the boot', async () => {
-  const screen = await simulate({ scenario: 'join-failure', speed: 4 }).open([], SIZE);
+  const screen = await simulate({ scenario: 'join-failure', speed: 4 }).open([], TERMINAL_SIZE);
   await screen.until(/No other unit waits for it.*✖ flaredb-cluster-join +[─✖]*✖─*✖/su);
   await screen.press('n', 'r');
   await screen.until(READY_FOR_YES);
@@ -86,16 +92,16 @@ it('shows every attempt of a join step, and names it as the delay of the boot', 
   expect(summary).toMatch(new RegExp(`node03 .* ready at ${total}`, 'u'));
 });
 
-it('goes to a time in a log, and follows the log again', async () => {
+it('the log view jumps to a typed time, and G resumes following', async () => {
   const cluster = simulate({ scenario: 'first-boot' });
   const lines: string[] = [];
-  cluster.wires.intercept = ({ line }) => void lines.push(line);
-  const screen = await cluster.open([], SIZE);
+  cluster.fakeSsh.intercept = ({ line }) => void lines.push(line);
+  const screen = await cluster.open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
   await screen.press('1', 'g', 'L');
   await screen.until('listening on :2379');
   expect(await screen.press('/', '!listening|raft', 'enter')).not.toMatch(/:2379|raft: term/u);
-  expect(await screen.press('/', '\u0015', '@03:00:10', 'enter')).toMatch(/paused.*❯03:00:1/su);
+  expect(await screen.press('/', CTRL_U, '@03:00:10', 'enter')).toMatch(/paused.*❯03:00:1/su);
   await screen.press('/', '@01:00', 'enter');
   await screen.until('not following');
   expect(lines.findLast((line) => line.includes('journalctl'))).toContain(
@@ -105,7 +111,7 @@ it('goes to a time in a log, and follows the log again', async () => {
   await screen.until(/ following.*listening on :2379/su);
 });
 
-it('shows the whole tree before any pane when a node is lost', async () => {
+it('the detail pane does not push the top of the tree off the screen when a node is lost', async () => {
   const screen = await simulate({ scenario: 'node-loss' }).open([], { columns: 120, rows: 30 });
   expect(await screen.until('Node node02 · unreachable')).toContain('Level 1');
 });

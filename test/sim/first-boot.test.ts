@@ -1,4 +1,8 @@
-/** Tests a first boot: in the console, as docs/first-boot.md describes it, and with `plasmatop wait`. */
+/**
+ * Tests a first boot: in the console, as docs/first-boot.md describes it, and with `plasmatop wait`. `wait` exits with
+ * 1 on a timeout, and with 2 on a permanent failure. The whole program runs against the simulated demo cluster in
+ * virtual time.
+ */
 
 import { describe, expect, it } from 'vitest';
 import {
@@ -9,16 +13,17 @@ import {
   patternWith,
   READY_FOR_YES,
 } from '../helpers/screen-text.ts';
+import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 import { walk } from './harness/walk.ts';
 
 const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
 
 describe('the console', () => {
-  const SMALL = { columns: 80, rows: 24 };
+  const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
-  it('opens the view without a key, shows no failure on the way, and ends in a summary', async () => {
-    const { screen } = await openSimulated({ ...SMALL, scenario: 'first-boot' });
+  it('opens the first-boot view automatically, shows no false failure, and ends with a summary', async () => {
+    const { screen } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'first-boot' });
     await screen.until(/Booting 3 nodes: \d+ of 45 steps done, about \d:\d\d left\. +█/u);
     await screen.until(/Waiting for flaredb on node0\d: starting 0:\d\d of about 0:15/u);
     await screen.until(/Ready after \d:\d\d.*Delayed by \w+ on node0\d/su);
@@ -28,10 +33,10 @@ describe('the console', () => {
     expect(screen.output()).not.toMatch(pattern`[✖⊘]|${LOST_QUORUM}|${DOWN_ON}|(?:is|are) down| fail[.s]`);
   });
 
-  it('leads from a step that fails to its rerun', async () => {
+  it('lets the operator find and rerun a failed step with the documented keys', async () => {
     const simulation = simulate({ scenario: 'join-failure' });
     await simulation.clock.advance(200_000);
-    const screen = await simulation.open([], SMALL);
+    const screen = await simulation.open([], SMALL_TERMINAL);
     await screen.until(/FlareDB has not joined on node03/u);
     const press = walk('docs/first-boot.md', screen);
     await press('5', /flaredb-cluster-join fail\w+, exit 1.* log +\S+ +join refused by leader/su);
@@ -46,22 +51,24 @@ describe('the console', () => {
   });
 });
 
-describe('wait', () => {
-  /** The units in order, without iam: it is up when it answers, but no step waits to see that. */
-  const CHAIN =
+describe('plasmatop wait', () => {
+  /**
+   * The units in their boot order. iam is omitted, because no step waits for it to respond, so its position varies.
+   */
+  const BOOT_ORDER =
     'chainfire chainfire-cluster-join flaredb flaredb-cluster-join iam-initial-setup cluster-health-check ready'.split(
       ' ',
     );
 
   it('reports each step in the documented order, until the cluster is ready', async () => {
-    const { stdout, ...end } = await simulate({ scenario: 'first-boot' }).run('wait', '--for', 'ready');
-    expect(end).toEqual({ exitCode: 0, stderr: '' });
+    const { stdout, ...result } = await simulate({ scenario: 'first-boot' }).run('wait', '--for', 'ready');
+    expect(result).toEqual({ exitCode: 0, stderr: '' });
     expect(lastLine(stdout)).toMatch(/^ready after \d:\d\d: 3 nodes$/u);
     for (const node of ['node01', 'node02', 'node03']) {
       const done = [...stdout.matchAll(new RegExp(`^\\S+ +${node} +(\\S+) +done`, 'gmu'))].map(
         ([, unit = '']) => unit,
       );
-      expect(done.filter((unit) => CHAIN.includes(unit))).toEqual(CHAIN);
+      expect(done.filter((unit) => BOOT_ORDER.includes(unit))).toEqual(BOOT_ORDER);
     }
     expect(stdout).toMatch(/ - +chainfire quorum +held +\d of 3 votes/u);
   });
@@ -76,12 +83,12 @@ describe('wait', () => {
     expect(JSON.parse(lastLine(json.stdout))).toMatchObject({
       kind: 'end',
       outcome: 'timeout',
-      heldBy: { name: 'chainfire' },
+      blockedBy: { name: 'chainfire' },
     });
     expect([text.exitCode, json.exitCode]).toEqual([1, 1]);
   });
 
-  it('ends with a remedy that works when a step has failed for good, and not while systemd tries again', async () => {
+  it('exits with a working repair command once systemd has stopped retrying a failed step', async () => {
     const { run, onNode } = simulate({ scenario: 'join-failure' });
     const { stdout, exitCode } = await run('wait');
     expect(exitCode).toBe(2);
@@ -100,17 +107,17 @@ describe('wait', () => {
     ['--for iam@node02', 0, /^iam@node02 after \d:\d\d: ok on 1 node$/mu],
     ['--for iam-initial-setup', 0, /^iam-initial-setup after \d:\d\d: done on 3 nodes$/mu],
     ['--timeout 0', 0, /^ready after \d:\d\d: 3 nodes$/mu],
-    ['--for chainfir', 64, /did you mean chainfire\?/u],
-  ])('%s exits with %d on a healthy cluster', async (words, code, text) => {
-    const { stdout, stderr, exitCode } = await simulate().run('wait', ...words.split(' '));
+    ['--for chainfir', EXIT.usage, /did you mean chainfire\?/u],
+  ])('%s exits with %d on a healthy cluster', async (args, code, text) => {
+    const { stdout, stderr, exitCode } = await simulate().run('wait', ...args.split(' '));
     expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
   });
 
-  it('waits for healthy without ssh, but not for ready, and names a node that it leaves out', async () => {
+  it('needs ssh for the goal "ready" but not for "healthy", and names a node skipped for lack of ssh', async () => {
     const { run, configure } = simulate({ config: { ssh: { enabled: false } } });
     expect(await run('wait', '--for', 'healthy')).toMatchObject({ exitCode: 0 });
     expect(await run('wait')).toMatchObject({
-      exitCode: 78,
+      exitCode: EXIT.badConfig,
       stderr: expect.stringContaining('ready needs ssh'),
     });
     configure({ nodes: [{ name: 'node01' }, { name: 'node02' }, { name: 'node03', ssh: false }] });
@@ -120,15 +127,15 @@ describe('wait', () => {
     });
   });
 
-  it('goes on until a cut connection is back', async () => {
-    const { start, wires, clock } = simulate();
-    wires.cut.set('node03', { kind: 'closed', detail: 'connection closed', remedy: '' });
+  it('keeps waiting until a lost ssh connection is restored', async () => {
+    const { start, fakeSsh, clock } = simulate();
+    fakeSsh.cut.set('node03', { kind: 'closed', detail: 'connection closed', remedy: '' });
     const wait = start('wait');
-    await clock.until(() => expect(wait.stdout()).toMatch(/node03 +node +unseen/u));
-    wires.cut.clear();
+    await clock.until(() => expect(wait.stdout()).toMatch(/node03 +node +unconnected/u));
+    fakeSsh.cut.clear();
     expect(await wait.ended()).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringMatching(/node03 +node +seen +15 of 15 done.*ready after/su),
+      stdout: expect.stringMatching(/node03 +node +connected +15 of 15 done.*ready after/su),
     });
   });
 });

@@ -1,4 +1,7 @@
-/** Tests how the console's header, and the views below it, follow the cluster, its connections and this host. */
+/**
+ * Tests how the console's header, and the views below it, follow the cluster, its connections and this host. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import {
   ARE_HEALTHY,
@@ -12,10 +15,10 @@ import {
 } from '../helpers/screen-text.ts';
 import { openSimulated } from './harness/simulated.ts';
 
-const SMALL = { columns: 100, rows: 24 };
+const SMALL_TERMINAL = { columns: 100, rows: 24 };
 
-it('follows a stop and a start by the signals of systemd, although the next poll is an hour away', async () => {
-  const { screen, onNode } = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
+it('shows a stop and a start from systemd signals, although the next poll is an hour away', async () => {
+  const { screen, onNode } = await openSimulated({ ...SMALL_TERMINAL, config: { poll: { interval: '1h' } } });
   expect(screen.text()).toMatch(/^ demo {2}3 nodes +\d\d:\d\d:\d\d {2}live$/mu);
   await onNode('node02', 'sudo systemctl stop k8shost');
   await screen.until(/▸ k8shost .*\n.*node02 +✖ down +stopped/u, 5000);
@@ -29,21 +32,21 @@ it('follows a stop and a start by the signals of systemd, although the next poll
 });
 
 it('says that this host is too busy, blames no node for it, and still reports a stopped service', async () => {
-  const { screen, clock, world } = await openSimulated(SMALL);
-  const starve = async (seconds: number): Promise<void> => {
+  const { screen, clock, world } = await openSimulated(SMALL_TERMINAL);
+  const overloadHost = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       await clock.starve(900);
       await clock.advance(100);
     }
   };
-  await starve(20);
+  await overloadHost(20);
   expect(screen.text()).toMatch(
     patternWith(
       'su',
     )`${healthySentence(9, 3)}.*─ note: Local host is too busy: each node is checked every \d+ s\.`,
   );
   world.request('node02', 'stop', 'novanet.service');
-  await starve(15);
+  await overloadHost(15);
   expect(screen.text()).toContain(downOn('NovaNET', 'node02', 'stopped'));
   expect(screen.text().match(/Local host is too busy/gu)).toHaveLength(1);
   const faults = (await screen.press('4'))
@@ -54,8 +57,8 @@ it('says that this host is too busy, blames no node for it, and still reports a 
   await clock.until(() => expect(screen.text()).not.toContain('too busy'));
 });
 
-it('names the limit behind slow requests', async () => {
-  const { screen } = await openSimulated({ ...SMALL, scenario: 'slow' });
+it('names a CPU quota as the cause of slow requests', async () => {
+  const { screen } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'slow' });
   await screen.until('FlareDB on node02 is throttled by CPUQuota=5%.');
   await screen.until('of requests are slow');
   await screen.press('enter');
@@ -63,35 +66,37 @@ it('names the limit behind slow requests', async () => {
 });
 
 it.each([
-  ['at once through the bus', { poll: { interval: '1h' } }],
-  ['at the next poll without it', { ssh: { follow: false } }],
-])('reads the dependencies of a unit again when systemd has read the changed file: %s', async (_, config) => {
-  const { wires, world, clock, onNode } = await openSimulated({ ...SMALL, config });
-  const askedNodes = () =>
-    wires.sent.splice(0).flatMap(({ line, node }) => (line.includes('StartLimitBurst') ? node : []));
+  ['at once through D-Bus', { poll: { interval: '1h' } }],
+  ['at the next poll without D-Bus', { ssh: { follow: false } }],
+])('rereads the dependencies of a unit after a daemon-reload: %s', async (_, config) => {
+  const { fakeSsh, world, clock, onNode } = await openSimulated({ ...SMALL_TERMINAL, config });
+  /** The nodes whose unit settings were read since the last call. */
+  const takeNodesQueriedForSettings = () =>
+    fakeSsh.sent.splice(0).flatMap(({ line, node }) => (line.includes('StartLimitBurst') ? node : []));
   world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
   await clock.advance(5000);
-  askedNodes();
+  takeNodesQueriedForSettings();
   await onNode('node02', 'sudo systemctl daemon-reload');
   await clock.advance(10_000);
-  expect(askedNodes()).toContain('node02');
+  expect(takeNodesQueriedForSettings()).toContain('node02');
 });
 
-it('stays live without asking for the units of a node whose systemd signals nothing, and asks after a signal', async () => {
-  const { screen, wires, clock, onNode } = await openSimulated({ ...SMALL, nodes: 1 });
-  const asked = () => wires.sent.splice(0).filter(({ line }) => line.includes('list-jobs'));
+it('skips systemd snapshots while a node sends no signals, and takes one after a signal', async () => {
+  const { screen, fakeSsh, clock, onNode } = await openSimulated({ ...SMALL_TERMINAL, nodes: 1 });
+  /** The systemd snapshot commands that were sent since the last call. */
+  const takeSnapshotQueries = () => fakeSsh.sent.splice(0).filter(({ line }) => line.includes('list-jobs'));
   await clock.advance(10_000);
-  expect(asked()).not.toEqual([]);
+  expect(takeSnapshotQueries()).not.toEqual([]);
   await clock.advance(10_000);
-  expect(asked()).toEqual([]);
+  expect(takeSnapshotQueries()).toEqual([]);
   expect(screen.text()).toMatch(pattern` live\n.*${ARE_HEALTHY}`);
   await onNode('node01', 'sudo systemctl stop flashdns');
-  await clock.until(() => expect(asked()).not.toEqual([]), 3000);
+  await clock.until(() => expect(takeSnapshotQueries()).not.toEqual([]), 3000);
 });
 
-it('stays healthy while ssh fails, shows the remedy, and refuses a restart there', async () => {
-  const { screen, wires, audit } = await openSimulated(SMALL);
-  wires.cut.set('node02', {
+it('shows the cluster as healthy while ssh to a node fails, gives a remedy, and refuses a restart on that node', async () => {
+  const { screen, fakeSsh, audit } = await openSimulated(SMALL_TERMINAL);
+  fakeSsh.cut.set('node02', {
     kind: 'auth',
     detail: 'Permission denied (publickey)',
     remedy: 'check user and key',
@@ -105,6 +110,6 @@ it('stays healthy while ssh fails, shows the remedy, and refuses a restart there
   );
   await screen.press('ctrl-y', 'esc', '2');
   expect(audit()).toEqual([]);
-  wires.cut.clear();
+  fakeSsh.cut.clear();
   await screen.until(/node02.*ssh up/u);
 });

@@ -1,11 +1,16 @@
-/** Tests the header, the tree and the pane of the home view on an ordinary day, and when an outage begins. */
+/**
+ * Tests the header, the tree and the pane of the home view on an ordinary day, and when an outage begins. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { openSimulated, type Screen } from './harness/simulated.ts';
 
+/** The number of rows above the bar that lists the views. */
 const headerRows = (text: string): number => text.split('\n').findIndex((line) => line.includes('1 tree'));
 
+/** Presses Tab until the lower pane shows this tab, and returns the screen. */
 const openTab = async (screen: Screen, name: string): Promise<string> => {
   await screen.until(new RegExp(`^─ .*:.*\\b${name}\\b`, 'mu'));
   for (let turn = 0; turn < 8 && !screen.text().includes(`[${name}]`); turn++) await screen.press('tab');
@@ -14,32 +19,32 @@ const openTab = async (screen: Screen, name: string): Promise<string> => {
 
 it('has a header of two rows, which grows for an incident and shrinks after it', async () => {
   const { screen, onNode } = await openSimulated({ hasRoutine: true });
-  const calm = await screen.until(/are healthy\. +\d+ req\/s +0 % errors +p95 \d+ ms/u);
-  expect(headerRows(calm)).toBe(2);
+  const healthyScreen = await screen.until(/are healthy\. +\d+ req\/s +0 % errors +p95 \d+ ms/u);
+  expect(headerRows(healthyScreen)).toBe(2);
   expect(await screen.press(':', 'blind', 'enter')).toMatch(/Healthy since [\d:]+ or earlier\./u);
   await screen.press('1');
 
   await onNode('node02', 'sudo systemctl stop k8shost');
-  const broken = await screen.until(/❯.*k8shost.*\n.*node02 +✖ down +stopped/u);
-  expect(broken).toContain('─ k8shost: [log]');
-  expect(headerRows(broken)).toBe(7);
+  const outageScreen = await screen.until(/❯.*k8shost.*\n.*node02 +✖ down +stopped/u);
+  expect(outageScreen).toContain('─ k8shost: [log]');
+  expect(headerRows(outageScreen)).toBe(7);
 
   await onNode('node02', 'sudo systemctl start k8shost');
   expect(headerRows(await screen.until(HEALTHY))).toBe(2);
   expect(await screen.press(':', 'blind', 'enter')).toMatch(/Healthy since [\d:]+\./u);
 });
 
-it('offers only tabs with content, and keeps the chosen one while the cursor moves', async () => {
-  const { screen, wires } = await openSimulated({ hasRoutine: true });
+it('the pane offers only tabs with content, and keeps the chosen one while the cursor moves', async () => {
+  const { screen, fakeSsh } = await openSimulated({ hasRoutine: true });
   await screen.until(/─ chainfire: \[log\] checks {2}processes {2}graphs +─.*saved snapshot/su);
   expect(await openTab(screen, 'checks')).toMatch(/node01 +health +● ok +\d+ ms/u);
-  expect(JSON.stringify(wires.sent)).not.toContain('/proc/diskstats');
+  expect(JSON.stringify(fakeSsh.sent)).not.toContain('/proc/diskstats');
   await openTab(screen, 'processes');
   await screen.press('j');
   await screen.until(/flaredb: .*\[processes\].*2479\/tcp +all addresses.*\/usr\/bin\/flaredb/su);
 });
 
-it('shows the failing path by node, and the errors of a whole level by pattern', async () => {
+it('the pane groups failing requests by path and node, and the log errors of a service level by pattern', async () => {
   const { screen } = await openSimulated({ scenario: 'failing-requests' });
   await screen.until(/requests fail/u);
   expect(await openTab(screen, 'requests')).toMatch(
@@ -52,7 +57,7 @@ it('shows the failing path by node, and the errors of a whole level by pattern',
   );
 });
 
-it('lets the time axis of the graphs grow from one minute', async () => {
+it('the time axis of the graphs starts at one minute and grows with the data', async () => {
   const { screen, clock } = await openSimulated();
   expect(await openTab(screen, 'graphs')).toContain('The last 1 min');
   await clock.advance(190_000);
@@ -74,7 +79,7 @@ it('finds a service by its port', async () => {
   expect(text).not.toContain('chainfire');
 });
 
-it('dates a log line of another day', async () => {
+it('shows the date on a log line from another day', async () => {
   const { screen } = await openSimulated();
   await screen.until(/^ \d\d [A-Z][a-z]{2} \d\d:\d\d:\d\d {2}node0/mu);
 });

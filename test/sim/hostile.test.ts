@@ -1,4 +1,8 @@
-/** Tests that no text of a node reaches the terminal or the clipboard as an escape code, and that wrong clocks do no harm. */
+/**
+ * Tests that escape sequences in text from a node reach neither the terminal nor the clipboard, and that clock skew is
+ * reported. `ATTACK` mixes escape sequences with the visible marker "LIVE". The whole program runs against the
+ * simulated demo cluster in virtual time.
+ */
 
 import { expect, it, vi } from 'vitest';
 import { palette } from '../helpers/keys.ts';
@@ -6,24 +10,26 @@ import { HEALTHY } from '../helpers/screen-text.ts';
 import { ATTACK, readTerminal, unprintable } from '../helpers/terminal-bytes.ts';
 import { simulate } from './harness/simulated.ts';
 
-const IN_JSON = JSON.stringify(ATTACK).slice(1, -1);
+const TWO_HOURS_US = 7.2e9;
+
+const JSON_ESCAPED_ATTACK = JSON.stringify(ATTACK).slice(1, -1);
 
 it('shows the texts of systemd, of the journal and of health checks without their control characters', async () => {
-  const { open, run, wires, world } = simulate();
-  wires.rewrite = (out) =>
+  const { open, run, fakeSsh, world } = simulate();
+  fakeSsh.rewrite = (out) =>
     out
       // A line with a line separator in it is not read as a property, so its text would not be tested.
       .replace(/^(Description|StatusText)=.*/gmu, `$1=${ATTACK.replace('\u2028', '')}`)
-      .replaceAll('"MESSAGE":"', `"MESSAGE":"${IN_JSON}`)
+      .replaceAll('"MESSAGE":"', `"MESSAGE":"${JSON_ESCAPED_ATTACK}`)
       .replace(/^\{/u, `${ATTACK} no JSON\n${'['.repeat(5000)}\nnull\n{`);
-  const honest = world.response.bind(world);
+  const originalResponse = world.response.bind(world);
   const bodies: Record<string, string> = {
     k8shost: ATTACK,
     fiberlb: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }),
   };
   vi.spyOn(world, 'response').mockImplementation((node, service, spec) => {
-    const answer = honest(node, service, spec);
-    return { ...answer, body: bodies[service] ?? answer.body };
+    const response = originalResponse(node, service, spec);
+    return { ...response, body: bodies[service] ?? response.body };
   });
   const screen = await open();
   await screen.until(/fiberlb +\S degraded.*k8shost +\S degraded/su);
@@ -38,24 +44,19 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   expect(unprintable(copied.join())).toEqual([]);
   await screen.stop();
 
-  for (const words of [
-    ['status'],
-    ['status', '--json'],
-    ['logs', 'k8shost'],
-    ['logs', 'k8shost', '--json'],
-  ]) {
-    const { stdout, stderr } = await run(...words);
+  for (const args of [['status'], ['status', '--json'], ['logs', 'k8shost'], ['logs', 'k8shost', '--json']]) {
+    const { stdout, stderr } = await run(...args);
     expect(stdout).toContain('k8shost');
     expect(unprintable(stdout + stderr)).toEqual([]);
   }
 });
 
-it('says beside the log of a node that its clock is wrong', async () => {
-  const { open, wires } = simulate();
-  wires.rewrite = (out, { node }) =>
+it('the log view reports the clock skew of a node', async () => {
+  const { open, fakeSsh } = simulate();
+  fakeSsh.rewrite = (out, { node }) =>
     out.replace(
       /(?<="__REALTIME_TIMESTAMP":")\d+/gu,
-      (us) => `${Number(us) + (node === 'node02' ? 7.2e9 : 0)}`,
+      (us) => `${Number(us) + (node === 'node02' ? TWO_HOURS_US : 0)}`,
     );
   const screen = await open();
   await screen.until(HEALTHY);

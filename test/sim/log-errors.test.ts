@@ -1,19 +1,22 @@
-/** Tests the journal as a witness, through the whole program: every unit runs, and every check passes. */
+/**
+ * Tests the detection of new errors in the journal while every unit runs and every check passes. The whole program
+ * runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it, onTestFinished } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { openSimulated, type Simulation, simulate } from './harness/simulated.ts';
 
-const FULL = 'FATAL: sorry, too many clients already';
-const SMALL = { columns: 80, rows: 24 };
+const TOO_MANY_CLIENTS = 'FATAL: sorry, too many clients already';
+const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
 /** Lets a service on node02 log so many lines each second. Returns the function that ends this. */
-const logAgainAndAgain = (
-  { world, clock, wires }: Simulation,
+const logEverySecond = (
+  { world, clock, fakeSsh }: Simulation,
   service: string,
   message: string,
-  lines = 1,
+  linesPerSecond = 1,
 ) => {
   const entry = {
     unit: `${service}.service`,
@@ -24,21 +27,21 @@ const logAgainAndAgain = (
     message,
   };
   const stop = clock.every(1000, () => {
-    wires.runner.sync();
-    for (let at = 0; at < lines; at += 1)
+    fakeSsh.runner.sync();
+    for (let index = 0; index < linesPerSecond; index += 1)
       world.node('node02')?.manager?.journal.append({ ...entry, from: 'process', atMs: world.nowMs });
     // The feeds look at the journal only after a change of the world.
     world.clearFaults();
-    wires.runner.sync();
+    fakeSsh.runner.sync();
   });
   onTestFinished(stop);
   return stop;
 };
 
-it('takes the green away while a new error repeats, quotes it, and notifies nobody', async () => {
-  const simulation = await openSimulated({ ...SMALL, config: { notify: { terminal: true } } });
+it('replaces the healthy headline with a repeating new log error, and sends no notification', async () => {
+  const simulation = await openSimulated({ ...SMALL_TERMINAL, config: { notify: { terminal: true } } });
   const { screen, clock } = simulation;
-  const stop = logAgainAndAgain(simulation, 'flaredb', FULL);
+  const stop = logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
   const text = await screen.until('? FlareDB logs new errors on node02.');
   expect(text).toMatch(/log +flaredb on node02, 60\/min for \d+ s: sorry, too many clients already/u);
   expect(text).not.toMatch(/◐|healthy/u);
@@ -49,13 +52,13 @@ it('takes the green away while a new error repeats, quotes it, and notifies nobo
   expect(screen.output()).not.toContain('\u001b]9;');
 });
 
-it('turns yellow when the usual lines of the unit stop as the errors begin', async () => {
-  const simulation = await openSimulated(SMALL);
+it('marks a service as degraded when the usual lines of the unit stop as the errors begin', async () => {
+  const simulation = await openSimulated(SMALL_TERMINAL);
   const { screen, clock, run } = simulation;
-  const stop = logAgainAndAgain(simulation, 'flaredb', 'compacted one range');
+  const stop = logEverySecond(simulation, 'flaredb', 'compacted one range');
   await clock.advance(40_000);
   stop();
-  logAgainAndAgain(simulation, 'flaredb', FULL);
+  logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
   const text = await screen.until('◐ FlareDB logs new errors on node02, and its usual lines have stopped.');
   expect(text).toMatch(/❯.* flaredb +◐ .* errors/u);
   expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
@@ -65,45 +68,45 @@ it('turns yellow when the usual lines of the unit stop as the errors begin', asy
   expect((await run('status')).exitCode).toBe(1);
 });
 
-it('counts a new error as a warning while another service fails', async () => {
+it('marks a service with new log errors as degraded while another service is down', async () => {
   const simulation = simulate();
   const { run, clock, onNode } = simulation;
   await clock.advance(60_000);
-  logAgainAndAgain(simulation, 'flaredb', FULL);
+  logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
   await onNode('node03', 'sudo systemctl stop fiberlb');
   await clock.advance(30_000);
   expect((await run('status')).stdout).toMatch(/flaredb +degraded +new errors/u);
 });
 
-it('hears it afterwards, names the server before its client and what had just started, and can be acknowledged', async () => {
+it('reports errors that began before the program started, server before client, until maintenance silences them', async () => {
   const simulation = simulate();
   const { run, clock, onNode } = simulation;
   await clock.advance(60_000);
   await onNode('node03', 'sudo systemctl restart fiberlb');
-  logAgainAndAgain(simulation, 'chainfire', 'cannot reach iam: connection refused');
-  logAgainAndAgain(simulation, 'iam', FULL);
+  logEverySecond(simulation, 'chainfire', 'cannot reach iam: connection refused');
+  logEverySecond(simulation, 'iam', TOO_MANY_CLIENTS);
   await clock.advance(120_000);
   const { exitCode, stdout } = await run('status');
   expect(stdout).toMatch(
     /log +iam on node02, 60\/min for \d m.*\n +log +chainfire.*\n +before .*fiberlb started on node03/u,
   );
   expect(exitCode).toBe(0);
-  const late = await simulation.open([], SMALL);
-  await late.until('log new errors');
-  expect(late.output()).not.toContain('healthy');
-  await late.stop();
+  const lateConsole = await simulation.open([], SMALL_TERMINAL);
+  await lateConsole.until('log new errors');
+  expect(lateConsole.output()).not.toContain('healthy');
+  await lateConsole.stop();
   await run('maintenance', 'add', 'iam@node02', 'chainfire@node02');
   expect((await run('status')).stdout).not.toContain('new errors');
 });
 
-it('hears a slow error beside a unit that logs much, also while another node is in maintenance', async () => {
+it('detects an infrequent error while another unit floods the journal and another instance is in maintenance', async () => {
   const simulation = simulate();
   const { run, clock, onNode } = simulation;
   await onNode('node03', 'sudo systemctl stop fiberlb');
   await run('maintenance', 'add', 'fiberlb@node03');
   await clock.advance(60_000);
-  logAgainAndAgain(simulation, 'flaredb', FULL);
-  logAgainAndAgain(simulation, 'iam', 'served a request', 300);
+  logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
+  logEverySecond(simulation, 'iam', 'served a request', 300);
   await clock.advance(20_000);
   expect(await run('status')).toMatchObject({
     exitCode: 0,
@@ -111,22 +114,22 @@ it('hears a slow error beside a unit that logs much, also while another node is 
   });
 });
 
-it('says that a flood is not read in full, and asks the node no more for it', async () => {
-  const simulation = await openSimulated(SMALL);
-  const { screen, clock, wires } = simulation;
-  logAgainAndAgain(simulation, 'iam', 'served a request', 300);
+it('reports a log flood as a blind spot, and sends no extra journal queries', async () => {
+  const simulation = await openSimulated(SMALL_TERMINAL);
+  const { screen, clock, fakeSsh } = simulation;
+  logEverySecond(simulation, 'iam', 'served a request', 300);
   await screen.press(...palette('blind spots'));
   await screen.until('errors in the logs on node02: lines come too fast');
-  const before = wires.sent.length;
+  const before = fakeSsh.sent.length;
   await clock.advance(10_000);
-  expect(wires.sent.slice(before).filter(({ line }) => line.includes('journalctl'))).toEqual([]);
+  expect(fakeSsh.sent.slice(before).filter(({ line }) => line.includes('journalctl'))).toEqual([]);
 });
 
 it('reads a long stack trace in full, and does not call it a flood', async () => {
-  const simulation = await openSimulated(SMALL);
+  const simulation = await openSimulated(SMALL_TERMINAL);
   // The first 200 lines of a feed may be old ones, and never count as dropped.
   for (let traces = 0; traces < 4; traces += 1) {
-    const stop = logAgainAndAgain(simulation, 'iam', '  at org.example.Frame', 80);
+    const stop = logEverySecond(simulation, 'iam', '  at org.example.Frame', 80);
     await simulation.clock.advance(1500);
     stop();
     await simulation.clock.advance(5000);
@@ -140,7 +143,7 @@ it('shows the last lines of a stopped unit that a noisy one has pushed out of th
   const { world, clock, onNode } = simulation;
   world.inject({ kind: 'log', node: 'node02', unit: 'novanet.service', line: 'handing over the last lease' });
   await onNode('node02', 'sudo systemctl stop novanet');
-  const stop = logAgainAndAgain(simulation, 'iam', 'served a request', 20);
+  const stop = logEverySecond(simulation, 'iam', 'served a request', 20);
   await clock.advance(15_000);
   stop();
   const screen = await simulation.open(['--view', 'tree']);
@@ -156,21 +159,21 @@ it.each([
       code: 0,
     }),
   ],
-])('says so if journalctl %s, and calls no sudo', async (_, answer) => {
-  const { run, wires } = simulate();
-  wires.intercept = ({ node, line }) =>
-    node === 'node03' && line.includes('journalctl') ? { ...answer(line), out: '' } : undefined;
+])('reports missing journal permission, without trying sudo, if journalctl %s', async (_, respond) => {
+  const { run, fakeSsh } = simulate();
+  fakeSsh.intercept = ({ node, line }) =>
+    node === 'node03' && line.includes('journalctl') ? { ...respond(line), out: '' } : undefined;
   expect((await run('status')).stdout).toContain(
     'Cannot read on node03: errors in the logs (no permission to read the journal)',
   );
-  expect(wires.sent.filter(({ line }) => line.includes('sudo'))).toEqual([]);
+  expect(fakeSsh.sent.filter(({ line }) => line.includes('sudo'))).toEqual([]);
 });
 
-it('quotes an error as a note if the journal has no time before it', async () => {
+it('quotes an error only as a note if the journal has no earlier entries to compare with', async () => {
   const simulation = simulate();
-  simulation.wires.rewrite = (out, { line }) => (line.includes('--until') ? '' : out);
+  simulation.fakeSsh.rewrite = (out, { line }) => (line.includes('--until') ? '' : out);
   // The demo keeps 300 lines of a unit.
-  logAgainAndAgain(simulation, 'iam', FULL, 10);
+  logEverySecond(simulation, 'iam', TOO_MANY_CLIENTS, 10);
   await simulation.clock.advance(60_000);
   expect(await simulation.run('status')).toMatchObject({
     exitCode: 0,
@@ -180,9 +183,9 @@ it('quotes an error as a note if the journal has no time before it', async () =>
 
 /** Restarts `server` on a node, and calls `during` just after the command. Resolves with the audited result. */
 const restartWith = async (simulation: Simulation, server: string, during: () => void, node = 'node01') => {
-  const { clock, wires, run, audit } = simulation;
+  const { clock, fakeSsh, run, audit } = simulation;
   const stop = clock.every(200, () => {
-    if (!wires.sent.some(({ line }) => line.startsWith(`sudo -n systemctl restart -- ${server}`))) return;
+    if (!fakeSsh.sent.some(({ line }) => line.startsWith(`sudo -n systemctl restart -- ${server}`))) return;
     stop();
     during();
   });
@@ -195,34 +198,37 @@ it.each([
   ['node01', 600, 'succeeded', /^recovered/u],
   ['node02', 25, 'succeeded', /^recovered/u],
 ])(
-  'ends a restart on %s after which an unrelated service on node02 logs errors for %i s as %s',
-  async (node, seconds, outcome, words) => {
+  'after a restart on %s, errors of an unrelated service on node02 for %i s give the outcome %s',
+  async (node, seconds, outcome, expectedMessage) => {
     const simulation = simulate();
-    const end = await restartWith(
+    const outcomeRecord = await restartWith(
       simulation,
       'fiberlb',
       () =>
-        onTestFinished(simulation.clock.after(seconds * 1000, logAgainAndAgain(simulation, 'flaredb', FULL))),
+        onTestFinished(
+          simulation.clock.after(seconds * 1000, logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS)),
+        ),
       node,
     );
-    expect(end).toMatchObject({ outcome, message: expect.stringMatching(words) });
+    expect(outcomeRecord).toMatchObject({ outcome, message: expect.stringMatching(expectedMessage) });
   },
 );
 
 it('does not blame a restart for errors that began before it', async () => {
   const simulation = simulate();
-  logAgainAndAgain(simulation, 'flaredb', FULL);
+  logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
   await simulation.clock.advance(5000);
   expect(await restartWith(simulation, 'fiberlb', () => {})).toMatchObject({ outcome: 'succeeded' });
 });
 
 it.each([
+  // plasmavmc depends on iam, but not on flashdns.
   ['iam', 'not-healthy'],
   ['flashdns', 'succeeded'],
-])('ends a restart of %s after which plasmavmc hangs as %s', async (server, outcome) => {
+])('if plasmavmc hangs after a restart of %s, the outcome of the restart is %s', async (server, outcome) => {
   const simulation = simulate();
-  const end = await restartWith(simulation, server, () =>
+  const outcomeRecord = await restartWith(simulation, server, () =>
     simulation.world.inject({ kind: 'slow', node: 'node02', service: 'plasmavmc', delayMs: 60_000 }),
   );
-  expect(end).toMatchObject({ outcome });
+  expect(outcomeRecord).toMatchObject({ outcome });
 });

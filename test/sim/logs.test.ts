@@ -1,16 +1,21 @@
-/** Tests the log on the page of an instance, the logs view, and `plasmatop logs`. */
+/**
+ * Tests the log on the page of an instance, the logs view, and `plasmatop logs`. In the logs view (key L), `p` pauses,
+ * `v` changes the minimum level, and `&` hides lines that do not match. The whole program runs against the simulated
+ * demo cluster in virtual time.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { downOn, HEALTHY } from '../helpers/screen-text.ts';
+import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, type Simulation, simulate } from './harness/simulated.ts';
 
-const SIZE = { columns: 100, rows: 30 };
+const TERMINAL_SIZE = { columns: 100, rows: 30 };
 const NEW_SSH_SETTINGS = { ssh: { sudo: true, options: ['ConnectTimeout=6'] } };
 
 /** Opens the console, and waits until the cluster is healthy. */
 const openHealthy = async ({ open }: Simulation) => {
-  const screen = await open([], SIZE);
+  const screen = await open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
   return screen;
 };
@@ -28,7 +33,7 @@ describe('the console', () => {
   });
 
   it('follows, pauses, filters and searches the log of an instance', async () => {
-    const { screen, onNode } = await openSimulated(SIZE);
+    const { screen, onNode } = await openSimulated(TERMINAL_SIZE);
     await screen.press('l', 'j', 'j', 'L');
     await screen.until(/LOG chainfire on node02 .*following.*listening on :2379/su);
     await screen.press('p');
@@ -59,25 +64,26 @@ describe('the console', () => {
     await screen.until('-- node02 rebooted --');
   });
 
-  it('follows no journal if the configuration says so, except in the logs view', async () => {
-    const { screen, wires, onNode } = await openSimulated({
+  it('with ssh.follow off, follows the journal only in the logs view', async () => {
+    const { screen, fakeSsh, onNode } = await openSimulated({
       columns: 100,
       rows: 50,
       config: { ssh: { follow: false } },
     });
-    const followers = () => wires.sent.filter(({ line }) => /--follow|systemd-stdio-bridge/u.test(line));
+    const followCommands = () =>
+      fakeSsh.sent.filter(({ line }) => /--follow|systemd-stdio-bridge/u.test(line));
     expect(await screen.press('2', 'enter')).toMatch(
       /errors in the logs: not followed, as the configuration says/u,
     );
     await onNode('node01', 'sudo systemctl stop fiberlb');
     await screen.until(downOn('FiberLB', 'node01', 'stopped'));
-    expect(followers()).toEqual([]);
+    expect(followCommands()).toEqual([]);
     await screen.press('1', 'g', 'L');
     await screen.until(/LOG chainfire .*following.*listening on :2379/su);
-    expect(followers()).toHaveLength(3);
+    expect(followCommands()).toHaveLength(3);
   });
 
-  it('lets no escape code of a unit through to the screen, and counts a line that is too long', async () => {
+  it('strips escape sequences from log lines, and counts an oversized line as dropped', async () => {
     const attack =
       '\u001b]52;c;RVZJTA==\u0007\u001b[2J\u009b31m\u001b]0;EVIL\u0007\u001b[?1049l\u202eEVIL\u2066\u200b';
     const simulation = simulate({ nodes: 1 });
@@ -90,7 +96,7 @@ describe('the console', () => {
     const out = [`before ${attack} after`, 'x'.repeat(70_000), 'harmless']
       .map((MESSAGE, index) => `${JSON.stringify({ ...entry, __CURSOR: `i=${index}`, MESSAGE })}\n`)
       .join('');
-    simulation.wires.intercept = ({ line }) => (line.includes('--follow') ? { out, err: '' } : undefined);
+    simulation.fakeSsh.intercept = ({ line }) => (line.includes('--follow') ? { out, err: '' } : undefined);
     await screen.press('L');
     await screen.until(/1 dropped.*error before .* after.*harmless/su);
     await screen.press('w');
@@ -100,7 +106,7 @@ describe('the console', () => {
   });
 
   it('searches all journals from the palette, and from the search of a log', async () => {
-    const { screen, world } = await openSimulated(SIZE);
+    const { screen, world } = await openSimulated(TERMINAL_SIZE);
     for (const { name } of world.nodes()) world.request(name, 'stop', 'fiberlb.service');
     await screen.press(':', 'grep', 'enter', 'STOPPING fiberlb', 'enter');
     await screen.until(/last 24 h · 3 lines.*node03 fiberlb +Stopping fiberlb/su);
@@ -113,18 +119,18 @@ describe('plasmatop logs', () => {
   it.each([
     ['chainfire --since 90d12h', 6],
     ['--since 999d --grep LISTENING.on.:(2379|8080)', 6],
-  ])('%s prints the lines of all nodes in the order of time', async (words, least) => {
-    const { stdout, ...end } = await simulate().run('logs', ...words.split(' '));
-    expect(end).toEqual({ exitCode: 0, stderr: '' });
+  ])('%s prints the lines of all nodes in the order of time', async (args, minLines) => {
+    const { stdout, ...result } = await simulate().run('logs', ...args.split(' '));
+    expect(result).toEqual({ exitCode: 0, stderr: '' });
     const lines = stdout.split('\n').map((line) => line.split(' '));
-    expect(lines.length).toBeGreaterThanOrEqual(least);
+    expect(lines.length).toBeGreaterThanOrEqual(minLines);
     expect(lines.map(([time]) => time)).toEqual(lines.map(([time]) => time).toSorted());
     expect(new Set(lines.map(([, node]) => node))).toEqual(new Set(['node01', 'node02', 'node03']));
   });
 
   it.each([
     [['node01', '-b', '-1'], 3, /^[^\n]*node01: no journal of the boot before is kept/u],
-    [['chainfir'], 64, /did you mean chainfire\?/u],
+    [['chainfir'], EXIT.usage, /did you mean chainfire\?/u],
     [
       ['iam', '--node', 'node02', '-n', '1', '--json'],
       0,
@@ -137,13 +143,13 @@ describe('plasmatop logs', () => {
     ],
     [['node02', '--grep', "'; reboot; '"], 0, /no line/u],
     [['node02', '--grep', '('], 3, /Bad pattern/u],
-    [['--grep', 'a\nb'], 64, /--grep/u],
-  ])('%j exits with %d', async (words, code, text) => {
-    const { stdout, stderr, exitCode } = await simulate().run('logs', ...words);
+    [['--grep', 'a\nb'], EXIT.usage, /--grep/u],
+  ])('with the arguments %j exits with %d', async (args, code, text) => {
+    const { stdout, stderr, exitCode } = await simulate().run('logs', ...args);
     expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
   });
 
-  it('-f goes on printing', async () => {
+  it('-f keeps printing new log lines', async () => {
     const { start, onNode, clock } = simulate();
     const { stdout } = start('logs', 'fiberlb', '-f');
     await clock.until(() => expect(stdout()).toContain('node01 fiberlb.service listening on :9092'));

@@ -1,18 +1,25 @@
-/** Tests that an operator who is not looking is notified: by the terminal, and by a command of their own. */
+/**
+ * Tests notifications by the terminal (bell and OSC 9) and by the configured `notify.command`. The whole program runs
+ * against the simulated demo cluster in virtual time.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { downSentence, healthySentence, LOST_QUORUM, lostQuorum, pattern } from '../helpers/screen-text.ts';
 import { openSimulated } from './harness/simulated.ts';
 
-const SMALL = { columns: 80, rows: 24 };
-const APPEND = 'echo "$PLASMATOP_CLUSTER|$PLASMATOP_VERDICT|$PLASMATOP_SENTENCE" >>alerts';
+const SMALL_TERMINAL = { columns: 80, rows: 24 };
+const APPEND_ALERT_SCRIPT = 'echo "$PLASMATOP_CLUSTER|$PLASMATOP_VERDICT|$PLASMATOP_SUMMARY" >>alerts';
 
 const alertsIn = (directory: string) => readFileSync(join(directory, 'alerts'), 'utf8').trim().split('\n');
 
-it('notifies once of a lost quorum, by the terminal and by the command', async () => {
-  const config = { notify: { terminal: true, command: ['sh', '-c', APPEND] } };
-  const { screen, clock, directory } = await openSimulated({ ...SMALL, config, scenario: 'quorum-loss' });
+it('sends one notification for a lost quorum, to the terminal and to notify.command', async () => {
+  const config = { notify: { terminal: true, command: ['sh', '-c', APPEND_ALERT_SCRIPT] } };
+  const { screen, clock, directory } = await openSimulated({
+    ...SMALL_TERMINAL,
+    config,
+    scenario: 'quorum-loss',
+  });
   await screen.until(LOST_QUORUM);
   await clock.advance(10_000);
   expect(alertsIn(directory)).toEqual([
@@ -21,11 +28,11 @@ it('notifies once of a lost quorum, by the terminal and by the command', async (
   expect(screen.output()).toContain(`\u0007\u001b]9;demo: ${lostQuorum('Chainfire')}`);
 });
 
-it('notifies of a recovery, shows why the command failed, and rings no bell that is turned off', async () => {
+it('notifies of a recovery, shows the error of a failed notify.command, and rings no bell with notify.terminal off', async () => {
   const config = {
-    notify: { terminal: false, command: ['sh', '-c', `${APPEND}; echo no pager >&2; exit 1`] },
+    notify: { terminal: false, command: ['sh', '-c', `${APPEND_ALERT_SCRIPT}; echo no pager >&2; exit 1`] },
   };
-  const { screen, world, clock, directory } = await openSimulated({ ...SMALL, config });
+  const { screen, world, clock, directory } = await openSimulated({ ...SMALL_TERMINAL, config });
   world.request('node02', 'stop', 'fiberlb.service');
   await screen.until('notify.command failed: no pager');
   world.request('node02', 'start', 'fiberlb.service');

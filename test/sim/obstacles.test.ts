@@ -1,11 +1,16 @@
-/** Tests actions that meet an obstacle: missing rights, an unmet condition, a lost connection, the console's end. */
+/**
+ * Tests actions that meet an obstacle: missing rights, an unmet condition, a lost connection, the console's end. In
+ * the scenario no-sudo, the account may do nothing on node02, and only restart units on node03. The whole program runs
+ * against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { ARE_HEALTHY, HEALTHY, patternWith, READY_FOR_YES, restartTitle } from '../helpers/screen-text.ts';
+import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
-const SIZE = { columns: 100, rows: 30 };
+const TERMINAL_SIZE = { columns: 100, rows: 30 };
 
 it.each([
   [
@@ -23,19 +28,19 @@ it.each([
     'polkit on node03 may refuse it: that is known only after trying',
   ],
 ])(
-  'with sudo: %s, the console says what the account may not do',
-  async (sudo, row, refusal, keys, onNode03) => {
+  'with ssh.sudo set to %s, the console explains which actions the account may not run',
+  async (sudo, node02Row, node02Refusal, node03Keys, node03Message) => {
     const { screen, audit } = await openSimulated({
-      ...SIZE,
+      ...TERMINAL_SIZE,
       scenario: 'no-sudo',
       config: { ssh: { sudo } },
     });
     await screen.until(HEALTHY);
     await screen.press('2');
-    expect(await screen.until(row)).toMatch(/node03.*ssh up/u);
-    expect(await screen.press('down', 'r')).toContain(refusal);
-    await screen.press('down', ...keys);
-    await screen.until(onNode03);
+    expect(await screen.until(node02Row)).toMatch(/node03.*ssh up/u);
+    expect(await screen.press('down', 'r')).toContain(node02Refusal);
+    await screen.press('down', ...node03Keys);
+    await screen.until(node03Message);
     expect(audit()).toEqual([]);
   },
 );
@@ -45,15 +50,15 @@ it.each([
   ['node03', 1, /^failed .*Interactive authentication required/mu],
 ])('a restart without sudo on %s exits with %d', async (node, exitCode, text) => {
   const { run } = simulate({ scenario: 'no-sudo', config: { ssh: { sudo: false } } });
-  const end = await run('restart', `fiberlb@${node}`, '--yes');
-  expect(end).toMatchObject({ exitCode, stdout: expect.stringMatching(text) });
+  const result = await run('restart', `fiberlb@${node}`, '--yes');
+  expect(result).toMatchObject({ exitCode, stdout: expect.stringMatching(text) });
 });
 
-it('a unit that would not start again needs its typed name, and its restart fails', async () => {
+it('restarting a unit with an unmet start condition requires --confirm, and then fails', async () => {
   const { run } = simulate({ scenario: 'missing-file' });
   const unmet = 'ConditionPathExists=/etc/chainfire/config.toml';
   expect(await run('restart', 'chainfire@node02', '--yes')).toMatchObject({
-    exitCode: 77,
+    exitCode: EXIT.notPermitted,
     stdout: expect.stringContaining(
       `systemd would stop chainfire and not start it again: ${unmet} is not met`,
     ),
@@ -67,7 +72,7 @@ it('a unit that would not start again needs its typed name, and its restart fail
   );
 });
 
-it('a service has no vote afterwards if it requires a unit that would not start again', async () => {
+it('the plan forecasts a lost quorum vote for a service whose dependency would not start again', async () => {
   const { stdout } = await simulate({ scenario: 'missing-file' }).run(
     'restart',
     'chainfire@node02',
@@ -84,26 +89,28 @@ it('a check that runs once an hour does not delay the result of an action', asyn
   expect(clock.now() - beganMs).toBeLessThan(60_000);
 });
 
-it('a connection that is lost during a restart does not lose its result', async () => {
-  const { screen, wires, clock, audit } = await openSimulated(SIZE);
+it('a restart still reports its result after ssh drops and reconnects', async () => {
+  const { screen, fakeSsh, clock, audit } = await openSimulated(TERMINAL_SIZE);
   await screen.press(':', 'rest chain n2', 'enter');
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
   await clock.until(() =>
-    expect(wires.sent.map(({ line }) => line).join()).toMatch(/sudo -n systemctl \S* ?restart -- chainfire/u),
+    expect(fakeSsh.sent.map(({ line }) => line).join()).toMatch(
+      /sudo -n systemctl \S* ?restart -- chainfire/u,
+    ),
   );
-  wires.cut.set('node02', { kind: 'closed', detail: 'connection closed', remedy: '' });
+  fakeSsh.cut.set('node02', { kind: 'closed', detail: 'connection closed', remedy: '' });
   await screen.press('4');
   await screen.until('connection lost');
-  wires.cut.clear();
+  fakeSsh.cut.clear();
   await screen.until('although the ssh connection was lost');
   expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'succeeded' }]);
 });
 
 /** Closes a console after the first step of a rolling restart, and opens another one. */
 const afterInterruption = async () => {
-  const { screen, open, audit, onNode } = await openSimulated(SIZE);
-  const restarted = () => audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []));
+  const { screen, open, audit, onNode } = await openSimulated(TERMINAL_SIZE);
+  const restartedNodes = () => audit().flatMap(({ phase, node }) => (phase === 'intent' ? [node] : []));
   await screen.press('/', 'fiberlb', 'enter', 'g', 'r');
   await screen.until(patternWith('su')`${restartTitle('fiberlb', '3 nodes')}.*${READY_FOR_YES}`);
   await screen.press('ctrl-y');
@@ -111,16 +118,16 @@ const afterInterruption = async () => {
   await screen.press('p');
   await screen.until('paused; node02 next');
   await screen.stop();
-  const next = await open([], SIZE);
+  const next = await open([], TERMINAL_SIZE);
   await next.until(
     patternWith(
       'su',
     )`${ARE_HEALTHY}.*restart fiberlb on 3 nodes was interrupted: node02 and node03 left\. Type :continue rollout`,
   );
-  return { next, restarted, onNode };
+  return { next, restartedNodes, onNode };
 };
 
-it('a continued rollout needs the name if it has become dangerous', async () => {
+it('a continued rollout requires typing the service name if it has become dangerous', async () => {
   const { next, onNode } = await afterInterruption();
   for (const node of ['node01', 'node02']) await onNode(node, 'sudo systemctl stop fiberlb');
   await next.until(/FiberLB is down/u);
@@ -129,10 +136,10 @@ it('a continued rollout needs the name if it has become dangerous', async () => 
 });
 
 it('the next console continues an interrupted rollout with its remaining targets', async () => {
-  const { next, restarted } = await afterInterruption();
+  const { next, restartedNodes } = await afterInterruption();
   await next.press(...palette('continue rollout'));
   await next.until(patternWith('su')`${restartTitle('fiberlb', '2 nodes')}.*${READY_FOR_YES}`);
   await next.press('ctrl-y');
   expect(await next.until(/\d done in/u)).not.toContain('interrupted');
-  expect(restarted()).toEqual(['node01', 'node02', 'node03']);
+  expect(restartedNodes()).toEqual(['node01', 'node02', 'node03']);
 });

@@ -1,4 +1,7 @@
-/** What operators do every day notifies nobody, unless it takes too long, gets worse or repeats. */
+/**
+ * Tests that routine stops, restarts and reboots cause no notification, unless they take too long, get worse or
+ * repeat. The whole program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
@@ -13,7 +16,8 @@ import { openSimulated, simulate } from './harness/simulated.ts';
 
 const UNIT = 'fiberlb.service';
 
-const watch = async () => {
+/** Opens the console. `alerts` returns the texts of its terminal notifications (OSC 9) so far. */
+const openWithAlerts = async () => {
   const simulation = await openSimulated({ columns: 100, rows: 15, config: { notify: { terminal: true } } });
   const alerts = () =>
     simulation.screen
@@ -24,8 +28,8 @@ const watch = async () => {
   return { ...simulation, alerts };
 };
 
-it('is quiet while one server after the other is stopped, and tells of one that stays so', async () => {
-  const { world, clock, screen, alerts } = await watch();
+it('sends no alert for brief stops on one node after another, but alerts for an instance that stays stopped', async () => {
+  const { world, clock, screen, alerts } = await openWithAlerts();
   for (const node of ['node01', 'node02', 'node03']) {
     world.request(node, 'stop', UNIT);
     await clock.advance(25_000);
@@ -38,8 +42,8 @@ it('is quiet while one server after the other is stopped, and tells of one that 
   expect(alerts()).toEqual([downSentence('FiberLB', 'node03', 'stopped')]);
 });
 
-it('tells at once of a stop that gets worse', async () => {
-  const { world, clock, screen, alerts } = await watch();
+it('alerts at once when a second stop loses the quorum', async () => {
+  const { world, clock, screen, alerts } = await openWithAlerts();
   world.request('node03', 'stop', 'chainfire.service');
   await clock.advance(12_000);
   expect(alerts()).toEqual([]);
@@ -48,16 +52,16 @@ it('tells at once of a stop that gets worse', async () => {
   expect(alerts()).toHaveLength(1);
 });
 
-it('lets no stop excuse a node that loses its power', async () => {
-  const { world, clock, alerts } = await watch();
+it('alerts for a node that loses power, even during the grace period of a stopped service', async () => {
+  const { world, clock, alerts } = await openWithAlerts();
   world.request('node01', 'stop', UNIT);
   world.inject({ kind: 'vanish', node: 'node02' });
   await clock.advance(25_000);
   expect(alerts()).toEqual([expect.stringContaining(unreachableNode('node02'))]);
 });
 
-it('gives a node that has shut down cleanly five minutes, and then lets it excuse nothing', async () => {
-  const { world, clock, alerts } = await watch();
+it('alerts for a cleanly shut down node only after five minutes, and then also alerts for other faults', async () => {
+  const { world, clock, alerts } = await openWithAlerts();
   world.reboot('node02');
   await clock.advance(2000);
   world.inject({ kind: 'vanish', node: 'node02' });
@@ -70,8 +74,8 @@ it('gives a node that has shut down cleanly five minutes, and then lets it excus
   expect(alerts()).toHaveLength(2);
 });
 
-it('takes one reboot for none, and four for one lasting fault, which status sees, too', async () => {
-  const { world, clock, screen, alerts, run } = await watch();
+it('ignores one reboot, and reports four reboots as one recurring fault in the console and in status', async () => {
+  const { world, clock, screen, alerts, run } = await openWithAlerts();
   const reboot = async () => {
     world.reboot('node02');
     await clock.advance(60_000);
@@ -86,7 +90,7 @@ it('takes one reboot for none, and four for one lasting fault, which status sees
   expect(await run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringContaining(sentence) });
 });
 
-it('does not count the reboots that a console has requested, but counts those that follow', async () => {
+it('counts reboots as a recurring fault only if the console did not request them', async () => {
   const { world, clock, open, run, audit } = simulate();
   const screen = await open([], { columns: 100, rows: 24 });
   await screen.until(HEALTHY);
@@ -111,7 +115,7 @@ it('does not count the reboots that a console has requested, but counts those th
   ]);
 });
 
-it('counts restarts by hand from the third on, until they end, and not what they take along', async () => {
+it('reports three manual restarts as one recurring fault of that service alone, until they stop', async () => {
   const { world, clock, run, open } = simulate();
   const restart = async () => {
     world.request('node02', 'restart', 'iam.service');
@@ -128,7 +132,7 @@ it('counts restarts by hand from the third on, until they end, and not what they
   await screen.until(HEALTHY, 120_000);
 });
 
-it('forgets the restarts that systemd made, once somebody has fixed the crashes', async () => {
+it('reports a service as healthy after a manual restart has ended its crashes', async () => {
   const { world, clock, run } = simulate();
   for (let crash = 0; crash < 4; crash += 1) {
     world.kill('node02', UNIT, 9);
@@ -139,7 +143,7 @@ it('forgets the restarts that systemd made, once somebody has fixed the crashes'
   expect((await run('status')).stdout).toMatch(HEALTHY);
 });
 
-it('does not count the restarts that an operator makes from the console', async () => {
+it('does not report repeated runs of plasmatop restart as a recurring fault', async () => {
   const { clock, run } = simulate();
   for (let restarts = 0; restarts < 3; restarts += 1) {
     expect(await run('restart', 'fiberlb@node02', '--yes')).toMatchObject({ exitCode: 0 });
@@ -148,7 +152,7 @@ it('does not count the restarts that an operator makes from the console', async 
   expect(JSON.parse((await run('status', '--json')).stdout)).toMatchObject({ verdict: 'ok', causes: [] });
 });
 
-it('names the unit that starts before each restart, and proposes no undo of an earlier change', async () => {
+it('names the unit whose start precedes each recurring restart, and proposes no undo of an unrelated change', async () => {
   const { world, clock, run } = simulate({ hasRoutine: true });
   for (let restarts = 0; restarts < 3; restarts += 1) {
     world.request('node02', 'restart', 'lightningstor.service');
@@ -160,7 +164,7 @@ it('names the unit that starts before each restart, and proposes no undo of an e
   expect(causes).toContainEqual(
     expect.objectContaining({
       services: ['fiberlb'],
-      why: expect.stringContaining('after lightningstor starts'),
+      reason: expect.stringContaining('after lightningstor starts'),
     }),
   );
   expect(JSON.stringify(next)).not.toContain('undo');

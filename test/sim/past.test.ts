@@ -1,14 +1,18 @@
-/** Tests the ways into the past: a recording, the nodes' journals where nobody recorded, and the report of both. */
+/**
+ * Tests the views of past events: replayed recordings, events read from the nodes' journals, and `plasmatop report`.
+ * The whole program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { ARE_HEALTHY, HEALTHY, KILLED, patternWith } from '../helpers/screen-text.ts';
+import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
-const SMALL = { columns: 100, rows: 24 };
+const SMALL_TERMINAL = { columns: 100, rows: 24 };
 
-it('replays a recording step by step without changing anything, and looks back from a live console', async () => {
-  const { start, open, onNode, clock, wires } = simulate();
+it('a recording can be browsed read-only, with plasmatop replay and from a live console', async () => {
+  const { start, open, onNode, clock, fakeSsh } = simulate();
   const recorder = start('record');
   await clock.advance(10_000);
   await onNode('node02', 'sudo systemctl stop iam');
@@ -16,8 +20,8 @@ it('replays a recording step by step without changing anything, and looks back f
   expect(recorder.stdout()).toContain('Recording into');
   await recorder.stop();
 
-  wires.sent.length = 0;
-  const replay = await open(['replay'], SMALL);
+  fakeSsh.sent.length = 0;
+  const replay = await open(['replay'], SMALL_TERMINAL);
   await replay.until(patternWith('su')`PAST 2026-03-02 03:00:\d\d.*${ARE_HEALTHY}`);
   await replay.until(/iam .*stopped/u);
   expect(await replay.press(':', 'how it began', 'enter')).toMatch(/PAUSED.*iam@node02 changed first/su);
@@ -26,23 +30,23 @@ it('replays a recording step by step without changing anything, and looks back f
   expect(await replay.press('>')).not.toMatch(HEALTHY);
   await replay.press('q');
   expect(await clock.resolve(replay.exited)).toBe(0);
-  expect(wires.sent).toEqual([]);
+  expect(fakeSsh.sent).toEqual([]);
 
-  const live = await open([], SMALL);
-  await live.until(/iam .*stopped/u);
-  await live.press(':', 'how it began', 'enter');
-  await live.until(/PAST .*iam@node02 changed first/su);
-  expect(await live.press('r')).toContain(
+  const liveConsole = await open([], SMALL_TERMINAL);
+  await liveConsole.until(/iam .*stopped/u);
+  await liveConsole.press(':', 'how it began', 'enter');
+  await liveConsole.until(/PAST .*iam@node02 changed first/su);
+  expect(await liveConsole.press('r')).toContain(
     'a recording is shown, so nothing can be changed; :now returns to the present',
   );
   await onNode('node02', 'sudo systemctl start iam');
   await clock.advance(3000);
-  const now = await live.press(...palette('now'));
-  expect(now).toMatch(/ live$/mu);
-  expect(now).not.toMatch(/PAST|iam .*stopped/u);
+  const presentScreen = await liveConsole.press(...palette('now'));
+  expect(presentScreen).toMatch(/ live$/mu);
+  expect(presentScreen).not.toMatch(/PAST|iam .*stopped/u);
 });
 
-it('takes from the journals what happened while nobody recorded', async () => {
+it('reads events from the journals for periods without a recording', async () => {
   const { open, run, onNode, clock } = simulate();
   await onNode('node02', 'sudo systemctl kill -s KILL fiberlb');
   await clock.advance(600_000);
@@ -50,21 +54,21 @@ it('takes from the journals what happened while nobody recorded', async () => {
   await clock.advance(60_000);
   const { stdout } = await run('report');
   expect(stdout).toMatch(/^## Times without a recording.*^\| [\d:]+ \| iam@node02 \| stopped \|$/msu);
-  const screen = await open([], SMALL);
+  const screen = await open([], SMALL_TERMINAL);
   await screen.until(/iam .*stopped/u);
   await screen.press('4');
   await screen.until(patternWith('su')`journal: started.*fiberlb@node02 .*journal: failed, ${KILLED}`);
 });
 
 it('reports who stopped a service by hand, and the action that ended the incident', async () => {
-  const { screen, run, onNode, clock } = await openSimulated(SMALL);
+  const { screen, run, onNode, clock } = await openSimulated(SMALL_TERMINAL);
   await onNode('node02', 'sudo -n systemctl stop fiberlb');
   await clock.advance(15_000);
   await run('start', 'fiberlb@node02', '--yes', '--reason', 'ticket <i>4711</i>');
   await screen.until(HEALTHY);
   await screen.stop();
-  const { stdout, ...end } = await run('report', '--since', '1h');
-  expect(end).toEqual({ exitCode: 0, stderr: '' });
+  const { stdout, ...result } = await run('report', '--since', '1h');
+  expect(result).toEqual({ exitCode: 0, stderr: '' });
   expect(stdout).toMatch(
     /^Action on the same node just before: stop fiberlb@node02, by ops with sudo on the node/mu,
   );
@@ -72,7 +76,7 @@ it('reports who stopped a service by hand, and the action that ended the inciden
   expect(stdout).toContain('Resolved after a start: fiberlb on node02');
   expect(stdout).toMatch(/\| start fiberlb@node02 \| ticket \\<i\\>4711\\<\/i\\> \| up in 5 s/u);
   expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 0 });
-  expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: 73 });
+  expect(await run('report', '--out', 'incident.html')).toMatchObject({ exitCode: EXIT.cannotCreate });
 });
 
 it('gives each of several incidents in quick succession its own title and cause', async () => {
@@ -94,7 +98,7 @@ it('gives each of several incidents in quick succession its own title and cause'
   expect(stdout.match(/(?<=^## )\w+(?= is )/gmu)).toEqual(['FiberLB', 'NovaNET', 'FlashDNS']);
   expect(stdout.match(/(?<=^### Cause\n\n)\w+/gmu)).toEqual(['fiberlb', 'novanet', 'flashdns']);
   expect(stdout).not.toContain('other fault');
-  const screen = await open([], SMALL);
+  const screen = await open([], SMALL_TERMINAL);
   await screen.until(/earlier: .*FlashDNS is/u);
   await screen.press(':', 'how it began', 'enter');
   await screen.until(/flashdns@node02 changed first/u);

@@ -1,4 +1,7 @@
-/** Tests the console through the loss of a quorum and its fix. */
+/**
+ * Tests the console through the loss of a quorum and its fix. chainfire needs two of its three members. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import { HEALTHY, LOST_QUORUM, pattern, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
@@ -14,7 +17,7 @@ it('names a lost quorum, and fixes it with one key and one confirmation', async 
   expect(audit()).toContainEqual(expect.objectContaining({ phase: 'intent', node: 'node02' }));
 });
 
-it('says the same in `status`', async () => {
+it('plasmatop status reports a lost quorum, and exits with 2', async () => {
   const { run, onNode } = simulate();
   expect(await run('status')).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(HEALTHY) });
   for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');

@@ -1,4 +1,8 @@
-/** Checks each fact of the document that describes PlasmaCloud against the screen. */
+/**
+ * Checks that the console's detail pages show each fact of the reference document for PlasmaCloud, the built-in
+ * topology. reference-facts.ts lists the facts. The whole program runs against the simulated demo cluster in virtual
+ * time.
+ */
 import { describe, expect, it } from 'vitest';
 import { HEALTHY, LOST_QUORUM } from '../helpers/screen-text.ts';
 import { openSimulated, type Screen } from './harness/simulated.ts';
@@ -13,10 +17,10 @@ import {
 } from './reference-facts.ts';
 
 /** Every page fits a terminal of this height. */
-const TALL = { columns: 80, rows: 130 };
+const TALL_TERMINAL = { columns: 80, rows: 130 };
 
 /** A text without its layout: the words, with single spaces between them. */
-const words = (...parts: readonly (string | undefined)[]): string =>
+const normalizedText = (...parts: readonly (string | undefined)[]): string =>
   parts
     .join(' ')
     .split(/[\s·]+/u)
@@ -30,37 +34,40 @@ const sectionsOf = (screen: string): Readonly<Record<string, string>> => {
     .split(/^ (?=\S)/mu)
     .slice(1)
     .map((section) => section.split('\n'));
-  return Object.fromEntries(sections.map(([title, ...lines]) => [words(title), words(...lines)]));
+  return Object.fromEntries(
+    sections.map(([title, ...lines]) => [normalizedText(title), normalizedText(...lines)]),
+  );
 };
 
 /** Moves the cursor from the first row to the row with this text, and returns the sections of that row's page. */
 const pageOf = async (screen: Screen, rowText: string) => {
-  const isThere = () =>
+  const isRowSelected = () =>
     screen
       .text()
       .split('\n')
       .some((line) => line.includes('❯') && line.includes(rowText));
   await screen.press('g', 'k');
-  for (let row = 0; row < 20 && !isThere(); row += 1) await screen.press('j');
+  for (let row = 0; row < 20 && !isRowSelected(); row += 1) await screen.press('j');
   const page = await screen.press('enter');
   await screen.press('esc');
   await screen.until('❯');
   return sectionsOf(page);
 };
 
+/** A label with its values, or an empty string if there are no values. */
 const field = (label: string, ...values: readonly (string | undefined)[]): string =>
-  words(...values) && words(label, ...values);
+  normalizedText(...values) && normalizedText(label, ...values);
 
 const dependenciesText = ({ title, requires = [], wants = [], after }: ServiceFacts): string => {
   const name = title.toLowerCase();
   const dependants = SERVICES.flatMap((other) =>
-    (['requires', 'wants'] as const).flatMap((by) =>
-      other[by]?.includes(name)
-        ? `● ${other.title.toLowerCase()} (${by === 'wants' ? 'Wants' : 'Requires'}=)`
+    (['requires', 'wants'] as const).flatMap((relation) =>
+      other[relation]?.includes(name)
+        ? `● ${other.title.toLowerCase()} (${relation === 'wants' ? 'Wants' : 'Requires'}=)`
         : [],
     ),
   );
-  return words(
+  return normalizedText(
     field(
       'depends on',
       ...requires.map((one) => `● ${one} (Requires=)`),
@@ -72,7 +79,7 @@ const dependenciesText = ({ title, requires = [], wants = [], after }: ServiceFa
 };
 
 const aboutText = (facts: ServiceFacts): string =>
-  words(
+  normalizedText(
     facts.purpose,
     facts.critical === undefined ? '' : `critical yes: ${facts.critical}`,
     `unit ${facts.title.toLowerCase()}.service, type ${facts.type}`,
@@ -89,9 +96,9 @@ const failureText = (facts: ServiceFacts, failure: 'one node' | 'quorum' | 'ever
     facts.hasDerivedImpact ? '✗ New VMs fail (derived from the request flow)' : '',
   ];
   const mitigations = facts.mitigations.map((keyword) => MITIGATIONS[keyword]);
-  return words(
+  return normalizedText(
     failure === (facts.isImpactPerNode ? 'one node' : 'everywhere')
-      ? words(...rows)
+      ? normalizedText(...rows)
           .replaceAll('✗', 'lost')
           .replaceAll('⚠', 'degraded')
           .replaceAll('✓', 'works')
@@ -103,7 +110,7 @@ const failureText = (facts: ServiceFacts, failure: 'one node' | 'quorum' | 'ever
 const flowText = ({ title }: ServiceFacts): string => {
   const arriving = FLOW.filter(({ to }) => to === title);
   const leaving = FLOW.filter(({ from }) => from === title);
-  return words(
+  return normalizedText(
     field('role', ...arriving.map(({ role }) => role)),
     field('comes from', ...arriving.map(({ from, text, role }) => role && `${from}: ${text}`)),
     field('called by', ...arriving.map(({ from, text, role }) => (role ? '' : `${from}: ${text}`))),
@@ -115,44 +122,50 @@ const flowText = ({ title }: ServiceFacts): string => {
 /** The whole text of each section that the document determines. It is empty if the section must be absent. */
 const expectedSections = (facts: ServiceFacts): Readonly<Record<string, string>> => ({
   Dependencies: dependenciesText(facts),
-  [facts.endpoints.length === 1 ? 'Health check' : 'Health checks']: words(
-    ...facts.endpoints.map(([request, ...response]) => words('request', request, 'expects', ...response)),
+  [facts.endpoints.length === 1 ? 'Health check' : 'Health checks']: normalizedText(
+    ...facts.endpoints.map(([request, ...response]) =>
+      normalizedText('request', request, 'expects', ...response),
+    ),
   ),
   [`When ${facts.title} fails on one node`]: failureText(facts, 'one node'),
   [`When ${facts.title} loses a member but keeps its quorum`]: failureText(facts, 'quorum'),
   [`When ${facts.title} fails everywhere`]: failureText(facts, 'everywhere'),
   'In a create-VM request': flowText(facts),
   [`About ${facts.title}`]: aboutText(facts),
-  'Documented unit file': words(facts.unitFile),
+  'Documented unit file': normalizedText(facts.unitFile),
 });
 
 describe('the screen shows the documented facts', () => {
   it.each(SERVICES)('of $title', async (facts) => {
-    const { screen } = await openSimulated(TALL);
+    const { screen } = await openSimulated(TALL_TERMINAL);
     const sections = await pageOf(screen, facts.title.toLowerCase());
     const expected = expectedSections(facts);
-    const shown = Object.fromEntries(Object.keys(expected).map((title) => [title, sections[title] ?? '']));
-    expect(shown).toEqual(expected);
+    const displayed = Object.fromEntries(
+      Object.keys(expected).map((title) => [title, sections[title] ?? '']),
+    );
+    expect(displayed).toEqual(expected);
     const level = LEVELS.find(({ number }) => number === facts.level);
     expect(sections[`${facts.title} ● ok`]).toContain(
       `name ${facts.longName} level ${facts.level} ${level?.title}`,
     );
   });
 
-  it('of the levels', async () => {
-    const { screen } = await openSimulated(TALL);
+  it('of each service level', async () => {
+    const { screen } = await openSimulated(TALL_TERMINAL);
     for (const { number, title, description } of LEVELS) {
       const sections = await pageOf(screen, `Level ${number}`);
       expect(sections[`Level ${number}: ${title} ● ok`]).toBe(description);
     }
   });
 
-  it('of the boot', async () => {
-    const { screen } = await openSimulated(TALL);
+  it('of the boot order and the join unit', async () => {
+    const { screen } = await openSimulated(TALL_TERMINAL);
     await screen.press('2');
-    expect((await pageOf(screen, 'node01'))['Boot order']).toBe(words(...BOOT_ORDER.flat()));
+    expect((await pageOf(screen, 'node01'))['Boot order']).toBe(normalizedText(...BOOT_ORDER.flat()));
     await screen.press('5', 'enter');
-    expect((await pageOf(screen, 'chainfire-cluster-join'))['Documented unit file']).toBe(words(JOIN_UNIT));
+    expect((await pageOf(screen, 'chainfire-cluster-join'))['Documented unit file']).toBe(
+      normalizedText(JOIN_UNIT),
+    );
   });
 });
 
@@ -168,7 +181,7 @@ it.each([
   }
 });
 
-it('marks a loss as derived in the impact view only if no documented row states it', async () => {
+it('the impact view labels a lost capability "derived" only if the reference document does not state the loss', async () => {
   const { screen, onNode } = await openSimulated();
   for (const node of ['node01', 'node02', 'node03']) await onNode(node, 'sudo systemctl stop novanet');
   await screen.press(':', 'impact', 'enter');
@@ -176,7 +189,7 @@ it('marks a loss as derived in the impact view only if no documented row states 
   expect(text).toMatch(/New networks +lost +NovaNET: down on all 3 nodes {2}/u);
 });
 
-it('shows the total cluster failure: level 3 has lost its configuration, and requests fail', async () => {
+it('a lost chainfire quorum shows "configuration lost" on all application services, and failing requests', async () => {
   const { screen, onNode, run } = await openSimulated({ hasRoutine: true, columns: 80, rows: 24 });
   for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop chainfire');
   const text = await screen.until(LOST_QUORUM);

@@ -1,4 +1,7 @@
-/** Changes the configuration of a running console. A valid one is applied, and an invalid one is reported. */
+/**
+ * Changes the configuration of a running console. A valid one is applied, and an invalid one is reported. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import {
   ARE_HEALTHY,
@@ -10,12 +13,12 @@ import {
 } from '../helpers/screen-text.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
-const SMALL = { columns: 100, rows: 24 };
-const FIBERLB_ON_NODE02 = ['/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down'];
-const MISTAKES = { adress: 5, readOny: true };
+const SMALL_TERMINAL = { columns: 100, rows: 24 };
+const KEYS_TO_FIBERLB_ON_NODE02 = ['/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down'];
+const MISSPELT_SETTINGS = { adress: 5, readOny: true };
 
-it('adds a node and keeps the cursor and the data of the others, and changes keys', async () => {
-  const { screen, configure } = await openSimulated(SMALL);
+it('a configuration reload adds a node without losing the cursor or existing data, and applies new key bindings', async () => {
+  const { screen, configure } = await openSimulated(SMALL_TERMINAL);
   await screen.press('down', 'down', 'down');
   const nodes = [1, 2, 3, 4].map((number) => ({ name: `node0${number}`, address: '127.0.0.1' }));
   configure({ nodes });
@@ -27,9 +30,9 @@ it('adds a node and keeps the cursor and the data of the others, and changes key
   expect(await screen.press('H')).toContain('HELP');
 });
 
-it('keeps the old configuration, and lists each mistake of the new one until it is corrected', async () => {
-  const { screen, configure } = await openSimulated(SMALL);
-  configure(MISTAKES);
+it('an invalid configuration is not applied, and its errors are listed until they are corrected', async () => {
+  const { screen, configure } = await openSimulated(SMALL_TERMINAL);
+  configure(MISSPELT_SETTINGS);
   expect(await screen.until(/old configuration kept: plasmatop.yaml:\d+: adress: unknown key/u)).toMatch(
     HEALTHY,
   );
@@ -41,9 +44,9 @@ it('keeps the old configuration, and lists each mistake of the new one until it 
   expect(await screen.until('STAGING')).not.toContain('old configuration');
 });
 
-it('forbids actions at once, even the one in the open dialog; a new name waits for a running action', async () => {
-  const { screen, configure, clock, audit, wires } = await openSimulated(SMALL);
-  await screen.press(...FIBERLB_ON_NODE02, 'r');
+it('a reload applies readOnly at once, even to an open confirmation, but renames the cluster only after a running action', async () => {
+  const { screen, configure, clock, audit, fakeSsh } = await openSimulated(SMALL_TERMINAL);
+  await screen.press(...KEYS_TO_FIBERLB_ON_NODE02, 'r');
   await screen.until(READY_FOR_YES);
   configure({ readOnly: true });
   await screen.until(/READ-ONLY.*takes effect when the confirmation is answered/su);
@@ -51,7 +54,7 @@ it('forbids actions at once, even the one in the open dialog; a new name waits f
   await screen.until('read-only: nothing can be changed from here');
   expect(await screen.press('n')).toContain('READ-ONLY');
   expect(audit()).toEqual([]);
-  expect(wires.sent.filter(({ line }) => /sudo -n systemctl .*restart -- fiberlb/u.test(line))).toEqual([]);
+  expect(fakeSsh.sent.filter(({ line }) => /sudo -n systemctl .*restart -- fiberlb/u.test(line))).toEqual([]);
 
   configure({});
   await clock.until(() => expect(screen.text()).not.toContain('READ-ONLY'));
@@ -66,7 +69,7 @@ it('forbids actions at once, even the one in the open dialog; a new name waits f
 it('shows nothing from systemd while ssh is turned off', async () => {
   const { screen, configure, onNode } = await openSimulated({ columns: 100, rows: 40 });
   await onNode('node02', 'sudo systemctl stop fiberlb');
-  await screen.press(...FIBERLB_ON_NODE02, 'enter');
+  await screen.press(...KEYS_TO_FIBERLB_ON_NODE02, 'enter');
   await screen.until(/fiberlb on node02.*Unit\n.*inactive/su);
   configure({ ssh: { enabled: false } });
   const page = await screen.until(/fiberlb on node02 +✖ down.*refused.*No ssh to this node/su);
@@ -75,23 +78,23 @@ it('shows nothing from systemd while ssh is turned off', async () => {
   await screen.until(downOn('FiberLB', 'node02', 'stopped'));
 });
 
-it('applies or reports a change without a terminal as well', async () => {
+it('configuration changes are also applied or rejected when the console runs without a terminal', async () => {
   const { start, configure, clock } = simulate();
   const { stdout } = start();
-  const printed = (text: RegExp) => clock.until(() => expect(stdout()).toMatch(text));
-  await printed(HEALTHY);
-  configure(MISTAKES);
-  await printed(/configuration {2}old configuration kept: \S+:\d+: adress: unknown key/u);
+  const untilPrinted = (text: RegExp) => clock.until(() => expect(stdout()).toMatch(text));
+  await untilPrinted(HEALTHY);
+  configure(MISSPELT_SETTINGS);
+  await untilPrinted(/configuration {2}old configuration kept: \S+:\d+: adress: unknown key/u);
   configure({});
-  await printed(/configuration {2}the error in the file is fixed/u);
+  await untilPrinted(/configuration {2}the error in the file is fixed/u);
   expect(stdout()).not.toContain('now in effect');
   configure({ banner: 'STAGING' });
-  await printed(/configuration {2}the new configuration is now in effect/u);
+  await untilPrinted(/configuration {2}the new configuration is now in effect/u);
 });
 
-it('watches a unit from the list of all units once a key asks for its restart', async () => {
+it('the restart key on an unwatched unit in the units view adds it as a service and opens its confirmation', async () => {
   const nodes = [1, 2].map((number) => ({ name: `node0${number}`, services: ['chainfire'] }));
-  const screen = await simulate({ config: { nodes } }).open([], SMALL);
+  const screen = await simulate({ config: { nodes } }).open([], SMALL_TERMINAL);
   await screen.press('3', '/', 'fiberlb node02', 'enter');
   await screen.until(/❯.*fiberlb/u);
   await screen.press('r');

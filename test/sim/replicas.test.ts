@@ -8,10 +8,13 @@ import { simulate } from './harness/simulated.ts';
 
 /** With this delay of each ssh command, all checks have been polled twice before systemd answers. */
 const SSH_DELAY_MS = 400;
-const LOST = { kind: 'timeout', detail: 'no answer' } as const;
+const TIMEOUT_FAILURE = { kind: 'timeout', detail: 'no answer' } as const;
 
-/** `isLost` selects the polls of the primary, counted from 1, that get no answer. */
-const statusOf = async (recording: string, isLost = (_poll: number) => false) => {
+/**
+ * Runs `status` on recorded Patroni responses: "three" is a healthy cluster, and in "unfed" the replicas receive no
+ * data. `isLost` selects the polls of the primary, counted from 1, that time out.
+ */
+const runStatus = async (recording: string, isLost = (_poll: number) => false) => {
   const { clock, network, directory, configure, run } = simulate();
   const { quorum, checks } = known('patroni');
   const services = [{ name: 'db', unit: 'iam.service', quorum, checks: checks.slice(0, 1) }];
@@ -25,7 +28,7 @@ const statusOf = async (recording: string, isLost = (_poll: number) => false) =>
       const result = { ...(await recordedResult(spec, `patroni-${recording}-${role}`)), atMs: clock.now() };
       if (role === 'primary') polls += 1;
       if (role === 'replica' || !isLost(polls)) return result;
-      return { ok: false, atMs: result.atMs, phases: result.phases, failure: LOST };
+      return { ok: false, atMs: result.atMs, phases: result.phases, failure: TIMEOUT_FAILURE };
     },
     close: async () => {},
   });
@@ -34,9 +37,9 @@ const statusOf = async (recording: string, isLost = (_poll: number) => false) =>
     const connections = createSshPool(options);
     for (const connection of options.nodes.flatMap(({ name }) => connections.connection(name) ?? [])) {
       const { runLine } = connection;
-      vi.spyOn(connection, 'runLine').mockImplementation(async (...given) => {
+      vi.spyOn(connection, 'runLine').mockImplementation(async (...args) => {
         await pause(SSH_DELAY_MS, new AbortController().signal);
-        return runLine(...given);
+        return runLine(...args);
       });
     }
     return connections;
@@ -47,25 +50,25 @@ const statusOf = async (recording: string, isLost = (_poll: number) => false) =>
 it.each(['unfed', 'unfed-idle'])(
   'finds disconnected replicas although ssh is slower than the checks: %s',
   async (recording) => {
-    const { stdout, exitCode } = await statusOf(recording);
+    const { stdout, exitCode } = await runStatus(recording);
     expect(stdout).toContain('replica lacks writes of node03');
     expect(exitCode).toBe(1);
   },
 );
 
-it.each([2, 3])('finds disconnected replicas although poll %i of the primary is lost', async (lost) => {
-  const { stdout, exitCode } = await statusOf('unfed', (poll) => poll === lost);
+it.each([2, 3])('finds disconnected replicas although poll %i of the primary is lost', async (lostPoll) => {
+  const { stdout, exitCode } = await runStatus('unfed', (poll) => poll === lostPoll);
   expect(stdout).toContain('replica lacks writes of node03');
   expect(exitCode).toBe(1);
 });
 
 it('finds a primary that stops answering after its first poll', async () => {
-  const { stdout, exitCode } = await statusOf('three', (poll) => poll > 1);
+  const { stdout, exitCode } = await runStatus('three', (poll) => poll > 1);
   expect(stdout).toContain('db is down on node03: timeout');
   expect(exitCode).toBe(1);
 });
 
-it('is healthy while the replicas stream', async () => {
-  expect(await statusOf('three')).toMatchObject({ exitCode: 0 });
-  expect(await statusOf('three', (poll) => poll === 2)).toMatchObject({ exitCode: 0 });
+it('status exits with 0 while the replicas stream', async () => {
+  expect(await runStatus('three')).toMatchObject({ exitCode: 0 });
+  expect(await runStatus('three', (poll) => poll === 2)).toMatchObject({ exitCode: 0 });
 });

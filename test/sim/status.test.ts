@@ -1,4 +1,7 @@
-/** Tests what `plasmatop status` says of the demo's scenarios, and of faults on the way to the nodes. */
+/**
+ * Tests the output of `plasmatop status` for the demo's scenarios and for network faults. It exits with 0 (ok), 1
+ * (degraded), 2 (down) or 3 (unknown). The whole program runs against the simulated demo cluster in virtual time.
+ */
 import { execFileSync } from 'node:child_process';
 import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,19 +20,19 @@ import {
 } from '../helpers/screen-text.ts';
 import { type Simulation, simulate } from './harness/simulated.ts';
 
-const judge = schemaJudge('status');
+const schemaErrors = schemaJudge('status');
 
 /** The output of `status --json`. It must match the published schema. */
-const jsonOf = async ({ run }: Simulation) => {
+const statusJsonOf = async ({ run }: Simulation) => {
   const json = JSON.parse((await run('status', '--json')).stdout);
-  expect(judge(json)).toEqual([]);
+  expect(schemaErrors(json)).toEqual([]);
   return json;
 };
 
 it('describes a healthy cluster in JSON', async () => {
-  const json = await jsonOf(simulate());
+  const json = await statusJsonOf(simulate());
   expect(json).toMatchObject({ schema: 1, cluster: 'demo', verdict: 'ok', counts: { ok: 27, down: 0 } });
-  expect(judge({ ...json, verdict: 'fine' })).not.toEqual([]);
+  expect(schemaErrors({ ...json, verdict: 'fine' })).not.toEqual([]);
 });
 
 it.each<[ScenarioName, number, number, RegExp]>([
@@ -51,7 +54,7 @@ it.each<[ScenarioName, number, number, RegExp]>([
       'su',
     )`FlareDB has not joined on node03.*${CAUSE_LABEL} {2}flaredb-cluster-join on node03 · .*join refused by leader.*flaredb@node03 +degraded +not joined`,
   ],
-])('explains %s after %d s, and exits with %d', async (scenario, seconds, exitCode, text) => {
+])('diagnoses the scenario %s after %d s, and exits with %d', async (scenario, seconds, exitCode, text) => {
   const simulation = simulate({ scenario });
   await simulation.clock.advance(seconds * 1000);
   expect(await simulation.run('status')).toMatchObject({ stdout: expect.stringMatching(text), exitCode });
@@ -65,25 +68,29 @@ it('prints commands that reach the same cluster when they are pasted into a shel
   await onNode('node02', 'sudo systemctl stop fiberlb');
   await clock.advance(20_000);
   const flags = ['--config', "ops' cluster.yaml", '--nodes', 'node0[1-3]'];
-  const pasted = (line: string): string[] =>
+  const argsParsedByShell = (line: string): string[] =>
     execFileSync('sh', ['-c', `plasmatop() { printf '%s\\n' "$@"; }; ${line}`], { encoding: 'utf8' })
       .trimEnd()
       .split('\n');
 
   const { command } = JSON.parse((await run('status', '--json', ...flags)).stdout).next[0];
-  expect(pasted(command)).toEqual([...flags, 'restart', 'fiberlb@node02']);
+  expect(argsParsedByShell(command)).toEqual([...flags, 'restart', 'fiberlb@node02']);
   expect((await run('status', ...flags)).stdout).toContain(` ${command}`);
   const remedy = /plasmatop .*logs.*/u.exec((await run('doctor', ...flags)).stdout)?.[0] ?? '';
-  expect(pasted(remedy)).toEqual([...flags, 'logs', 'fiberlb@node02']);
+  expect(argsParsedByShell(remedy)).toEqual([...flags, 'logs', 'fiberlb@node02']);
   const { stderr } = await run('stop', 'iam-initial-setup@node01', ...flags);
-  expect(pasted(stderr.split('again: ')[1] ?? '')).toEqual([...flags, 'restart', 'iam-initial-setup@node01']);
+  expect(argsParsedByShell(stderr.split('again: ')[1] ?? '')).toEqual([
+    ...flags,
+    'restart',
+    'iam-initial-setup@node01',
+  ]);
 
-  expect(await run(...pasted(remedy))).toMatchObject({ exitCode: 0 });
-  expect(await run(...pasted(command), '--yes')).toMatchObject({ exitCode: 0 });
+  expect(await run(...argsParsedByShell(remedy))).toMatchObject({ exitCode: 0 });
+  expect(await run(...argsParsedByShell(command), '--yes')).toMatchObject({ exitCode: 0 });
   expect(await run('status', ...flags)).toMatchObject({ exitCode: 0 });
 });
 
-it('gives one cause for the units that stay down after a stop and a start of what they need', async () => {
+it('reports one cause for all units that stay stopped after their dependency was stopped and started', async () => {
   const { run, onNode, clock } = simulate();
   await onNode('node02', 'sudo systemctl stop chainfire; sudo systemctl start chainfire');
   await clock.advance(20_000);
@@ -93,7 +100,7 @@ it('gives one cause for the units that stay down after a stop and a start of wha
   expect(exitCode).toBe(1);
 });
 
-it('gives one cause for a node that answers ssh but no check, and blames this host if all do so', async () => {
+it('reports a network fault for a node that responds only to ssh, and a local fault if all nodes do', async () => {
   const simulation = simulate();
   const { world, run } = simulation;
   const endpoint = world.endpoint.bind(world);
@@ -105,8 +112,8 @@ it('gives one cause for a node that answers ssh but no check, and blames this ho
     exitCode: 1,
     stdout: expect.stringMatching(/node02 answers ssh, but none of its 10 checks.*<- node02: ssh answers/su),
   });
-  expect(await jsonOf(simulation)).toMatchObject({
-    causes: [{ kind: 'path', subjects: ['node02'], explains: { length: 9 } }],
+  expect(await statusJsonOf(simulation)).toMatchObject({
+    causes: [{ kind: 'checks-timing-out', subjects: ['node02'], explains: { length: 9 } }],
     counts: { ok: 18, unknown: 0 },
     next: { 0: { message: 'measure the link to node02: ping, mtr' } },
   });
@@ -119,7 +126,7 @@ it('gives one cause for a node that answers ssh but no check, and blames this ho
   });
 });
 
-it('calls nothing down if all ports refuse while the units are active', async () => {
+it('reports nothing as down if all ports refuse connections while the units are active', async () => {
   const { world, run } = simulate();
   vi.spyOn(world, 'endpoint').mockReturnValue({ kind: 'closed' });
   const { stdout, exitCode } = await run('status');
@@ -128,34 +135,34 @@ it('calls nothing down if all ports refuse while the units are active', async ()
   expect(exitCode).toBe(3);
 });
 
-it('is ok behind a dead jump host, and shows the failure of ssh', async () => {
-  const { world, wires, run } = simulate();
+it('exits with 0 and reports the ssh failure when only the jump host is down', async () => {
+  const { world, fakeSsh, run } = simulate();
   for (const { name } of world.nodes())
-    wires.cut.set(name, { kind: 'refused', detail: 'connection refused', remedy: '', atJump: true });
+    fakeSsh.cut.set(name, { kind: 'refused', detail: 'connection refused', remedy: '', atJump: true });
   const { stdout, exitCode } = await run('status');
   expect(stdout).toMatch(HEALTHY);
   expect(stdout).toContain('ssh to all 3 nodes fails · connection refused at the jump host');
   expect(exitCode).toBe(0);
 });
 
-it('fails a slow check after its own timeout, and only that one', async () => {
+it('a per-service timeout fails only the slow check of that service', async () => {
   const simulation = simulate({ scenario: 'slow' });
-  const failing = async (): Promise<readonly unknown[]> =>
-    (await jsonOf(simulation)).instances
+  const failingChecks = async (): Promise<readonly unknown[]> =>
+    (await statusJsonOf(simulation)).instances
       .flatMap(({ checks }: { checks: unknown[] }) => checks)
       .filter(({ verdict }: { verdict: string }) => verdict === 'failing');
   await simulation.clock.advance(10_000);
-  expect(await failing()).toEqual([]);
+  expect(await failingChecks()).toEqual([]);
   simulation.configure({ services: { flaredb: { timeout: '400ms' } } });
-  expect(await failing()).toMatchObject([
+  expect(await failingChecks()).toMatchObject([
     { id: expect.stringMatching(/^flaredb@node02/u), reason: 'timeout' },
   ]);
 });
 
-it('gives the chain from slow requests, through each service, to the limit', async () => {
+it('reports the causal chain from slow requests through each service to a CPU quota', async () => {
   const simulation = simulate({ scenario: 'slow' });
   await simulation.clock.advance(40_000);
-  expect((await jsonOf(simulation)).causes).toMatchObject([
+  expect((await statusJsonOf(simulation)).causes).toMatchObject([
     {
       kind: 'cpu-limit',
       chain: [

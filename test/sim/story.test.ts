@@ -1,4 +1,8 @@
-/** Tests that the header tells one story while things move, and gives it up for a fault that is no part of it. */
+/**
+ * Tests the progress banner, which keeps the headline stable during a boot or an action, and yields to an unrelated
+ * fault. The header has 2 rows when healthy and 6 otherwise. `watchHeader` records headlines without their numbers.
+ * The whole program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import {
   CAUSE_LABEL,
@@ -14,53 +18,53 @@ import { sayYes, selectOnNode02 } from './act/helpers.ts';
 import { watchHeader, withoutNumbers } from './harness/headers.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
-const SMALL = { columns: 80, rows: 24 };
+const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
-it('tells a first boot on a busy host in one sentence', async () => {
-  const simulation = await openSimulated({ ...SMALL, scenario: 'first-boot' });
-  const seen = await watchHeader(simulation, { seconds: 120, until: HEALTHY, lagMs: 2000 });
-  expect(seen.heights).toEqual([2, 6, 2]);
-  expect(seen.sentences.slice(-2)).toEqual([
+it('the header shows a stable progress banner during a first boot, even on a busy host', async () => {
+  const simulation = await openSimulated({ ...SMALL_TERMINAL, scenario: 'first-boot' });
+  const duringBoot = await watchHeader(simulation, { seconds: 120, until: HEALTHY, lagMs: 2000 });
+  expect(duringBoot.heights).toEqual([2, 6, 2]);
+  expect(duringBoot.sentences.slice(-2)).toEqual([
     'Booting nodes: of steps done, about : left.',
     withoutNumbers(healthySentence(9, 3)),
   ]);
-  expect(seen.sentences.length).toBeLessThanOrEqual(4);
+  expect(duringBoot.sentences.length).toBeLessThanOrEqual(4);
 });
 
-it('gives up the story of a boot for a node that loses its power', async () => {
-  const { screen, world } = await openSimulated({ ...SMALL, scenario: 'first-boot' });
+it('the boot progress banner is replaced by the fault when a node loses power', async () => {
+  const { screen, world } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'first-boot' });
   await screen.until(/Booting 3 nodes: \d\d of/u);
   world.inject({ kind: 'vanish', node: 'node02' });
   await screen.until(patternWith('mu')`^ [✖◐] .*\n.*\n +${CAUSE_LABEL} +node02`, 30_000);
 });
 
-it('keeps its next step in a crash loop, and tells the fix in one sentence', async () => {
+it('the header keeps the same next step during a crash loop, and shows a stable progress banner during the fix', async () => {
   const simulation = await openSimulated({
-    ...SMALL,
+    ...SMALL_TERMINAL,
     scenario: 'quorum-loss',
     change: { restartSecMs: undefined },
   });
   const { screen } = simulation;
   await screen.until(patternWith('su')`${LOST_QUORUM}.*node02, node03.*cannot lock`);
-  const loop = await watchHeader(simulation, { seconds: 32 });
-  expect([...new Set(loop.firstSteps.map((step) => step.replace(/ \(about.*/u, '')))]).toEqual([
+  const duringCrashLoop = await watchHeader(simulation, { seconds: 32 });
+  expect([...new Set(duringCrashLoop.firstSteps.map((step) => step.replace(/ \(about.*/u, '')))]).toEqual([
     restartStep('chainfire', 'node02'),
   ]);
-  expect(loop.texts.filter((text) => !/node02, node03.*cannot lock/su.test(text))).toEqual([]);
+  expect(duringCrashLoop.texts.filter((text) => !/node02, node03.*cannot lock/su.test(text))).toEqual([]);
   await screen.press('F');
   await sayYes(screen);
-  const fix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });
-  expect(fix.sentences).toEqual([
+  const duringFix = await watchHeader(simulation, { seconds: 180, until: HEALTHY });
+  expect(duringFix.sentences).toEqual([
     "Fixing Chainfire's quorum: of done, : of about :.",
     "Fixing Chainfire's quorum: of done, : (expected :).",
     withoutNumbers(healthySentence(9, 3)),
   ]);
-  expect(fix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);
-  expect([...loop.heights, ...fix.heights]).toEqual([6, 6, 2]);
+  expect(duringFix.texts.filter((text) => /F fix|cause/u.test(text))).toEqual([]);
+  expect([...duringCrashLoop.heights, ...duringFix.heights]).toEqual([6, 6, 2]);
 });
 
-it('does not hide a fault on another node behind its own restart', async () => {
-  const { screen, world } = await openSimulated(SMALL);
+it('the progress banner of a restart does not hide a fault on another node', async () => {
+  const { screen, world } = await openSimulated(SMALL_TERMINAL);
   await selectOnNode02(screen, 'chainfire');
   await screen.press('r');
   await sayYes(screen);
@@ -69,8 +73,8 @@ it('does not hide a fault on another node behind its own restart', async () => {
   await screen.until(`✖ ${lostQuorum('Chainfire')}`, 5000);
 });
 
-it('does not hide a second lost node behind a fix', async () => {
-  const { screen, world } = await openSimulated({ ...SMALL, nodes: 5 });
+it('the progress banner of a fix does not hide the loss of a second node', async () => {
+  const { screen, world } = await openSimulated({ ...SMALL_TERMINAL, nodes: 5 });
   world.inject({ kind: 'vanish', node: 'node05' });
   world.request('node01', 'stop', 'k8shost.service');
   await screen.until(patternWith('su')`${CAUSE_LABEL} +node05.*F fix`);
@@ -81,10 +85,10 @@ it('does not hide a second lost node behind a fix', async () => {
   expect(await screen.until(pattern`${CAUSE_LABEL} +node04, node05`)).toMatch(/◌ fix the cluster/u);
 });
 
-it('has the cursor on a failed step in the tree, and reruns it from there', async () => {
+it('the tree opens with the cursor on a failed boot step, and r reruns the step', async () => {
   const simulation = simulate({ scenario: 'join-failure' });
   await simulation.clock.advance(200_000);
-  const screen = await simulation.open([], SMALL);
+  const screen = await simulation.open([], SMALL_TERMINAL);
   const row = /flaredb .*\n❯ +└─+ cluster-join ✖ on node03: join refused by leader/u;
   await screen.until(row);
   expect(await screen.press('g', 'n')).toMatch(row);

@@ -1,23 +1,30 @@
-/** Tests the whole program with real traffic: requests that fail while every unit runs, and actions that they judge. */
+/**
+ * Tests the monitoring of user requests: requests that fail while every unit runs, and their effect on the outcome of
+ * actions. The whole program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { simulate } from './harness/simulated.ts';
 
-const FAILING = /\d+ % of requests fail since \d\d:\d\d: \/api\/v1\/vms returns 502 \(FiberLB on node02\)/u;
+const FAILING_REQUESTS_HEADLINE =
+  /\d+ % of requests fail since \d\d:\d\d: \/api\/v1\/vms returns 502 \(FiberLB on node02\)/u;
 
-it('shows the rate of requests while all is well', async () => {
+it('shows the request rate and error rate of a healthy cluster', async () => {
   const screen = await simulate({ hasRoutine: true }).open();
   await screen.until(HEALTHY);
   await screen.until(/REQ\/S.* ERRORS[\s\S]*fiberlb .* \d\d .* 0 %/u);
 });
 
-it('measures the failing requests, also in `status`, and sees them succeed after a restart', async () => {
+it('reports failing requests in the console and in status, and their recovery after a restart', async () => {
   const cluster = simulate({ scenario: 'failing-requests' });
   const screen = await cluster.open();
-  await screen.until(FAILING);
+  await screen.until(FAILING_REQUESTS_HEADLINE);
   expect(await screen.until('the pool is exhausted')).not.toContain('No cause found');
-  expect(await cluster.run('status')).toMatchObject({ exitCode: 1, stdout: expect.stringMatching(FAILING) });
+  expect(await cluster.run('status')).toMatchObject({
+    exitCode: 1,
+    stdout: expect.stringMatching(FAILING_REQUESTS_HEADLINE),
+  });
   await screen.press(...palette('restart fiberlb@node02'));
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
@@ -25,7 +32,7 @@ it('measures the failing requests, also in `status`, and sees them succeed after
   await screen.until(HEALTHY);
 });
 
-it('shows the instance whose requests fail as degraded to `r`, `:copy`, `status` and the report', async () => {
+it('the restart key, :copy, status and report all treat an instance with failing requests as degraded', async () => {
   const cluster = simulate({ scenario: 'failing-requests' });
   const screen = await cluster.open();
   await screen.until(/❯.*fiberlb.*degraded/u);
@@ -47,7 +54,7 @@ it('shows the instance whose requests fail as degraded to `r`, `:copy`, `status`
 it('stops a rollout when requests begin to fail after its first step', async () => {
   const cluster = simulate({ hasRoutine: true });
   const { world } = cluster;
-  cluster.wires.intercept = ({ node, line }) => {
+  cluster.fakeSsh.intercept = ({ node, line }) => {
     const fault = { node, unit: 'none.service', path: '/api/v1/vms', sinceMs: world.nowMs };
     if (line.includes('systemctl restart')) world.inject({ kind: 'bad-gateway', ...fault });
     return undefined;

@@ -1,16 +1,20 @@
-/** The units view in a cluster, and as the home view of one host. */
+/**
+ * Tests the units view (key 3), which lists all systemd units, including unwatched units outside the topology. It is
+ * the home view on a single host. The whole program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import { palette } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { plain, sayYes, untilUnit } from './act/helpers.ts';
+import { HANGING_COMMAND } from './harness/links.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
-const SMALL = { columns: 80, rows: 24 };
-const UNWATCHED = 'systemd-networkd-wait-online';
-const isList = ({ line }: { readonly line: string }): boolean => line.includes('LastTriggerUSec,');
+const SMALL_TERMINAL = { columns: 80, rows: 24 };
+const UNWATCHED_UNIT = 'systemd-networkd-wait-online';
+const isUnitListQuery = ({ line }: { readonly line: string }): boolean => line.includes('LastTriggerUSec,');
 
-it('keeps its cursor and its own filter', async () => {
-  const { screen } = await openSimulated(SMALL);
+it('the units view keeps its cursor and filter across view changes, and does not filter the tree', async () => {
+  const { screen } = await openSimulated(SMALL_TERMINAL);
   expect(await screen.press('3', '/', 'timer', 'enter', 'j')).toMatch(
     /❯. certbot\.timer {2,}next in.*node\[01-03\]/u,
   );
@@ -19,38 +23,41 @@ it('keeps its cursor and its own filter', async () => {
   expect(screen.text()).not.toContain('flashdns');
 });
 
-it('lists the units only while it is open, and does not reopen with an old list', async () => {
-  const { screen, wires, clock } = await openSimulated({ ...SMALL, config: { poll: { interval: '1h' } } });
+it('the units view queries the unit list only while open, and shows no stale list when reopened', async () => {
+  const { screen, fakeSsh, clock } = await openSimulated({
+    ...SMALL_TERMINAL,
+    config: { poll: { interval: '1h' } },
+  });
   await clock.advance(10_000);
-  expect(wires.sent.filter(isList)).toEqual([]);
+  expect(fakeSsh.sent.filter(isUnitListQuery)).toEqual([]);
   await screen.press('3', '/', 'timer', 'enter');
   await screen.until('certbot.timer');
   await screen.press('1');
   await clock.advance(130_000);
-  expect(wires.sent.filter(isList)).toHaveLength(3);
-  wires.intercept = (command) => (isList(command) ? { out: '', err: '' } : undefined);
+  expect(fakeSsh.sent.filter(isUnitListQuery)).toHaveLength(3);
+  fakeSsh.intercept = (command) => (isUnitListQuery(command) ? HANGING_COMMAND : undefined);
   expect(await screen.press('3')).not.toContain('certbot.timer');
 });
 
-it.each(['logrotate.timer', UNWATCHED])(
+it.each(['logrotate.timer', UNWATCHED_UNIT])(
   'changes nothing when the confirmation for %s is cancelled',
   async (unit) => {
-    const { screen, clock, wires } = await openSimulated(SMALL);
+    const { screen, clock, fakeSsh } = await openSimulated(SMALL_TERMINAL);
     const name = unit.replace('.timer', '');
     await screen.press('3', '/', unit, 'enter', 'r');
     expect(await screen.until(new RegExp(`(Run|Restart) ${name}`, 'u'))).toMatch(HEALTHY);
     await clock.advance(2000);
     await screen.press('esc', '4');
-    wires.sent.length = 0;
+    fakeSsh.sent.length = 0;
     await clock.advance(30_000);
     expect(screen.text()).not.toMatch(new RegExp(`unknown|${name}`, 'u'));
-    expect(wires.sent.filter(({ line }) => line.includes(`${name}.service`))).toEqual([]);
+    expect(fakeSsh.sent.filter(({ line }) => line.includes(`${name}.service`))).toEqual([]);
     expect(await screen.press('1', '/', name, 'enter')).toContain('No row matches');
   },
 );
 
-it('runs a confirmed job on all nodes of its row, also after a cancelled confirmation', async () => {
-  const { screen } = await openSimulated(SMALL);
+it('runs the service of a timer on all nodes of its row, even after a cancelled first attempt', async () => {
+  const { screen } = await openSimulated(SMALL_TERMINAL);
   await screen.press('3', '/', 'logrotate.timer', 'enter', 'r');
   await screen.until('Run logrotate');
   await screen.press('esc', 'r');
@@ -58,20 +65,22 @@ it('runs a confirmed job on all nodes of its row, also after a cancelled confirm
   await screen.until('3 of 3 done');
 });
 
-it('offers a command on the nodes of an unwatched unit', async () => {
-  const { screen } = await openSimulated(SMALL);
-  expect(await screen.press('3', '/', UNWATCHED, 'enter', '!')).toContain('Run a command on node[01-03]');
+it('the key ! offers to run a command on the nodes of an unwatched unit', async () => {
+  const { screen } = await openSimulated(SMALL_TERMINAL);
+  expect(await screen.press('3', '/', UNWATCHED_UNIT, 'enter', '!')).toContain(
+    'Run a command on node[01-03]',
+  );
 });
 
-it('follows the log where the cursor rests, and watches a unit only for an action', async () => {
-  const simulation = await openSimulated({ ...SMALL, nodes: 1 });
-  const { screen, wires, clock, onNode } = simulation;
+it('the units view follows only the log of the selected unit, and starts watching that unit only for an action', async () => {
+  const simulation = await openSimulated({ ...SMALL_TERMINAL, nodes: 1 });
+  const { screen, fakeSsh, clock, onNode } = simulation;
   await clock.advance(2000);
-  wires.sent.length = 0;
-  await screen.press('j', 'j', 'j', '/', UNWATCHED, 'enter');
+  fakeSsh.sent.length = 0;
+  await screen.press('j', 'j', 'j', '/', UNWATCHED_UNIT, 'enter');
   await screen.until(/Finished/u);
-  expect(wires.sent.filter(({ line }) => line.includes('--follow'))).toHaveLength(1);
-  await onNode('node01', `sudo systemctl stop ${UNWATCHED}`);
+  expect(fakeSsh.sent.filter(({ line }) => line.includes('--follow'))).toHaveLength(1);
+  await onNode('node01', `sudo systemctl stop ${UNWATCHED_UNIT}`);
   await screen.until(/ inactive [\s\S]*Stopped/u);
 
   await screen.press('enter');
@@ -81,14 +90,14 @@ it('follows the log where the cursor rests, and watches a unit only for an actio
   expect(await screen.press('esc', '1', '/', 'online', 'enter')).toContain('No row matches');
 
   await screen.press('esc', 'esc', 'r');
-  await screen.until(`Start ${UNWATCHED}`);
+  await screen.until(`Start ${UNWATCHED_UNIT}`);
   expect(await screen.press('tab')).not.toContain('answers, but');
   await sayYes(screen);
-  await untilUnit(simulation, 'node01', UNWATCHED, 'active');
+  await untilUnit(simulation, 'node01', UNWATCHED_UNIT, 'active');
 });
 
-it('is the home view of one host, with the cursor on the cause', async () => {
-  const { screen, onNode, clock } = await openSimulated({ ...SMALL, nodes: 1 });
+it('the units view is the home view of a single host, and selects the stopped unit', async () => {
+  const { screen, onNode, clock } = await openSimulated({ ...SMALL_TERMINAL, nodes: 1 });
   await screen.until(/node01 .*up \d+ \w+ +cpu +\d+ % +mem +\d+ %/u);
   await onNode('node01', 'sudo systemctl stop novanet');
   await screen.until(/❯✖ novanet/u);
@@ -98,34 +107,34 @@ it('is the home view of one host, with the cursor on the cause', async () => {
   expect(await clock.resolve(screen.exited)).toBe(0);
 });
 
-it('speaks of no cluster, level or ssh on this host, and forecasts no quorum that it cannot see', async () => {
+it('on a single local host, no screen mentions a cluster, levels or ssh, and a restart has no quorum forecast', async () => {
   const nodes = [{ name: 'node01', address: '127.0.0.1', ssh: 'this-host' }];
   const { open, run, onNode } = simulate({ config: { nodes } });
   const screen = await open([], { columns: 120, rows: 50 });
   await screen.until(/healthy/u);
   await screen.press('r');
-  const seen = [await screen.until(/type/iu)];
+  const screens = [await screen.until(/type/iu)];
   expect(plain(screen.text())).toContain('no other member of chainfire or flaredb is watched');
   expect(screen.text()).not.toMatch(/needed|→|No impact is expected|breaks/u);
-  seen.push(await screen.press('tab'));
+  screens.push(await screen.press('tab'));
   await screen.press('esc');
   await onNode('node01', 'sudo systemctl stop novanet');
   await screen.until(/✖ novanet/u);
   for (const view of '12345') {
-    for (const key of [view, 'g', 'k', 'enter']) seen.push(await screen.press(key));
+    for (const key of [view, 'g', 'k', 'enter']) screens.push(await screen.press(key));
   }
   for (const keys of [['enter', 'G'], ['?'], ['?', 'enter'], palette('impact'), palette('next steps'), [':']])
-    seen.push(await screen.press('3', ...keys));
-  seen.push((await run('status')).stdout);
+    screens.push(await screen.press('3', ...keys));
+  screens.push((await run('status')).stdout);
   // These are the names and texts of the topology itself.
-  const lines = seen
+  const lines = screens
     .flatMap((text) => text.split('\n'))
     .filter((line) => !/cluster(-| failure| operations)/iu.test(line));
   expect([...new Set(lines)].filter((line) => /\b(cluster|levels?|ssh|one more)\b/iu.test(line))).toEqual([]);
 });
 
-it('keeps the cursor on a stopped unit when it stops on an earlier node, too', async () => {
-  const { screen, onNode } = await openSimulated(SMALL);
+it('keeps the cursor on a stopped unit when its row gains a second node', async () => {
+  const { screen, onNode } = await openSimulated(SMALL_TERMINAL);
   await onNode('node02', 'sudo systemctl stop novanet');
   await screen.press('3');
   await screen.until(/❯✖ novanet/u);

@@ -1,4 +1,7 @@
-/** Tests actions whose console has ended before them: the next console and `audit --open` show them. */
+/**
+ * Tests actions whose console exits before they finish: the next console and `audit --open` show them. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -6,10 +9,10 @@ import { HEALTHY, READY_FOR_YES, RECOVERED_IN } from '../helpers/screen-text.ts'
 import { openSimulated, type Simulation, simulate } from './harness/simulated.ts';
 
 /** A number that no process can have. */
-const DEAD = 2 ** 30;
+const DEAD_PID = 2 ** 30;
 
 /** Writes the audit log anew, as a process with this pid would have left it. */
-const leave = (
+const rewriteAuditLog = (
   { directory }: Simulation,
   records: readonly object[],
   pid: number,
@@ -21,14 +24,14 @@ const leave = (
 };
 
 /** Restarts iam on node02, and returns the intent and the outcome. */
-const restart = async ({ run, audit }: Simulation) => {
+const auditRecordsOfRestart = async ({ run, audit }: Simulation) => {
   await run('restart', 'iam@node02', '--yes');
   return audit();
 };
 
 it('the next console and audit --open show that the action of a killed console has no result', async () => {
   const cluster = simulate();
-  leave(cluster, (await restart(cluster)).slice(0, 1), DEAD);
+  rewriteAuditLog(cluster, (await auditRecordsOfRestart(cluster)).slice(0, 1), DEAD_PID);
   const screen = await cluster.open();
   await screen.press('4');
   await screen.until(/restart iam@node02.*outcome not known/su);
@@ -36,9 +39,14 @@ it('the next console and audit --open show that the action of a killed console h
   expect(cluster.audit()).toMatchObject([{ phase: 'intent' }]);
 });
 
-it('an action without a result is shown, even if logrotate has put its record aside', async () => {
+it('an action without a result is shown even after the audit log was rotated', async () => {
   const cluster = simulate();
-  leave(cluster, (await restart(cluster)).slice(0, 1), DEAD, 'audit-20260301.jsonl');
+  rewriteAuditLog(
+    cluster,
+    (await auditRecordsOfRestart(cluster)).slice(0, 1),
+    DEAD_PID,
+    'audit-20260301.jsonl',
+  );
   await cluster.clock.advance(120_000);
   const screen = await cluster.open();
   await screen.until(HEALTHY);
@@ -48,19 +56,19 @@ it('an action without a result is shown, even if logrotate has put its record as
   await screen.until(/recent .*restarted iam@node02 2 min ago: no outcome yet/u);
 });
 
-it('an action of a console that still runs is left to that console', async () => {
+it('an unfinished action of another live console is shown as running until that console records its result', async () => {
   const cluster = simulate();
-  const records = await restart(cluster);
-  leave(cluster, records.slice(0, 1), process.ppid);
+  const records = await auditRecordsOfRestart(cluster);
+  rewriteAuditLog(cluster, records.slice(0, 1), process.ppid);
   const screen = await cluster.open();
   await screen.press('4');
   await screen.until(`running in another console (pid ${process.ppid}, `);
-  leave(cluster, records, process.ppid);
+  rewriteAuditLog(cluster, records, process.ppid);
   await screen.until(RECOVERED_IN);
   expect(cluster.audit()).toHaveLength(2);
 });
 
-it('the console stays open at q while its action runs, and Ctrl-C shows and records that the action goes on', async () => {
+it('q does not quit during an action; Ctrl-C quits, reports that systemd continues, and audits a cancellation', async () => {
   const { screen, clock, audit } = await openSimulated({ columns: 100, rows: 30 });
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'down', 'r');
   await screen.until(READY_FOR_YES);

@@ -1,4 +1,7 @@
-/** Tests the virtual clock of the simulation, on which the pictures of a replay depend. */
+/**
+ * Tests that the simulation's virtual clock waits for zlib's worker threads. Otherwise, screenshots of a replayed
+ * recording would differ between runs.
+ */
 import { gunzip, gzipSync } from 'node:zlib';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { startVirtualTime } from './harness/virtual-time.ts';
@@ -6,7 +9,7 @@ import { startVirtualTime } from './harness/virtual-time.ts';
 it.each([
   ['a large file', gzipSync(Buffer.alloc(8 * 1024 ** 2))],
   ['a file that is not compressed', Buffer.from('plain text')],
-])('lets no time pass while another thread unpacks %s', async (_, packed) => {
+])('clock.settle() waits until gunzip has finished with %s', async (_, packed) => {
   const clock = startVirtualTime();
   onTestFinished(() => void vi.useRealTimers());
   const done = vi.fn();

@@ -12,16 +12,17 @@ import {
   ownSession,
 } from '../e2e/owned.ts';
 import { downOn, pattern } from '../helpers/screen-text.ts';
+import { EXIT } from '../sim/harness/exit-codes.ts';
 
-it('prints its version, and names the remedy for a command that does not exist', async () => {
+it('the built program prints its version, and suggests the right command for a misspelt one', async () => {
   expect((await runProgram(['--version'])).stdout).toMatch(/^plasmatop \d+\.\d+\.\d+$/u);
   expect(await runProgram(['stauts'])).toMatchObject({
-    exitCode: 64,
+    exitCode: EXIT.usage,
     stderr: expect.stringContaining('status'),
   });
 });
 
-it('shows the demo, writes no state, and gives the terminal back', async () => {
+it('the demo opens in colour, writes no state files, and restores the terminal on exit', async () => {
   const XDG_STATE_HOME = ownDirectory();
   const session = ownSession({ args: ['demo'], env: { XDG_STATE_HOME } });
   await session.until(HEALTHY);
@@ -32,14 +33,17 @@ it('shows the demo, writes no state, and gives the terminal back', async () => {
   expect(readdirSync(XDG_STATE_HOME)).toEqual([]);
 });
 
-it('names a service that was stopped, starts it on a key, writes the audit, and tells a script', async () => {
+it('the console reports a stopped service, starts it with r and audits the action, after which wait succeeds', async () => {
   const cluster = await ownCluster('--speed', '5');
-  const run = (...words: readonly string[]) => runProgram([...words, '--config', cluster.configFile]);
+  const run = (...args: readonly string[]) => runProgram([...args, '--config', cluster.configFile]);
   const session = await ownConsole(cluster);
   await cluster.ssh('node02', 'sudo systemctl stop k8shost');
   await session.until(pattern`${downOn('K8sHost', 'node02')}`);
   const refused = await run('restart', 'k8shost@node02', '--yes', '--read-only');
-  expect(refused).toMatchObject({ exitCode: 77, stderr: expect.stringContaining('read-only') });
+  expect(refused).toMatchObject({
+    exitCode: EXIT.notPermitted,
+    stderr: expect.stringContaining('read-only'),
+  });
   await session.press('/', 'k8shost', 'enter', 'g', 'r');
   await session.until(/Start k8shost on node02/u);
   await sayYes(session);

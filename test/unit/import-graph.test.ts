@@ -1,4 +1,5 @@
-/** Checks which folder of src/ may import which. */
+/** Checks the architecture rules of src/ by scanning its source text: layers, purity, lazy loading and file size. */
+
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -74,19 +75,21 @@ describe('import graph', () => {
     expect(imports.length).toBeGreaterThan(files.length);
   });
 
-  it('has each folder import only those before it', () => {
+  it('lets each folder import only from lower layers', () => {
     expect(new Set(files.map(folderOf))).toEqual(new Set(FOLDERS));
     const rank = (file: string): number => FOLDERS.indexOf(folderOf(file));
     expect(imports.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual([]);
   });
 
-  it('has each part of diagnose/ import only those before it', () => {
+  it('lets each part of diagnose/ import only from lower layers', () => {
     const partOf = (file: string): string =>
       folderOf(file) === 'diagnose' ? (file.split('/')[1] ?? '') : '';
     expect(new Set(files.map(partOf))).toEqual(new Set(['', ...DIAGNOSE]));
     const rank = (file: string): number => DIAGNOSE.indexOf(partOf(file));
-    const inside = imports.filter(({ file }) => partOf(file) !== '');
-    expect(inside.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual([]);
+    const diagnoseImports = imports.filter(({ file }) => partOf(file) !== '');
+    expect(diagnoseImports.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual(
+      [],
+    );
   });
 
   it('keeps I/O out of the pure folders', () => {
@@ -120,37 +123,37 @@ describe('import graph', () => {
       ].join('|'),
     );
     // The demo simulates systemd.
-    const comparing = files.filter(
+    const comparingFiles = files.filter(
       (file) => folderOf(file) !== 'demo' && comparison.test(withoutComments(read(file))),
     );
-    // The first one has the words for each result of a run.
-    expect(comparing.toSorted()).toEqual(['diagnose/reasons/unit-end.ts', 'model/unit-state.ts']);
+    // unit-end.ts holds the message for each result of a run.
+    expect(comparingFiles.toSorted()).toEqual(['diagnose/reasons/unit-end.ts', 'model/unit-state.ts']);
   });
 
-  // The check after each file sees every process but those that are waited for synchronously.
-  it('keeps processes out of the quick tests', () => {
-    const quick = globSync('../test/{unit,frames}/**/*.{ts,tsx}', { cwd: src });
-    expect(quick.length).toBeGreaterThan(20);
+  // The leak check after each test file does not detect synchronous child processes, so imports are checked here.
+  it('keeps child processes out of the unit and frame tests', () => {
+    const quickTestFiles = globSync('../test/{unit,frames}/**/*.{ts,tsx}', { cwd: src });
+    expect(quickTestFiles.length).toBeGreaterThan(20);
     const isSlow = ({ specifier }: Import): boolean =>
       /^(?:node:child_process|execa)$|\/(?:io|e2e)\//.test(specifier);
-    expect(quick.flatMap(importsOf).filter(isSlow)).toEqual([]);
+    expect(quickTestFiles.flatMap(importsOf).filter(isSlow)).toEqual([]);
   });
 
   it('loads the schemas of facts, and zod with them, only to read a recording', () => {
     const schemas =
-      /^model\/(?:schema|observation|link|host|log|process-stats|action|\w+-schema|rollout|change|manifest|diagnostics)\.ts$/;
-    const loading = files.filter((file) =>
+      /^model\/(?:schema|observation|probe-result|ssh-state|checks\/response-schema|host|log|process-stats|action|\w+-schema|rollout|node-changes|manifest|diagnostics)\.ts$/;
+    const schemaImporters = files.filter((file) =>
       [...withoutComments(read(file)).matchAll(/^(?:import|export) (?!type )[^;=]*?from '([^']+)'/gm)].some(
         ([, specifier = '']) => schemas.test(targetOf({ file, specifier }) ?? ''),
       ),
     );
-    expect(loading).toContain('history/recording/decode.ts');
-    expect(loading.filter((file) => !schemas.test(file) && !file.startsWith('history/recording/'))).toEqual(
-      [],
-    );
+    expect(schemaImporters).toContain('history/recording/decode.ts');
+    expect(
+      schemaImporters.filter((file) => !schemas.test(file) && !file.startsWith('history/recording/')),
+    ).toEqual([]);
   });
 
-  it('loads no command at the start, and no Ink with any command', () => {
+  it('loads commands lazily, and no command imports Ink statically', () => {
     const staticImports = (file: string): string[] =>
       [...withoutComments(read(file)).matchAll(/^import (?!type )[^;]*?from '([^']+)'/gmu)].map(
         ([, specifier = '']) => targetOf({ file, specifier }) ?? specifier,
@@ -186,7 +189,7 @@ describe('import graph', () => {
   });
 
   it('has no file of more than 500 lines', () => {
-    const long = files.filter((file) => read(file).split('\n').length > 501);
-    expect(long).toEqual([]);
+    const longFiles = files.filter((file) => read(file).split('\n').length > 501);
+    expect(longFiles).toEqual([]);
   });
 });

@@ -1,4 +1,8 @@
-/** Texts are for people. Code that needs a reason reads the value behind the text and never parses the text. */
+/**
+ * Scans src/ for code that parses or compares plasmatop's display texts. Code must use the structured value, such as
+ * `reason.kind`, so that rewording a text cannot change behaviour.
+ */
+
 import { globSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -6,15 +10,17 @@ import { expect, test } from 'vitest';
 const src = fileURLToPath(new URL('../../src/', import.meta.url));
 
 /** Folders whose texts come from other programs, from files or from the simulated cluster. */
-const ELSEWHERE = /^(?:config|demo|lib|observe\/(?:checks|ssh|systemd\/dbus))\//u;
+const EXEMPT_FOLDERS = /^(?:config|demo|lib|observe\/(?:checks|ssh|systemd\/dbus))\//u;
 
-const CUT = String.raw`\.(?:startsWith|endsWith|split|replace|replaceAll|match|search)\(`;
-const READ_BACK = new RegExp(
+/** Matches a call of a string method that takes a text apart. */
+const PARSING_CALL = String.raw`\.(?:startsWith|endsWith|split|replace|replaceAll|match|search)\(`;
+/** Matches such a call, or a regular expression test, on a name that holds a display text. */
+const PARSES_DISPLAY_TEXT = new RegExp(
   [
-    String.raw`\b(?:words|why|what|where|place|reason|cause|sentence|mitigation)\??${CUT}`,
-    String.raw`_WORDS\[\w+\]\s*${CUT}`,
+    String.raw`\b(?:words|why|what|where|place|reason|cause|sentence|mitigation)\??${PARSING_CALL}`,
+    String.raw`_(?:WORDS|TEXTS|LABELS)\[\w+\]\s*${PARSING_CALL}`,
     String.raw`\b(?:why|reason|sentence)\??\.includes\(`,
-    String.raw`\b(?!systemdName)\w+(?:Text|Name|Words)\([^()]*\)${CUT}`,
+    String.raw`\b(?!systemdName)\w+(?:Text|Name|Words)\([^()]*\)${PARSING_CALL}`,
     String.raw`\.(?:test|exec)\((?:\w+\.)*(?:words|why|reason|sentence)\)`,
   ].join('|'),
   'u',
@@ -22,27 +28,40 @@ const READ_BACK = new RegExp(
 
 const filesWith = (pattern: RegExp): readonly string[] =>
   globSync('**/*.{ts,tsx}', { cwd: src })
-    .filter((file) => !ELSEWHERE.test(file) && pattern.test(readFileSync(`${src}${file}`, 'utf8')))
+    .filter((file) => !EXEMPT_FOLDERS.test(file) && pattern.test(readFileSync(`${src}${file}`, 'utf8')))
     .toSorted();
 
 test('no code parses texts that plasmatop wrote itself', () => {
-  expect(filesWith(READ_BACK), 'look at `reason.kind`, see docs/architecture.md').toEqual([]);
+  expect(filesWith(PARSES_DISPLAY_TEXT), 'look at `reason.kind`, see docs/architecture.md').toEqual([]);
 });
 
-const TEXT = '(?:reason|cause|short)Text';
+const PARSES_MESSAGE = new RegExp(
+  String.raw`(?<!error\.)\bmessage\??${PARSING_CALL}|\.(?:test|exec)\((?:\w+\.)*message\)`,
+  'u',
+);
 
-const COMPARED = new RegExp(
+/** In these files, `message` is a log line or an error of another program. */
+const READS_FOREIGN_MESSAGES = /^(?:logs\/|diagnose\/link\/relations|observe\/processes\/process-stats)/u;
+
+test('only the messages of other programs are parsed', () => {
+  expect(filesWith(PARSES_MESSAGE).filter((file) => !READS_FOREIGN_MESSAGES.test(file))).toEqual([]);
+});
+
+const TEXT_FUNCTION = '(?:reason|cause|short)Text';
+
+/** Matches a comparison or a grouping of display texts. */
+const COMPARES_DISPLAY_TEXT = new RegExp(
   [
-    String.raw`\b${TEXT}\([^()]*\) [!=]== (?!'')`,
-    String.raw`[!=]== ${TEXT}\(`,
-    String.raw`(?:groupBy|new Set)\(.*\b${TEXT}\b`,
+    String.raw`\b${TEXT_FUNCTION}\([^()]*\) [!=]== (?!'')`,
+    String.raw`[!=]== ${TEXT_FUNCTION}\(`,
+    String.raw`(?:groupBy|new Set)\(.*\b${TEXT_FUNCTION}\b`,
     String.raw`\b(?:where|why) [!=]== (?!undefined|')`,
   ].join('|'),
   'u',
 );
 
-/** These compare texts only to say, or to offer, the same thing once. */
-const SAY_ONCE = [
+/** These files compare texts only to avoid displaying duplicates. */
+const DEDUPLICATING_FILES = [
   'diagnose/detectors/service-loss.ts',
   'diagnose/health/rollup.ts',
   'diagnose/reasons/text.ts',
@@ -51,5 +70,7 @@ const SAY_ONCE = [
 ];
 
 test('no code decides by comparing the texts of reasons or causes', () => {
-  expect(filesWith(COMPARED), 'compare the values behind the texts').toEqual(SAY_ONCE);
+  expect(filesWith(COMPARES_DISPLAY_TEXT), 'compare the values behind the texts').toEqual(
+    DEDUPLICATING_FILES,
+  );
 });

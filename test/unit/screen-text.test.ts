@@ -2,12 +2,12 @@
 import { expect, test } from 'vitest';
 import { HEALTHY, healthyPattern, healthySentence, pattern, patternWith } from '../helpers/screen-text.ts';
 
-test('a pattern matches an inserted string literally, and its own text as a regular expression', () => {
+test('the pattern tag matches an interpolated string literally, and the template as a regular expression', () => {
   expect('a.b (c)? 12').toMatch(pattern`^${'a.b (c)?'} \d+$`);
   expect('axb').not.toMatch(pattern`${'a.b'}`);
 });
 
-test('the alternatives of an inserted regular expression stay inside it', () => {
+test('the pattern tag groups the alternatives of an interpolated regular expression', () => {
   expect('b!').toMatch(pattern`${/a|b/u}!`);
   expect('a').not.toMatch(pattern`${/a|b/u}!`);
 });

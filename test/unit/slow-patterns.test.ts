@@ -1,4 +1,8 @@
-/** The rule of scripts/lint-patterns.ts. */
+/**
+ * Tests the lint rule in scripts/lint-patterns.ts, which finds repetitions that make a regular expression backtrack
+ * excessively.
+ */
+
 import { expect, it } from 'vitest';
 import { slowLoop } from '../../scripts/slow-patterns.ts';
 
@@ -10,7 +14,7 @@ it.each([
   [/a|(?:x|unit) ([^\n]+) is masked/u, '[^\\n]+'],
   [/^path=.*? ; argv=(.+) ; end/u, '.+'],
   [/ – .*$/u, '.*'],
-])('finds the loop that backtracks in %s', ({ source, flags }, loop) => {
+])('finds the repetition that backtracks in %s', ({ source, flags }, loop) => {
   expect(slowLoop(source, flags)).toBe(loop);
 });
 
@@ -24,6 +28,6 @@ it.each([
   / – .*$/su,
   /error: (.*)/u,
   /\w+,/uy,
-])('accepts %s', ({ source, flags }) => {
+])('accepts the regular expression %s, which does not backtrack excessively', ({ source, flags }) => {
   expect(slowLoop(source, flags)).toBeUndefined();
 });

@@ -24,7 +24,7 @@ export const failedAttemptsIn = (
     (entry) => STARTING_VERBS.includes(entry.verb) && isAboutMachineOf(entry, inventory),
   );
   return attempts.flatMap((entry, index): FailedAttempt | [] => {
-    const { atMs, units, starts, before, end } = entry;
+    const { atMs, units, starts, previousRuns, end } = entry;
     if (end === undefined || !FAILED_OUTCOMES.includes(end.outcome)) return [];
     if (nowMs - end.atMs >= RETRY_AFTER_MS) return [];
     if (attempts.slice(index + 1).some((later) => supersedes(later, entry))) return [];
@@ -33,7 +33,7 @@ export const failedAttemptsIn = (
       beganMs: atMs,
       endedMs: end.atMs,
       result: end.message,
-      before: new Map([...units, ...starts].map((unit) => [unit, before.get(unit) ?? ''])),
+      before: new Map([...units, ...starts].map((unit) => [unit, previousRuns.get(unit) ?? ''])),
     };
   });
 };

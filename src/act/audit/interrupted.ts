@@ -35,7 +35,7 @@ const isSettled = (rollout: AuditEntry, target: string, entries: readonly AuditE
       entry.atMs >= rollout.atMs &&
       (entry.targets === undefined
         ? entry.target === target && isGoodOutcome(entry.end?.outcome)
-        : entry.targets.includes(target) && (entry.end?.left ?? true)),
+        : entry.targets.includes(target) && (entry.end?.interrupted ?? true)),
   );
 
 /**
@@ -56,7 +56,7 @@ export const interruptedRollout = (
     const { id, verb, target: name, targets, batch = 1, writer, end } = entry;
     // A custom command comes from the configuration alone, never from the audit.
     if (targets === undefined || !isVerb(verb) || verb === 'run') continue;
-    const wasInterrupted = end?.left ?? (writer !== undefined && hasExited(writer));
+    const wasInterrupted = end?.interrupted ?? (writer !== undefined && hasExited(writer));
     if (!wasInterrupted) continue;
     const remainingTargets = targets.filter((target) => !isSettled(entry, target, recentEntries));
     // A node may have been removed, or be left out of this console.

@@ -40,7 +40,7 @@ const endStopWindows = (
 
 /** Builds the window that the entry begins, which is either a stop or an explicit start of maintenance. */
 const windowOf = (entry: AuditEntry, topology: Topology): Maintenance => {
-  const { verb, user, reason, atMs, before: invocations, cause, end } = entry;
+  const { verb, user, reason, atMs, previousRuns: invocations, cause, end } = entry;
   const isStop = verb === 'stop';
   const defaultDurationMs = end ? DEFAULT_MAINTENANCE_MS : STOPPING_MS;
   return {
@@ -61,7 +61,7 @@ export const maintenanceIn = (
 ): readonly Maintenance[] => {
   const windows = new Map<string, Maintenance>();
   for (const entry of entries) {
-    const { verb, target, before: invocations, end } = entry;
+    const { verb, target, previousRuns: invocations, end } = entry;
     // Maintenance silences faults, so it needs proof that it is about this very machine.
     if (!isAboutMachineOf(entry, inventory)) continue;
     if (end !== undefined && end.outcome !== 'succeeded') continue;

@@ -6,6 +6,7 @@ import type { NodeName } from '../../model/inventory.ts';
 import { isJsonObject, parseJson } from '../../model/json.ts';
 import { splitInstanceId } from '../../model/resource-ref.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
+import { withCurrentNames } from './old-names.ts';
 import type { AuditEnd, AuditEntry, Operator, Writer } from './records.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -52,7 +53,7 @@ const endOf = (fields: Fields, atMs: number): AuditEnd => ({
   exitCode: asNumber(fields.exitCode),
   durationMs: asNumber(fields.durationMs),
   runs: asTextMap(fields.runs),
-  left: fields.left === true,
+  interrupted: fields.interrupted === true,
 });
 
 const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
@@ -84,7 +85,7 @@ const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
     propagatesTo: asTextList(fields.propagatesTo),
     starts: asTextList(fields.starts),
     expectedMs: asNumber(fields.expectedMs) ?? 0,
-    before: asTextMap(fields.before),
+    previousRuns: asTextMap(fields.previousRuns),
     untilMs: asNumber(fields.untilMs),
     ...(fields.cause === undefined ? {} : { cause: asText(fields.cause) }),
   };
@@ -97,7 +98,7 @@ const parseRecord = (line: string): ParsedRecord | undefined => {
   if (!isJsonObject(fields)) return undefined;
   const id = asText(fields.id);
   const atMs = typeof fields.ts === 'string' ? Date.parse(fields.ts) : Number.NaN;
-  return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields };
+  return id === '' || Number.isNaN(atMs) ? undefined : { id, atMs, fields: withCurrentNames(fields) };
 };
 
 /**

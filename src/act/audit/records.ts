@@ -77,7 +77,7 @@ export type RolloutRecord =
       readonly message: string;
       readonly durationMs: number;
       /** The rollout stopped only because its console ended. */
-      readonly left?: true;
+      readonly interrupted?: true;
     });
 
 /** A shell on a node: who opened it, where, with which command and for how long. Its input is not recorded. */
@@ -110,7 +110,7 @@ type MaintenanceRecord = Pick<ActionCommon, 'id' | 'ts' | 'cluster' | 'target' |
   readonly message: string;
   readonly untilMs?: number;
   /** The failed run that the maintenance covers. */
-  readonly before?: Invocations;
+  readonly previousRuns?: Invocations;
   /** The kind of cause that the maintenance covers. */
   readonly cause?: string;
 };
@@ -126,7 +126,7 @@ export type AuditRecord =
       /** Expected time until all of the units are back, ms. */
       readonly expectedMs: number;
       /** The InvocationIDs of all affected units before the command: empty if never run, absent if not known. */
-      readonly before: Invocations;
+      readonly previousRuns: Invocations;
     })
   | (ActionCommon & {
       readonly phase: 'outcome';
@@ -138,7 +138,7 @@ export type AuditRecord =
       /** The runs that the action started. */
       readonly runs?: Invocations;
       /** The command was sent, but the console closed before the action ended. */
-      readonly left?: true;
+      readonly interrupted?: true;
     });
 
 /**
@@ -158,8 +158,8 @@ export type AuditEnd = {
   readonly exitCode?: number;
   readonly durationMs?: number;
   readonly runs: ReadonlyMap<UnitName, string>;
-  /** The console closed before the action ended. The audit log calls this field `left`. */
-  readonly left: boolean;
+  /** The console closed before the action ended. */
+  readonly interrupted: boolean;
 };
 
 /**
@@ -241,7 +241,7 @@ export type AuditEntry = RecordIdentity & {
   readonly propagatesTo: readonly UnitName[];
   readonly starts: readonly UnitName[];
   readonly expectedMs: number;
-  readonly before: ReadonlyMap<UnitName, string>;
+  readonly previousRuns: ReadonlyMap<UnitName, string>;
   /** When the maintenance window expires. */
   readonly untilMs?: number;
   readonly cause?: string;
@@ -250,7 +250,7 @@ export type AuditEntry = RecordIdentity & {
 
 /** Whether the audit log has no result for the action, or only the note that nobody saw its end. */
 export const isResultMissing = ({ end }: AuditEntry): boolean =>
-  end === undefined || end.outcome === 'unknown' || end.left;
+  end === undefined || end.outcome === 'unknown' || end.interrupted;
 
 type RecordedAction = Pick<AuditEntry, 'target' | 'node' | 'units' | 'propagatesTo'> &
   Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs'>>;

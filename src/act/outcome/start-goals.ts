@@ -167,7 +167,7 @@ const runGoal = (action: SentAction): Goal => {
     if (unit !== undefined && plan.target.kind !== 'step' && isUp(unit) && !isTriggeredOneshot(unit))
       return healthGoal(action, plan.units, plan.verb === 'start' ? 'up' : 'recovered');
     const exitText =
-      unit?.exitHow === CLD_EXITED && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';
+      unit?.execMainCode === CLD_EXITED && unit.exitCode !== undefined ? `, exit ${unit.exitCode}` : '';
     return succeeded(`done in ${durationText(tookMs)}${exitText}`);
   };
   const timeoutMs = commandTimeoutMs(options, plan);

@@ -209,7 +209,9 @@ export const quorumUncertainty = (
   const allMembers = membersOf(cluster, service.name);
   // A member goes on calling itself a follower for a while after it was cut off.
   const isolatedNodes = allMembers.flatMap(({ node, reason }) =>
-    reason?.kind === 'unheard' && reason.from.some((from) => members.includes(from)) ? [node] : [],
+    reason?.kind === 'unreachable-from-peers' && reason.from.some((from) => members.includes(from))
+      ? [node]
+      : [],
   );
   if (isolatedNodes.length > 0) return `${nodesPhrase(isolatedNodes, 0)} cannot be reached by all members`;
   if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;

@@ -29,19 +29,19 @@ const isJumpHost = ({ facts, inventory }: Cluster, node: NodeName): boolean => {
 };
 
 /** Returns how the console depends on the node; undefined if it keeps working while the node is down. */
-export const hostRoleOf = (cluster: Cluster, node: NodeName): 'own-host' | 'jump-host' | undefined => {
+export const hostRoleOf = (cluster: Cluster, node: NodeName): 'console-host' | 'jump-host' | undefined => {
   if (
     nodeByName(cluster.inventory, node)?.ssh === THIS_HOST ||
     cluster.facts.shutdown.get(node)?.isConsoleHost
   )
-    return 'own-host';
+    return 'console-host';
   return isJumpHost(cluster, node) ? 'jump-host' : undefined;
 };
 
 const consoleHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
   const role = hostRoleOf(cluster, node);
   if (role === undefined) return [];
-  return role === 'own-host'
+  return role === 'console-host'
     ? [`the console runs on ${node} and would end with it, so it cannot check that the node comes back`]
     : [`${node} is the jump host for other nodes, which ssh cannot reach while it is down`];
 };

@@ -27,7 +27,7 @@ const RANK: Readonly<Record<StepRole, number>> = {
   leader: 3,
   // If one of these does not come back, the console can run no further step.
   'jump-host': 4,
-  'own-host': 5,
+  'console-host': 5,
 };
 
 type Step = Pick<Plan, 'target' | 'customCommand'>;
@@ -86,7 +86,7 @@ export const orderSummary = (roles: readonly StepRole[]): string => {
   const lastLabels = [
     ...(roles.includes('leader') ? [leaderLabel] : []),
     ...(roles.includes('jump-host') ? ['the jump host'] : []),
-    ...(roles.includes('own-host') ? ['this host'] : []),
+    ...(roles.includes('console-host') ? ['this host'] : []),
   ];
   const rules = [
     ...(isMixed && roles.includes('down') ? ['what is already down first'] : []),

@@ -58,7 +58,7 @@ export const createRollouts = (options: RolloutsOptions) => {
       outcome: endedRollout.state === 'done' ? 'done' : 'stopped',
       message: endedRollout.message,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
-      ...(interruptedIds.has(id) && { left: true }),
+      ...(interruptedIds.has(id) && { interrupted: true }),
     });
     if (endWrite.ok) return endedRollout;
     return scheduler.close({

@@ -183,7 +183,7 @@ export const createRunner = (options: RunnerOptions) => {
     phase: 'intent',
     ...auditFields(execution),
     ...pick(execution.action.plan, 'propagatesTo', 'starts', 'expectedMs'),
-    before: invocationsOf(options.cluster(), execution.action.plan),
+    previousRuns: invocationsOf(options.cluster(), execution.action.plan),
   });
 
   const outcomeRecord = (execution: Execution, end: ActionEnd, startedAtMs: number): AuditRecord => {
@@ -195,7 +195,7 @@ export const createRunner = (options: RunnerOptions) => {
       message: end.message,
       durationMs: Math.round(clock.monotonic() - startedAtMs),
       exitCode: end.exitCode,
-      left: end.isAbandoned,
+      interrupted: end.isAbandoned,
       runs: runs && Object.fromEntries(runs),
     };
   };

@@ -161,7 +161,7 @@ export const actionCommands = {
       ['plasmatop restart chainfire --rolling --reason "new certificate"', 'one node after the other'],
       ['plasmatop restart flaredb-cluster-join@node03 --yes --timeout 5m', 'run a first-boot step again'],
       [
-        `plasmatop restart iam@node02 -y --json | jq -r 'select(.kind == "end").words'`,
+        `plasmatop restart iam@node02 -y --json | jq -r 'select(.kind=="end").message'`,
         'from a script: no prompt, prints the result',
       ],
     ],

@@ -181,7 +181,7 @@ export const planAndRun = async (
     await app.refreshPlanInputs(app.plan(planRequest).steps.map(({ plan }) => plan));
   if (stopped.aborted) return giveUp('stopped', exitCode.unknown, 'stopped while checking the cluster');
   if (missingData !== undefined)
-    return giveUp('unseen', exitCode.unknown, `no answer in time from ${missingData}`);
+    return giveUp('no-data', exitCode.unknown, `no answer in time from ${missingData}`);
   const plan = app.plan(planRequest);
   const verbChange = why === undefined ? [] : [{ label: requestedVerb, text: `as a ${verb}: ${why}` }];
   const entries = [...verbChange, ...planEntries({ plan }, app.store.getState(), 'full')];

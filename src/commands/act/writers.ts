@@ -15,11 +15,11 @@ import { jsonLine, printedLine } from '../print.ts';
 
 /**
  * How the command ended: the action's outcome, or why no action ran. `incomplete`: only some of several targets are
- * done; `could-run`: a dry run without objections; `unconfirmed`: the action was not confirmed; `unseen`: there was too
+ * done; `could-run`: a dry run without objections; `unconfirmed`: the action was not confirmed; `no-data`: there was too
  * little data for a plan; `stopped`: a signal came before anything ran.
  */
 export type ActionCommandOutcome =
-  ActionOutcome | 'incomplete' | 'could-run' | 'unconfirmed' | 'read-only' | 'unseen' | 'stopped';
+  ActionOutcome | 'incomplete' | 'could-run' | 'unconfirmed' | 'read-only' | 'no-data' | 'stopped';
 
 export type ActionCommandResult = {
   readonly outcome: ActionCommandOutcome;
@@ -92,42 +92,38 @@ const actionJson = ({ id, plan, outcome, message, startedAtMs, endedAtMs, runs }
   node: plan.target.node,
   outcome,
   message,
-  tookMs: endedAtMs === undefined ? undefined : endedAtMs - startedAtMs,
+  durationMs: endedAtMs === undefined ? undefined : endedAtMs - startedAtMs,
   runs: runs === undefined ? undefined : Object.fromEntries(runs),
 });
 
-const stepJson = ({ plan: { target, risk, ...plan }, role }: PlannedStep) => ({
-  target: targetName(target),
+const stepJson = ({ plan, role }: PlannedStep) => ({
+  target: targetName(plan.target),
   role,
-  ...plan,
-  danger: risk,
+  ...pick(plan, 'verb', 'isJob', 'unit', 'units', 'commands', 'commandLines', 'changes'),
+  ...pick(plan, 'propagatesTo', 'starts', 'leavesStopped', 'hazards', 'effects', 'concurrentActions'),
+  ...pick(plan, 'quorum', 'expectedMs', 'refusals', 'confirmationText', 'risk'),
+  pendingJobs: plan.pending,
+  skippedUnits: plan.skips,
+  notStarted: plan.leftDown.map(({ unit, why }) => ({ unit, reason: why })),
+  userImpact: plan.users,
 });
 
 const planJson = (plan: RolloutPlan) => ({
-  ...pick(
-    plan,
-    'batch',
-    'gated',
-    'why',
-    'quorum',
-    'users',
-    'gateMs',
-    'expectedMs',
-    'refusals',
-    'confirmationText',
-  ),
-  danger: plan.risk,
+  ...pick(plan, 'batch', 'gated', 'quorum', 'gateMs', 'expectedMs', 'refusals', 'confirmationText'),
+  risk: plan.risk,
+  orderReason: plan.why,
+  userImpact: plan.users,
   targets: plan.targets.map(targetName),
   steps: plan.steps.map(stepJson),
-  leftOut: plan.leftOut.map(({ target, why }) => ({ target: targetName(target), why })),
+  skippedTargets: plan.leftOut.map(({ target, why }) => ({ target: targetName(target), reason: why })),
 });
 
 /** Lines for programs, as described in docs/scripts.md. */
-export const jsonWriter = ({ verb, requestedVerb, title: about }: ActionWriterOptions): ActionWriter => {
+export const jsonWriter = ({ verb, requestedVerb, title }: ActionWriterOptions): ActionWriter => {
   const line = (kind: 'plan' | 'change' | 'end', atMs: number, fields: object): string =>
     jsonLine(atMs, { kind, verb, ...fields });
   return {
-    plan: (plan, _entries, atMs) => line('plan', atMs, { about, asked: requestedVerb, ...planJson(plan) }),
+    plan: (plan, _entries, atMs) => line('plan', atMs, { title, requestedVerb, ...planJson(plan) }),
     change: (action, atMs) =>
       line('change', atMs, {
         target: targetName(action.plan.target),
@@ -139,11 +135,11 @@ export const jsonWriter = ({ verb, requestedVerb, title: about }: ActionWriterOp
     waits: (message, atMs) => line('change', atMs, { state: 'waiting', message }),
     end: ({ outcome, message, exitCode, afterMs, actions }, atMs) =>
       line('end', atMs, {
-        about,
+        title,
         outcome,
         exitCode,
         message,
-        afterMs: afterMs === undefined ? undefined : Math.round(afterMs),
+        durationMs: afterMs === undefined ? undefined : Math.round(afterMs),
         actions: actions.map(actionJson),
       }),
   };

@@ -3,9 +3,10 @@
  * configuration. It writes nothing to stderr and always exits with 0, so that it never disturbs the line being typed.
  */
 import type { Environment } from '../../config/paths.ts';
+import { tokenise } from './check-arguments.ts';
 import type { ValueType } from './flags.ts';
 import { COMMANDS } from './list.ts';
-import { allFlags, locateCommand, tokenise } from './parse.ts';
+import { allFlags, locateCommand } from './parse.ts';
 
 /** Names may come from any file, so only words that need no quoting in a shell are offered. */
 const PLAIN_WORD = /^[\w.:@-]+$/u;

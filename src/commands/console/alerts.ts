@@ -86,7 +86,7 @@ const trackFaultsAndReboots = (
     if (!reachable && atMs - sinceMs >= REBOOT_GRACE.degradedMs) continue;
     // A clean shutdown closes the ssh connection. After a loss of power or network, the connection only times out.
     const isJustDisconnected =
-      connection.state !== 'none' && atMs - (connection.goneMs ?? 0) < DEFAULT_DELAY_MS;
+      connection.state !== 'none' && atMs - (connection.disconnectedAtMs ?? 0) < DEFAULT_DELAY_MS;
     const hasClosed =
       isJustDisconnected && /closed|refused|no-systemd/u.test(sshFailureOf(connection)?.kind ?? '');
     const isStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});

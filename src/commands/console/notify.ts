@@ -59,9 +59,12 @@ export const startAlerts = (
     const variables = {
       PLASMATOP_CLUSTER: inventory.cluster,
       PLASMATOP_VERDICT: alert.verdict,
+      PLASMATOP_SUMMARY: alert.sentence,
+      PLASMATOP_USER_IMPACT: alert.users,
+      PLASMATOP_CAUSE: alert.cause,
+      // Scripts for versions before 0.1.0 read these names, and would otherwise send empty alerts.
       PLASMATOP_SENTENCE: alert.sentence,
       PLASMATOP_USERS: alert.users,
-      PLASMATOP_CAUSE: alert.cause,
     };
     // The command runs in the folder of the configuration. In the current one, a relative path could name any file.
     void runCommand(file, args, variables, dirname(configFile)).then((failure) => {

@@ -94,7 +94,7 @@ const sectionsJson = (cluster: string, sections: readonly Section[]): string => 
     name: title,
     findings: findings.map((finding) => pick(finding, 'check', 'state', 'message', 'remedy', 'ms')),
   }));
-  return `${JSON.stringify({ schema: 1, cluster, verdict: worstOf(sections), here: localSection?.findings ?? [], nodes })}\n`;
+  return `${JSON.stringify({ schema: 1, cluster, verdict: worstOf(sections), local: localSection?.findings ?? [], nodes })}\n`;
 };
 
 const EXIT_CODES = { ok: exitCode.ok, warning: exitCode.degraded, failed: exitCode.down } as const;

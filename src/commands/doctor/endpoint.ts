@@ -17,8 +17,8 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
     case 'timeout':
     case 'unreachable':
       return 'check address, route and firewall between here and the node; if only ssh gets through, set "via: ssh"';
-    case 'only-old':
-    case 'only-local':
+    case 'new-connections-fail':
+    case 'remote-connections-fail':
       return `the service works, but not for new clients: check the firewall of ${node} for port ${target.port}`;
     case 'dns':
       return `correct "address:" of ${node}, or add the name to DNS or /etc/hosts`;
@@ -39,9 +39,9 @@ const remedyOf = (kind: ProbeFailureKind, target: CheckTarget): string => {
     case 'no-tls':
       return `something else may listen on port ${target.port}: correct "ports:" of ${node}`;
     case 'not-run':
-    case 'unasked':
+    case 'not-sent':
       return `the login to ${node} must work, and the account must be able to run this command there`;
-    case 'unread':
+    case 'internal-error':
       return 'simplify the pattern or JSONPath of this check; if it has none, this is a bug in plasmatop';
   }
 };
@@ -76,7 +76,7 @@ export const endpointResult = (
   if (reason?.kind === 'response')
     return warning(service, `${checkLabel}: ${reasonText(reason)}${validity}`, 'plasmatop status', ms);
   const route = result.fromNode === undefined ? '' : ', over ssh';
-  if (spec.anyAuthority && !result.insecure) {
+  if (spec.allowUnknownCa && !result.insecure) {
     const remedy = 'if the CA is private, name its certificate as tls.ca in the configuration';
     return warning(service, `${checkLabel}${route}${validity}, but its CA is not verified`, remedy, ms);
   }

@@ -25,7 +25,7 @@ const settingsOf = (registry: Registry, name: MetricName) => {
 const createCounters = (registry: Registry, { topology, inventory }: ExpositionOptions) => {
   const probes = new Counter(settingsOf(registry, 'plasmatop_probes_total'));
   const failures = new Counter(settingsOf(registry, 'plasmatop_probe_failures_total'));
-  const snapshots = new Counter(settingsOf(registry, 'plasmatop_unit_looks_total'));
+  const snapshots = new Counter(settingsOf(registry, 'plasmatop_unit_polls_total'));
   const histogram = settingsOf(registry, 'plasmatop_probe_duration_seconds');
   const durations = new Histogram({ ...histogram, buckets: BUCKETS_S });
   const targets = new Map<string, CheckTarget>();

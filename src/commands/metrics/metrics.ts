@@ -6,6 +6,7 @@ import { defineCommand, exitCode, refusal } from '../command.ts';
 import { nodes } from '../command-line/flags.ts';
 import { untilAborted, withApp } from '../live.ts';
 import { loadConfigWithServices } from '../load-config.ts';
+import { exporterHealth } from './health.ts';
 import { authority, DEFAULT_LISTEN, explainListenError, isLoopback, listenAddress } from './listen.ts';
 import { serveMetrics } from './server.ts';
 
@@ -52,6 +53,7 @@ export const command = defineCommand({
         clock,
         contentType: exposition.contentType,
         text: () => exposition.text(app.store.getState()),
+        health: () => exporterHealth(app.store.getState().cluster.dataAgeMs),
       });
       if (!listening.ok) throw refusal(...explainListenError(address, listening.code), exitCode.unavailable);
       if (!isLoopback(address.host)) {

@@ -1,7 +1,8 @@
-/** Serves GET /metrics. Limits on connections, time and header size keep slow, frequent or invalid requests cheap. */
+/** Serves /metrics and /healthz. Limits on connections, time and header size keep slow or invalid requests cheap. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
+import type { ExporterHealth } from './health.ts';
 import type { ListenAddress } from './listen.ts';
 
 /** Prometheus uses one connection; the others are for people. */
@@ -18,6 +19,7 @@ export type MetricsServerOptions = {
   readonly clock: Clock;
   readonly contentType: string;
   readonly text: () => Promise<string>;
+  readonly health: () => ExporterHealth;
 };
 
 export type Listening =
@@ -49,7 +51,7 @@ const respond = (
 
 /** Starts the server. Resolves once it listens, or with the error code if it cannot. Never rejects. */
 export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> => {
-  const { address, clock, contentType, text } = options;
+  const { address, clock, contentType, text, health } = options;
   let cached: { readonly atMs: number; readonly text: Promise<string> } | undefined;
   const cachedText = (): Promise<string> => {
     const nowMs = clock.monotonic();
@@ -58,11 +60,14 @@ export const serveMetrics = (options: MetricsServerOptions): Promise<Listening> 
   };
   const handle = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const [path] = (request.url ?? '').split('?');
-    if (path !== '/metrics') {
-      respond(response, 404, 'There is only /metrics.\n');
+    if (path !== '/metrics' && path !== '/healthz') {
+      respond(response, 404, 'The only paths are /metrics and /healthz.\n');
     } else if (request.method !== 'GET' && request.method !== 'HEAD') {
       // Further data on this connection would be an unwanted body.
       respond(response, 405, 'Only GET.\n', { allow: 'GET, HEAD', connection: 'close' });
+    } else if (path === '/healthz') {
+      const { ok, message } = health();
+      respond(response, ok ? 200 : 503, `${message}\n`);
     } else {
       respond(response, 200, await cachedText(), { 'content-type': contentType });
     }

@@ -200,14 +200,14 @@ export const METRICS = {
   ),
   plasmatop_node_failed_steps: nodes.gauge(
     'First-boot steps of a node that failed, or were not started again after a dependency failed',
-    ({ steps }) => steps.filter(({ state }) => state === 'failed' || state === 'left-behind').length,
+    ({ steps }) => steps.filter(({ state }) => state === 'failed' || state === 'not-started').length,
   ),
   plasmatop_node_host_fault: nodes.flags(
     ['kind'],
     '1 while something is wrong with the disks, the memory or the clock of a node, or it is to shut down: full, no-inodes, read-only, filling, hanging, memory, clock or shutdown; otherwise absent',
     ({ hostFaults }) => hostFaults.map(({ kind }) => ({ kind })),
   ),
-  plasmatop_link_state: nodes.stateSet(
+  plasmatop_ssh_state: nodes.stateSet(
     'state',
     ['none', 'connecting', 'up', 'failed'],
     'State of the ssh connection to a node; none if the configuration disables it',
@@ -240,8 +240,8 @@ export const METRICS = {
     'Voting members of a Raft service, up or down: as configured, or as the members report if that is more',
     ({ expected }) => expected,
   ),
-  plasmatop_quorum_standing: quorums.stateSet(
-    'standing',
+  plasmatop_quorum_state: quorums.stateSet(
+    'state',
     ['held', 'lost', 'forming', 'unknown'],
     'State of the quorum of a Raft service',
     ({ status }) => status,
@@ -286,7 +286,7 @@ export const METRICS = {
     help: 'Failed probes, by kind of failure; a series starts with its first failure',
     labels: ['service', 'node', 'kind'],
   },
-  plasmatop_unit_looks_total: {
+  plasmatop_unit_polls_total: {
     kind: 'counter',
     help: 'Polls of the units of a node over ssh',
     labels: ['node'],

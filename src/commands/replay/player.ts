@@ -195,10 +195,11 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
   const destinationMs = async (recording: Recording, to: TravelDestination): Promise<number | undefined> => {
     const { nowMs, pausedData, timeZone } = store.getState();
     const displayedMs = pausedData?.nowMs ?? nowMs;
-    if (to === 'change-before') return justBefore(await firstTime(recording.changesNewestFirst(displayedMs)));
-    if (to === 'change-after') return firstTime(recording.changes({ fromMs: Math.floor(displayedMs) + 1 }));
+    if (to === 'previous-change')
+      return justBefore(await firstTime(recording.changesNewestFirst(displayedMs)));
+    if (to === 'next-change') return firstTime(recording.changes({ fromMs: Math.floor(displayedMs) + 1 }));
     // A replay starts before the incident, so the last incident is used if there is none at the current time.
-    if (to === 'beginning')
+    if (to === 'incident-start')
       return (
         (await findIncidentAt(recording, displayedMs)).fromMs ??
         (await findIncidentAt(recording, recording.toMs)).fromMs
@@ -209,9 +210,9 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
   };
 
   const notFoundText = (recording: Recording, to: TravelDestination): string => {
-    if (to === 'change-before') return 'nothing had changed before this';
-    if (to === 'change-after') return 'nothing changes after this';
-    if (to === 'beginning') return 'nothing was wrong, as far as it was recorded';
+    if (to === 'previous-change') return 'nothing had changed before this';
+    if (to === 'next-change') return 'nothing changes after this';
+    if (to === 'incident-start') return 'nothing was wrong, as far as it was recorded';
     const { timeZone } = store.getState();
     const [from, until] = [recording.fromMs, recording.toMs].map((atMs) => formatDateTime(atMs, timeZone));
     return `not recorded: the recording covers ${from} to ${until}`;
@@ -225,7 +226,7 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
       return 'missing';
     }
     playFrom(recording, moment, true);
-    if (to === 'beginning') showNotice(firstFailureText(moment));
+    if (to === 'incident-start') showNotice(firstFailureText(moment));
     warnOfGap(moment, atMs);
     return 'there';
   };
@@ -250,7 +251,7 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
   const onTravel: EffectHandlers['travel'] = async ({ to }) => {
     if (to === 'now' && returnToLive !== undefined) return returnToLive();
     // Stepping past the last change returns to the live view.
-    if ((await travel(to)) === 'missing' && to === 'change-after') returnToLive?.();
+    if ((await travel(to)) === 'missing' && to === 'next-change') returnToLive?.();
   };
 
   return {

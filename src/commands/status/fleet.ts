@@ -43,7 +43,9 @@ const fleetJson = (fleet: Fleet, cluster: string, ageMs: number): string => {
   const fields = {
     schema: 1,
     cluster,
-    ...pick(fleet, 'nodes', 'groups', 'verdict', 'sentence', 'users'),
+    ...pick(fleet, 'nodes', 'groups', 'verdict'),
+    summary: fleet.sentence,
+    userImpact: fleet.users,
     services: fleet.services.map((service) => ({
       ...pick(service, 'name', 'title', 'verdict'),
       ...tallyJson(service),
@@ -51,7 +53,10 @@ const fleetJson = (fleet: Fleet, cluster: string, ageMs: number): string => {
     })),
     faults: fleet.faults.map((fault) => pick(fault, 'service', 'group', 'node', 'count', 'kind')),
     nodeFaults: fleet.nodeFaults.map((fault) => pick(fault, 'group', 'node', 'count', 'kind')),
-    causes: fleet.causes.map((cause) => pick(cause, 'sentence', 'verdict', 'count', 'services')),
+    causes: fleet.causes.map((cause) => ({
+      summary: cause.sentence,
+      ...pick(cause, 'verdict', 'count', 'services'),
+    })),
     ageMs: Math.round(ageMs),
   };
   return `${JSON.stringify(fields, undefined, 2)}\n`;

@@ -26,7 +26,8 @@ import { activeMaintenance } from '../../model/maintenance-windows.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 
 const capabilityJson = (capability: CapabilityState) => ({
-  ...pick(capability, 'id', 'title', 'state', 'because'),
+  ...pick(capability, 'id', 'title', 'state'),
+  services: capability.because,
   causes: capability.causes.map((cause) => pick(cause, 'service', 'message', 'risk')),
   mitigation: capability.mitigation,
 });
@@ -34,18 +35,21 @@ const capabilityJson = (capability: CapabilityState) => ({
 const pathJson = (cluster: Cluster) => {
   const path = requestPath(cluster);
   return {
-    ...pick(path, 'state', 'sentence', 'failsAt', 'workingDownstream', 'fallbacks'),
+    ...pick(path, 'state', 'failsAt', 'workingDownstream', 'fallbacks'),
+    summary: path.sentence,
     hops: path.hops.map((hopState) => ({
       ...pick(hopState.hop, 'from', 'to', 'kind', 'label'),
-      ...pick(hopState, 'state', 'why', 'reached'),
+      ...pick(hopState, 'state', 'reached'),
+      reason: hopState.why,
     })),
   };
 };
 
 const causeJson = (cause: Finding, cluster: Cluster) => ({
-  ...pick(cause, 'id', 'kind', 'verdict', 'summary', 'nodes', 'services', 'where'),
+  ...pick(cause, 'id', 'kind', 'verdict', 'summary', 'nodes', 'services'),
+  location: cause.where,
   subjects: cause.subjects.map(subjectName),
-  why: causeText(cause),
+  reason: causeText(cause),
   grade: gradeOf(cause),
   clues: cluesOf(cause, cluster),
   chain: evidenceChainOf(cluster, cause).map((step) => ({
@@ -76,7 +80,9 @@ export const maintenanceJson = (maintenance: Maintenance) => ({
 });
 
 const stepJson = (step: NextStep, { options }: Cluster) => ({
-  ...pick(step, 'id', 'cause', 'action', 'message', 'why', 'lastResort', 'nodes', 'expectedMs', 'regains'),
+  ...pick(step, 'id', 'cause', 'action', 'message', 'lastResort', 'nodes', 'expectedMs'),
+  reason: step.why,
+  restoresQuorum: step.regains,
   command: step.action && actionCommand(step.action, options.clusterFlags),
 });
 
@@ -85,7 +91,7 @@ const quorumJson = (quorum: QuorumState) => ({
     quorum,
     'service',
     'members',
-    'voteless',
+    'nonVoting',
     'expected',
     'needed',
     'votes',
@@ -106,29 +112,36 @@ const serviceJson = (service: ServiceState) => ({
     'blockedBy',
     'partlyBlockedBy',
     'missingDependency',
-    'recovers',
     'instances',
     'sinceMs',
   ),
   reason: reasonText(service.reason),
+  recovery: service.recovers && { dependency: service.recovers.after, sinceMs: service.recovers.sinceMs },
   quorum: service.quorum && quorumJson(service.quorum),
 });
 
+const unitEndJson = (end: UnitFacts['failedRun']) =>
+  end && pick(end, 'result', 'type', 'exitCode', 'execMainCode', 'failedCommand');
+
 const unitJson = (unit: UnitFacts) => ({
   ...pick(unit, 'unit', 'load', 'active', 'sub', 'result', 'type', 'unitFile', 'needsReload', 'job'),
-  ...pick(unit, 'restarts', 'exitCode', 'exitHow', 'mainPid', 'statusText', 'invocation'),
+  ...pick(unit, 'restarts', 'exitCode', 'execMainCode', 'mainPid', 'statusText', 'invocation'),
   ...pick(unit, 'inactiveExitMs', 'activeEnterMs', 'activeExitMs', 'inactiveEnterMs', 'stateChangeMs'),
-  ...pick(unit, 'timeoutStartMs', 'restartMs', 'nextRestartMs', 'failedRun', 'crashes'),
+  ...pick(unit, 'timeoutStartMs', 'restartMs', 'nextRestartMs'),
+  failedRun: unitEndJson(unit.failedRun),
+  crashes: unit.crashes && { ...unit.crashes, end: unitEndJson(unit.crashes.end) },
   ...pick(unit, 'condition', 'conditionMs', 'assertion', 'triggers'),
 });
 
 const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
   ...pick(instance, 'id', 'service', 'node', 'verdict', 'label'),
   reason: reasonText(instance.reason),
-  ...pick(instance, 'blockedBy', 'left', 'unmet', 'split'),
-  because: causeOf(cluster, instance)?.id,
-  ...pick(instance, 'sinceMs', 'downSinceMs', 'ageMs', 'stale', 'latencyMs', 'provenMs'),
-  ...pick(instance, 'raft', 'voteless', 'raftSinceMs', 'clusterSize', 'certificateNotAfterMs', 'insecure'),
+  ...pick(instance, 'blockedBy', 'split'),
+  stoppedWith: instance.left?.after,
+  missingStep: instance.unmet,
+  cause: causeOf(cluster, instance)?.id,
+  ...pick(instance, 'sinceMs', 'downSinceMs', 'ageMs', 'stale', 'latencyMs', 'healthyRunStartMs'),
+  ...pick(instance, 'raft', 'nonVoting', 'raftSinceMs', 'clusterSize', 'certificateNotAfterMs', 'insecure'),
   checks: instance.checks.map((check) => ({
     ...pick(check, 'id', 'name', 'verdict'),
     reason: reasonText(check.reason),
@@ -136,34 +149,37 @@ const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
   unit: instance.unit && unitJson(instance.unit),
 });
 
+const connectionJson = ({ connection }: NodeState) => {
+  if (connection.state !== 'connecting') return connection;
+  const { after, ...fields } = connection;
+  return { ...fields, previousFailure: after };
+};
+
 const nodeJson = (node: NodeState, cluster: Cluster) => {
   const { facts } = cluster;
   const host = facts.hosts.get(node.name)?.now;
   return {
-    ...pick(
-      node,
-      'name',
-      'verdict',
-      'reachable',
-      'sinceMs',
-      'overdue',
-      'connection',
-      'hostFaults',
-      'failedUnits',
-    ),
+    ...pick(node, 'name', 'verdict', 'reachable', 'sinceMs', 'overdue', 'hostFaults', 'failedUnits'),
     reason: reasonText(node.reason),
+    connection: connectionJson(node),
     steps: node.steps.map((step) => ({
-      ...pick(step, 'name', 'unit', 'service', 'state', 'by', 'sinceMs'),
+      ...pick(step, 'name', 'unit', 'service', 'state', 'sinceMs'),
+      requiredUnit: step.by,
       reason: reasonText(step.reason),
     })),
     host: host && {
       ...pick(host, 'atMs', 'fileSystems', 'remoteMounts', 'hangingPaths', 'linkedFolders'),
       ...pick(host, 'changedUnits', 'shutdown'),
       softReboots: facts.units.get(node.name)?.softReboots,
-      ...pick(host, 'memoryKib', 'swapKib', 'load', 'pressure', 'oomKills', 'clockMs', 'failedUnits'),
+      ...pick(host, 'memoryKib', 'swapKib', 'load', 'pressure', 'oomKills', 'failedUnits'),
+      clockOffsetMs: host.clockMs,
     },
     via: checkRouteOf(node.name, facts),
-    blindSpots: listBlindSpots(cluster, node.name).map((spot) => pick(spot, 'subject', 'why', 'remedy')),
+    blindSpots: listBlindSpots(cluster, node.name).map(({ subject, why, remedy }) => ({
+      subject,
+      reason: why,
+      remedy,
+    })),
   };
 };
 
@@ -176,18 +192,12 @@ export const statusJson = (cluster: Cluster): string => {
     atMs: cluster.atMs,
     verdict: headline.verdict,
     verdictWithoutMaintenance: headline.verdictWithoutMaintenance,
-    headline: pick(
-      headline,
-      'verdict',
-      'localProblem',
-      'sentence',
-      'users',
-      'evidenceLimits',
-      'cause',
-      'causeLabel',
-      'isUnexplained',
-      'remedy',
-    ),
+    headline: {
+      summary: headline.sentence,
+      userImpact: headline.users,
+      ...pick(headline, 'verdict', 'localProblem', 'evidenceLimits'),
+      ...pick(headline, 'cause', 'causeLabel', 'isUnexplained', 'remedy'),
+    },
     counts: cluster.counts,
     insecure: cluster.insecure,
     capabilities: cluster.capabilities.map(capabilityJson),

@@ -43,7 +43,7 @@ export const command = defineCommand({
   flags: { ...nodes, ...json },
   examples: [
     ['plasmatop status', 'summary, services, causes and next steps'],
-    ['plasmatop status --json | jq -r .headline.sentence', 'only the summary'],
+    ['plasmatop status --json | jq -r .headline.summary', 'only the summary'],
   ],
   exits: [
     ['0', 'ok, or only maintenance'],

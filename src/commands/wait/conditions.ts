@@ -21,7 +21,7 @@ import { isStopping } from '../../model/unit-state.ts';
 import { currentSnapshot, failureKindOf, withLog } from './failure.ts';
 import { isWholeBoot, type WaitGoal } from './goal.ts';
 
-type NodeContact = 'unseen' | 'seen' | 'lost' | 'reachable' | 'unreachable';
+type NodeContact = 'unconnected' | 'connected' | 'lost' | 'reachable' | 'unreachable';
 
 /**
  * `failing`: the unit has failed, and systemd will try again. `absent`: the node does not have this step. `settling`: the
@@ -32,7 +32,7 @@ export type ConditionState =
 
 /** The fields up to `expectedMs` appear in the JSON output under these names. */
 export type Condition = {
-  readonly what: 'node' | 'unit' | 'instance' | 'quorum' | 'cluster';
+  readonly type: 'node' | 'unit' | 'instance' | 'quorum' | 'cluster';
   readonly node?: NodeName;
   /** The name of a service or step, `ready` for the whole boot of a node, `node` or `cluster`. */
   readonly name: string;
@@ -55,7 +55,7 @@ const unitCondition = (cluster: Cluster, node: NodeName, entry: BootEntry): Cond
   const willRetry = state === 'failed' && (!failedUnit || failureKindOf(failedUnit) === undefined);
   const isBootDone = unit === cluster.topology.firstBoot.ready.unit && state === 'done';
   return {
-    what: 'unit',
+    type: 'unit',
     node,
     ...pick(entry, 'name', 'unit', 'elapsedMs', 'expectedMs'),
     state: willRetry ? 'failing' : state,
@@ -71,13 +71,13 @@ const unitCondition = (cluster: Cluster, node: NodeName, entry: BootEntry): Cond
 /** The condition that the node's systemd can be read. */
 const systemdCondition = (cluster: Cluster, boot: NodeBoot): Condition => {
   const { node, hasSnapshot, done, entries, snapshotAgeMs = 0 } = boot;
-  const base = { what: 'node', node, name: 'node', isMet: false } as const;
+  const base = { type: 'node', node, name: 'node', isMet: false } as const;
   if (currentSnapshot(cluster, node)) {
-    return { ...base, state: 'seen', message: `${done} of ${entries.length} done`, isMet: true };
+    return { ...base, state: 'connected', message: `${done} of ${entries.length} done`, isMet: true };
   }
   const error = sshFailureOf(cluster.facts.connections.get(node))?.detail;
   if (!hasSnapshot)
-    return { ...base, state: 'unseen', message: error ?? 'not yet seen', isProvisional: !error };
+    return { ...base, state: 'unconnected', message: error ?? 'not yet seen', isProvisional: !error };
   return {
     ...base,
     state: 'lost',
@@ -93,7 +93,7 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
   // A step may be absent on some nodes. If it is absent on all, it can never run.
   const isMet = boots.some(({ entries }) => entries.some(isCovered));
   const absentCondition = {
-    what: 'unit',
+    type: 'unit',
     state: isMet ? 'absent' : 'failed',
     message: 'no such unit',
     isMet,
@@ -121,7 +121,7 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
     checks.every((check) => cluster.facts.checks.get(`${id}#${check.id}`)?.passesInRow);
   const state = verdict === 'ok' && !isStable ? 'settling' : verdict;
   return {
-    what: 'instance',
+    type: 'instance',
     node,
     name: service,
     unit,
@@ -135,7 +135,7 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
 const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly Condition[] =>
   nodes.flatMap((node): readonly Condition[] => {
     const { reachable = true, reason } = cluster.nodes.get(node) ?? {};
-    const base = { what: 'node', node, name: 'node', isMet: reachable } as const;
+    const base = { type: 'node', node, name: 'node', isMet: reachable } as const;
     if (!reachable) return [{ ...base, state: 'unreachable', message: reasonText(reason) }];
     const services = only ? [only.name] : (nodeByName(cluster.inventory, node)?.services ?? []);
     const instances = services.map((service) => instanceCondition(cluster, service, node));
@@ -153,7 +153,7 @@ const quorumConditions = ({ name, quorum, verdict, reason }: ServiceState): read
   const leaderText = leader ? `leader ${leader}` : noLeaderText;
   const message = `${quorum.votes} of ${plural(quorum.expected, 'vote')}, ${isDisputed ? reasonText(reason) : leaderText}`;
   return [
-    { what: 'quorum', name, state: isDisputed ? verdict : status, message, isMet: isHeld && !isDisputed },
+    { type: 'quorum', name, state: isDisputed ? verdict : status, message, isMet: isHeld && !isDisputed },
   ];
 };
 
@@ -163,7 +163,7 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
   const { verdict, headline } = cluster;
   const services = [...cluster.services.values()].filter(({ name }) => !only || name === only.name);
   const clusterCondition = {
-    what: 'cluster',
+    type: 'cluster',
     name: 'cluster',
     state: verdict,
     message: headline.sentence,
@@ -179,7 +179,7 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
 const BY_IMPORTANCE: readonly ConditionState[] = [
   'failed',
   'failing',
-  'left-behind',
+  'not-started',
   'down',
   'late',
   'unreachable',
@@ -188,7 +188,7 @@ const BY_IMPORTANCE: readonly ConditionState[] = [
   'blocked',
   'starting',
   'forming',
-  'unseen',
+  'unconnected',
   'settling',
   'waiting',
 ];
@@ -197,7 +197,7 @@ const BY_IMPORTANCE: readonly ConditionState[] = [
 export const unmetOf = (conditions: readonly Condition[]): readonly Condition[] =>
   sortByScores(
     conditions.filter(({ isMet }) => !isMet),
-    ({ what, state }) => [what !== 'cluster', BY_IMPORTANCE.includes(state), -BY_IMPORTANCE.indexOf(state)],
+    ({ type, state }) => [type !== 'cluster', BY_IMPORTANCE.includes(state), -BY_IMPORTANCE.indexOf(state)],
   );
 
 /** The unit or service that an unmet condition waits for. */

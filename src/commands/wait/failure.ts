@@ -44,7 +44,7 @@ export const currentSnapshot = ({ facts, options, atMs }: Cluster, node: NodeNam
 export const REMEDY_VERBS = {
   // systemd may refuse a start until the count of failed starts is reset.
   failed: ['reset-failed', 'restart'],
-  'left-behind': ['start'],
+  'not-started': ['start'],
   masked: ['unmask', 'start'],
   'not-found': ['status'],
   broken: ['status'],
@@ -56,7 +56,7 @@ export type FinalFailure = {
   readonly unit: UnitName;
   /** The name of the service or step. */
   readonly name: string;
-  /** `left-behind`: the unit is stopped after the boot. `skipped`: a condition of the unit is not met. */
+  /** `not-started`: the unit is stopped after the boot. `skipped`: a condition of the unit is not met. */
   readonly kind: keyof typeof REMEDY_VERBS;
   /** "exit 1, 5 restarts". */
   readonly message: string;
@@ -69,7 +69,7 @@ export const failureKindOf = (unit: UnitFacts): FinalFailure['kind'] | undefined
   if (isMasked(unit)) return 'masked';
   if (loadFault(unit)) return 'broken';
   if (skippedBy(unit)) return 'skipped';
-  return hasFailed(unit) ? 'failed' : 'left-behind';
+  return hasFailed(unit) ? 'failed' : 'not-started';
 };
 
 /** Adds a quotation from the unit's log to the description of its state. */
@@ -130,7 +130,7 @@ const sightingFor = (
     const kind = unit && failureKindOf(unit);
     if (!kind || (stepByName(topology, name) && isStartDone(unit))) continue;
     // A wait for health goes on while a service is stopped, because an operator may start it again.
-    if (kind === 'left-behind' && (goal.source === 'health' || isStartInProgress(topology, name, snapshot)))
+    if (kind === 'not-started' && (goal.source === 'health' || isStartInProgress(topology, name, snapshot)))
       continue;
     const log = kind === 'failed' ? messageOn(cluster, node, name) : undefined;
     const message = withLog(failureText(unit, snapshot, cluster.atMs), log);
@@ -158,7 +158,7 @@ export const findFailure = (
     ({ node, unit }) => (node && unit && sightingFor(cluster, goal, node, unit)) || [],
   );
   // A unit that was left behind is a symptom if another one has failed.
-  const sighting = sightings.find(({ failure }) => failure.kind !== 'left-behind') ?? sightings[0];
+  const sighting = sightings.find(({ failure }) => failure.kind !== 'not-started') ?? sightings[0];
   if (sighting === undefined) return undefined;
   // Taking the minimum starts the count again if the clock was set back.
   const earlierMs = previous?.fingerprint === sighting.fingerprint ? previous.firstSeenMs : Infinity;

@@ -1,10 +1,7 @@
 /** `plasmatop wait`: polls the cluster until a goal is reached or can no longer be reached, and prints each change. */
 
 import type { App } from '../../app/app.ts';
-import type { Config } from '../../config/types.ts';
 import { utcOffsetMinutes } from '../../lib/clock.ts';
-import { nodeByName } from '../../model/lookup.ts';
-import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
 import type { AppState } from '../../state/state.ts';
 import { type CommandContext, defineCommand, exitCode } from '../command.ts';
 import { duration, jsonLines, nodes, text } from '../command-line/flags.ts';
@@ -12,38 +9,23 @@ import { firstDataMs, isFirstPollComplete, untilState, withApp } from '../live.t
 import { loadOrDiscoverConfig } from '../load-config.ts';
 import { lineWriter } from '../print.ts';
 import { blockerOf, conditionsOf, unmetOf } from './conditions.ts';
-import { type FinalFailure, findFailure, REMEDY_VERBS } from './failure.ts';
+import { type FinalFailure, findFailure } from './failure.ts';
 import { readGoal, type WaitGoal } from './goal.ts';
+import { remedyFor } from './remedy.ts';
 import { createChangeFilter, jsonWriter, textWriter, type WaitEnd } from './writers.ts';
-
-/** The command line with which the operator can repair the failed unit, or learn more about it, from this host. */
-const remedyFor = ({ node, unit, kind }: FinalFailure, { topology, inventory, ssh }: Config): string => {
-  // Starting the last unit of the boot also starts every other unit that was left behind.
-  const target = kind === 'left-behind' ? topology.firstBoot.ready.unit : unit;
-  const commands = REMEDY_VERBS[kind].map((verb) => [
-    ...(ssh.sudo ? ['sudo', '-n'] : []),
-    'systemctl',
-    verb,
-    target,
-  ]);
-  const host = nodeByName(inventory, node) ?? { name: node };
-  return commands.length === 1
-    ? sshCommandLine(host, commands.flat(), ssh)
-    : `${sshCommandLine(host, [], ssh)}${shellQuote(remoteSequence(commands))}`;
-};
 
 const outcomeOf = (
   isReached: boolean,
   failure: FinalFailure | undefined,
   wasStopped: boolean,
 ): WaitEnd['outcome'] => {
-  if (isReached) return 'holds';
+  if (isReached) return 'met';
   if (failure) return 'failed';
   return wasStopped ? 'stopped' : 'timeout';
 };
 
 const EXIT_CODES: Readonly<Record<WaitEnd['outcome'], number>> = {
-  holds: exitCode.ok,
+  met: exitCode.ok,
   failed: exitCode.failed,
   timeout: exitCode.timeout,
   stopped: exitCode.timeout,
@@ -98,7 +80,10 @@ const waitFor = async (
     afterMs: clock.monotonic() - startMs,
     missing,
     heldBy: isReached ? undefined : blockerOf(cluster, goal, missing),
-    failed: failure && { ...failure, remedy: remedyFor(failure, config) },
+    failed: failure && {
+      ...failure,
+      remedy: remedyFor(failure, config, cluster.facts.units.get(failure.node)),
+    },
   };
   write(writer.end(end, clock.now()));
   return EXIT_CODES[end.outcome];

@@ -22,9 +22,9 @@ export const createChangeFilter = () => {
   const lastConditions = new Map<string, Condition>();
   return (conditions: readonly Condition[]): readonly ConditionChange[] =>
     conditions.flatMap((condition) => {
-      const { what, node, name, state, restarts = 0, isProvisional } = condition;
+      const { type, node, name, state, restarts = 0, isProvisional } = condition;
       if (isProvisional || PROVISIONAL.includes(state)) return [];
-      const key = `${what} ${node} ${name}`;
+      const key = `${type} ${node} ${name}`;
       const previous = lastConditions.get(key);
       lastConditions.set(key, condition);
       if (previous === undefined) return UNREMARKABLE.includes(state) ? [] : [condition];
@@ -33,10 +33,10 @@ export const createChangeFilter = () => {
     });
 };
 
-/** How the wait ended. The fields appear in the JSON output under these names. */
+/** How the wait ended. */
 export type WaitEnd = {
-  /** `holds`: the goal is reached. `stopped`: by a signal. */
-  readonly outcome: 'holds' | 'timeout' | 'failed' | 'stopped';
+  /** `met`: the goal is reached. `stopped`: by a signal. */
+  readonly outcome: 'met' | 'timeout' | 'failed' | 'stopped';
   readonly afterMs: number;
   readonly missing: readonly Condition[];
   readonly heldBy?: Blocker;
@@ -50,11 +50,11 @@ type WaitWriter = {
 };
 
 const MISSING_NAMES_MAX = 3;
-const STATE_WIDTH = 'left-behind'.length;
+const STATE_WIDTH = 'not-started'.length;
 
-const subjectText = ({ what, node, name }: Blocker & Partial<Condition>): string | undefined => {
-  if (what === 'node') return node;
-  if (what === 'quorum') return `the quorum of ${name}`;
+const subjectText = ({ type, node, name }: Blocker & Partial<Condition>): string | undefined => {
+  if (type === 'node') return node;
+  if (type === 'quorum') return `the quorum of ${name}`;
   return node ? `${name} on ${node}` : name;
 };
 
@@ -69,7 +69,7 @@ const endText = ({ title, source, nodes, only }: WaitGoal, end: WaitEnd): string
   const elapsedText = `after ${formatElapsed(end.afterMs)}`;
   if (failed)
     return `failed ${elapsedText}: ${failed.name} on ${failed.node}, ${failed.message}: ${failed.remedy}`;
-  if (outcome === 'holds') {
+  if (outcome === 'met') {
     const unitState = source === 'boot' ? 'done on ' : 'ok on ';
     const state = only === undefined ? '' : unitState;
     return `${title} ${elapsedText}: ${state}${plural(nodes.length, 'node')}`;
@@ -90,8 +90,8 @@ export const textWriter = (
   const nodeWidth = widthOf(inventory.nodes);
   const nameWidth = widthOf([{ name: 'cluster' }, ...topology.services, ...topology.firstBoot.steps]);
   return {
-    change: ({ what, node = '-', name, state, message }, atMs) => {
-      const label = what === 'quorum' ? `${name} quorum` : name;
+    change: ({ type, node = '-', name, state, message }, atMs) => {
+      const label = type === 'quorum' ? `${name} quorum` : name;
       const time = formatClock(atMs, utcOffsetMinutes(atMs));
       const cells = [
         time,
@@ -107,7 +107,7 @@ export const textWriter = (
 };
 
 const conditionJson = (condition: Condition) =>
-  pick(condition, 'what', 'node', 'name', 'unit', 'state', 'message', 'elapsedMs', 'expectedMs');
+  pick(condition, 'type', 'node', 'name', 'unit', 'state', 'message', 'elapsedMs', 'expectedMs');
 
 /** Writes lines for programs, as docs/scripts.md describes them. */
 export const jsonWriter = ({ title }: WaitGoal): WaitWriter => ({
@@ -116,9 +116,9 @@ export const jsonWriter = ({ title }: WaitGoal): WaitWriter => ({
     jsonLine(atMs, {
       kind: 'end',
       for: title,
-      ...end,
-      afterMs: Math.round(end.afterMs),
+      ...pick(end, 'outcome', 'failed'),
+      durationMs: Math.round(end.afterMs),
       missing: end.missing.map(conditionJson),
-      heldBy: end.heldBy && pick(end.heldBy, 'node', 'name', 'message'),
+      blockedBy: end.heldBy && pick(end.heldBy, 'node', 'name', 'message'),
     }),
 });

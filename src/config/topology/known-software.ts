@@ -43,9 +43,9 @@ const knownSchema = strict({
   /** The software that this one needs if the cluster has it, each by a name from the `units` of that software. */
   needs: z.array(withShorthand('unit', strict({ unit: lineSchema, ...needKeys }))).exactOptional(),
   /** The program connects to other services only to observe them, and needs none except for its `needs`. */
-  observes: z.boolean().exactOptional(),
+  isMonitor: z.boolean().exactOptional(),
   /** The program is a load balancer, and checks its servers with short-lived connections. */
-  balances: z.boolean().exactOptional(),
+  isLoadBalancer: z.boolean().exactOptional(),
   /** The program logs the state of its backend servers in HAProxy's format. Applies to the units named in `units`. */
   logsBackends: z.boolean().exactOptional(),
   /** The program's HTTP ports answer an empty connection with 400. Other ports may lead to a database, and get no HTTP. */
@@ -65,9 +65,9 @@ const knownSchema = strict({
    */
   checks: z.array(checkSchema).readonly().exactOptional(),
   /** By the id of a check that the program may not answer: what is unknown then, as `REASON. Remedy: STEP`. */
-  unanswered: z.record(z.string(), lineSchema).exactOptional(),
+  blindSpots: z.record(z.string(), lineSchema).exactOptional(),
   /** A fault that its checks are known to miss: "whether it reaches its directory". The service's page says so. */
-  unseen: lineSchema.exactOptional(),
+  limitations: lineSchema.exactOptional(),
   /** What the titles of its processes say about its role and its faults. They apply to the units named in `units`. */
   titles: titleRulesBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression).exactOptional(),
   quorum: quorum.exactOptional(),
@@ -107,7 +107,7 @@ const knownSchema = strict({
   /** The user impact when the software works nowhere, or with `perNode` when it fails on one node. */
   impact: z.array(strict({ severity, text: lineSchema, perNode })).exactOptional(),
   /** The user impact when the software runs without the services that it needs: "PostgreSQL is read-only". */
-  cutOff: lineSchema.exactOptional(),
+  impactWithoutNeeds: lineSchema.exactOptional(),
 });
 
 /** The input type that zod infers lacks the short form that `withShorthand` accepts. */
@@ -149,7 +149,7 @@ const mergeDescription = (file: KnownFile, base?: KnownSoftware): KnownSoftware 
 
 /** Removes the impact from untested software. Its checks, needs and quorum stay, because they make actions safer. */
 const withoutUntestedImpact = (software: KnownSoftware): KnownSoftware => {
-  const { impact: _impact, cutOff: _cutOff, ...withoutImpact } = software;
+  const { impact: _impact, impactWithoutNeeds: _impactWithoutNeeds, ...withoutImpact } = software;
   return software.tested === undefined ? { ...withoutImpact, isUntested: true } : software;
 };
 

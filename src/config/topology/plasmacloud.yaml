@@ -42,7 +42,7 @@ services:
     longName: Distributed Configuration Service
     level: 1
     purpose: Distributed configuration store, service discovery
-    critical: { value: true, why: all other services depend on this }
+    critical: { value: true, reason: all other services depend on this }
     unit: chainfire.service
     type: notify
     after: [network-online.target]
@@ -115,7 +115,7 @@ services:
     longName: Time-Series Database
     level: 1
     purpose: Time-series database for metrics and events
-    critical: { value: true, why: IAM and monitoring depend on this }
+    critical: { value: true, reason: IAM and monitoring depend on this }
     unit: flaredb.service
     type: notify
     # Only the first-boot picture has the After= on the join; FlareDB's box and its unit excerpt lack it. After= only
@@ -142,7 +142,7 @@ services:
         fields:
           - { name: status, role: status, equals: healthy }
           - { name: raft, role: raft, oneOf: [leader, follower, learner], example: follower }
-          - { name: chainfire, role: link, service: chainfire, equals: connected }
+          - { name: chainfire, role: connection, service: chainfire, equals: connected }
     impact:
       - { severity: lost, text: Metrics not collected, capabilities: [metrics] }
       - { severity: lost, text: IAM auth fails, capabilities: [authentication, networks, volumes] }
@@ -179,7 +179,7 @@ services:
     # The level's heading names Chainfire and FlareDB; the unit requires FlareDB, and through it Chainfire.
     level: 2
     purpose: Authentication and authorization for all APIs
-    critical: { value: true, why: API access requires IAM tokens }
+    critical: { value: true, reason: API access requires IAM tokens }
     unit: iam.service
     type: simple
     # Only the first-boot picture has the After= on the join; IAM's box lacks it. IAM does not require the join.
@@ -198,7 +198,7 @@ services:
         json: true
         fields:
           - { name: status, role: status, equals: healthy }
-          - { name: database, role: link, service: flaredb, equals: connected }
+          - { name: database, role: connection, service: flaredb, equals: connected }
           - { name: version, role: info, example: 1.0.0 }
     impact:
       # "API access requires IAM tokens", so nothing can be created either.
@@ -412,13 +412,13 @@ services:
 # What systemd (PID 1) passes on its way up, before the first service.
 bootTargets:
   - unit: basic.target
-    does: [mounts filesystems, activates swap]
+    tasks: [mounts filesystems, activates swap]
   - unit: network.target
     after: basic.target
-    does: [brings up network interfaces, configures IP addresses]
+    tasks: [brings up network interfaces, configures IP addresses]
   - unit: network-online.target
     after: network.target
-    does: [waits for network ready, ensures DNS resolution]
+    tasks: [waits for network ready, ensures DNS resolution]
   - unit: multi-user.target
     after: network-online.target
 
@@ -446,7 +446,7 @@ firstBoot:
       before: [flaredb-cluster-join.service]
       remainAfterExit: true
       restartAfter: 10s
-      does:
+      tasks:
         - Reads cluster-config.json
         - Detects bootstrap mode
         - Joins cluster or waits
@@ -475,7 +475,7 @@ firstBoot:
       after: [flaredb.service, chainfire-cluster-join.service]
       requires: [flaredb.service, chainfire-cluster-join.service]
       remainAfterExit: true
-      does:
+      tasks:
         - Waits for FlareDB healthy
         - Joins FlareDB cluster
     - name: iam-initial-setup
@@ -487,7 +487,7 @@ firstBoot:
       after: [iam.service, flaredb-cluster-join.service]
       requires: [iam.service]
       remainAfterExit: true
-      does:
+      tasks:
         - Creates admin user
         - Initializes IAM
     - name: cluster-health-check
@@ -497,7 +497,7 @@ firstBoot:
       after: [iam-initial-setup.service]
       before: [multi-user.target]
       remainAfterExit: true
-      does:
+      tasks:
         - Validates all services
         - Checks Raft quorum
         - Reports cluster ready
@@ -507,7 +507,7 @@ firstBoot:
 # the word at the arrow back. `role` is what the receiver does with the request.
 # What the picture shows is how a VM comes to be.
 request: create-VM request
-outside:
+external:
   - { name: worker-node, title: Worker Node }
 flow:
   # 8080 is IAM's port in the lists; FiberLB's are 9092, 80 and 443. The picture has the client on 8080.

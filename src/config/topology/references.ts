@@ -233,7 +233,7 @@ const checkRoles = ({ oneOf = [], roles }: BodyField, report: Report): void => {
 /** The key that a field of this role lacks. */
 const missingKeyOf = ({ role, equals, oneOf, service }: BodyField): string | undefined => {
   if (role === 'status') return (equals ?? oneOf) === undefined ? 'equals' : undefined;
-  if (role !== 'link') return undefined;
+  if (role !== 'connection') return undefined;
   if (equals === undefined) return 'equals';
   return service === undefined ? 'service' : undefined;
 };
@@ -338,7 +338,7 @@ const cyclesOf = (edges: ReadonlyMap<UnitName, readonly UnitName[]>): UnitName[]
 
 const checkFlow = (topology: Topology, report: Report): void => {
   const validNames = [
-    ...[...topology.services, ...(topology.outside ?? [])].map(({ name }) => name),
+    ...[...topology.services, ...(topology.external ?? [])].map(({ name }) => name),
     'client',
   ];
   for (const [index, hop] of topology.flow.entries())

@@ -129,7 +129,7 @@ const commonCheckKeys = {
   host: listenSchema.exactOptional(),
   nodes: z.array(lineSchema).min(1).exactOptional(),
   site: SETTING_SCHEMAS.hostName.exactOptional(),
-  anyAuthority: flag,
+  allowUnknownCa: flag,
   fall: z.number().int().min(1).max(20).exactOptional(),
   slow: durationSchema.exactOptional(),
 };
@@ -138,7 +138,7 @@ const {
   port: _port,
   host: _host,
   site: _site,
-  anyAuthority: _anyAuthority,
+  allowUnknownCa: _allowUnknownCa,
   ...portlessKeys
 } = commonCheckKeys;
 const commandCheckKeys = {

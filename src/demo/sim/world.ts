@@ -245,7 +245,7 @@ export class World {
       return { status: healthy.status, contentType: plainText, body: healthy.body };
     const fields = fieldsOf(spec);
     const disconnectedFields = fields.filter(
-      (field) => field.role === 'link' && field.service && !this.#canReach(node, field.service),
+      (field) => field.role === 'connection' && field.service && !this.#canReach(node, field.service),
     );
     const isJoining = raft?.isMember(node) === false;
     const otherError =

@@ -226,8 +226,8 @@ const changesBeforeStart = (cause: Finding, cluster: Cluster, target: NodeWithUn
     );
   const [startMs] = unitTimesMs(cluster, target, 'inactiveExitMs');
   const wasHealthy = cause.services.some((service) => {
-    const { unit, provenMs } = instanceAt(cluster, { service, node }) ?? {};
-    return isUp(unit) && provenMs !== undefined && provenMs === unit?.activeEnterMs;
+    const { unit, healthyRunStartMs } = instanceAt(cluster, { service, node }) ?? {};
+    return isUp(unit) && healthyRunStartMs !== undefined && healthyRunStartMs === unit?.activeEnterMs;
   });
   // The unit has worked with the change, or may have.
   if (

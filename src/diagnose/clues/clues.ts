@@ -42,8 +42,8 @@ export type Clue = {
 
 /** The labels of clues, each with its usual grade. */
 export const CLUE_GRADES = {
-  log: 'seen',
-  status: 'seen',
+  log: 'observed',
+  status: 'observed',
   change: 'guessed',
   before: 'guessed',
   differs: 'inferred',

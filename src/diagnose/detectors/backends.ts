@@ -144,7 +144,7 @@ const worstShortage = (instance: InstanceState, balancer: Service, cluster: Clus
 };
 
 export const backendServers: Detector = {
-  kind: 'backend-servers',
+  kind: 'backend-servers-down',
   title: 'Backend has lost servers',
   condition: 'A load balancer has marked some servers of a backend as down, or keeps losing one.',
   role: 'warning',

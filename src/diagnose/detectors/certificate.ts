@@ -77,7 +77,7 @@ const describeCertificates = (badCertificates: readonly BadCertificate[], failur
 };
 
 export const certificate: Detector = {
-  kind: 'certificate',
+  kind: 'certificate-invalid',
   title: 'Certificate not valid',
   condition: 'A check meets a certificate that has expired, is not trusted or has the wrong name.',
   isCandidate: true,

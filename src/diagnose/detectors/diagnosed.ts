@@ -16,7 +16,7 @@ import { instanceDetector } from './detector.ts';
 /** Returns a short description of the fault, and the manual step that fixes it. */
 const describeFault = (fault: DiagnosedFault): readonly [why: string, advice: Template] => {
   switch (fault.kind) {
-    case 'filtered':
+    case 'port-filtered':
       return [
         filteredText(fault.port),
         ({ nodes }) => `check the firewall of ${nodes} for port ${fault.port}`,
@@ -26,22 +26,22 @@ const describeFault = (fault: DiagnosedFault): readonly [why: string, advice: Te
         `listens on port ${fault.port} of loopback only`,
         ({ instances }) => `correct the address on which it listens: ${instances}`,
       ];
-    case 'other-port':
+    case 'port-mismatch':
       return [
         `listens on port ${fault.other}, not ${fault.port}`,
         ({ instances }) => `correct the port on which it listens: ${instances}`,
       ];
-    case 'no-tasks':
+    case 'task-limit':
       return [
         `out of tasks, TasksMax=${fault.limit}`,
         ({ instances }) => `raise TasksMax=, or find what uses them: ${instances}`,
       ];
-    case 'port-held':
+    case 'port-in-use':
       return [
         `port ${fault.port} is held by ${fault.unit}${fault.uid ? ` (uid ${fault.uid})` : ''}`,
         ({ nodes }) => `free port ${fault.port} on ${nodes}, held by ${fault.unit}`,
       ];
-    case 'no-name':
+    case 'dns-failure':
       return [
         `the name of ${fault.node} does not resolve there`,
         ({ nodes }) => `check /etc/hosts and /etc/resolv.conf on ${nodes}`,
@@ -63,7 +63,7 @@ const detectorFor = (description: DetectorDescription & Pick<DiagnosedFault, 'ki
       const [problemText, advice] = describeFault(fault);
       // A firewall that blocks only this host, and no other node, harms no other service.
       const isHarmlessToOthers =
-        fault.kind === 'filtered' &&
+        fault.kind === 'port-filtered' &&
         testConnectionsTo(cluster, instance.node, fault.port).every((one) => one.isThrough);
       return {
         reason: undefined,
@@ -79,7 +79,7 @@ const detectorFor = (description: DetectorDescription & Pick<DiagnosedFault, 'ki
 export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
   {
     ...detectorFor({
-      kind: 'port-held',
+      kind: 'port-in-use',
       title: 'Port in use',
       condition: 'A unit fails while another unit holds its port.',
     }),
@@ -92,7 +92,7 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
   },
   {
     ...detectorFor({
-      kind: 'filtered',
+      kind: 'port-filtered',
       title: 'Port filtered',
       condition: 'A service listens and has no accept queue, but connections to it are dropped.',
     }),
@@ -100,7 +100,7 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
   },
   {
     ...detectorFor({
-      kind: 'no-name',
+      kind: 'dns-failure',
       title: 'Name does not resolve',
       condition:
         'The node of a failing instance cannot resolve the name of a peer, although another node can.',
@@ -114,14 +114,14 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
   }),
   {
     ...detectorFor({
-      kind: 'other-port',
+      kind: 'port-mismatch',
       title: 'Listens on another port',
       condition: 'A check is refused, and the unit listens on a different port.',
     }),
     suggestsUndo: true,
   },
   detectorFor({
-    kind: 'no-tasks',
+    kind: 'task-limit',
     title: 'Task limit reached',
     condition: 'A failing unit has as many tasks as TasksMax allows.',
   }),

@@ -42,7 +42,7 @@ const faultyDisksOn = ({ name: node, hostFaults }: NodeState, cluster: ClusterHe
 };
 
 export const disk: Detector = {
-  kind: 'disk',
+  kind: 'disk-unwritable',
   title: 'Disk accepts no writes',
   condition: 'A file system is full, out of inodes or unexpectedly read-only.',
   detect: (cluster) => {
@@ -81,7 +81,7 @@ const nearlyFullOn = ({ name: node, reachable, hostFaults }: NodeState, { facts,
 
 export const nearlyFullDisk: Detector = singleDetector(
   {
-    kind: 'nearly-full',
+    kind: 'disk-nearly-full',
     title: 'Disk nearly full',
     condition: 'A writable file system, which may be a tmpfs, has at most 10 % and at most 1 GiB free.',
   },

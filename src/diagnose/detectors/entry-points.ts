@@ -81,7 +81,7 @@ export const ENTRY_POINT_DETECTORS: readonly Detector[] = [
       entryPointStates(cluster).flatMap((entryPoint) => describeDeadPort(entryPoint, cluster)),
   },
   {
-    kind: 'request',
+    kind: 'entry-point-failed',
     title: 'Entry point fails',
     condition: 'A configured user request or a discovered entry point fails, or cannot be checked.',
     measuresUsers: true,

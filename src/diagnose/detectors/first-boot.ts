@@ -80,7 +80,7 @@ const stepsIn = (cluster: ClusterHealth, state: StepState['state']): readonly Gr
 
 /** Reports one cause for each failed step, on however many nodes. A step whose service is down is only a symptom. */
 export const failedStep: Detector = {
-  kind: 'step',
+  kind: 'boot-step-failed',
   title: 'Boot step failed',
   condition: 'A one-shot unit that sets up a service has failed.',
   hasUnitsDown: true,
@@ -113,7 +113,7 @@ const hasFailedStep = ({ nodes }: ClusterHealth): boolean =>
 
 /** Reports the steps that have been running for a long time, unless they may only be waiting for one that has failed. */
 export const lateStep: Detector = {
-  kind: 'late-step',
+  kind: 'boot-step-late',
   title: 'Boot step is late',
   condition: 'A boot step has run for much longer than expected, and no step of a service has failed.',
   detect: (cluster) => (hasFailedStep(cluster) ? [] : stepsIn(cluster, 'late').map(describeLateness)),
@@ -126,7 +126,7 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
   const instances = suspectInstances(cluster).filter((instance) => instance.node === node);
   const unitOf = (service = ''): UnitName => serviceByName(cluster.topology, service)?.unit ?? '';
   const directlyStopped = [
-    ...steps.flatMap(({ state, unit, by }) => (state === 'left-behind' ? { unit, after: by } : [])),
+    ...steps.flatMap(({ state, unit, by }) => (state === 'not-started' ? { unit, after: by } : [])),
     ...instances.flatMap(({ service, left }) => (left ? { unit: unitOf(service), after: left.after } : [])),
   ];
   // Add the steps and instances that wait for those units, directly or indirectly.
@@ -151,7 +151,7 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
 
 /** Reports everything that was left behind as one cause, which a start of each node's boot target repairs. */
 export const stoppedWithDependency: Detector = {
-  kind: 'left-behind',
+  kind: 'stopped-with-dependency',
   title: 'Stopped with a dependency',
   condition: 'A unit was stopped with one that it requires, and only that one was started again.',
   isInferred: true,
@@ -165,7 +165,7 @@ export const stoppedWithDependency: Detector = {
     const stoppedPerNode = [...cluster.nodes.values()]
       .filter(
         ({ name, steps }) =>
-          nodesWithStoppedInstances.has(name) || steps.some(({ state }) => state === 'left-behind'),
+          nodesWithStoppedInstances.has(name) || steps.some(({ state }) => state === 'not-started'),
       )
       .map((node) => leftBehindOn(node, cluster));
     if (stoppedPerNode.length === 0) return [];
@@ -180,7 +180,7 @@ export const stoppedWithDependency: Detector = {
         covers,
         subjectLabel:
           otherNames.length === 0 ? firstName : `${firstName} and ${plural(otherNames.length, 'other unit')}`,
-        reason: { kind: 'left-behind', of: 'service' },
+        reason: { kind: 'stopped-with-dependency', of: 'service' },
         priority: stoppedPerNode.every(({ isHarmless }) => isHarmless) ? 'minor' : 'instance-down',
         summary: ({ place }) =>
           subjects.length === 1

@@ -101,7 +101,7 @@ const possibleFailovers = ({ services, topology }: ClusterHealth): readonly Dete
 
 export const GROUP_DETECTORS: readonly Detector[] = [
   {
-    kind: 'split',
+    kind: 'split-brain',
     title: 'Group is split',
     condition: 'Several members claim to lead, or they report different sizes of their group.',
     isGroupFault: true,

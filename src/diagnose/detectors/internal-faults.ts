@@ -11,12 +11,12 @@ const MAX_POLL_GAP_MS = 16_000;
 
 export const INTERNAL_FAULT_DETECTORS: readonly Detector[] = [
   instanceDetector({
-    kind: 'inside',
+    kind: 'internal-fault',
     title: 'Fault inside a unit',
     condition:
       'Process titles show a lock wait or broken replication, or a managed program or container fails.',
     matches: ({ reason }, { facts: { startedAtMs } }) => {
-      if (reason?.kind !== 'inside') return false;
+      if (reason?.kind !== 'internal-fault') return false;
       const { kind, impact, remedy, sinceMs = startedAtMs } = reason.fault;
       const changeInterval = { fromMs: Math.max(startedAtMs, sinceMs - MAX_POLL_GAP_MS), toMs: sinceMs };
       return {
@@ -31,7 +31,7 @@ export const INTERNAL_FAULT_DETECTORS: readonly Detector[] = [
     inspect: readRunningLog,
   }),
   {
-    kind: 'container',
+    kind: 'container-failed',
     title: 'Container fails',
     condition: 'A container that belongs to no watched unit keeps crashing or fails its health check.',
     role: 'warning',
@@ -39,8 +39,8 @@ export const INTERNAL_FAULT_DETECTORS: readonly Detector[] = [
       programsByNode(cluster).flatMap(([node, programs]) => {
         const fault = programsFault(programs.filter(({ unit }) => unit === undefined));
         if (fault === undefined) return [];
-        const { means, impact } = fault;
-        return { subjects: [nodeSubject(node)], why: means, summary: `On ${node}, ${means}.`, impact };
+        const { message, impact } = fault;
+        return { subjects: [nodeSubject(node)], why: message, summary: `On ${node}, ${message}.`, impact };
       }),
   },
 ];

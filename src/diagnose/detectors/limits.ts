@@ -291,7 +291,7 @@ export const LIMIT_DETECTORS: readonly Detector[] = [
     detect: slowPaths,
   },
   {
-    kind: 'connections-held',
+    kind: 'connection-hog',
     title: 'One client holds most connections',
     condition:
       'One client has at least six connections to a slow or failing server, more than half of all, and three times its usual number if that is known.',

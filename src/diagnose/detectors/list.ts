@@ -65,6 +65,6 @@ export const detectorOf = ({
   kind,
 }: Pick<Finding, 'kind'>): Omit<Detector, keyof DetectorDescription | 'detect'> => BY_KIND.get(kind) ?? {};
 
-/** Returns `seen` if a node or a check reported the problem, and `inferred` if it follows from several facts. */
+/** Returns `observed` if a node or a check reported the problem, and `inferred` if it follows from several facts. */
 export const gradeOf = (finding: Finding): Exclude<EvidenceGrade, 'guessed'> =>
-  detectorOf(finding).isInferred ? 'inferred' : 'seen';
+  detectorOf(finding).isInferred ? 'inferred' : 'observed';

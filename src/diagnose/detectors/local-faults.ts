@@ -141,7 +141,7 @@ const textValuesOf = (instances: readonly InstanceState[], cluster: ClusterHealt
     unchecked: `${instances.length} ${instances.length === 1 ? 'instance is' : 'instances are'} not checked.`,
     hosts: [...new Set(checks.map(({ target }) => target.host))],
     onPorts: onPortsText(ports),
-    failure: reasonText(reason?.kind === 'this-end' ? reason.because : undefined),
+    failure: reasonText(reason?.kind === 'local-fault' ? reason.because : undefined),
     detail: lastResult?.ok === false ? lastResult.failure.detail : '',
     canUseSsh: nodes.every((node) => isSshUp(cluster, node)) && lastResult?.fromNode === undefined,
     isSshdSilent: nodes
@@ -165,7 +165,7 @@ const impactOf = (service: TextValues['service'], { topology, services }: Cluste
 
 /** Reports one cause for each kind of local fault, however many services it hides. */
 export const localFault: Detector = {
-  kind: 'this-end',
+  kind: 'local-fault',
   title: 'Fault on the console host',
   condition: 'A problem of this host, such as name resolution or a missing CA, keeps checks from running.',
   isInferred: true,

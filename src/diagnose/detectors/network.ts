@@ -41,7 +41,7 @@ const failingFlowsOf = (instance: InstanceState, cluster: ClusterHealth): readon
     from: node,
     isWholeNode: true,
   }));
-  if (reason?.kind !== 'unheard') return outgoing;
+  if (reason?.kind !== 'unreachable-from-peers') return outgoing;
   const incoming = reason.from.map((from) => ({
     from,
     to: instance,
@@ -117,7 +117,7 @@ const describePartition = (
     advice: firewallAdvice(sortedDistinct(covers.map((instance) => instance.node)), callers),
     ...(isFiltered
       ? { why: filteredText(port), obstacle: filteredText(port) }
-      : { reason: { kind: 'unheard', from: callers, port } }),
+      : { reason: { kind: 'unreachable-from-peers', from: callers, port } }),
   };
 };
 
@@ -138,7 +138,7 @@ const slowLinks = (cluster: ClusterHealth): readonly Detection[] =>
 
 export const NETWORK_DETECTORS: readonly Detector[] = [
   {
-    kind: 'cut',
+    kind: 'network-partition',
     title: 'Network partition',
     condition: 'Connections from one node to a service on another get no response.',
     isNetworkFault: true,
@@ -154,7 +154,7 @@ export const NETWORK_DETECTORS: readonly Detector[] = [
         cause,
         cluster,
         instancesAmong(cluster, cause.subjects).filter(
-          ({ verdict }) => verdict === 'down' && cause.reason?.kind === 'unheard',
+          ({ verdict }) => verdict === 'down' && cause.reason?.kind === 'unreachable-from-peers',
         ),
       ),
   },

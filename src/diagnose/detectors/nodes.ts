@@ -227,7 +227,7 @@ export const NODE_DETECTORS: readonly Detector[] = [
     detect: bootingNodes,
   },
   {
-    kind: 'path',
+    kind: 'checks-timing-out',
     title: 'No check answered in time',
     condition: 'A node answers ssh and its units are active, but all its checks time out.',
     isNetworkFault: true,

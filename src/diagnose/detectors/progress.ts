@@ -109,7 +109,7 @@ const missingDataText = (cluster: ClusterHealth, unreadNodes: readonly NodeName[
   const instances = [...cluster.instances.values()];
   const staleCount = instances.filter((instance) => instance.stale).length;
   const silentNodes = new Set(
-    instances.flatMap(({ node, reason }) => (reason?.kind === 'asked-again' ? node : [])),
+    instances.flatMap(({ node, reason }) => (reason?.kind === 'rechecking' ? node : [])),
   );
   const checkingText = `Checking ${plural(nodes.size, 'node')}`;
   if (oldestOutdatedAgeMs !== undefined)
@@ -194,7 +194,9 @@ const pendingText = (cluster: ClusterHealth): string | undefined => {
   const awaitsJournal = [...facts.connections].some(([node, connection]) => {
     // Checks answer before ssh has logged in. Waiting avoids a "healthy" that the journal contradicts a moment later.
     const isFirstLogin =
-      connection.state === 'connecting' && connection.after === undefined && connection.goneMs === undefined;
+      connection.state === 'connecting' &&
+      connection.after === undefined &&
+      connection.disconnectedAtMs === undefined;
     const openedMs = isFirstLogin ? connection.sinceMs : facts.pushed.get(node)?.feeds.journal?.sinceMs;
     const hasTitles = facts.titles.has(node) || topology.services.every(({ titles }) => !titles);
     const hasBackends = facts.backends.has(node) || topology.services.every((one) => !one.logsBackends);

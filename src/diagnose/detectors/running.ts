@@ -65,7 +65,7 @@ const rescueObstacle = ({ node }: InstanceState, cluster: ClusterHealth): string
 /** These faults are certain, so `DETECTORS` lists them before a full disk or a firewall. */
 export const PROCESS_DETECTORS: readonly Detector[] = [
   instanceDetector({
-    kind: 'duplicate',
+    kind: 'duplicate-instance',
     title: 'Service runs more than once',
     condition: 'A service that must run on one node is active on several.',
     matches: ({ service, reason }, { topology }) =>
@@ -78,7 +78,7 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
       },
   }),
   instanceDetector({
-    kind: 'process',
+    kind: 'process-stuck',
     title: 'Main process stuck',
     condition: 'The main process of an active unit is suspended, frozen or out of file descriptors.',
     matches: ({ reason }) => {
@@ -97,20 +97,20 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
 /** These faults rest on failing checks alone, so `DETECTORS` lists them after the more specific causes. */
 export const CHECK_DETECTORS: readonly Detector[] = [
   instanceDetector({
-    kind: 'shut-out',
+    kind: 'connections-rejected',
     title: 'New connections rejected',
     condition: 'A service answers on an old connection or from its own node, but not on a new one from here.',
     isNetworkFault: true,
     isInferred: true,
     matches: ({ reason, checks }, { facts }) => {
       const innerReason = reason?.kind === 'checks' ? reason.first?.because : reason;
-      if (innerReason?.kind !== 'shut-out') return false;
+      if (innerReason?.kind !== 'connections-rejected') return false;
       const ports = checks.flatMap((check) =>
-        check.reason?.kind === 'shut-out' ? (facts.checks.get(check.id)?.target.port ?? []) : [],
+        check.reason?.kind === 'connections-rejected' ? (facts.checks.get(check.id)?.target.port ?? []) : [],
       );
       // A server at its limit would not accept a connection from its own node either.
       const alternative =
-        innerReason.failure === 'only-local'
+        innerReason.failure === 'remote-connections-fail'
           ? 'the address on which it listens'
           : "the server's limit of files or connections";
       return {
@@ -122,7 +122,7 @@ export const CHECK_DETECTORS: readonly Detector[] = [
   }),
   instanceDetector({
     // A proxy reports that its servers fail. A restart would only drop the connections to its other backends.
-    kind: 'backend',
+    kind: 'backend-failed',
     title: 'Backend fails',
     condition: 'A proxy runs, but its page fails or one of its backends has no server.',
     isTransient: true,

@@ -41,7 +41,7 @@ const quorumLost = (
     votes + unwatchedCount + unknownMembers.filter((one) => isVoter(one) && !isVoting(one)).length;
   // Members that are not observed may vote, so the exact number of votes is not always known.
   const count = possibleVotes > votes && possibleVotes < needed ? `at most ${possibleVotes}` : votes;
-  const explanation = unanimous(members.filter(isVoting).map(({ reason }) => statusFaultOf(reason)?.means));
+  const explanation = unanimous(members.filter(isVoting).map(({ reason }) => statusFaultOf(reason)?.message));
   return {
     priority: 'quorum-lost',
     summary:
@@ -104,7 +104,7 @@ const noMemberServes = (
   const downMembers = members.filter(({ verdict }) => verdict === 'down');
   const failingMembers = downMembers.length > 0 ? downMembers : members;
   const { reason = service.reason, nodes: nodesWithReason } = mainReasonOf(failingMembers);
-  const explanation = reason?.kind === 'left-behind' ? shortText(reason) : reasonText(reason);
+  const explanation = reason?.kind === 'stopped-with-dependency' ? shortText(reason) : reasonText(reason);
   const predicate = members.every(isRefusing) || failingMembers.every(hasHangingPages) ? 'fails' : 'is down';
   return {
     summary: ({ obstacle }) => {
@@ -146,7 +146,7 @@ const describeLoss = (service: ServiceState, cluster: ClusterHealth): LossDescri
 };
 
 export const serviceLoss: Detector = {
-  kind: 'service',
+  kind: 'service-impaired',
   title: 'Service impaired',
   condition: 'A service as a whole is down, degraded or blocked, for example because it has lost its quorum.',
   role: 'symptom',

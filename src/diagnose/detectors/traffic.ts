@@ -144,7 +144,7 @@ export const TRAFFIC_DETECTORS: readonly Detector[] = [
     detect: (cluster) => failingRequests(cluster).map((failing) => describeFailing(failing, cluster)),
   },
   {
-    kind: 'first-errors',
+    kind: 'early-request-errors',
     title: 'Requests begin to fail',
     condition:
       'At least 5 % of the requests of an instance have just failed, which is not yet known to last.',

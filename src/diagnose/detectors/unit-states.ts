@@ -100,7 +100,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
     ],
   },
   instanceDetector({
-    kind: 'no-unit',
+    kind: 'unit-load-failed',
     title: 'Unit cannot be loaded',
     condition: 'A unit is down, and its file is missing, masked or invalid.',
     matches: (instance) => {

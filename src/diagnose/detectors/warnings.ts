@@ -168,7 +168,7 @@ export const WARNING_DETECTORS: readonly Detector[] = [
   ),
   instanceWarningDetector(
     {
-      kind: 'unit-file',
+      kind: 'unit-file-unusable',
       title: 'Unit file unusable',
       condition: 'A unit runs, but its file is missing, masked or invalid.',
     },
@@ -255,7 +255,7 @@ const foreignCertificateLines = ({ facts, inventory }: ClusterHealth): readonly 
 export const NOTICE_DETECTORS: readonly Detector[] = [
   noticeDetector(
     {
-      kind: 'host',
+      kind: 'host-problem',
       title: 'Host problem',
       condition: 'A node has a problem of its own, such as a filling disk, little memory or a wrong clock.',
     },
@@ -266,7 +266,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
   ),
   noticeDetector(
     {
-      kind: 'ssh',
+      kind: 'ssh-failed',
       title: 'ssh fails',
       condition: 'The ssh connection to a node fails.',
     },
@@ -283,7 +283,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
   ),
   noticeDetector(
     {
-      kind: 'next-start',
+      kind: 'next-start-at-risk',
       title: 'Next start at risk',
       condition:
         'A healthy instance has a changed unit file or another problem that takes effect at its next start.',
@@ -292,7 +292,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
   ),
   noticeDetector(
     {
-      kind: 'not-found',
+      kind: 'discovery-incomplete',
       title: 'Discovery incomplete',
       condition: 'Discovery could not read the services of some node.',
     },
@@ -300,13 +300,13 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
   ),
   noticeDetector(
     {
-      kind: 'certificate-ends',
+      kind: 'certificate-expiring',
       title: 'Certificate expires soon',
       condition: 'The certificate of a healthy instance expires within the warning period.',
     },
     (cluster) =>
       healthyWithReason(cluster)
-        .filter(({ reason }) => reason?.kind === 'certificate-ends')
+        .filter(({ reason }) => reason?.kind === 'certificate-expiring')
         .toSorted((a, b) => (a.certificateNotAfterMs ?? 0) - (b.certificateNotAfterMs ?? 0))
         .slice(0, 1)
         .map((instance) => instanceLine(instance)),
@@ -323,7 +323,7 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
   // An error that goes back to the start of the unit's log may or may not be new.
   noticeDetector(
     {
-      kind: 'old-error',
+      kind: 'undated-log-error',
       title: 'Error of unknown age',
       condition: 'A unit keeps logging an error, but its log is too short to tell whether that is new.',
     },

@@ -9,10 +9,10 @@ import type { UnitName } from '../../model/topology.ts';
 /**
  * - `waiting`: the entry has not started yet.
  * - `late`: its start has taken more than twice the expected time.
- * - `left-behind`: the boot is over, the unit is down, and no job will start it.
+ * - `not-started`: the boot is over, the unit is down, and no job will start it.
  * - `unknown`: there is no snapshot of its node.
  */
-export type BootState = 'unknown' | 'waiting' | 'starting' | 'late' | 'failed' | 'left-behind' | 'done';
+export type BootState = 'unknown' | 'waiting' | 'starting' | 'late' | 'failed' | 'not-started' | 'done';
 
 /** A target, service or first-boot step on one node. Times are ms since that node's boot began, on its own clock. */
 export type BootEntry = {

@@ -133,7 +133,7 @@ const lateAfterMs = (definition: Service | Step): number =>
 const stateWhileDown = ({ unit, definition, snapshot }: UnitReading): BootState => {
   if (hasStartJob(unit, snapshot)) return 'waiting';
   if (awaitsActivation(unit) || (isStep(definition) && isStartDone(unit))) return 'done';
-  return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'left-behind' : 'waiting';
+  return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'not-started' : 'waiting';
 };
 
 /** `startingMs` is the time since the unit's present start began. */
@@ -199,7 +199,7 @@ const entryTextOf = (
       const progress = formatProgress(elapsedMs, definition.startMs);
       return entryText(`${state} ${progress}`, progress);
     }
-    case 'left-behind': {
+    case 'not-started': {
       if (isStopping(unit)) return entryText('stopping');
       const by = skippedBy(unit);
       return entryText(
@@ -268,7 +268,7 @@ const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | un
     hasFinishedInBoot(reading, begunMs) ||
     !(isBootOver(snapshot) && wasDown(unit));
   // For a unit that is down, the start time belongs to an earlier run, if there was one.
-  const hasBootStartTime = state !== 'waiting' && state !== 'left-behind' && isBootStart;
+  const hasBootStartTime = state !== 'waiting' && state !== 'not-started' && isBootStart;
   const beginMs = hasBootStartTime
     ? (failedAttempts[0]?.beginMs ?? sinceBootMs(unit.inactiveExitMs, begunMs))
     : undefined;
@@ -360,7 +360,8 @@ export const readNodeBoot = (cluster: Cluster, node: ClusterNode): RawNodeBoot =
     if (unit === undefined) return [entryWithoutData(bootUnit)];
     // A node may have removed or masked the steps that it no longer needs, and no boot waits for a timer's job.
     if (isStep(definition) ? isRemoved(unit) : isTriggeredOneshot(unit)) return [];
-    const wasHealthy = instance?.provenMs !== undefined && instance.provenMs === unit.activeEnterMs;
+    const wasHealthy =
+      instance?.healthyRunStartMs !== undefined && instance.healthyRunStartMs === unit.activeEnterMs;
     const hasResponded = wasHealthy || instance?.verdict === 'ok' || instance?.verdict === 'degraded';
     const log = logLinesOn(cluster, node.name, unit.unit);
     return [

@@ -81,7 +81,7 @@ const forecastAfter = (
   const endsInMs = unblockedInMs + remainingStartMs(entry);
   const activeInMs = entry.isActiveAtOnce && Number.isFinite(endsInMs) ? startableInMs : endsInMs;
   // systemd does not wait for a unit that it will not start.
-  const isIdle = entry.state === 'left-behind' || (entry.state === 'waiting' && !entry.isQueued);
+  const isIdle = entry.state === 'not-started' || (entry.state === 'waiting' && !entry.isQueued);
   return { beginsInMs: startableInMs, endsInMs, releasesInMs: isIdle ? 0 : activeInMs, blocker };
 };
 

@@ -85,7 +85,7 @@ const expectsSnapshot = (node: ClusterNode, facts: ClusterFacts): boolean =>
 
 /** The entry that holds up the cluster: a stuck one, else the one on the longest path, else one without data. */
 const clusterBlockerOf = (nodes: readonly NodeBoot[]): BootBlocker | undefined => {
-  const [stuck] = ['failed', 'left-behind'].flatMap((state) =>
+  const [stuck] = ['failed', 'not-started'].flatMap((state) =>
     nodes.filter(({ blockingEntry }) => blockingEntry?.state === state),
   );
   const [slowest] = nodes

@@ -25,11 +25,11 @@ const DIRECT_FAULTS: ReadonlySet<Reason['kind'] | undefined> = new Set([
   'stopped',
   'stopping',
   'skipped',
-  'left-behind',
+  'stopped-with-dependency',
   'units',
   'host',
   'process',
-  'inside',
+  'internal-fault',
   'stalled',
 ]);
 

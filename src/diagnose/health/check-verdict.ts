@@ -171,7 +171,9 @@ const evaluateFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSch
  * counts.
  */
 const isInconclusive = (kind: ProbeFailureKind, facts: CheckFacts, schedule: CheckSchedule): boolean =>
-  kind === 'unread' || kind === 'not-run' || (kind === 'unasked' && trendOf(facts, schedule) !== 'passing');
+  kind === 'internal-error' ||
+  kind === 'not-run' ||
+  (kind === 'not-sent' && trendOf(facts, schedule) !== 'passing');
 
 const evaluateResults = (
   facts: CheckFacts | undefined,
@@ -246,7 +248,7 @@ export const isRefusal = (reason: Reason | undefined): boolean =>
 export const reportsRefusal = ({ verdict, checks, raft }: Omit<ServingFacts, 'unreachable'>): boolean =>
   verdict === 'degraded' &&
   raft !== 'candidate' &&
-  checks.some(({ reason }) => statusFaultOf(reason)?.refuses);
+  checks.some(({ reason }) => statusFaultOf(reason)?.rejectsClients);
 
 /** The instance runs but rejects its callers: it reports so, or every check is answered with a refusal. */
 export const isRefusing = (instance: Omit<ServingFacts, 'unreachable'>): boolean => {

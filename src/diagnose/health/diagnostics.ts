@@ -17,12 +17,12 @@ import { showsDirectFault } from './blocked.ts';
 /** A fault that the diagnostics prove. */
 export type DiagnosedFault =
   /** The node would accept connections on the port, but none arrives. */
-  | { readonly kind: 'filtered'; readonly port: number }
+  | { readonly kind: 'port-filtered'; readonly port: number }
   | { readonly kind: 'loopback-only'; readonly port: number }
-  | { readonly kind: 'other-port'; readonly port: number; readonly other: number }
-  | { readonly kind: 'no-tasks'; readonly limit: number }
-  | { readonly kind: 'port-held'; readonly port: number; readonly unit: UnitName; readonly uid?: number }
-  | { readonly kind: 'no-name'; readonly node: NodeName };
+  | { readonly kind: 'port-mismatch'; readonly port: number; readonly other: number }
+  | { readonly kind: 'task-limit'; readonly limit: number }
+  | { readonly kind: 'port-in-use'; readonly port: number; readonly unit: UnitName; readonly uid?: number }
+  | { readonly kind: 'dns-failure'; readonly node: NodeName };
 
 /** This port is tested too, because a partner's service port may be closed to other nodes on purpose. */
 export const SSH_PORT = 22;
@@ -108,14 +108,20 @@ const portFault = (
   const { port, spec } = target;
   const { kind } = last.failure;
   const sockets = socketsAt(unitDiagnostics, port);
-  if ((kind === 'refused' || kind === 'only-local') && sockets.length > 0 && sockets.every(isLoopback))
+  if (
+    (kind === 'refused' || kind === 'remote-connections-fail') &&
+    sockets.length > 0 &&
+    sockets.every(isLoopback)
+  )
     return { kind: 'loopback-only', port };
   if (kind === 'refused' && unitDiagnostics.otherPort !== undefined)
-    return { kind: 'other-port', port, other: unitDiagnostics.otherPort };
+    return { kind: 'port-mismatch', port, other: unitDiagnostics.otherPort };
   // Over UDP, a server that gives no answer looks like a filter.
-  const hasNoResponse = ['timeout', 'unreachable', 'only-old'].includes(kind) && spec.kind !== 'dns';
-  const isDropped = kind === 'only-local' || (hasNoResponse && last.phases.connectMs === undefined);
-  return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'filtered', port } : undefined;
+  const hasNoResponse =
+    ['timeout', 'unreachable', 'new-connections-fail'].includes(kind) && spec.kind !== 'dns';
+  const isDropped =
+    kind === 'remote-connections-fail' || (hasNoResponse && last.phases.connectMs === undefined);
+  return isDropped && isOpenAt(unitDiagnostics, port) ? { kind: 'port-filtered', port } : undefined;
 };
 
 /**
@@ -138,7 +144,7 @@ export const portConflictOf = (
     socket.address === undefined || (logsConflict && (!isLoopback(socket) || socket.address === '127.0.0.1'));
   const { port, unit, uid } =
     sockets.find((socket) => isForeignUnit(socket.unit) && hasConflictingAddress(socket)) ?? {};
-  return port === undefined || unit === undefined ? undefined : { kind: 'port-held', port, unit, uid };
+  return port === undefined || unit === undefined ? undefined : { kind: 'port-in-use', port, unit, uid };
 };
 
 /** Finds a partner whose name this node cannot resolve while another node can. Many sites use no names at all. */
@@ -153,7 +159,7 @@ const nameResolutionFault = (instance: InstanceState, cluster: ClusterHealth): D
         partners.some((one) => one.node === node) &&
         [...diagnostics.values()].some(({ names }) => names.some((one) => one.node === node && one.resolves)),
     );
-  return unresolved && { kind: 'no-name', node: unresolved.node };
+  return unresolved && { kind: 'dns-failure', node: unresolved.node };
 };
 
 /** The fault that the instance's diagnostics prove; undefined if they prove none, or are outdated. */
@@ -165,7 +171,7 @@ export const diagnosedFaultOf = (
   if (unitDiagnostics === undefined) return undefined;
   if (!isUp(instance.unit)) return portConflictOf(unitDiagnostics, instance.node, cluster);
   const { tasks } = unitDiagnostics;
-  if (tasks !== undefined && tasks.used >= tasks.limit) return { kind: 'no-tasks', limit: tasks.limit };
+  if (tasks !== undefined && tasks.used >= tasks.limit) return { kind: 'task-limit', limit: tasks.limit };
   // A port whose connections are answered slowly is congested, and not filtered.
   const slowPorts = cluster.facts.waits
     .get(instance.node)
@@ -225,7 +231,7 @@ export const unreachablePartnersOf = (
     const attempt = tries.find(({ node, service }) => node === to.node && service === to.service);
     const respondsToConsole =
       isUp(to.unit) && !showsDirectFault(to) && ['ok', 'degraded'].includes(to.verdict);
-    const isFiltered = diagnosedFaultOf(to, cluster)?.kind === 'filtered';
+    const isFiltered = diagnosedFaultOf(to, cluster)?.kind === 'port-filtered';
     if (!attempt || gotThrough(attempt) || !respondsToConsole || isFiltered || reachedNodes.includes(to.node))
       return [];
     return shouldConnect(instance.node, to.node, attempt.port, cluster) ? { to, port: attempt.port } : [];

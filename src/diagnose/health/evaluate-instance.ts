@@ -247,7 +247,7 @@ const withDiskFault = (
   const reason = { kind: 'host', fault } as const;
   const isDown = baseVerdict.verdict === 'down' && unit !== undefined;
   if (isDown && isFailing(unit)) return { ...baseVerdict, reason };
-  if (fault.isChosen) return baseVerdict;
+  if (fault.isDeliberate) return baseVerdict;
   if (baseVerdict.verdict === 'ok') return plainVerdict('degraded', reason);
   const hangs = isDown && isUp(unit) && !nodeContext.allTimedOut;
   return hangs || (baseVerdict.verdict === 'degraded' && baseVerdict.mayBeSymptom)
@@ -264,7 +264,7 @@ const warningOf = (
   const remainingMs = (notAfterMs ?? Infinity) - input.nowMs;
   if (notAfterMs !== undefined && remainingMs <= input.options.certificateWarnMs)
     return {
-      kind: 'certificate-ends',
+      kind: 'certificate-expiring',
       hasExpired: remainingMs <= 0,
       ms: displayedAgeMs(Math.abs(remainingMs)),
     };
@@ -322,7 +322,7 @@ const membershipOf = (
   results: readonly EvaluatedCheck[],
 ): Pick<
   EvaluatedInstance,
-  'raft' | 'clusterSize' | 'raftSeenMs' | 'raftSinceMs' | 'mayBeSteppingDown' | 'voteless'
+  'raft' | 'clusterSize' | 'raftSeenMs' | 'raftSinceMs' | 'mayBeSteppingDown' | 'nonVoting'
 > => {
   // A member that keeps crashing has no vote to count on, even while it answers.
   const checksWithRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
@@ -337,7 +337,7 @@ const membershipOf = (
     raftSeenMs,
     raftSinceMs: raft && raftSince({ raft, clusterSize, raftSeenMs }, previous),
     mayBeSteppingDown: checksWithRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
-    voteless: (role !== undefined && isVotelessRole(role)) || undefined,
+    nonVoting: (role !== undefined && isVotelessRole(role)) || undefined,
   };
 };
 
@@ -375,7 +375,7 @@ const verdictFromAllFacts = (
   // The checks are merely unanswered if neither an answer nor systemd's state of the unit shows a problem.
   const isOnlySilent =
     isUndecided && !results.some((check) => respondsUnhealthy(input, check)) && !unitVerdictOf(input, unit);
-  if (isOnlySilent) return plainVerdict('unknown', { kind: 'asked-again' });
+  if (isOnlySilent) return plainVerdict('unknown', { kind: 'rechecking' });
   return withProcessStats(input, withDiskFault(input, withInnerFault(fromChecks, innerFault), unit), unit);
 };
 
@@ -439,7 +439,7 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
       outdatedAgeMs ??
       (newestPollMs && Math.floor(Math.max(0, nowMs - newestPollMs) / intervalMs) * intervalMs),
     wasNeverEnabled: wasNeverEnabled(unit, input.previous?.wasNeverEnabled),
-    provenMs: unit && healthyRunStartMs(input, unit, latestVerdict.verdict === 'ok'),
+    healthyRunStartMs: unit && healthyRunStartMs(input, unit, latestVerdict.verdict === 'ok'),
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
     ...membershipOf(input, result.verdict, facts, results),
     ...(role && result.verdict !== 'down' && { raft: role }),

@@ -1,7 +1,7 @@
 /**
  * Finds a node's failed systemd units, and its first-boot steps that have a problem. A step is a one-shot unit that
  * sets a service up or joins it to its group. A step may have `failed`, be `late`, be `held` by a required unit that is
- * down, or be `left-behind`: its requirements are up again, but nothing starts it. Pure.
+ * down, or be `not-started`: its requirements are up again, but nothing starts it. Pure.
  */
 
 import type { StepState } from '../../model/cluster.ts';
@@ -49,10 +49,10 @@ const evaluateIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): Ste
   const droppedWith = wasStartJobDropped(unit)
     ? step.requires.find((name) => isUp(unitIn(snapshot, name)))
     : undefined;
-  const requiredUnit = inactiveReason.kind === 'left-behind' ? inactiveReason.after : droppedWith;
+  const requiredUnit = inactiveReason.kind === 'stopped-with-dependency' ? inactiveReason.after : droppedWith;
   return requiredUnit === undefined
     ? undefined
-    : { state: 'left-behind', reason: { kind: 'left-behind', of: 'step' }, by: requiredUnit };
+    : { state: 'not-started', reason: { kind: 'stopped-with-dependency', of: 'step' }, by: requiredUnit };
 };
 
 const evaluateStep = (

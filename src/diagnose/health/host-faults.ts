@@ -1,7 +1,7 @@
 /**
  * Finds the faults of a node's operating system in its recent readings: disks that are full, filling up or read-only,
  * exhausted memory, hanging mounts, a wrong clock and a scheduled shutdown. A disk fault names the services that keep
- * their data there; `isChosen` marks a mount that is read-only on purpose. Outdated readings show no fault. Pure.
+ * their data there; `isDeliberate` marks a mount that is read-only on purpose. Outdated readings show no fault. Pure.
  */
 
 import { FILL_RATE_MIN_MS, isFresh } from '../../facts/host-samples.ts';
@@ -79,8 +79,9 @@ const exhaustionOf = ({ freeKib, sizeKib, freeInodes }: FileSystem): 'full' | 'n
 const diskProblemOf = (
   fileSystem: FileSystem,
   history: HostReadings,
-): Pick<DiskFault, 'kind' | 'ms' | 'isChosen'> | undefined => {
-  if (fileSystem.isReadOnly) return { kind: 'read-only', ...(fileSystem.isChosen && { isChosen: true }) };
+): Pick<DiskFault, 'kind' | 'ms' | 'isDeliberate'> | undefined => {
+  if (fileSystem.isReadOnly)
+    return { kind: 'read-only', ...(fileSystem.isDeliberate && { isDeliberate: true }) };
   const kind = exhaustionOf(fileSystem);
   if (kind !== undefined) return { kind };
   const ms = fullInMs(fileSystem, history);
@@ -144,7 +145,7 @@ export const isOverloaded = (history: HostShortages | undefined, nowMs: number):
 
 /** The fault is a disk that is full or read-only, and not on purpose. */
 export const takesNoWrites = (fault: HostFault): fault is DiskFault =>
-  'mount' in fault && fault.kind !== 'filling' && fault.isChosen !== true;
+  'mount' in fault && fault.kind !== 'filling' && fault.isDeliberate !== true;
 
 /** Kernel file systems, removable media, and mounts that belong to one login or container. */
 const IGNORED_MOUNTS = /^\/(?:proc|sys|dev|run|snap|media|var\/lib\/(?:kubelet|docker|containers))\/./u;

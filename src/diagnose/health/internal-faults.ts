@@ -30,7 +30,7 @@ export const programsFault = (programs: readonly Program[]): InternalFault | und
   const moreText = otherFailing.length === 0 ? '' : `, and ${otherFailing.length} more fail`;
   return {
     kind: state,
-    means: `${programLabel(first)} ${PROBLEM_TEXTS[state]}${end && state !== 'unhealthy' ? ` (${end})` : ''}${moreText}`,
+    message: `${programLabel(first)} ${PROBLEM_TEXTS[state]}${end && state !== 'unhealthy' ? ` (${end})` : ''}${moreText}`,
     impact: `The work of ${programLabel(first)} ${state === 'failed' ? 'is not done' : 'may fail'}.`,
     remedy: `read the output of ${programLabel(first)}, and restart it once it is repaired`,
     sinceMs,
@@ -80,7 +80,7 @@ export const withInnerFault = (
   const { verdict, mayBeSymptom } = baseVerdict;
   const failsChecks = mayBeSymptom && (verdict === 'degraded' || verdict === 'down');
   if (fault === undefined || !(verdict === 'ok' || failsChecks)) return baseVerdict;
-  const reason = { kind: 'inside', fault } as const;
+  const reason = { kind: 'internal-fault', fault } as const;
   // The fault may be a symptom, because a worker also crashes when its database is down.
   return { ...baseVerdict, verdict: failsChecks ? verdict : 'degraded', reason, mayBeSymptom: true };
 };

@@ -232,7 +232,7 @@ export const localFaultsByPlacement = (input: Input): ReadonlyMap<number, LocalF
 export const withLocalFault = (instance: EvaluatedInstance, fault: LocalFaultKind): EvaluatedInstance => ({
   ...instance,
   verdict: fault === 'slow' ? 'ok' : 'unknown',
-  reason: { kind: 'this-end', fault, because: instance.reason },
+  reason: { kind: 'local-fault', fault, because: instance.reason },
   mayBeSymptom: false,
   hasTimeToStart: false,
 });

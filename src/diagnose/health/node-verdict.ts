@@ -263,7 +263,7 @@ export const evaluateNode = (
     return { verdict: 'unknown', reachable, reason, steps: [], hostFaults: [] };
   }
   const steps = allSteps.filter(isStepCause);
-  const hostFaults = allFaults.filter((fault) => !('isChosen' in fault));
+  const hostFaults = allFaults.filter((fault) => !('isDeliberate' in fault));
   const worstOfInstances =
     instances.length === 0 ? 'ok' : worst(instances.map((instance) => instance.verdict));
   // An instance that a step holds back already names the step in its own reason.

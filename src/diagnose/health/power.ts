@@ -42,10 +42,10 @@ const sshOutage = (
   if (connection === undefined || connection.state === 'none') return undefined;
   if (
     connection.state === 'up' &&
-    (connection.goneMs === undefined || (snapshot?.atMs ?? 0) >= connection.sinceMs)
+    (connection.disconnectedAtMs === undefined || (snapshot?.atMs ?? 0) >= connection.sinceMs)
   )
     return undefined;
-  return { kind: sshFailureOf(connection)?.kind, sinceMs: connection.goneMs };
+  return { kind: sshFailureOf(connection)?.kind, sinceMs: connection.disconnectedAtMs };
 };
 
 /**

@@ -96,5 +96,9 @@ export const withProcessStats = (
   )
     return processVerdict ?? baseVerdict;
   const { from, port } = unanswered;
-  return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, { kind: 'unheard', from, port });
+  return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, {
+    kind: 'unreachable-from-peers',
+    from,
+    port,
+  });
 };

@@ -22,7 +22,7 @@ export type Member = Pick<
   | 'reason'
   | 'unreachable'
   | 'raft'
-  | 'voteless'
+  | 'nonVoting'
   | 'raftSeenMs'
   | 'raftSinceMs'
   | 'clusterSize'
@@ -42,7 +42,7 @@ export const votesNeeded = (expected: number): number => Math.floor(expected / 2
 const mayVote = (member: Member): boolean =>
   !isVoting(member) &&
   (member.verdict === 'unknown' ||
-    member.checks?.some(({ reason }) => reason?.kind === 'shut-out') === true) &&
+    member.checks?.some(({ reason }) => reason?.kind === 'connections-rejected') === true) &&
   !member.unreachable;
 
 /** True if the member has no leader yet because it boots, starts, or is in an election within its start time. */
@@ -114,11 +114,11 @@ const reportedSize = (members: readonly Member[]): number | undefined => {
 const sizeOf = (
   { quorum }: Service,
   members: readonly Member[],
-  voteless: readonly Member[],
+  nonVoting: readonly Member[],
   previous: QuorumState | undefined,
 ): GroupSize => {
   const previousSize = previous?.faults.find((fault) => fault.kind === 'beyond-inventory')?.size;
-  const reported = reportedSize(members.filter(isVoting)) ?? reportedSize(voteless) ?? previousSize ?? 0;
+  const reported = reportedSize(members.filter(isVoting)) ?? reportedSize(nonVoting) ?? previousSize ?? 0;
   // At least one member has a vote, even if none of these does.
   const expected = Math.max(1, members.length, Math.ceil(reported));
   return { expected, needed: quorum?.votes ?? votesNeeded(expected), outside: expected - members.length };
@@ -313,7 +313,12 @@ const withPowerOnGrace = (
 };
 
 /** These reasons make a member degraded although its checks pass. */
-const FAULTS_OUTSIDE_CHECKS: readonly (string | undefined)[] = ['unheard', 'host', 'process', 'inside'];
+const FAULTS_OUTSIDE_CHECKS: readonly (string | undefined)[] = [
+  'unreachable-from-peers',
+  'host',
+  'process',
+  'internal-fault',
+];
 
 /**
  * The member works, which counts as a vote if no check reports roles. A member that only refuses clients, or that is
@@ -329,7 +334,7 @@ export const isWorking = ({
   const passesChecks = checks?.every((check) => check.verdict === 'ok') === true;
   if (verdict === 'degraded' && FAULTS_OUTSIDE_CHECKS.includes(reason?.kind) && passesChecks) return true;
   const hasSingleFault = reason?.kind !== 'checks' || reason.checks === 1;
-  return hasSingleFault && (statusFaultOf(reason)?.refuses === true || isCausedByPeer({ reason }));
+  return hasSingleFault && (statusFaultOf(reason)?.rejectsClients === true || isCausedByPeer({ reason }));
 };
 
 /**
@@ -357,8 +362,8 @@ export const evaluateQuorum = (
 ): QuorumState => {
   const instances = withRoles(service, readings);
   const members = instances.filter(isVoter);
-  const voteless = instances.filter((member) => !isVoter(member));
-  const size = sizeOf(service, members, voteless, previous);
+  const nonVoting = instances.filter((member) => !isVoter(member));
+  const size = sizeOf(service, members, nonVoting, previous);
   const voters = members.filter(isVoting);
   const group = { service, members, voters, previous, watchedMs, ...context, ...size };
   const { expected, needed } = group;
@@ -376,7 +381,7 @@ export const evaluateQuorum = (
   return {
     service: service.name,
     members: members.map((member) => member.node),
-    ...(voteless.length === 0 ? {} : { voteless: voteless.map((member) => member.node) }),
+    ...(nonVoting.length === 0 ? {} : { nonVoting: nonVoting.map((member) => member.node) }),
     expected,
     needed,
     votes: votesAmong(members, needed).length,

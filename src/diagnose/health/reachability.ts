@@ -13,7 +13,7 @@ import { scheduleOf } from '../../model/topology/check-schedule.ts';
 const SSH_PROOF_MS = 15_000;
 
 /** The request never left the console's host, because name resolution or the ssh connection failed. */
-const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind === 'ssh' || kind === 'unasked';
+const isUnsent = (kind: ProbeFailureKind): boolean => kind === 'dns' || kind === 'ssh' || kind === 'not-sent';
 
 /** True if no response arrived, not even a refusal. */
 export const isUnreachable = (kind: ProbeFailureKind): boolean =>

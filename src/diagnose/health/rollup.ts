@@ -115,7 +115,7 @@ const unknownService = (members: readonly Member[], unknown: readonly Member[]):
   if (unknown.length < members.length) {
     return { verdict: 'unknown', reason: countReason(unknown.length, members.length, 'unknown') };
   }
-  if (members.every(({ reason }) => reason?.kind === 'this-end')) {
+  if (members.every(({ reason }) => reason?.kind === 'local-fault')) {
     return { verdict: 'unknown', reason: agreedReason(members, { kind: 'unseen' }) };
   }
   const isStale = members.every((member) => member.stale);

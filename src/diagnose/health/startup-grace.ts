@@ -60,7 +60,7 @@ const phaseAtPoll = (
 };
 
 const wasHealthyInThisRun = ({ previous }: InstanceInput, unit: UnitFacts): boolean =>
-  unit.activeEnterMs !== undefined && previous?.provenMs === unit.activeEnterMs;
+  unit.activeEnterMs !== undefined && previous?.healthyRunStartMs === unit.activeEnterMs;
 
 /** systemd's default for `TimeoutStartSec=`. */
 const LATE_MAX_MS = 90_000;

@@ -37,13 +37,13 @@ import {
 import { type InstanceVerdict, plainVerdict } from './evaluation-input.ts';
 
 /**
- * Why a unit is inactive. `held`: a required unit is not up. `left-behind`: the unit went down together with a required
+ * Why a unit is inactive. `held`: a required unit is not up. `stopped-with-dependency`: the unit went down together with a required
  * unit, which is up again; systemd does not restart it. `stopped`: the unit went down on its own. `never`: the unit was
  * not started in this boot, and the reason is unknown.
  */
 export type InactiveReason =
   | { readonly kind: 'held'; readonly by: UnitName }
-  | ({ readonly kind: 'left-behind' } & StoppedWithDependency)
+  | ({ readonly kind: 'stopped-with-dependency' } & StoppedWithDependency)
   | { readonly kind: 'stopped' }
   | { readonly kind: 'never' };
 
@@ -80,7 +80,7 @@ export const inactiveReasonOf = (
     // A finished step stops nothing, but systemd has dropped the unit's start if the step failed at first.
     .filter((other) => (!isStartDone(other) || !unit.inactiveEnterMs) && wasStoppedBy(unit, other))
     .toSorted((a, b) => currentRunStartMs(b) - currentRunStartMs(a));
-  if (latest !== undefined) return { kind: 'left-behind', after: latest.unit };
+  if (latest !== undefined) return { kind: 'stopped-with-dependency', after: latest.unit };
   return (unit.inactiveEnterMs ?? 0) === 0 ? { kind: 'never' } : { kind: 'stopped' };
 };
 
@@ -210,7 +210,7 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
   if (isDisabled(unit)) return downVerdict({ kind: 'stopped', how: 'disabled' });
   const hasBooted = isBootOver(snapshot);
   const inactiveReason = hasBooted ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
-  if (inactiveReason?.kind !== 'left-behind') {
+  if (inactiveReason?.kind !== 'stopped-with-dependency') {
     if (unit.inactiveEnterMs || isUnloaded(unit))
       return downVerdict({ kind: 'stopped', how: 'stopped', end: unitEndOf(unit) });
     return downVerdict({
@@ -219,7 +219,7 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
     });
   }
   return {
-    ...plainVerdict('down', { kind: 'left-behind', of: 'service' }),
+    ...plainVerdict('down', { kind: 'stopped-with-dependency', of: 'service' }),
     left: { after: inactiveReason.after },
   };
 };

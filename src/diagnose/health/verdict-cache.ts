@@ -96,7 +96,7 @@ const isIndependentOfTime = (context: NodeContext): boolean => {
 const changesWithTime = ({ verdict, reason, unit, ageMs }: EvaluatedInstance): boolean => {
   // The instance has no data that could become stale.
   if (reason?.kind === 'unseen' && ageMs === undefined && unit === undefined) return false;
-  if (verdict === 'ok') return reason?.kind === 'certificate-ends';
+  if (verdict === 'ok') return reason?.kind === 'certificate-expiring';
   return verdict !== 'down' || isActivating(unit) || isStopping(unit);
 };
 

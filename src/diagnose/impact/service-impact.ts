@@ -83,7 +83,7 @@ const isFirstBoot = (node: NodeState | undefined): boolean =>
   node?.power === 'booting' &&
   node.refusingSinceMs !== undefined &&
   node.connection.state !== 'none' &&
-  node.connection.goneMs === undefined;
+  node.connection.disconnectedAtMs === undefined;
 
 const isUnseen = (member: Member): boolean => member.verdict === 'unknown' && !member.unreachable;
 

@@ -229,7 +229,8 @@ const slowDependency: LeadFinder<InstanceState> = (instance, context) => {
   if (!mayBeHurtByDependency(instance, cluster)) return [];
   const delaysInstance = (dependency: InstanceState): boolean => {
     const { delaysCallers, onlyDelays } = detectionAt(dependency, context)?.detector ?? {};
-    if (dependency.reason?.kind === 'inside' || waitStates(cluster).get(dependency)?.hops.length) return true;
+    if (dependency.reason?.kind === 'internal-fault' || waitStates(cluster).get(dependency)?.hops.length)
+      return true;
     return (
       delaysCallers === true &&
       (!onlyDelays || isDelayed(instance, cluster) || isDelayed(dependency, cluster))

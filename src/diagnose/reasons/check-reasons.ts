@@ -10,9 +10,9 @@ import type { ReasonRows } from './row.ts';
 const fieldProblemText = (problem: ResponseDefect): string => {
   switch (problem.kind) {
     case 'status':
-      if (problem.means !== undefined) return problem.means;
+      if (problem.message !== undefined) return problem.message;
       return problem.field === undefined ? `status ${problem.value}` : `${problem.field} ${problem.value}`;
-    case 'link':
+    case 'connection':
     case 'role':
       return problem.value === 'removed'
         ? 'is not a member of its group'
@@ -36,11 +36,11 @@ const responseText = ({ defects, code = '', detail = '', quote }: ReasonOf<'resp
   // The quoted body is used unless the configuration explains the value, which is clearer than the program's message.
   if (
     quote !== undefined &&
-    defects.every((problem) => problem.kind === 'status' && problem.means === undefined)
+    defects.every((problem) => problem.kind === 'status' && problem.message === undefined)
   )
     return `${code} ${quote}`.trim();
   const phrase = defects.map(fieldProblemText).join(', ');
-  const isExplained = defects.every((problem) => problem.kind === 'status' && problem.means !== undefined);
+  const isExplained = defects.every((problem) => problem.kind === 'status' && problem.message !== undefined);
   if (phrase !== '') return code === '' || isExplained ? phrase : `${code} ${phrase}`;
   return detail || code || 'wrong answer';
 };
@@ -63,14 +63,14 @@ const CERTIFICATE_TEXTS: Readonly<Record<TlsFailure, string>> = {
   'tls-name': 'certificate has the wrong name',
 };
 
-const BAD_RESPONSE_CELLS: Readonly<Record<ReasonOf<'bad-answer'>['failure'], string>> = {
+const BAD_RESPONSE_CELLS: Readonly<Record<ReasonOf<'invalid-response'>['failure'], string>> = {
   protocol: 'bad reply',
   'no-tls': 'bad reply',
   'too-large': 'too large',
   ssh: 'no ssh',
-  unread: 'not read',
+  'internal-error': 'not read',
   'not-run': 'not run',
-  unasked: 'no ssh',
+  'not-sent': 'no ssh',
 };
 
 export const CHECK_ROWS: ReasonRows<CheckReason> = {
@@ -83,12 +83,14 @@ export const CHECK_ROWS: ReasonRows<CheckReason> = {
     text: ({ failure }) => NO_RESPONSE_TEXTS[failure],
     cell: ({ failure }) => (failure === 'dns' ? 'no name' : NO_RESPONSE_TEXTS[failure]),
   },
-  'shut-out': {
+  'connections-rejected': {
     text: ({ failure }) =>
-      failure === 'only-old' ? 'an old connection works, a new one does not' : 'answers only on its own node',
+      failure === 'new-connections-fail'
+        ? 'an old connection works, a new one does not'
+        : 'answers only on its own node',
     cell: 'shut out',
   },
-  'bad-answer': {
+  'invalid-response': {
     text: ({ failure, detail }) => {
       if (failure === 'too-large') return 'answer too large';
       // The text after the dash is a remedy, which is displayed among the next steps instead.

@@ -1,7 +1,7 @@
 /**
  * Formats the reasons why an instance (one service on one node) is in its state, where neither a single check nor its
  * systemd unit explains it. Each kind of reason has a one-line text, a label for a table cell, and sometimes a shorter
- * text for the headline. The kind `this-end` means that the fault is on the host that runs this console.
+ * text for the headline. The kind `local-fault` means that the fault is on the host that runs this console.
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -34,7 +34,7 @@ const HINTS: Readonly<Partial<Record<LocalFaultKind, string>>> = {
 };
 
 export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
-  'this-end': {
+  'local-fault': {
     text: ({ fault, because }, format) => {
       const hint = HINTS[fault];
       return hint === undefined ? format.text(because) : `${format.text(because)}: ${hint}`;
@@ -68,8 +68,11 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
     },
     cell: ({ fault }) => (fault === 'no-files' ? 'no files' : fault),
   },
-  inside: { text: ({ fault }) => fault.means, cell: ({ fault }) => fault.kind },
-  unheard: { text: ({ from, port }) => `port ${port} does not answer ${listNodes(from)}`, cell: 'cut off' },
+  'internal-fault': { text: ({ fault }) => fault.message, cell: ({ fault }) => fault.kind },
+  'unreachable-from-peers': {
+    text: ({ from, port }) => `port ${port} does not answer ${listNodes(from)}`,
+    cell: 'cut off',
+  },
   host: { text: ({ fault }) => hostFaultText(fault), cell: ({ fault }) => DISK_CELL[fault.kind] },
   'node-unreachable': {
     text: ({ power }) => `node ${power === undefined ? 'unreachable' : POWER_TRANSITION_TEXTS[power]}`,
@@ -78,7 +81,7 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
       return power === 'booting' ? 'booting?' : 'stopping';
     },
   },
-  'asked-again': { text: 'no answer, trying again', cell: 'no answer' },
+  rechecking: { text: 'no answer, trying again', cell: 'no answer' },
   'systemd-not-asked': {
     text: ({ because }, format) => joinWithCommas(format.text(because), 'no systemd data yet'),
     cell: ({ because }, format) => format.cell(because),
@@ -89,7 +92,7 @@ export const INSTANCE_ROWS: ReasonRows<InstanceReason> = {
     short: ({ missingStep }) => (missingStep === 'join' ? 'not joined' : 'not set up'),
     cell: ({ missingStep }) => `no ${missingStep}`,
   },
-  'certificate-ends': {
+  'certificate-expiring': {
     text: ({ hasExpired, ms }) =>
       hasExpired ? `certificate expired ${formatAge(ms)} ago` : `certificate expires in ${formatAge(ms)}`,
     cell: '',

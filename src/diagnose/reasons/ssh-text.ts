@@ -10,7 +10,7 @@ const TEXTS: Readonly<Record<SshFailureKind, string>> = {
   'host-key-changed': 'its host key changed',
   'host-key-unknown': 'its host key is not known',
   auth: 'login refused',
-  asks: 'wants a code or password',
+  'interactive-auth': 'wants a code or password',
   agent: 'your ssh agent refuses to sign',
   unsupported: 'tinyssh is not supported',
   approval: 'the login waits for your approval',

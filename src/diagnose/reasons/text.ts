@@ -40,7 +40,7 @@ export const soleCheckReason = (reason: Reason | undefined): Reason | undefined 
 
 /** The fault on this host that keeps an instance from being checked; usually undefined. */
 export const localFaultOfReason = (reason: Reason | undefined): LocalFaultKind | undefined =>
-  reason?.kind === 'this-end' ? reason.fault : undefined;
+  reason?.kind === 'local-fault' ? reason.fault : undefined;
 
 const withoutCounters = (reason: Reason | undefined, isDown: boolean): Reason | undefined => {
   if (reason?.kind === 'slow' || reason?.kind === 'stopping') return { kind: reason.kind };

@@ -1,6 +1,6 @@
 /**
  * Formats how a systemd unit's last run ended, from its `Result`, exit status and signal, and formats its memory use
- * and limits. `exitHow` is systemd's `ExecMainCode`: 1 for an exit, 2 for a signal and 3 for a core dump. With 2 or 3,
+ * and limits. `execMainCode` is systemd's `ExecMainCode`: 1 for an exit, 2 for a signal and 3 for a core dump. With 2 or 3,
  * `exitCode` is the number of the signal.
  */
 
@@ -60,10 +60,10 @@ const SIGTERM = 15;
 const CLD_KILLED = 2;
 
 /** Describes how the main process failed, whatever systemd's `Result`; empty if it was stopped or is unknown. */
-const processText = ({ exitHow, ...end }: UnitEnd): string => {
-  if (!end.exitCode || (exitHow === CLD_KILLED && end.exitCode === SIGTERM)) return '';
+const processText = ({ execMainCode, ...end }: UnitEnd): string => {
+  if (!end.exitCode || (execMainCode === CLD_KILLED && end.exitCode === SIGTERM)) return '';
   const results = { 1: 'exit-code', 2: 'signal', 3: 'core-dump' } as const;
-  const result = results[exitHow as keyof typeof results];
+  const result = results[execMainCode as keyof typeof results];
   return result === undefined ? '' : resultText({ ...end, result });
 };
 
@@ -80,8 +80,8 @@ const PROTOCOL_TEXTS: Readonly<Record<string, string>> = {
  */
 export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
   if (failedCommand !== undefined) {
-    const { setting, program, exitCode, exitHow } = failedCommand;
-    return `${setting}=${program}: ${resultText({ ...unit, exitCode, exitHow })}`;
+    const { setting, program, exitCode, execMainCode } = failedCommand;
+    return `${setting}=${program}: ${resultText({ ...unit, exitCode, execMainCode })}`;
   }
   switch (unit.result) {
     case 'success':
@@ -90,7 +90,7 @@ export const resultText = ({ failedCommand, ...unit }: UnitEnd): string => {
     case 'exit-code':
       // If the main process succeeded or never ran, another command of the unit failed. A later poll names it.
       // An `ExecStop=` that fails after the main process was killed leaves this result, too.
-      return unit.exitCode && unit.exitHow !== CLD_KILLED ? `exit ${unit.exitCode}` : processText(unit);
+      return unit.exitCode && unit.execMainCode !== CLD_KILLED ? `exit ${unit.exitCode}` : processText(unit);
     case 'signal':
       return `killed by ${signalLabel(unit)}`;
     case 'core-dump':

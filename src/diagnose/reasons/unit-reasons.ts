@@ -127,7 +127,7 @@ export const UNIT_ROWS: ReasonRows<UnitReason> = {
       return how === 'dropped' || how === 'not-since-boot' ? 'not run' : 'stopped';
     },
   },
-  'left-behind': {
+  'stopped-with-dependency': {
     text: ({ of }) => (of === 'step' ? 'not restarted' : 'stopped, and not restarted'),
     short: 'not restarted',
     cell: 'not up',

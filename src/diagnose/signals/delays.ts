@@ -93,7 +93,7 @@ const abandonedDelays = (cluster: ClusterHealth): readonly Delay[] =>
 
 const indicatesSlowness = (reason: Reason | undefined): boolean =>
   reason?.kind === 'slow' ||
-  reason?.kind === 'shut-out' ||
+  reason?.kind === 'connections-rejected' ||
   (reason?.kind === 'no-answer' && reason.failure === 'timeout');
 
 /** A server without a free task or connection fails its checks at once, so every failing check is a sign. */

@@ -19,7 +19,8 @@ const evaluateEntryPoint = (entryPoint: EntryPoint, { facts, options, atMs }: Cl
   const { id } = entryPointTarget(entryPoint);
   const check = facts.checks.get(id);
   const { verdict, reason } = evaluateCheck(id, entryPoint.title, check, options, atMs).state;
-  const isUnchecked = verdict === 'unknown' || (reason?.kind === 'bad-answer' && reason.failure === 'ssh');
+  const isUnchecked =
+    verdict === 'unknown' || (reason?.kind === 'invalid-response' && reason.failure === 'ssh');
   const checkedState = verdict === 'ok' || reason?.kind === 'slow' ? 'works' : 'fails';
   const state = isUnchecked ? 'unknown' : checkedState;
   const { lastOk, firstFailure } = check ?? {};

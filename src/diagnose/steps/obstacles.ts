@@ -42,7 +42,7 @@ import { instancesText, type Proposal, positionBefore, proposedUnit, READ_LOG } 
 const DEFAULT_START_LIMIT = 5;
 /** A run that is shorter than this counts as a failed start, ms. */
 const STARTUP_MS = 10_000;
-/** The `exitHow` (systemd's `ExecMainCode`) of a process that exited and was not killed. See waitid(2). */
+/** The `execMainCode` (systemd's `ExecMainCode`) of a process that exited and was not killed. See waitid(2). */
 const CLD_EXITED = 1;
 
 /** The manual step for a unit that the OOM killer has ended. */
@@ -92,9 +92,9 @@ export const knownFailure = (
   host?: HostHistory,
   hosts: Iterable<HostHistory> = [],
 ): Obstacle | Guess | undefined => {
-  const { exitCode = 0, exitHow = CLD_EXITED } = unit.failedCommand ?? unit;
+  const { exitCode = 0, execMainCode = CLD_EXITED } = unit.failedCommand ?? unit;
   const lastLines = finalRecordsOf(unit, lines);
-  const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && exitHow === CLD_EXITED);
+  const hasExited = exitedWithError(unit) || (hitStartLimit(unit) && execMainCode === CLD_EXITED);
   // After the start, log lines may quote a client's input, so they are weaker evidence.
   const mayHaveServedClients = workedMs(unit) >= STARTUP_MS;
   const setupFailure = hasExited ? setupError(exitCode, mayHaveServedClients ? [] : lastLines) : undefined;

@@ -28,9 +28,9 @@ export const checkCoverageText = (services: readonly Service[]): string | undefi
   const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
   const byPort = services.length - byCheck - bySystemd;
-  const portOnly = services.flatMap(({ title, checks, unanswered, unseen }) =>
+  const portOnly = services.flatMap(({ title, checks, blindSpots, limitations }) =>
     checks.flatMap(({ kind, port }) =>
-      (unanswered || unseen) && checks[1] && kind === 'tcp' ? `${title}:${port}` : [],
+      (blindSpots || limitations) && checks[1] && kind === 'tcp' ? `${title}:${port}` : [],
     ),
   );
   const note = portOnly.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(portOnly)}.`;

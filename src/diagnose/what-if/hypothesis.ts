@@ -128,7 +128,7 @@ export const withStopped = (cluster: ClusterHealth, stopped: Stopped): ClusterFa
 /** The body fields in which the check reports its connection to `service`. */
 const connectionFields = (facts: CheckFacts, service: ServiceName): readonly string[] =>
   fieldsOf(facts.target.spec).flatMap(({ role, service: other, name }) =>
-    role === 'link' && other === service ? [name] : [],
+    role === 'connection' && other === service ? [name] : [],
   );
 
 /**

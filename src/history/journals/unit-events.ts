@@ -61,7 +61,7 @@ const describe = (unit: UnitName | undefined, text: string, { services, node }: 
 /** Adds the reason to the text of a failure, as in "failed, exit 3". `exit` is the last exit of the unit's process. */
 const withFailureDetail = (text: string, change: Change, exit: Exit | undefined): string => {
   if (change.kind !== 'failed') return text;
-  const detail = resultText({ result: change.result, exitHow: exit?.how, exitCode: exit?.status });
+  const detail = resultText({ result: change.result, execMainCode: exit?.how, exitCode: exit?.status });
   return detail ? `${text}, ${detail}` : text;
 };
 

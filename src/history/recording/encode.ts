@@ -54,7 +54,7 @@ const INSTANCE_FIELDS = [
   'raftSinceMs',
   'clusterSize',
   'replica',
-  'provenMs',
+  'healthyRunStartMs',
   'wasNeverEnabled',
 ] as const;
 type InstanceMemory = Pick<InstanceState, (typeof INSTANCE_FIELDS)[number]>;

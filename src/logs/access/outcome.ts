@@ -21,7 +21,7 @@ export type LoggedResult = {
 export const outcomeRuleSchema = z.strictObject({
   status: z.string().optional(),
   flags: z.string().optional(),
-  means: z.enum(['abandoned', 'cut', 'upgraded', 'unknown']),
+  outcome: z.enum(['abandoned', 'cut', 'upgraded', 'unknown']),
   /** For `unknown`: why the outcome is not known, and what the operator can do about it. */
   why: z.string().optional(),
   remedy: z.string().optional(),
@@ -51,11 +51,12 @@ export const classify = (result: LoggedResult, rules: readonly OutcomeRule[]): C
     (one) => matches(one.status, `${result.status}`) && matches(one.flags, result.flags),
   );
   if (rule === undefined) return classifyByStatus(result);
-  if (rule.means === 'unknown') return { kind: 'unknown', rule };
-  const hasLeftAtOnce = rule.means === 'abandoned' && (result.ms ?? MIN_CLIENT_WAIT_MS) < MIN_CLIENT_WAIT_MS;
-  return rule.means === 'upgraded' || hasLeftAtOnce
+  if (rule.outcome === 'unknown') return { kind: 'unknown', rule };
+  const hasLeftAtOnce =
+    rule.outcome === 'abandoned' && (result.ms ?? MIN_CLIENT_WAIT_MS) < MIN_CLIENT_WAIT_MS;
+  return rule.outcome === 'upgraded' || hasLeftAtOnce
     ? { kind: 'neutral' }
-    : { kind: 'counted', outcome: rule.means };
+    : { kind: 'counted', outcome: rule.outcome };
 };
 
 /** Whether the server has failed the request: with an error, by breaking off, or by not answering until the client left. */

@@ -250,7 +250,10 @@ type CommandScope = {
 };
 
 /** Returns the argv up to the verb, which addresses either the system's or the account's systemd. */
-const systemctlPrefix = ({ sudo, account }: Pick<CommandScope, 'sudo' | 'account'>): readonly string[] => {
+export const systemctlPrefix = ({
+  sudo,
+  account,
+}: Pick<CommandScope, 'sudo' | 'account'>): readonly string[] => {
   if (account === undefined) return [...SUDO_ARGV[sudo], 'systemctl'];
   const { runtimeDir } = account;
   const env = runtimeDir === undefined ? [] : ['env', `XDG_RUNTIME_DIR=${runtimeDir}`];

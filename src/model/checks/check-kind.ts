@@ -8,14 +8,14 @@ export type JsonScalar = string | number | boolean | null;
 
 /**
  * The samples of a metric, or the cells of a column in a CSV table, must all have the value `equals`; with `any`, one
- * of those that have the same label `by`. `otherwise` comes before the labels of those that do not: "no server for".
+ * of those that have the same label `by`. `message` comes before the labels of those that do not: "no server for".
  */
 export type SamplesRule = {
   readonly name: string;
   readonly by: string;
   readonly equals: string;
   readonly any?: boolean;
-  readonly otherwise: string;
+  readonly message: string;
   /**
    * For the backends of a balancer: the column with the state of each server, or the metric that counts them by
    * `state`.
@@ -48,7 +48,7 @@ export type CheckBase = {
   /** The name for TLS and the Host header. The connection still goes to the node. */
   readonly site?: string;
   /** The certificate may be self-signed or come from a private authority. Its dates are still checked. */
-  readonly anyAuthority?: boolean;
+  readonly allowUnknownCa?: boolean;
   /** A slower answer counts as degraded; 750 ms if absent. */
   readonly slowMs?: number;
 };

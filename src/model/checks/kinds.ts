@@ -98,7 +98,7 @@ const http = checkKind({
       by: text,
       equals: text,
       any: flag.exactOptional(),
-      otherwise: text,
+      message: text,
       servers: text.exactOptional(),
     }).exactOptional(),
     /** The body must then be JSON or metrics. */

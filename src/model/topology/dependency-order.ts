@@ -25,7 +25,7 @@ export type DependencyOrder = {
 const connectedServices = (service: Service): ServiceName[] =>
   service.checks
     .flatMap(fieldsOf)
-    .flatMap((field) => (field.role === 'link' && field.service !== undefined ? [field.service] : []));
+    .flatMap((field) => (field.role === 'connection' && field.service !== undefined ? [field.service] : []));
 
 /**
  * Every service once, dependencies before dependents. A dependency cycle is cut where it closes: of its services, the

@@ -52,7 +52,7 @@ export const readCertificate = (peer: PeerCertificate): Certificate | undefined 
   };
 };
 
-/** Returns the error for a rejected certificate, if any. With `anyAuthority`, only the dates and the name count. */
+/** Returns the error for a rejected certificate, if any. With `allowUnknownCa`, only the dates and the name count. */
 export const certificateError = (
   socket: TLSSocket,
   peer: PeerCertificate,
@@ -60,8 +60,8 @@ export const certificateError = (
   nowMs: number,
 ) => {
   const isCurrent = Date.parse(peer.valid_from) <= nowMs && nowMs < Date.parse(peer.valid_to);
-  if (socket.authorized || (spec.anyAuthority && isCurrent)) return checkServerIdentity(serverName, peer);
-  const code = spec.anyAuthority ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
+  if (socket.authorized || (spec.allowUnknownCa && isCurrent)) return checkServerIdentity(serverName, peer);
+  const code = spec.allowUnknownCa ? 'CERT_HAS_EXPIRED' : String(socket.authorizationError);
   return Object.assign(new Error(code.toLowerCase().replaceAll('_', ' ')), { code });
 };
 

@@ -63,7 +63,7 @@ const outcomeOf = (spec: Spec, result: RunResult, timeoutMs: number): ProbeOutco
     // Even SIGKILL does not end a process that is blocked on disk I/O.
     return isLate && result.partialStdout?.includes(BEGIN_MARKER)
       ? hungOutcome
-      : failedOutcome('unasked', `not asked: ${result.failure.detail}`);
+      : failedOutcome('not-sent', `not asked: ${result.failure.detail}`);
   const { exitCode, stdout, stderr } = result;
   const markerIndex = stdout.indexOf(BEGIN_MARKER);
   if (markerIndex === -1 || NOT_RUN_EXIT_CODES.includes(exitCode))

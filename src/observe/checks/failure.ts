@@ -42,7 +42,7 @@ export const failedOutcome = (kind: ProbeFailureKind, detail: string) => ({
 });
 
 /**
- * Returns the result of `read`, or the failure `unread` if it throws. With `mayBeSlow`, exceeding the time limit of
+ * Returns the result of `read`, or the failure `internal-error` if it throws. With `mayBeSlow`, exceeding the time limit of
  * `tryRead` is such a failure too. `read` must have no side effects.
  */
 export const readOrFail = <T>(
@@ -50,7 +50,7 @@ export const readOrFail = <T>(
   mayBeSlow: boolean,
 ): T | { readonly response?: undefined; readonly failure: ProbeFailure } => {
   const attempt = tryRead(read, mayBeSlow);
-  return attempt.ok ? attempt.value : failedOutcome('unread', unreadText(attempt.why));
+  return attempt.ok ? attempt.value : failedOutcome('internal-error', unreadText(attempt.why));
 };
 
 type Entry = readonly [kind: ProbeFailureKind, message?: string];

@@ -246,7 +246,7 @@ const keptServers = (text: string, rule: SamplesRule): readonly BackendServer[] 
     .slice(0, SERVERS_KEPT);
 
 const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefined => {
-  const { name, by, otherwise } = rule;
+  const { name, by, message } = rule;
   if (firstSampleValue(text, name) === undefined)
     return probeFailure('body', `no ${name} in "${excerpt(text)}"`);
   const failingGroups = [...new Set(failingSamples(text, rule).map(({ labels }) => labels.get(by) ?? name))];
@@ -254,7 +254,7 @@ const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefin
   const descriptions = failingGroups.map((group, index) =>
     sanitiseLine(index < MAX_NAMED_LABELS ? group + serverStates(text, rule, group) : group, NAME_CHARS),
   );
-  return probeFailure('body', `${otherwise} ${shortList(descriptions, MAX_NAMED_LABELS)}`);
+  return probeFailure('body', `${message} ${shortList(descriptions, MAX_NAMED_LABELS)}`);
 };
 
 /** Returns the first body rule that is violated, if any. `text` is undefined for invalid UTF-8. */

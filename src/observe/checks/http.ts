@@ -387,7 +387,7 @@ export const createHttpProbe = (
     if (!oldResult.ok || wasAcceptedWithoutResponse(newResult)) return newResult;
     return {
       ...newResult,
-      failure: probeFailure('only-old', `${newResult.failure.detail}; an old connection works`),
+      failure: probeFailure('new-connections-fail', `${newResult.failure.detail}; an old connection works`),
     };
   };
 

@@ -61,7 +61,7 @@ const asLocalOnlyFailure = (direct: ProbeResult, { node }: CheckTarget): ProbeRe
   withDetail(
     direct,
     `it answers on ${node} itself`,
-    direct.ok || direct.failure.kind === 'dns' ? undefined : 'only-local',
+    direct.ok || direct.failure.kind === 'dns' ? undefined : 'remote-connections-fail',
   );
 
 /** The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too. */

@@ -214,7 +214,7 @@ const fileSystemsIn = (
       mounts: [...new Set(group.map((mount) => mount.target))],
       ...usage,
       ...(readOnly !== undefined && { isReadOnly: true }),
-      ...(readOnly === 'deliberate' && { isChosen: true }),
+      ...(readOnly === 'deliberate' && { isDeliberate: true }),
     }));
   });
 };

@@ -124,7 +124,7 @@ const lastingFault = (
   const { fault, match, companion, sinceMs } = candidate;
   return {
     ...fault,
-    means: fault.means
+    message: fault.message
       .replace('{match}', () => match.capture)
       .replace('{other}', () => companion.capture)
       .replace('{pid}', companion.pid),

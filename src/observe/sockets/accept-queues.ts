@@ -61,8 +61,9 @@ export const queuesCollector = defineCollector({
   everyMs: 5000,
   // A request that hangs is not logged, so where real requests arrive, a queue is the first sign of a stall.
   maySlowDown: (nonEmptySince, cluster) => {
+    if (nonEmptySince.size > 0) return false;
     const traffic = [...(cluster?.facts.traffic.values() ?? [])].flat();
-    return nonEmptySince.size === 0 && !traffic.some(({ perSecond }) => perSecond > 0);
+    return !traffic.some(({ perSecond }) => perSecond > 0);
   },
   limits: { isShared: true },
   keepsState: true,

@@ -58,7 +58,7 @@ export const splitBanner = (
 
 /** Appends the banner to the failure of a refused or timed-out login, because the banner may give the reason. */
 export const withBanner = (failure: SshFailure, banner: string): SshFailure => {
-  if (banner === '' || !['auth', 'asks', 'timeout'].includes(failure.kind)) return failure;
+  if (banner === '' || !['auth', 'interactive-auth', 'timeout'].includes(failure.kind)) return failure;
   const approvalFailure = failure.kind === 'timeout' ? awaitedApproval(banner) : undefined;
   return (
     approvalFailure ?? {
@@ -85,7 +85,7 @@ export const awaitedApproval = (banner: string): SshFailure | undefined =>
 export const missedSignOn = (failure: SshFailure, output: string): SshFailure => {
   if (failure.kind === 'cancelled' || !/browser|(?:sign|log)[ -]?[io]n\b/iu.test(output)) return failure;
   const detail = `the ProxyCommand waited for a sign-on, and said: ${output}`;
-  return { kind: 'asks', detail, remedy: 'type :log in to start it again, and follow its link' };
+  return { kind: 'interactive-auth', detail, remedy: 'type :log in to start it again, and follow its link' };
 };
 
 /** Builds a failure for output that has none of the expected markers; undefined if it has a marker or no text. */

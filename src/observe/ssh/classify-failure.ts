@@ -77,7 +77,7 @@ const RULES: readonly Rule[] = [
   },
   {
     // The server offers no public-key method.
-    kind: 'asks',
+    kind: 'interactive-auth',
     pattern: new RegExp(
       `Permission denied \\((?:keyboard-interactive|password|,)+\\)|^${PROMPT_MARKER}$`,
       'u',
@@ -188,11 +188,11 @@ export const classifyConnection = (stderr: string): SshFailure => {
   );
   const isDenied = lastError?.includes('Permission denied (') === true;
   for (const { kind, pattern, remedy, isGoingDown } of RULES) {
-    if (isDenied && !['agent', 'asks', 'auth'].includes(kind)) continue;
+    if (isDenied && !['agent', 'interactive-auth', 'auth'].includes(kind)) continue;
     const detail = lines.findLast((line) => pattern.test(line));
     if (detail === undefined) continue;
     return isAtJump(lines, detail)
-      ? { kind, detail, remedy: kind === 'asks' ? remedy : JUMP_REMEDY, atJump: true }
+      ? { kind, detail, remedy: kind === 'interactive-auth' ? remedy : JUMP_REMEDY, atJump: true }
       : { kind, detail, remedy, ...(isGoingDown && { isGoingDown }) };
   }
   // The node's last message before it closes the connection is the reason.

@@ -40,7 +40,7 @@ export type RetryState = {
 };
 
 const isRefusedLogin = (kind: SshFailureKind): boolean =>
-  kind === 'auth' || kind === 'asks' || kind === 'agent' || kind === 'expired';
+  kind === 'auth' || kind === 'interactive-auth' || kind === 'agent' || kind === 'expired';
 
 /** True for failures that need a fix: they persist although the host is up. */
 const needsFix = (kind: SshFailureKind): boolean =>

@@ -40,7 +40,7 @@ const failedCommandProperty = (setting: string) => {
       const [, exitKind = '', status = '0'] = COMMAND_END.exec(command) ?? [];
       if (path === undefined || Number(status) === 0) return [];
       const program = sanitiseLine(path.slice(path.lastIndexOf('/') + 1), PROGRAM_CHARS);
-      return { setting, program, exitHow: EXIT_HOW[exitKind] ?? 0, exitCode: Number(status) };
+      return { setting, program, execMainCode: EXIT_HOW[exitKind] ?? 0, exitCode: Number(status) };
     })[0];
   return [setting, parse] as const;
 };
@@ -84,11 +84,11 @@ const detailsOf = (unit: UnitName, fieldsByUnit: ReadonlyMap<string, DetailField
 };
 
 /** Whether the unit has failed although its main process never ran, exited with 0, or was stopped by systemd. */
-const hasOtherCommandFailed = ({ result, exitHow, exitCode }: UnitFacts): boolean =>
+const hasOtherCommandFailed = ({ result, execMainCode, exitCode }: UnitFacts): boolean =>
   hasCommandFailed({ result }) &&
-  (exitHow === undefined ||
-    (exitHow === EXIT_HOW.exited && exitCode === 0) ||
-    (exitHow === EXIT_HOW.killed && exitCode === SIGTERM));
+  (execMainCode === undefined ||
+    (execMainCode === EXIT_HOW.exited && exitCode === 0) ||
+    (execMainCode === EXIT_HOW.killed && exitCode === SIGTERM));
 
 const needsMemory = (facts: UnitFacts, unhealthyNames: readonly UnitName[]): boolean =>
   ranOutOfMemory(facts) || unhealthyNames.includes(facts.unit);

@@ -38,7 +38,7 @@ export const STATE_PROPERTIES = {
   manager: ['DropInPaths', managerByDropIns],
   restarts: ['NRestarts', count],
   exitCode: ['ExecMainStatus', count],
-  exitHow: ['ExecMainCode', positive],
+  execMainCode: ['ExecMainCode', positive],
   mainPid: ['MainPID', positive],
   statusText: ['StatusText', (value) => (value ? sanitiseMessage(value, STATUS_TEXT_CHARS) : undefined)],
   invocation: ['InvocationID', shortText],
@@ -72,11 +72,11 @@ export const UNIT_PROPERTIES = {
 /** Converts the parsed fields of a unit to `UnitFacts`; undefined without a name, ActiveState or SubState. */
 export const factsOf = (fields: Fields<typeof UNIT_PROPERTIES> & { id: string }): UnitFacts | undefined => {
   const { id, cpuMs, memory, ...state } = fields;
-  const { active, sub, exitHow } = state;
+  const { active, sub, execMainCode } = state;
   const unit = shortText(id);
   if (unit === undefined || active === undefined || sub === undefined) return undefined;
   // ExecMainStatus is meaningless until a main process has ended.
-  const facts = { unit, ...state, active, sub, exitCode: exitHow && state.exitCode };
+  const facts = { unit, ...state, active, sub, exitCode: execMainCode && state.exitCode };
   return (cpuMs ?? memory) === undefined ? facts : { ...facts, counters: { cpuMs, memory } };
 };
 

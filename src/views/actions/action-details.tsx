@@ -76,7 +76,7 @@ const WAITING_STEP_LABELS: Readonly<Record<StepRole, string>> = {
   leader: 'leader, so it follows the others',
   plain: '',
   'jump-host': 'jump host, so it follows the others',
-  'own-host': 'this host, so it is last',
+  'console-host': 'this host, so it is last',
 };
 
 type RolloutProps = { readonly rollout: Rollout };

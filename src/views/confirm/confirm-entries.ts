@@ -89,7 +89,7 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
       const boot = bootOf(state).nodes.find((one) => one.node === target.node);
       const entry = boot?.entries.find((one) => one.unit === plan.unit);
       if (entry === undefined) return { parts: ['unknown'], tone: 'unknown' };
-      const omitsState = entry.detail !== entry.message || entry.state === 'left-behind';
+      const omitsState = entry.detail !== entry.message || entry.state === 'not-started';
       return { parts: [omitsState ? '' : entry.state, entry.message], tone: bootTone(entry.state) };
     }
     case 'node': {

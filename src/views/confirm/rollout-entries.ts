@@ -26,7 +26,7 @@ import {
 const ROLE_LABELS: Partial<Record<StepRole, string>> = {
   alone: 'isolated leader',
   'jump-host': 'jump host',
-  'own-host': 'this host',
+  'console-host': 'this host',
 };
 
 /** "1. node02 (follower)  2. node01 (leader)"; targets that run side by side share a number. */

@@ -13,7 +13,7 @@ const tasksOf = (topology: Topology, unit: UnitName): string => {
   const { bootTargets, firstBoot } = topology;
   if (unit === firstBoot.ready.unit) return firstBoot.ready.title;
   const spec = stepByName(topology, unit) ?? bootTargets.find((target) => target.unit === unit);
-  return spec?.does.join('\n') || (unit.endsWith('.target') ? 'is reached' : 'starts');
+  return spec?.tasks.join('\n') || (unit.endsWith('.target') ? 'is reached' : 'starts');
 };
 
 /** Renders nothing if the topology describes no order. */

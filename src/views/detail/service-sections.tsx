@@ -84,7 +84,7 @@ const QUORUM_STATUS_TEXTS = {
 /** Votes, leader and faults of a quorum service; nothing for the others. */
 export const QuorumSection = ({ service }: { readonly service: ServiceState }) => {
   if (service.quorum === undefined) return null;
-  const { status, votes, expected, needed, leader = 'none', voteless, faults } = service.quorum;
+  const { status, votes, expected, needed, leader = 'none', nonVoting, faults } = service.quorum;
   const leaders = concurrentLeadersOf(service);
   // Members do not report which leader a follower votes for, so the sum of the votes may belong to neither side.
   const isSplit = leaders.length > 0 && status !== 'lost';
@@ -94,7 +94,7 @@ export const QuorumSection = ({ service }: { readonly service: ServiceState }) =
         {`${votes} of ${expected}, ${isSplit ? 'but not from one cluster' : `${needed} needed: ${QUORUM_STATUS_TEXTS[status]}`}`}
       </Field>
       <Field label="leader">{isSplit ? sentenceList(leaders) : leader}</Field>
-      <Field label="no vote">{voteless?.join(', ')}</Field>
+      <Field label="no vote">{nonVoting?.join(', ')}</Field>
       {faults.map((fault) => {
         const isHarmless = fault.kind === 'beyond-inventory' || fault.kind === 'leader-elsewhere';
         return (
@@ -122,12 +122,12 @@ export const AboutSection = ({ service }: Props) => {
         {service.checks.every(({ kind }) => kind === 'tcp') &&
           `no health check: only ${service.checks.length > 0 ? 'its open port' : 'its state in systemd'} is checked`}
       </Field>
-      {[...(service.unanswered ?? []), ...(service.unseen ?? [])].map((text) => (
+      {[...(service.blindSpots ?? []), ...(service.limitations ?? [])].map((text) => (
         <Field key={text} label="not known">
           {text}
         </Field>
       ))}
-      <Field label="critical">{critical.value && ['yes', critical.why].filter(Boolean).join(': ')}</Field>
+      <Field label="critical">{critical.value && ['yes', critical.reason].filter(Boolean).join(': ')}</Field>
       <Field label="unit">{[...unitNames(service), ...(type ? [`type ${type}`] : [])].join(', ')}</Field>
       <ItemsField
         label="ports"

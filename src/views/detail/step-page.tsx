@@ -56,7 +56,7 @@ export const StepPage = ({ step, node, entry, entries }: Props) => {
       <Field label="took">{entry.elapsedMs !== undefined && timeText(entry)}</Field>
       <FullPageOnly>
         <Field label="name">{`${step.title}, a first-boot step`}</Field>
-        <Field label="purpose">{step.does.join('\n')}</Field>
+        <Field label="purpose">{step.tasks.join('\n')}</Field>
       </FullPageOnly>
       <Field label="unit">{`${step.unit}, type ${step.type}`}</Field>
       <LogSection title="Log" node={node} log={logOf(state, node, step.unit)} />

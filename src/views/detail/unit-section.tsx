@@ -62,7 +62,7 @@ const stepFaultItems = (step: StepState, unit: UnitFacts): readonly string[] => 
       return restarts > 0 ? [result, plural(restarts, 'restart')] : [result];
     }
     case 'late':
-    case 'left-behind':
+    case 'not-started':
       return [reasonText(step.reason)];
     case 'held':
       return step.by === undefined ? [] : [`waits for ${unitLabel(step.by)}`];
@@ -87,7 +87,7 @@ const adviceFor = (unit: UnitFacts): string => {
 const stepRepair = (state: AppState, step: StepState, unit: UnitFacts): string => {
   const advice = adviceFor(unit);
   if (advice !== '') return advice;
-  if (step.state === 'left-behind') return `systemctl start ${state.topology.firstBoot.ready.unit}`;
+  if (step.state === 'not-started') return `systemctl start ${state.topology.firstBoot.ready.unit}`;
   return hasFailed(unit)
     ? `systemctl reset-failed ${step.unit}, then systemctl restart it once its cause is gone`
     : '';

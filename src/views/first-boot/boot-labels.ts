@@ -10,7 +10,7 @@ import { formatTook } from '../../model/text/durations.ts';
 export const BOOT_VERDICTS: Readonly<Record<BootState, Verdict | undefined>> = {
   done: 'ok',
   failed: 'down',
-  'left-behind': 'down',
+  'not-started': 'down',
   starting: 'starting',
   late: 'late',
   unknown: 'unknown',

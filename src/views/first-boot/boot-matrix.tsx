@@ -67,7 +67,7 @@ const columnChoices = (state: AppState): Record<'perUnit' | 'perService', readon
 
 const STATES_WORST_FIRST: readonly BootState[] = [
   'failed',
-  'left-behind',
+  'not-started',
   'late',
   'unknown',
   'starting',
@@ -97,7 +97,7 @@ const isReady = ({ done, entries }: NodeBoot): boolean => done === entries.lengt
 
 const PROBLEM_LABELS: Readonly<Partial<Record<BootState, string>>> = {
   failed: 'failed',
-  'left-behind': 'not started',
+  'not-started': 'not started',
   late: 'late',
 };
 

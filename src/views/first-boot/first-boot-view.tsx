@@ -34,7 +34,7 @@ type BootSummary = { readonly verdict: Verdict; readonly sentence: string; reado
 /** True if the entry that delays the boot has failed or was left behind, so that waiting will not help. */
 const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
   const state = nodes.find((node) => node.node === heldBy?.node)?.blockingEntry?.state;
-  return state === 'failed' || state === 'left-behind';
+  return state === 'failed' || state === 'not-started';
 };
 
 const failedName = ({ heldBy }: BootProgress): string =>

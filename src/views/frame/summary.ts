@@ -104,7 +104,7 @@ const openCauses = ({ causes, headline }: Cluster): readonly CauseParts[] =>
 const earlierIncidentNotes = (state: AppState): readonly Item[] => {
   if (state.earlierIncident === undefined) return [];
   const { fromMs, toMs, sentence } = state.earlierIncident;
-  const key = keyLabel(state, 'beginning');
+  const key = keyLabel(state, 'incident-start');
   const text = `${formatClock(fromMs, state.timeZone)} for ${formatAge(toMs - fromMs)}: ${sentence}`;
   return [{ label: 'earlier', text, end: key && ` Type ${key}` }];
 };

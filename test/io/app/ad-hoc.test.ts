@@ -14,8 +14,8 @@ import { toolOrSkip } from '../../helpers/tool.ts';
 
 const NODES = ['node01', 'node02'];
 
-/** Returns the last page, and everything that the audit log and a recording receive. */
-const run = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOnly = false } = {}) => {
+/** Runs a command line on both nodes. Returns the output page, and all data sent to the audit log and recording. */
+const runAdHoc = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOnly = false } = {}) => {
   const sshd = await startSshd(`ForceCommand SHELL=${shell} exec ${shell} -c "$SSH_ORIGINAL_COMMAND"`);
   onTestFinished(() => sshd.close());
   const { connections } = linksTo(sshd.configFile, NODES);
@@ -53,7 +53,7 @@ it.each(['bash', 'fish'].filter((shell) => toolOrSkip(shell) === undefined))(
   'passes pipes and quotes to sh unchanged if the login shell is %s',
   async (shell) => {
     const line = String.raw`x=$(echo "it's"); printf '%s\n' "$x" 'a\\b !c $d' | tr a-z A-Z # comment`;
-    expect((await run(line, { shell })).page).toEqual([
+    expect((await runAdHoc(line, { shell })).page).toEqual([
       'node[01-02] (2): exit 0',
       "IT'S",
       String.raw`A\\B !C $D`,
@@ -63,20 +63,20 @@ it.each(['bash', 'fish'].filter((shell) => toolOrSkip(shell) === undefined))(
 
 it.each([0, 3, 255])('shows the output after exit %i, and stores only the command', async (code) => {
   const line = `echo hunter$((1+1)); echo hunter$((1+1)) >&2; exit ${code}`;
-  const { page, stored } = await run(line);
+  const { page, stored } = await runAdHoc(line);
   expect(page).toEqual([`node[01-02] (2): exit ${code}`, 'hunter2', 'hunter2']);
   expect(stored).toContain(line);
   expect(stored).not.toContain('hunter2');
 });
 
-it('ends a pipeline that runs or prints without end, and does not wait for input', async () => {
-  const { page } = await run('tail -f /dev/null | cat', { timeoutMs: 1000 });
+it('stops a pipeline at the time limit or the output limit, and does not wait for input', async () => {
+  const { page } = await runAdHoc('tail -f /dev/null | cat', { timeoutMs: 1000 });
   expect(page[0]).toContain('ended after 1 s');
-  expect((await run('yes | cat')).page[0]).toContain('ended after 64 KiB of output');
-  expect((await run('cat')).page).toEqual(['node[01-02] (2): exit 0']);
+  expect((await runAdHoc('yes | cat')).page[0]).toContain('ended after 64 KiB of output');
+  expect((await runAdHoc('cat')).page).toEqual(['node[01-02] (2): exit 0']);
 });
 
-it('is refused by the runner in read-only mode', async () => {
-  const { page } = await run('echo ran', { readOnly: true });
+it('refuses an ad hoc command in read-only mode', async () => {
+  const { page } = await runAdHoc('echo ran', { readOnly: true });
   expect(page).toEqual(['node[01-02] (2): not run', expect.stringContaining('read-only')]);
 });

@@ -1,4 +1,5 @@
-/** Tests a console that watches a node behind a jump host while the ways there close. */
+/** Tests a console that watches a node behind a jump host while the direct route or the ssh route fails. */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,12 +17,12 @@ const servers = createServers();
 afterEach(() => servers.closeAll());
 
 /** Ends the ssh connections that have their sockets in this directory. */
-const cutConnections = (directory: string): void => {
+const killSshMasters = (directory: string): void => {
   for (const line of execFileSync('ps', ['-eo', 'pid=,args='], { encoding: 'utf8' }).split('\n'))
     if (line.includes(directory) && / -N /u.test(line)) process.kill(Number.parseInt(line, 10));
 };
 
-/** Starts a console that watches one service on a node with this address, and ssh has logged in. */
+/** Starts a console that watches the service `store` on a node with this address, and waits for the ssh login. */
 const openConsole = async (address: string, port: number, poll: string) => {
   const sshd = await startSshd();
   const directory = mkdtempSync(join(tmpdir(), 'pt-closed-'));
@@ -45,33 +46,33 @@ const openConsole = async (address: string, port: number, poll: string) => {
     await sshd.close();
     rmSync(directory, { recursive: true, force: true });
   });
-  const store = () => app.store.getState().cluster.instances.get('store@node01');
-  const seen = new Set<string | undefined>();
-  app.store.subscribe(() => seen.add(store()?.verdict));
+  const instance = () => app.store.getState().cluster.instances.get('store@node01');
+  const observedVerdicts = new Set<string | undefined>();
+  app.store.subscribe(() => observedVerdicts.add(instance()?.verdict));
   await app.connections?.preflight({ interactive: false, write: () => {} });
   app.start();
-  return { app, sshd, directory, store, seen };
+  return { app, sshd, directory, instance, observedVerdicts };
 };
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a console that watches a node behind a jump host', () => {
-  it('never takes a healthy service for down: not at the start, nor when the jump host is gone', async () => {
+  it('never reports a healthy service as down, neither at startup nor when the jump host fails', async () => {
     const { port } = await servers.tcp((socket) => socket.resume());
     const poll = '{ interval: 300ms, timeout: 200ms }';
-    const { sshd, directory, store, seen } = await openConsole('node01.invalid', port, poll);
-    await expect.poll(() => store()?.verdict).toBe('ok');
+    const { sshd, directory, instance, observedVerdicts } = await openConsole('node01.invalid', port, poll);
+    await expect.poll(() => instance()?.verdict).toBe('ok');
     await sshd.close();
-    cutConnections(directory);
-    await expect.poll(() => store()?.reason).toMatchObject({ kind: 'this-end', fault: 'ssh' });
-    expect([...seen].toSorted()).toEqual(['ok', 'unknown']);
+    killSshMasters(directory);
+    await expect.poll(() => instance()?.reason).toMatchObject({ kind: 'local-fault', fault: 'ssh' });
+    expect([...observedVerdicts].toSorted()).toEqual(['ok', 'unknown']);
   });
 
-  it('goes on over ssh when the direct way closes', async () => {
+  it('switches to checks over ssh when the direct route fails', async () => {
     const { port } = await servers.tcp((socket) => socket.resume());
     const direct = await servers.tcp((socket) => socket.resume(), '127.0.0.2', port);
-    const { app, store } = await openConsole('127.0.0.2', port, '{ interval: 1s }');
-    const seen = () => [store()?.verdict, checkRouteOf('node01', app.store.getState().facts)];
-    await expect.poll(seen).toEqual(['ok', 'direct']);
+    const { app, instance } = await openConsole('127.0.0.2', port, '{ interval: 1s }');
+    const verdictAndRoute = () => [instance()?.verdict, checkRouteOf('node01', app.store.getState().facts)];
+    await expect.poll(verdictAndRoute).toEqual(['ok', 'direct']);
     await direct.close();
-    await expect.poll(seen).toEqual(['ok', 'ssh']);
+    await expect.poll(verdictAndRoute).toEqual(['ok', 'ssh']);
   });
 });

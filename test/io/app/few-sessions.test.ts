@@ -1,4 +1,5 @@
-/** Runs a console on a node whose sshd allows two sessions: it keeps them for commands, and says so. */
+/** Runs a console against a node whose sshd allows only two sessions, which the console reserves for commands. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +10,7 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import { realShell, startSshServer } from '../../helpers/ssh-server.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 
-it('gives up the live log, and keeps the reason for the page of the node', async () => {
+it('marks the journal feed as failed, with a MaxSessions remedy, when sshd allows only two sessions', async () => {
   const server = await startSshServer({
     maxSessions: 2,
     exec: (command, channel) => {

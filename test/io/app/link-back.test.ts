@@ -1,4 +1,8 @@
-/** Tests that checks over ssh do not wait for their next turn when the connection is back. */
+/**
+ * Tests that checks over ssh run right after a reconnect. The poll interval is one hour, so no regular poll
+ * interferes.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,8 +12,8 @@ import { loadConfig } from '../../../src/config/load.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { answer, startSshServer } from '../../helpers/ssh-server.ts';
 
-it('polls a failing check again at each new connection', async () => {
-  // It forwards nothing, so that the check fails, and its systemd does not answer either.
+it('repeats a failing check immediately after each ssh reconnect', async () => {
+  // This server forwards no ports and fails every command, so the check always fails.
   const server = await startSshServer({ exec: (_, channel) => answer(channel, 1) });
   const directory = mkdtempSync(join(tmpdir(), 'pt-back-'));
   const service = '{ name: store, unit: store.service, checks: [{ id: port, kind: tcp, port: 5432 }] }';
@@ -46,8 +50,8 @@ it('polls a failing check again at each new connection', async () => {
   await expect.poll(() => polls).toBeGreaterThan(0);
   for (let connections = 0; connections < 2; connections += 1) {
     await expect.poll(() => app.connections?.states().get('node01')?.state).toBe('up');
-    const before = polls;
+    const pollsBeforeDrop = polls;
     server.drop();
-    await expect.poll(() => polls).toBeGreaterThan(before);
+    await expect.poll(() => polls).toBeGreaterThan(pollsBeforeDrop);
   }
 });

@@ -1,4 +1,7 @@
-/** The operator's own commands, from the configuration and the key to the node. */
+/**
+ * Tests custom commands, which the operator defines in the configuration: validation, planning and execution over
+ * ssh.
+ */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,6 +27,7 @@ import { bench } from '../act/bench.ts';
 
 const EXAMPLE = readFileSync(new URL('../../../docs/own-commands.yaml', import.meta.url), 'utf8');
 
+/** Loads this configuration. A file that is named explicitly, as with --config, is trusted. */
 const load = (text: string, isNamed = true) => {
   const cwd = mkdtempSync(join(tmpdir(), 'plasmatop-own-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
@@ -32,11 +36,12 @@ const load = (text: string, isNamed = true) => {
   return loadConfig({ env: {}, cwd, home: join(cwd, 'home'), ...(isNamed && { file }) });
 };
 
-const problems = (text: string, isNamed = true): string => {
+const configProblems = (text: string, isNamed = true): string => {
   const loaded = load(text, isNamed);
   return loaded.ok ? '' : formatProblems(loaded.problems);
 };
 
+/** Renders a console on a healthy sample cluster with the custom commands of this configuration. */
 const consoleWith = (text: string, readOnly = false) => {
   const loaded = load(text);
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
@@ -45,15 +50,17 @@ const consoleWith = (text: string, readOnly = false) => {
   return { store, effects: withPlanner(store), screen: mount(store), commands };
 };
 
-it('are refused without trust, with a key that is taken, or for a service that cannot exist', () => {
-  expect(problems(`${EXAMPLE}topology: found\n`)).toBe('');
-  expect(problems(EXAMPLE, false)).toContain('runs "sudo -n systemctl reboot" on the nodes');
-  expect(problems(EXAMPLE.replace('key: B', 'key: r'))).toContain('r is the key of act, too');
-  expect(problems(EXAMPLE.replace('key: B', 'key: W'))).toContain('W is the key of own:switchover, too');
-  expect(problems(`${EXAMPLE}topology: plasmacloud\n`)).toContain('there is no service patroni');
+it('rejects a custom command in an untrusted file, with a key already in use, or for an unknown service', () => {
+  expect(configProblems(`${EXAMPLE}topology: found\n`)).toBe('');
+  expect(configProblems(EXAMPLE, false)).toContain('runs "sudo -n systemctl reboot" on the nodes');
+  expect(configProblems(EXAMPLE.replace('key: B', 'key: r'))).toContain('r is the key of act, too');
+  expect(configProblems(EXAMPLE.replace('key: B', 'key: W'))).toContain(
+    'W is the key of own:switchover, too',
+  );
+  expect(configProblems(`${EXAMPLE}topology: plasmacloud\n`)).toContain('there is no service patroni');
 });
 
-it('are planned like a restart, on the leader if they are for one node, and not in read-only mode', () => {
+it('plans a custom command like a restart, runs a single-node one on the leader, and refuses in read-only mode', () => {
   const text = EXAMPLE.replace('[patroni]', '[chainfire]');
   const { store, screen } = consoleWith(text);
   expect(screen.text()).toContain('W switchover  B reboot');
@@ -62,16 +69,16 @@ it('are planned like a restart, on the leader if they are for one node, and not 
     store.getState().cluster.services.get('chainfire')?.quorum?.leader,
   );
   expect(consoleWith(text).screen.press('B')).toContain('Run reboot on 3 nodes');
-  const watching = consoleWith(text, true);
-  expect(watching.screen.press('B')).toContain('read-only');
-  expect(watching.effects).toEqual([]);
+  const readOnlyConsole = consoleWith(text, true);
+  expect(readOnlyConsole.screen.press('B')).toContain('read-only');
+  expect(readOnlyConsole.effects).toEqual([]);
 });
 
-it('fold equal output, clean it, and end what prints or runs without end', async () => {
+it('groups nodes with identical output, sanitizes the output, and enforces the output and time limits', async () => {
   const sshd = await startSshd();
   onTestFinished(() => sshd.close());
   const { connection } = linksTo(sshd.configFile);
-  const pageOf = async (run: readonly string[], timeout = '20s'): Promise<string> => {
+  const outputPageOf = async (run: readonly string[], timeout = '20s'): Promise<string> => {
     const command = JSON.stringify({ name: 'look', key: 'B', run, changes: false, timeout });
     const { store, screen } = consoleWith(`nodes: [a]\ncommands: [${command}]`, true);
     screen.press('B');
@@ -87,15 +94,15 @@ it('fold equal output, clean it, and end what prints or runs without end', async
     expect(isRemotePageOpen(store.getState(), remotePage.request)).toBe(false);
     return page;
   };
-  expect(await pageOf(['sh', '-c', 'printf "\\033[2J%s" "$0"; exit 3', '$(id)'])).toMatch(
+  expect(await outputPageOf(['sh', '-c', 'printf "\\033[2J%s" "$0"; exit 3', '$(id)'])).toMatch(
     /node\[01-02\] \(2\): exit 3\s+·\$\(id\)\s+node03 \(1\): no ssh connection/u,
   );
-  expect(await pageOf(['printf', '%s=%s', 'password', 'swordfish'])).toContain('password=***');
-  expect(await pageOf(['yes'])).toContain('(2): ended after 64 KiB of output');
-  expect(await pageOf(['sleep', '60'], '1s')).toContain('(2): ended after 1 s');
+  expect(await outputPageOf(['printf', '%s=%s', 'password', 'swordfish'])).toContain('password=***');
+  expect(await outputPageOf(['yes'])).toContain('(2): ended after 64 KiB of output');
+  expect(await outputPageOf(['sleep', '60'], '1s')).toContain('(2): ended after 1 s');
 });
 
-it('fail with the exit code, and a reboot fails if the node has no new boot', async () => {
+it('reports a non-zero exit code as a failure, and times out a reboot command if the node does not reboot', async () => {
   const { server, runner, planOf, audited } = await bench();
   const customCommand = {
     name: 'x',
@@ -124,7 +131,7 @@ it('fail with the exit code, and a reboot fails if the node has no new boot', as
   });
 });
 
-const OWN = {
+const CUSTOM_COMMAND = {
   name: 'x',
   services: [],
   run: ['x'],
@@ -134,75 +141,88 @@ const OWN = {
   timeoutMs: 20_000,
 };
 
-it('warn before they reboot the console’s host, and count what stays down or is not known', () => {
+it("a reboot plan warns about the console's host and a node without known services, and counts disabled units as staying down", () => {
   const { cluster: healthy } = sampleStore('healthy').getState();
-  const reboot = (change: Partial<ClusterNode>, cluster = healthy) => {
+  const planReboot = (change: Partial<ClusterNode>, cluster = healthy) => {
     const nodes = cluster.inventory.nodes.map((node) => ({ ...node, ...change }));
     return planAction({
-      ...{ verb: 'run', customCommand: { ...OWN, reboots: true }, target: { kind: 'node', node: 'node02' } },
+      ...{
+        verb: 'run',
+        customCommand: { ...CUSTOM_COMMAND, reboots: true },
+        target: { kind: 'node', node: 'node02' },
+      },
       cluster: { ...cluster, inventory: { ...cluster.inventory, nodes } },
       sudo: true,
     });
   };
-  expect(reboot({ ssh: THIS_HOST }).hazards?.join()).toContain('the console runs on node02');
-  expect(reboot({ services: [] }).changes[1]).toMatchObject({ kind: 'node-down', isSafe: false });
-  expect(reboot({}).quorum[0]?.after).toBe(3);
+  expect(planReboot({ ssh: THIS_HOST }).hazards?.join()).toContain('the console runs on node02');
+  expect(planReboot({ services: [] }).changes[1]).toMatchObject({ kind: 'node-down', isSafe: false });
+  expect(planReboot({}).quorum[0]?.after).toBe(3);
   const disabled = withUnits(healthy, 'node02', () => ({ unitFile: 'disabled' }));
-  expect(reboot({}, disabled).quorum[0]?.after).toBe(2);
+  expect(planReboot({}, disabled).quorum[0]?.after).toBe(2);
 });
 
-it('do not call a service healthy that stays down', async () => {
+it('reports that the service is still stopped after a custom command exits with 0', async () => {
   const { runner, planOf } = await bench({
     units: { 'fiberlb.service': { active: 'failed', sub: 'failed' } },
   });
   const target = { kind: 'instance', service: 'fiberlb', node: 'node02' } as const;
   const action = await runner.execute(
-    planOf({ verb: 'run', customCommand: { ...OWN, services: ['fiberlb'] }, target }),
+    planOf({ verb: 'run', customCommand: { ...CUSTOM_COMMAND, services: ['fiberlb'] }, target }),
   );
   expect(action.message).toBe('exit 0; still stopped: fiberlb');
 });
 
-it('an opened unit need not run, even if it must on other nodes', () => {
+it('a unit added to the watch list is not required to run, even if the topology requires it on other nodes', () => {
   const loaded = load('nodes: [a]\ntopology: plasmacloud');
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
   const { topology } = withWatchedUnit(loaded.config, { unit: 'cron.service', nodes: ['a'] });
-  const services = topology.services.map((one) => ({ ...one, job: false }));
+  const services = topology.services.map((service) => ({ ...service, job: false }));
   const next = withWatchedUnit(
     { ...loaded.config, topology: { ...topology, services } },
     { unit: 'cron.service', nodes: ['a'] },
   );
-  const here = next.topology.services.filter(({ name }) => next.inventory.nodes[0]?.services.includes(name));
-  expect(here.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ job: true }]);
+  const nodeServices = next.topology.services.filter(({ name }) =>
+    next.inventory.nodes[0]?.services.includes(name),
+  );
+  expect(nodeServices.filter(({ unit }) => unit === 'cron.service')).toMatchObject([{ job: true }]);
 });
 
 it.each([
   [255, 'mux_client_request_session: session request failed: Session open refused by peer'],
   [255, 'kex_exchange_identification: read: Connection reset by peer'],
   [1, 'Password change required but no TTY available.'],
-])('run once and keep the connection if they end as ssh does: exit %i, %s', async (exitCode, said) => {
-  const { server, runner, planOf, audited } = await bench();
-  server.handle((command, channel) =>
-    command.endsWith(' x') ? answer(channel, exitCode, '', `${said}\n`) : answer(channel, 0),
-  );
-  const plan = planOf({ verb: 'run', customCommand: OWN, target: { kind: 'node', node: 'node02' } });
-  for (const runs of [1, 2]) {
-    expect(await runner.execute(plan)).toMatchObject({
-      outcome: 'failed',
-      message: `exit ${exitCode}: ${said}`,
+])(
+  "does not retry or reconnect when a custom command's failure looks like an ssh error: exit %i, %s",
+  async (exitCode, stderr) => {
+    const { server, runner, planOf, audited } = await bench();
+    server.handle((command, channel) =>
+      command.endsWith(' x') ? answer(channel, exitCode, '', `${stderr}\n`) : answer(channel, 0),
+    );
+    const plan = planOf({
+      verb: 'run',
+      customCommand: CUSTOM_COMMAND,
+      target: { kind: 'node', node: 'node02' },
     });
-    expect(server.commands().filter((command) => command.endsWith(' x'))).toHaveLength(runs);
-  }
-  expect(server.connections()).toBe(1);
-  expect(audited().at(-1)).toMatchObject({ outcome: 'failed', message: `exit ${exitCode}`, exitCode });
-});
+    for (const runs of [1, 2]) {
+      expect(await runner.execute(plan)).toMatchObject({
+        outcome: 'failed',
+        message: `exit ${exitCode}: ${stderr}`,
+      });
+      expect(server.commands().filter((command) => command.endsWith(' x'))).toHaveLength(runs);
+    }
+    expect(server.connections()).toBe(1);
+    expect(audited().at(-1)).toMatchObject({ outcome: 'failed', message: `exit ${exitCode}`, exitCode });
+  },
+);
 
 it.each([0, 3])(
-  'show their last line after exit %i, and keep it out of the audit and the recording',
+  'shows the last output line after exit %i, and keeps it out of the audit log and the recording',
   async (exitCode) => {
     const { server, runner, planOf, audited } = await bench();
     server.handle((_command, channel) => answer(channel, exitCode, 'hunter2\n'));
     const action = await runner.execute(
-      planOf({ verb: 'run', customCommand: OWN, target: { kind: 'node', node: 'node02' } }),
+      planOf({ verb: 'run', customCommand: CUSTOM_COMMAND, target: { kind: 'node', node: 'node02' } }),
     );
     expect(action.message).toMatch(/: hunter2$/u);
 
@@ -213,9 +233,9 @@ it.each([0, 3])(
       moment: beginFile(before).encoder.moment([], before, after),
       audit: audited(),
     };
-    for (const kept of Object.values(files)) {
-      expect(JSON.stringify(kept)).toContain(`exit ${exitCode}`);
-      expect(JSON.stringify(kept)).not.toContain('hunter2');
+    for (const storedData of Object.values(files)) {
+      expect(JSON.stringify(storedData)).toContain(`exit ${exitCode}`);
+      expect(JSON.stringify(storedData)).not.toContain('hunter2');
     }
   },
 );

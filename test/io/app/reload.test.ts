@@ -1,4 +1,8 @@
-/** Tests that a new read-only setting takes effect at once, and that a later invalid file does not undo it. */
+/**
+ * Tests reloading the configuration of a running console. A reload is deferred while a confirmation dialog is open,
+ * but a new read-only setting takes effect at once.
+ */
+
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -32,14 +36,14 @@ const setUp = () => {
   return { app, directory, file, load, observed };
 };
 
-const ask = (app: App): void => {
+const openRestartDialog = (app: App): void => {
   const target = { kind: 'instance', service: 'fiberlb', node: 'node01' } as const;
   app.store.dispatch({ kind: 'planned', plan: { ...app.plan({ verb: 'restart', target }), refusals: [] } });
 };
 
-it('keeps a read-only setting that waits for a dialog when the file becomes invalid', async () => {
+it('keeps the read-only setting of a deferred reload when the file later becomes invalid', async () => {
   const { app, load } = setUp();
-  ask(app);
+  openRestartDialog(app);
   app.reload(load('nodes: [node01]\nreadOnly: true\n'));
   expect(app.store.getState().config).toMatchObject({ kind: 'waiting' });
   expect(app.store.getState().mode.readOnly).toBe(true);
@@ -56,19 +60,19 @@ it('keeps a read-only setting that waits for a dialog when the file becomes inva
 
 it('drops a read-only setting that the file no longer has', () => {
   const { app, load } = setUp();
-  ask(app);
+  openRestartDialog(app);
   app.reload(load('nodes: [node01]\nreadOnly: true\n'));
   app.reload(load('nodes: [node01]\n'));
   expect(app.store.getState().mode.readOnly).toBe(false);
   expect(app.store.getState().config).toBeUndefined();
 });
 
-it('returns the result of each reload', async () => {
+it('reports whether a reload was unchanged, invalid, applied or deferred', async () => {
   const { app, load } = setUp();
   expect(app.reload(load('nodes: [node01]\n'))).toBe('unchanged');
   expect(app.reload(load('nodes: [node01]\nadress: 5\n'))).toBe('bad');
   expect(app.reload(load('nodes: [node01]\ncluster: other\n'))).toBe('holds');
-  ask(app);
+  openRestartDialog(app);
   expect(app.reload(load('nodes: [node01]\ncluster: waited-for\n'))).toBe('waits');
   expect(app.reload(load('nodes: [node01]\nadress: 5\n'))).toBe('bad');
   app.store.dispatch({ kind: 'command', command: 'cancel' });
@@ -104,21 +108,21 @@ it('sends a changed token with the next checks', async () => {
 
 it('drops the data from ssh when ssh is turned off', async () => {
   const { app, load, observed } = setUp();
-  const connection = () => app.store.getState().facts.connections.get('node01')?.state;
+  const connectionState = () => app.store.getState().facts.connections.get('node01')?.state;
   app.start();
   void app.connections?.preflight({ interactive: false, write: () => {} });
   // The connecting state was just reported, and waits for the next frame.
-  expect(connection()).toBe('none');
+  expect(connectionState()).toBe('none');
   app.reload(load('topology: plasmacloud\nnodes: [node01]\nssh: { enabled: false }\n'));
   expect(app.connections).toBeUndefined();
   expect(observed.map(({ kind }) => kind)).toContain('connection');
   const before = observed.length;
   await expect.poll(() => observed.slice(before).some(({ kind }) => kind === 'probe')).toBe(true);
-  expect(connection()).toBe('none');
+  expect(connectionState()).toBe('none');
   expect(app.store.getState().facts.pushed.size).toBe(0);
 
   app.reload(load('nodes: [node01]\n'));
-  await expect.poll(connection).not.toBe('none');
+  await expect.poll(connectionState).not.toBe('none');
 });
 
 it('reports a missing configuration file instead of searching for another one', () => {
@@ -128,7 +132,10 @@ it('reports a missing configuration file instead of searching for another one', 
   rmSync(file);
   const environment = { env: { XDG_CONFIG_HOME: directory }, cwd: directory, home: directory };
   expect(loadConfig(environment)).toMatchObject({ ok: true, config: { cluster: 'plasmacloud' } });
-  const again = loadConfig({ ...environment, found: file });
-  expect(again).toMatchObject({ ok: false, problems: [{ file, message: 'cannot be read: no such file' }] });
+  const reloaded = loadConfig({ ...environment, found: file });
+  expect(reloaded).toMatchObject({
+    ok: false,
+    problems: [{ file, message: 'cannot be read: no such file' }],
+  });
   expect(load('nodes: [node02]\n', file)).toMatchObject({ ok: true });
 });

@@ -1,4 +1,7 @@
-/** The page of differences, from the key to the screen. Each node is a folder, read by a real shell. */
+/**
+ * Tests the `:diff` page, which compares the files of a service across nodes. Each node is a folder that a real
+ * shell reads.
+ */
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,8 +15,8 @@ import { palette } from '../../helpers/keys.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
-/** `texts`: the configuration on each node. */
-const pageOf = async (...texts: readonly string[]): Promise<string> => {
+/** Returns the text of the diff page, given the content of app.conf on each node. */
+const diffPageFor = async (...texts: readonly string[]): Promise<string> => {
   const root = mkdtempSync(join(tmpdir(), 'plasmatop-remotePage-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const connection = (node: string): SshConnection => {
@@ -35,7 +38,7 @@ const pageOf = async (...texts: readonly string[]): Promise<string> => {
       node,
       spareChannels: () => 2,
       runLine,
-      run: (words, options) => runLine(remoteCommand(words), options),
+      run: (argv, options) => runLine(remoteCommand(argv), options),
     } as SshConnection;
   };
   const store = sampleStore('healthy');
@@ -48,18 +51,18 @@ const pageOf = async (...texts: readonly string[]): Promise<string> => {
   return screen.text();
 };
 
-it('shows the lines that differ, without what a terminal would obey', async () => {
-  const page = await pageOf('a\nb\n', 'a\n\x1b[2Jc\n', 'a\nb\n');
+it('the diff page shows differing lines with terminal escape sequences removed', async () => {
+  const page = await diffPageFor('a\nb\n', 'a\n\x1b[2Jc\n', 'a\nb\n');
   expect(page).toMatch(/--- node01, node03\s+\+\+\+ node02\s+@@ -1,2 \+1,2 @@\s+a\s+-b\s+\+·c/u);
 });
 
 it('shows that a password differs, but not the password', async () => {
-  const page = await pageOf('password=one\n', 'password=two\n', 'password=one\n');
+  const page = await diffPageFor('password=one\n', 'password=two\n', 'password=one\n');
   expect(page).toMatch(/-password=\*\*\*\s+\+password=\*\*\*/u);
 });
 
-it('says so if nothing differs', async () => {
-  expect(await pageOf('a', 'a', 'a')).toContain('The service is identical on all 3 nodes.');
+it('the diff page reports a service that is identical on all nodes', async () => {
+  expect(await diffPageFor('a', 'a', 'a')).toContain('The service is identical on all 3 nodes.');
 });
 
 it.each([
@@ -68,12 +71,12 @@ it.each([
   '---- BEGIN SSH2 ENCRYPTED PRIVATE KEY ----',
   '-----BEGIN OpenVPN Static key V1-----',
   'PuTTY-User-Key-File-3: ssh-ed25519',
-])('shows no private key: %s', async (armour) => {
-  const page = await pageOf('a', 'a', `${armour}\nsecret\n`);
+])('shows no private key: %s', async (keyHeader) => {
+  const page = await diffPageFor('a', 'a', `${keyHeader}\nsecret\n`);
   expect(page).toContain('A private key is not shown.');
   expect(page).not.toContain('secret');
 });
 
-it('shows a public key', async () => {
-  expect(await pageOf('a', 'a', '-----BEGIN PGP PUBLIC KEY BLOCK-----\nopen\n')).toContain('+open');
+it('the diff page does not hide a public key', async () => {
+  expect(await diffPageFor('a', 'a', '-----BEGIN PGP PUBLIC KEY BLOCK-----\nopen\n')).toContain('+open');
 });

@@ -1,4 +1,8 @@
-/** Tests single commands on a cluster of other software, of which the configuration names only the nodes. */
+/**
+ * Tests commands with a configuration that lists only nodes, so services must be discovered. The node is a test SSH
+ * server with a fake systemctl.
+ */
+
 import { spawn } from 'node:child_process';
 import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +12,7 @@ import { runInside } from '../../e2e/inside.ts';
 import { ownDirectory } from '../../e2e/owned.ts';
 import { type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
 
-/** Only web.service is installed here. */
+/** A fake systemctl for which only web.service is installed. */
 const SYSTEMCTL = `#!/bin/sh
 case "$*" in
   *--user*) exit 1 ;;
@@ -51,7 +55,7 @@ beforeAll(async () => {
 });
 afterAll(() => node.close());
 
-it('status knows the services of the nodes, not those of PlasmaCloud', async () => {
+it('status reports the discovered services instead of the built-in PlasmaCloud topology', async () => {
   const { stdout } = await runInside(['status', '--json', '--config', file]);
   expect(JSON.parse(stdout)).toMatchObject({
     verdict: 'ok',
@@ -60,33 +64,35 @@ it('status knows the services of the nodes, not those of PlasmaCloud', async () 
   });
 });
 
-it('the search for services ends when every login is refused', async () => {
-  const locked = await startSshServer({ wrongKey: true });
-  onTestFinished(locked.close);
-  const config = join(locked.directory, 'locked.yaml');
-  const ssh = `{ config: ${locked.configFile} }`;
+it('record, wait and discover exit with an error when every ssh login is refused', async () => {
+  const rejectingServer = await startSshServer({ wrongKey: true });
+  onTestFinished(rejectingServer.close);
+  const config = join(rejectingServer.directory, 'locked.yaml');
+  const ssh = `{ config: ${rejectingServer.configFile} }`;
   writeFileSync(config, `nodes: [{ name: node01, address: 127.0.0.1, ssh: node01 }]\nssh: ${ssh}\n`);
   const stderr = expect.stringContaining('Permission denied');
   expect(await runInside(['record', '--config', config])).toMatchObject({ exitCode: 78, stderr });
-  const waited = await runInside(['wait', '--timeout', '1h', '--config', config]);
-  expect(waited).toMatchObject({ exitCode: 1, stderr });
+  const waitResult = await runInside(['wait', '--timeout', '1h', '--config', config]);
+  expect(waitResult).toMatchObject({ exitCode: 1, stderr });
   expect(await runInside(['discover', '--out', '-', '--config', config])).toMatchObject({
     exitCode: 69,
     stderr: expect.stringContaining('no node could be read over ssh'),
   });
 });
 
-it('discover keeps a configuration that it replaces and its settings, and trusts what it has written', async () => {
+it('discover --force backs up the old configuration, keeps its settings, and trusts the new file', async () => {
   const cwd = ownDirectory();
   const env = { XDG_STATE_HOME: ownDirectory(), XDG_CONFIG_HOME: cwd };
-  const run = (...words: readonly string[]) => runInside(words, { cwd, env });
+  const run = (...argv: readonly string[]) => runInside(argv, { cwd, env });
   expect(await run('discover')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('--nodes') });
-  const replaced = join(cwd, 'plasmatop.yaml');
-  copyFileSync(file, replaced);
+  const replacedFile = join(cwd, 'plasmatop.yaml');
+  copyFileSync(file, replacedFile);
   expect(await run('audit')).toMatchObject({ exitCode: 78 });
-  expect((await run('discover', '--force', '--config', replaced)).stdout).toContain(`kept ${replaced}.old`);
-  expect(readFileSync(`${replaced}.old`, 'utf8')).toBe(readFileSync(file, 'utf8'));
-  expect(parse(readFileSync(replaced, 'utf8'))).toMatchObject({
+  expect((await run('discover', '--force', '--config', replacedFile)).stdout).toContain(
+    `kept ${replacedFile}.old`,
+  );
+  expect(readFileSync(`${replacedFile}.old`, 'utf8')).toBe(readFileSync(file, 'utf8'));
+  expect(parse(readFileSync(replacedFile, 'utf8'))).toMatchObject({
     nodes: [{ ssh: 'node01', services: ['web'] }],
     ssh: { config: node.configFile },
   });

@@ -6,28 +6,28 @@ import { pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { escapeMarkup } from '../../../src/views/svg.ts';
 
-export type Seen = {
-  /** How far the page goes beyond its window on the right. */
-  readonly beyond: number;
+export type PageMeasurements = {
+  /** The horizontal overflow of the page in pixels. */
+  readonly overflowPx: number;
   /** The tags of all elements. */
   readonly tags: readonly string[];
   readonly text: string;
-  /** The search of the browser finds the words. */
-  readonly isDiscovered: boolean;
-  /** Those that are visible. */
+  /** Whether the browser's text search finds `searchText`. */
+  readonly isTextFound: boolean;
+  /** The visible SVG images. */
   readonly pictures: readonly {
     readonly width: number;
-    /** Height of its letters. */
+    /** The rendered font size in pixels. */
     readonly font: number;
     readonly text: string;
-    /** What a screen reader says. */
+    /** The aria-label. */
     readonly label: string;
   }[];
 };
 
 /** Runs in a page around the one that is measured, because that one allows no scripts. */
 const MEASURE = `
-const measure = (words) => {
+const measure = (searchText) => {
   const { contentDocument: page, contentWindow: view } = document.querySelector('iframe');
   const { scrollWidth, clientWidth } = page.documentElement;
   const pictures = [...page.querySelectorAll('svg')].map((svg) => {
@@ -37,26 +37,30 @@ const measure = (words) => {
     return { width, font, text: svg.textContent, label };
   });
   return {
-    beyond: scrollWidth - clientWidth,
+    overflowPx: scrollWidth - clientWidth,
     tags: [...new Set([...page.querySelectorAll('*')].map(({ localName }) => localName))],
     text: page.body.innerText,
-    isDiscovered: view.find(words),
+    isTextFound: view.find(searchText),
     pictures: pictures.filter(({ width }) => width > 0),
   };
 };
 addEventListener('load', () => {
-  document.body.textContent = encodeURIComponent(JSON.stringify(measure(WORDS)));
+  document.body.textContent = encodeURIComponent(JSON.stringify(measure(SEARCH_TEXT)));
 });`;
 
-/** What is seen of the page in a window of this width. `words`: for the search of the browser. */
-export const openInBrowser = async (html: string, width: number, words: string): Promise<Seen> => {
+/** Measures the page in a window of this width, and searches it for `searchText`. */
+export const openInBrowser = async (
+  html: string,
+  width: number,
+  searchText: string,
+): Promise<PageMeasurements> => {
   const directory = await mkdtemp(join(tmpdir(), 'plasmatop-browser-'));
   try {
     const file = join(directory, 'around.html');
     await writeFile(
       file,
       `<!doctype html><meta charset="utf-8"><body><iframe style="width:${width}px;height:800px;border:0" srcdoc="${escapeMarkup(html)}"></iframe>
-<script>const WORDS = ${JSON.stringify(words)};${MEASURE}</script></body>`,
+<script>const SEARCH_TEXT = ${JSON.stringify(searchText)};${MEASURE}</script></body>`,
     );
     const { stdout } = await execa('chromium', [
       ...['--headless', '--disable-gpu', '--disable-background-networking', '--no-first-run'],
@@ -67,7 +71,7 @@ export const openInBrowser = async (html: string, width: number, words: string):
       pathToFileURL(file).href,
     ]);
     const [, found = ''] = /<body>([^<]*)<\/body>/u.exec(stdout) ?? [];
-    return JSON.parse(decodeURIComponent(found)) as Seen;
+    return JSON.parse(decodeURIComponent(found)) as PageMeasurements;
   } finally {
     await rm(directory, { recursive: true, force: true });
   }

@@ -11,38 +11,38 @@ import { globalFlags } from '../../../src/commands/command-line/flags.ts';
 import { toolOrSkip } from '../../helpers/tool.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
-const read = (name: string): string => readFileSync(`${root}${name}`, 'utf8');
-const all = (await commandReferences()).map(({ spec }) => spec);
+const readRepoFile = (name: string): string => readFileSync(`${root}${name}`, 'utf8');
+const commandSpecs = (await commandReferences()).map(({ spec }) => spec);
 
 describe('generated pages', () => {
   it.each([
     ['docs/commands.md', commandsDocument],
     ['man/plasmatop.1', manPage],
-  ])('%s is up to date', async (name, made) => {
-    expect(read(name), 'run npm run generate').toBe(await made());
+  ])('%s is up to date', async (name, generate) => {
+    expect(readRepoFile(name), 'run npm run generate').toBe(await generate());
   });
 
   it('list each flag once in docs/commands.md', () => {
-    const items = read('docs/commands.md').matchAll(/^- `(?:-\w, )?--([a-z-]+)/gmu);
-    const flags = new Set([globalFlags, ...all.map((spec) => spec.flags)].flatMap(Object.keys));
+    const items = readRepoFile('docs/commands.md').matchAll(/^- `(?:-\w, )?--([a-z-]+)/gmu);
+    const flags = new Set([globalFlags, ...commandSpecs.map((spec) => spec.flags)].flatMap(Object.keys));
     expect([...items].map(([, name]) => name).sort()).toEqual([...flags].sort());
   });
 
   it('list every environment variable that the program reads', () => {
     const files = globSync(['src/**/*.{ts,tsx}', 'bin/*.js'], { cwd: root })
-      .map(read.bind(undefined))
+      .map(readRepoFile.bind(undefined))
       .join('\n');
-    const used = new Set(
+    const usedVariables = new Set(
       [
-        ...read('src/cli.ts')
+        ...readRepoFile('src/cli.ts')
           .concat(files)
           .matchAll(/\benv\.([A-Z_]+)\b/gu),
       ].map(([, name]) => name),
     );
     // Only tests set these.
-    for (const name of ['TEST_ACK_KEYS', 'TEST_NO_STRETCH']) used.delete(`PLASMATOP_${name}`);
-    const told = ENVIRONMENT.flatMap(([names]) => names.split(', '));
-    expect(told.toSorted()).toEqual([...used].toSorted());
+    for (const name of ['TEST_ACK_KEYS', 'TEST_NO_STRETCH']) usedVariables.delete(`PLASMATOP_${name}`);
+    const documentedVariables = ENVIRONMENT.flatMap(([names]) => names.split(', '));
+    expect(documentedVariables.toSorted()).toEqual([...usedVariables].toSorted());
   });
 });
 
@@ -56,7 +56,7 @@ describe('text in roff', () => {
 });
 
 /** Returns the visible text of a page as one line, without the overstrikes of bold type. */
-const shown = (text: string): string => text.replace(/.\u0008/gu, '').replace(/\s+/gu, ' ');
+const visibleText = (text: string): string => text.replace(/.\u0008/gu, '').replace(/\s+/gu, ' ');
 
 describe('the manual page', () => {
   it.skipIf(toolOrSkip('mandoc') !== undefined)(
@@ -64,14 +64,16 @@ describe('the manual page', () => {
     () => {
       const lint = spawnSync('mandoc', ['-Tlint', `${root}man/plasmatop.1`], { encoding: 'utf8' });
       // The page has a version but no date, which would be out of date with every change.
-      const found = lint.stdout.split('\n').filter((line) => line !== '' && !line.includes('missing date'));
-      expect(found).toEqual([]);
+      const warnings = lint.stdout
+        .split('\n')
+        .filter((line) => line !== '' && !line.includes('missing date'));
+      expect(warnings).toEqual([]);
       const page = spawnSync('mandoc', ['-Tutf8', '-Owidth=200', `${root}man/plasmatop.1`], {
         encoding: 'utf8',
       });
       expect(page.status).toBe(0);
-      const text = shown(page.stdout);
-      for (const { usage, examples, flags } of all) {
+      const text = visibleText(page.stdout);
+      for (const { usage, examples, flags } of commandSpecs) {
         expect(text).toContain(usage);
         for (const [line] of examples) expect(text).toContain(line);
         for (const flag of Object.keys(flags)) expect(text).toContain(`--${flag}`);
@@ -92,6 +94,7 @@ describe('the manual page', () => {
       env,
     });
     expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
-    for (const { examples } of all) for (const [line] of examples) expect(shown(stdout)).toContain(line);
+    for (const { examples } of commandSpecs)
+      for (const [line] of examples) expect(visibleText(stdout)).toContain(line);
   });
 });

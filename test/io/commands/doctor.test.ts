@@ -1,4 +1,8 @@
-/** Runs `plasmatop doctor` with the real ssh client and real TLS. test/sim has what it finds out on the nodes. */
+/**
+ * Runs `plasmatop doctor` against a demo cluster with the real ssh client and real TLS. Its checks on the nodes are
+ * tested in test/sim.
+ */
+
 import { chmodSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import * as z from 'zod';
@@ -16,28 +20,30 @@ const findings = z.array(
     remedy: z.string().min(1).optional(),
   }),
 );
-const report = z.strictObject({
+const reportSchema = z.strictObject({
   schema: z.literal(1),
   cluster: z.string(),
   verdict: z.enum(['ok', 'warning', 'failed']),
-  here: findings,
+  local: findings,
   nodes: z.array(z.strictObject({ name: z.string(), findings })),
 });
 
 type Edits = NonNullable<Parameters<typeof variantOf>[1]>;
 
-/** Examines a cluster through edited files. Each finding is one line: `node check: state: words; remedy`. */
-const examine = async (scenario: string, edits: Edits = {}, mode = 0o600) => {
+/**
+ * Runs doctor on a demo scenario with edited files. Each finding is one line: `node check: state: message; remedy`.
+ */
+const runDoctor = async (scenario: string, edits: Edits = {}, configFileMode = 0o600) => {
   const { configFile, remove } = variantOf(await ownCluster('--scenario', scenario), {
     ...edits,
     config: (text, directory) =>
       (edits.config?.(text, directory) ?? text).replace('interval: 2s', 'interval: 60s, timeout: 30s'),
   });
   onTestFinished(remove);
-  chmodSync(configFile, mode);
+  chmodSync(configFile, configFileMode);
   const { exitCode, stdout } = await runInside(['doctor', '--json', '--config', configFile]);
-  const { here, nodes } = report.parse(JSON.parse(stdout));
-  const lines = [{ name: 'here', findings: here }, ...nodes].flatMap(({ name, findings }) =>
+  const { local, nodes } = reportSchema.parse(JSON.parse(stdout));
+  const lines = [{ name: 'local', findings: local }, ...nodes].flatMap(({ name, findings }) =>
     findings.map(
       ({ check, state, message, remedy = '' }) => `${name} ${check}: ${state}: ${message}; ${remedy}`,
     ),
@@ -46,8 +52,8 @@ const examine = async (scenario: string, edits: Edits = {}, mode = 0o600) => {
 };
 
 it('names the host key and the validity of the certificates', async () => {
-  const { text } = await examine('cert-expiry');
-  expect(text).not.toMatch(/^(?:here|node01) [\w .]+: (?!ok)/mu);
+  const { text } = await runDoctor('cert-expiry');
+  expect(text).not.toMatch(/^(?:local|node01) [\w .]+: (?!ok)/mu);
   for (const line of [
     /^node01 ssh: ok: ops@127\.0\.0\.1:\d+;/mu,
     /^node01 host key: ok: ssh-ed25519 SHA256:\S+, known from \S+known_hosts:1;/mu,
@@ -59,7 +65,7 @@ it('names the host key and the validity of the certificates', async () => {
 });
 
 it('has a remedy for each login that fails, and still checks the endpoints', async () => {
-  const { exitCode, text } = await examine('steady', {
+  const { exitCode, text } = await runDoctor('steady', {
     ssh: (config) => config.replace('Host node01\n', 'Host node01\n  PubkeyAuthentication no\n'),
     // node02 gets the key of node03, which then has none.
     knownHosts: (known) => known.replace(/^node02 .*\nnode03 /mu, 'node02 '),
@@ -72,7 +78,7 @@ it('has a remedy for each login that fails, and still checks the endpoints', asy
   expect(text).not.toContain(' sudo:');
 });
 
-it('has a remedy for each mistake of the configuration, and accepts a node without ssh', async () => {
+it('gives a remedy for each configuration error, and accepts a node without ssh', async () => {
   const config = (text: string): string =>
     text
       .replace(/(- name: node01\n {4}address: )\S+/u, '$1nowhere.invalid')
@@ -80,10 +86,10 @@ it('has a remedy for each mistake of the configuration, and accepts a node witho
       .replace('ssh: node03', 'ssh: false')
       .replace(/tls: \{ ca: \S+ /u, 'tls: { ')
       .replace(/audit: .*/u, 'audit: { file: /dev/null/audit.jsonl }');
-  const { text } = await examine('steady', { config }, 0o664);
+  const { text } = await runDoctor('steady', { config }, 0o664);
   for (const line of [
-    /^here config: warning: .*; chmod go-w /mu,
-    /^here audit: failed/mu,
+    /^local config: warning: .*; chmod go-w /mu,
+    /^local audit: failed/mu,
     /^node01 name: failed: cannot resolve nowhere\.invalid.*correct "address:" of node01/mu,
     /^node01 endpoints: skipped/mu,
     /^node02 chainfire: failed: .*nothing listens there/mu,

@@ -1,7 +1,8 @@
 /**
- * Runs `status` against endpoints and ssh servers that attack it. Each is reported as it is, and none of its control
- * characters is printed. Silence and slow answers are tested with the checks and the ssh connections themselves.
+ * Runs `status` against malicious endpoints and ssh servers. Each must get the correct verdict, and none of its
+ * control characters may be printed. Timeouts are tested in test/io/observe.
  */
+
 import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
@@ -49,37 +50,50 @@ const flood =
   (begin: string | Buffer, more: string | Buffer): Reply =>
   (socket) => {
     const block = Buffer.concat(Array(Math.ceil(16_000 / more.length)).fill(Buffer.from(more)));
-    const pour = (): void => void socket.write(block, (error) => error || setImmediate(pour));
-    socket.write(begin, pour);
+    const writeNextBlock = (): void =>
+      void socket.write(block, (error) => error || setImmediate(writeNextBlock));
+    socket.write(begin, writeNextBlock);
   };
 const send =
   (bytes: string | Buffer): Reply =>
   (socket) =>
     socket.end(bytes);
-const http = (body: string, head = '200 OK'): string =>
+const httpResponse = (body: string, head = '200 OK'): string =>
   `HTTP/1.1 ${head}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
 
 const CHUNKED = 'HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n';
 const TOO_LARGE = /^down answer too large/u;
 
-/** What comes after the TLS handshake, and the verdict with its reason. */
-const ANSWERS: Record<string, [Reply, RegExp]> = {
-  body: [send(http(ATTACK)), /^degraded not JSON/u],
-  fields: [send(http(JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: 1 }), '503 No')), / 503/u],
-  reason: [send(http('ok', `599 ${ATTACK}`)), / 599/u],
-  location: [send(http('', `302 Found\r\nlocation: /${ATTACK}`)), /^down not HTTP/u],
+/** Replies sent after the TLS handshake, each with the expected verdict and reason. */
+const HTTP_ATTACKS: Record<string, [Reply, RegExp]> = {
+  body: [send(httpResponse(ATTACK)), /^degraded not JSON/u],
+  fields: [
+    send(httpResponse(JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: 1 }), '503 No')),
+    / 503/u,
+  ],
+  reason: [send(httpResponse('ok', `599 ${ATTACK}`)), / 599/u],
+  location: [send(httpResponse('', `302 Found\r\nlocation: /${ATTACK}`)), /^down not HTTP/u],
   // Header values may contain bytes from 0x80 on, and the C1 control characters are among them.
-  encoding: [send(http('{}', '200 OK\r\ncontent-encoding: \u202e\u009b5m')), /^degraded compressed with/u],
+  encoding: [
+    send(httpResponse('{}', '200 OK\r\ncontent-encoding: \u202e\u009b5m')),
+    /^degraded compressed with/u,
+  ],
   chunks: [flood(CHUNKED, `1000\r\n${'x'.repeat(0x1000)}\r\n`), TOO_LARGE],
   extension: [flood(`${CHUNKED}2;`, 'x'), TOO_LARGE],
   headers: [flood('HTTP/1.1 200 OK\r\n', 'x: y\r\n'), TOO_LARGE],
   hints: [flood('', 'HTTP/1.1 103 Early Hints\r\nlink: </x>\r\n\r\n'), TOO_LARGE],
   message: [flood('HTTP/1.1 200 ', 'O'), TOO_LARGE],
   // The second answer was not requested, and must never count.
-  eager: [send(http('{"status":"broken"}') + http('{"status":"healthy"}')), /^degraded status broken/u],
+  eager: [
+    send(httpResponse('{"status":"broken"}') + httpResponse('{"status":"healthy"}')),
+    /^degraded status broken/u,
+  ],
   upgrade: [send('HTTP/1.1 101 On\r\nupgrade: x\r\nconnection: upgrade\r\n\r\n'), /^down answers with 100/u],
-  prototype: [send(http('{"__proto__":{"status":"healthy"},"status":"broken"}')), /^degraded status broken/u],
-  deep: [send(http(`{"status":"healthy","a":${'['.repeat(30_000)}${']'.repeat(30_000)}}`)), /^ok/u],
+  prototype: [
+    send(httpResponse('{"__proto__":{"status":"healthy"},"status":"broken"}')),
+    /^degraded status broken/u,
+  ],
+  deep: [send(httpResponse(`{"status":"healthy","a":${'['.repeat(30_000)}${']'.repeat(30_000)}}`)), /^ok/u],
 };
 
 const tlsRecord = (type: number, bytes: readonly number[]): Buffer =>
@@ -89,8 +103,8 @@ const ALERT = 21;
 const HANDSHAKE = 22;
 const SSL3_HELLO = [2, 0, 0, 38, 3, 0, ...Array(32).fill(7), 0, 0xc0, 0x2f, 0];
 
-/** What answers the first message of the TLS handshake. */
-const HANDSHAKES: Record<string, [Reply, RegExp]> = {
+/** Replies to the TLS ClientHello, each with the expected verdict and reason. */
+const TLS_ATTACKS: Record<string, [Reply, RegExp]> = {
   garbage: [send(ATTACK.repeat(100)), /^down answers, but not with TLS/u],
   ssl3: [send(tlsRecord(HANDSHAKE, SSL3_HELLO)), /^down offers no version of/u],
   alert: [send(tlsRecord(ALERT, [2, 0x50])), /^down broken TLS/u],
@@ -98,7 +112,7 @@ const HANDSHAKES: Record<string, [Reply, RegExp]> = {
   ciphers: [flood('', tlsRecord(CHANGE_CIPHER, [1])), /^down broken TLS/u],
 };
 
-it('gives each hostile endpoint its verdict', async () => {
+it('status reports the expected verdict and reason for each malicious HTTP, TLS or DNS endpoint', async () => {
   const servers = createServers();
   onTestFinished(servers.closeAll);
   const ca = await createTestCa();
@@ -107,20 +121,25 @@ it('gives each hostile endpoint its verdict', async () => {
   const expected: Record<string, unknown> = {};
   const fields = [{ name: 'status', role: 'status', equals: 'healthy' }];
   const health = { kind: 'https', json: true, path: '/health', fields };
-  const add = (name: string, { port }: { port: number }, says: RegExp, check: object = health): void => {
+  const addService = (
+    name: string,
+    { port }: { port: number },
+    expectedPattern: RegExp,
+    check: object = health,
+  ): void => {
     services.push({ name, unit: `${name}.service`, checks: [{ id: 'check', port, ...check }] });
-    expected[name] = expect.stringMatching(says);
+    expected[name] = expect.stringMatching(expectedPattern);
   };
   const onData = (reply: Reply) => (socket: Socket) =>
     socket.on('error', () => {}).once('data', () => reply(socket));
-  for (const [name, [reply, says]] of Object.entries(ANSWERS))
-    add(name, await servers.tls(certificate, onData(reply)), says);
-  for (const [name, [reply, says]] of Object.entries(HANDSHAKES))
-    add(name, await servers.tcp(onData(reply)), says);
+  for (const [name, [reply, expectedPattern]] of Object.entries(HTTP_ATTACKS))
+    addService(name, await servers.tls(certificate, onData(reply)), expectedPattern);
+  for (const [name, [reply, expectedPattern]] of Object.entries(TLS_ATTACKS))
+    addService(name, await servers.tcp(onData(reply)), expectedPattern);
   const forged = await ca.issue({ subject: `CN=${ATTACK}`, names: ['other.example'] });
-  add('subject', await servers.tls(forged, () => {}), /^down certificate has the wrong/u);
+  addService('subject', await servers.tls(forged, () => {}), /^down certificate has the wrong/u);
   const alias = { type: 'CNAME', name: 'health.local', data: '\u202e\u009b31m\u001b[2J.example' } as const;
-  add(
+  addService(
     'alias',
     await servers.udp((query, reply) =>
       reply(encode({ ...decode(query), type: 'response', answers: [alias] })),
@@ -158,13 +177,22 @@ plasmatop:end
 `;
 const MEGABYTES = `${ATTACK}\r\n`.repeat(25_000);
 
-/** What answers each command, and the state of the connection or its failure. */
-const COMMANDS: Record<string, [(channel: ServerChannel) => void, RegExp]> = {
-  motd: [(to) => answer(to, 0, `Welcome ${ATTACK}\r\n${SNAPSHOT}bye ${ATTACK}`, ATTACK), /^up$/u],
-  errors: [(to) => to.stderr.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /^up$/u],
-  chatty: [(to) => to.write(MEGABYTES, () => answer(to, 0, SNAPSHOT)), /the answer is too large/u],
-  drop: [(to) => to.write(SNAPSHOT.slice(0, 150), () => to.close()), /the answer was cut short/u],
-  refusal: [(to) => answer(to, 1, '', `Failed to connect to bus: ${ATTACK}\n`), /connect to bus: ·LIVE/u],
+/** Replies to every ssh command, each with the expected connection state or failure. */
+const COMMAND_ATTACKS: Record<string, [(channel: ServerChannel) => void, RegExp]> = {
+  motd: [(channel) => answer(channel, 0, `Welcome ${ATTACK}\r\n${SNAPSHOT}bye ${ATTACK}`, ATTACK), /^up$/u],
+  errors: [(channel) => channel.stderr.write(MEGABYTES, () => answer(channel, 0, SNAPSHOT)), /^up$/u],
+  chatty: [
+    (channel) => channel.write(MEGABYTES, () => answer(channel, 0, SNAPSHOT)),
+    /the answer is too large/u,
+  ],
+  drop: [
+    (channel) => channel.write(SNAPSHOT.slice(0, 150), () => channel.close()),
+    /the answer was cut short/u,
+  ],
+  refusal: [
+    (channel) => answer(channel, 1, '', `Failed to connect to bus: ${ATTACK}\n`),
+    /connect to bus: ·LIVE/u,
+  ],
 };
 
 const uint32 = (value: number): Buffer => Buffer.from(value.toString(16).padStart(8, '0'), 'hex');
@@ -176,27 +204,27 @@ const disconnect = (text: Buffer): Buffer => {
   return Buffer.concat([Buffer.from('SSH-2.0-EVIL\r\n'), head, payload, randomBytes(padding)]);
 };
 
-/** What a server sends instead of the beginning of an SSH connection. */
-const GREETINGS: Record<string, [string | Buffer, RegExp]> = {
+/** Invalid SSH greetings, each with the expected failure. */
+const GREETING_ATTACKS: Record<string, [string | Buffer, RegExp]> = {
   noise: [`${ATTACK}\r\n`.repeat(3000), /No SSH version received/u],
   version: [`SSH-1.5-${ATTACK}\r\n`, /Protocol major versions differ/u],
   goodbye: [disconnect(Buffer.from(ATTACK)), /Received disconnect/u],
 };
 
-it('says of each hostile node whether it can be read', async () => {
+it('status reports the connection state or failure of each malicious ssh server', async () => {
   const servers = createServers();
   onTestFinished(servers.closeAll);
   const hosts: string[] = [];
-  for (const [name, [reply]] of Object.entries(COMMANDS)) {
+  for (const [name, [reply]] of Object.entries(COMMAND_ATTACKS)) {
     const server = await startSshServer({ banner: ATTACK, exec: (_command, channel) => reply(channel) });
     onTestFinished(server.close);
     hosts.push(readFileSync(server.configFile, 'utf8').replace('Host node01', `Host ${name}`));
   }
-  for (const [name, [greeting]] of Object.entries(GREETINGS)) {
+  for (const [name, [greeting]] of Object.entries(GREETING_ATTACKS)) {
     const { port } = await servers.tcp((socket) => socket.write(greeting));
     hosts.push(`Host ${name}\n  HostName 127.0.0.1\n  Port ${port}\n`);
   }
-  const attacks = Object.entries({ ...COMMANDS, ...GREETINGS });
+  const attacks = Object.entries({ ...COMMAND_ATTACKS, ...GREETING_ATTACKS });
   const config = {
     nodes: attacks.map(([name]) => ({ name, address: '127.0.0.1', ssh: name })),
     ssh: { config: 'ssh_config', options: ['ConnectTimeout=30'] },
@@ -207,5 +235,5 @@ it('says of each hostile node whether it can be read', async () => {
   type Node = { name: string; connection: { state: string; failure?: { detail: string } } };
   expect(
     nodes.map(({ name, connection }: Node) => [name, connection.failure?.detail ?? connection.state]),
-  ).toEqual(attacks.map(([name, [, says]]) => [name, expect.stringMatching(says)]));
+  ).toEqual(attacks.map(([name, [, expectedPattern]]) => [name, expect.stringMatching(expectedPattern)]));
 });

@@ -1,68 +1,112 @@
-/** Searches over ssh the journals of nodes that answer as real ones did. */
+/** Tests the journal search against a test SSH server that replays the output of real journalctl versions. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import type { LogBatch, LogSource } from '../../../src/logs/log-types.ts';
 import { searchJournals } from '../../../src/observe/journal/journal-search.ts';
 import { linksTo } from '../../helpers/open-links.ts';
 import { answer, startSshServer } from '../../helpers/ssh-server.ts';
 
-const entry = (fields: object): string =>
+const journalEntry = (fields: object): string =>
   `${JSON.stringify({ __REALTIME_TIMESTAMP: '1798290000000000', MESSAGE: 'Out of memory', ...fields })}\n`;
-const HINT = 'Hint: You are currently not seeing messages from other users and the system.\n';
+const PERMISSION_HINT = 'Hint: You are currently not seeing messages from other users and the system.\n';
 
 it.each([
-  ['the kernel', entry({ _TRANSPORT: 'kernel' }), '', 0, ['kernel'], /"read","isCut":false/u],
-  ['a false kernel', entry({ SYSLOG_IDENTIFIER: 'kernel' }), '', 0, ['(kernel)'], /"read"/u],
   [
-    'too much',
-    entry({ _SYSTEMD_UNIT: 'a\u001b[2J' }).repeat(2),
+    'a kernel message',
+    journalEntry({ _TRANSPORT: 'kernel' }),
+    '',
+    0,
+    ['kernel'],
+    /"read","isTruncated":false/u,
+  ],
+  [
+    'a message that only claims to be from the kernel',
+    journalEntry({ SYSLOG_IDENTIFIER: 'kernel' }),
+    '',
+    0,
+    ['(kernel)'],
+    /"read"/u,
+  ],
+  [
+    'more lines than the limit',
+    journalEntry({ _SYSTEMD_UNIT: 'a\u001b[2J' }).repeat(2),
     '',
     0,
     [expect.not.stringContaining('\u001b')],
-    /"isCut":true/u,
+    /"isTruncated":true/u,
   ],
-  ['its own lines only', entry({ _SYSTEMD_UNIT: 'a.scope' }), HINT, 0, ['a.scope'], /whole journal/u],
-  ['no PCRE2', '', 'Compiled without pattern matching support\n', 1, [], /cannot search/u],
-  ['no end', entry({ _SYSTEMD_UNIT: 'a.scope' }), '', 124, ['a.scope'], /ended after 20 s/u],
-  ['a filter', '', 'only read-only commands are allowed\n', 126, [], /command filter/u],
-])('a node that answers with %s', async (_, stdout, stderr, code, units, said) => {
-  const server = await startSshServer({
-    exec: (command, channel) =>
-      command.includes('sudo -n')
-        ? answer(channel, 1, '', 'sudo: a password is required\n')
-        : answer(channel, code, stdout, stderr === HINT && command.includes('json') ? '' : stderr),
-  });
-  onTestFinished(() => server.close());
-  const { connection } = linksTo(server.configFile);
-  const heard: [LogBatch, LogSource][] = [];
-  await searchJournals(
-    [{ node: 'node01', units: [] }],
-    { pattern: 'memory', withinMs: 1000, lines: 1 },
-    {
-      connection: () => connection,
-      sudo: true,
-      signal: new AbortController().signal,
-      onResult: (...one) => heard.push(one),
-    },
-  );
-  expect(heard[0]?.[0].entries.map(({ line }) => line.unit)).toEqual(units);
-  expect(JSON.stringify(heard[0]?.[1])).toMatch(said);
-});
+  [
+    'only the messages of the login user',
+    journalEntry({ _SYSTEMD_UNIT: 'a.scope' }),
+    PERMISSION_HINT,
+    0,
+    ['a.scope'],
+    /whole journal/u,
+  ],
+  [
+    'an error about missing PCRE2 support',
+    '',
+    'Compiled without pattern matching support\n',
+    1,
+    [],
+    /cannot search/u,
+  ],
+  [
+    'partial output and a timeout',
+    journalEntry({ _SYSTEMD_UNIT: 'a.scope' }),
+    '',
+    124,
+    ['a.scope'],
+    /ended after 20 s/u,
+  ],
+  ['a refusal by a command filter', '', 'only read-only commands are allowed\n', 126, [], /command filter/u],
+])(
+  'reports the matching units and the search state when a node returns %s',
+  async (_, stdout, stderr, exitCode, expectedUnits, expectedSource) => {
+    const server = await startSshServer({
+      exec: (command, channel) =>
+        command.includes('sudo -n')
+          ? answer(channel, 1, '', 'sudo: a password is required\n')
+          : answer(
+              channel,
+              exitCode,
+              stdout,
+              stderr === PERMISSION_HINT && command.includes('json') ? '' : stderr,
+            ),
+    });
+    onTestFinished(() => server.close());
+    const { connection } = linksTo(server.configFile);
+    const results: [LogBatch, LogSource][] = [];
+    await searchJournals(
+      [{ node: 'node01', units: [] }],
+      { pattern: 'memory', withinMs: 1000, lines: 1 },
+      {
+        connection: () => connection,
+        sudo: true,
+        signal: new AbortController().signal,
+        onResult: (...result) => results.push(result),
+      },
+    );
+    expect(results[0]?.[0].entries.map(({ line }) => line.unit)).toEqual(expectedUnits);
+    expect(JSON.stringify(results[0]?.[1])).toMatch(expectedSource);
+  },
+);
 
 it.each([
   ['of memory', 'read'],
   ['Échec', 'failed'],
 ])(
-  'searches for %j as it is written where a filter refuses more, and calls that %s',
+  'falls back to a simpler pattern for %j when a command filter refuses the full one, with state %s',
   async (pattern, state) => {
     const server = await startSshServer({
       exec: (command, channel) =>
         /[(|]|\P{ASCII}/u.test(command)
           ? answer(channel, 126)
-          : answer(channel, 0, entry({ _TRANSPORT: 'kernel' })),
+          : answer(channel, 0, journalEntry({ _TRANSPORT: 'kernel' })),
     });
     onTestFinished(() => server.close());
     const { connection } = linksTo(server.configFile);
-    const heard: unknown[] = [];
+    const results: unknown[] = [];
     await searchJournals(
       [{ node: 'node01', units: [] }],
       { pattern, withinMs: 1000, lines: 1 },
@@ -70,9 +114,9 @@ it.each([
         connection: () => connection,
         sudo: false,
         signal: new AbortController().signal,
-        onResult: ({ entries }, source) => heard.push(entries.length, source.state),
+        onResult: ({ entries }, source) => results.push(entries.length, source.state),
       },
     );
-    expect(heard).toEqual([1, state]);
+    expect(results).toEqual([1, state]);
   },
 );

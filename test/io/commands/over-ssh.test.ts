@@ -11,7 +11,7 @@ import { toolOrSkip } from '../../helpers/tool.ts';
 const servers = createServers();
 afterEach(() => servers.closeAll());
 
-const WRITTEN = 'via: ssh';
+const VIA_SSH = 'via: ssh';
 const JUMP = 'ProxyJump=jump';
 
 /** A proxy that opens the connection only after this time: longer than a check may take. */
@@ -19,23 +19,26 @@ const SLOW_MS = 2500;
 const CONNECT = `setTimeout(() => { const s = require("net").connect(process.argv[2], process.argv[1]); process.stdin.pipe(s).pipe(process.stdout); }, ${SLOW_MS})`;
 const SLOW_PROXY = `ProxyCommand ${process.execPath} -e '${CONNECT}' %h %p`;
 
-type Choices = {
-  readonly written?: string;
+type SetupOptions = {
+  readonly configLine?: string;
+  /** A further ssh option. */
   readonly options?: string;
   /** A further line of ssh_config. */
   readonly client?: string;
+  /** The number of failures after which the check counts as down. */
   readonly fall?: number;
+  /** Further lines of sshd_config. */
   readonly sshd?: readonly string[];
 };
 
 /** Writes a configuration for one service. This host does not know the address of its node. */
 const configure = async ({
-  written = '',
+  configLine = '',
   options = '',
   client = '',
   fall = 2,
   sshd: settings = [],
-}: Choices): Promise<string> => {
+}: SetupOptions): Promise<string> => {
   const sshd = await startSshd(...settings);
   appendFileSync(sshd.configFile, `${client}\n`);
   const { port } = await servers.tcp((socket) => socket.resume());
@@ -51,18 +54,18 @@ const configure = async ({
     'topology: topology.yaml',
     'nodes: [{ name: node01, address: node01.invalid, ssh: node01 }]',
     `ssh: { config: ${sshd.configFile}, options: [ConnectTimeout=30, ${options}] }`,
-    written,
+    configLine,
   ];
   writeFileSync(file, lines.join('\n'));
   return file;
 };
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches', () => {
-  it.each<[string, Choices]>([
-    ['if the configuration says so', { written: WRITTEN }],
-    ['by itself behind a jump host', { options: JUMP }],
-  ])('has its services checked by status and doctor: %s', async (_, choices) => {
-    const file = await configure(choices);
+  it.each<[string, SetupOptions]>([
+    ['with "via: ssh" configured', { configLine: VIA_SSH }],
+    ['automatically behind a jump host', { options: JUMP }],
+  ])('has its services checked by status and doctor: %s', async (_, setup) => {
+    const file = await configure(setup);
     const status = JSON.parse((await runInside(['status', '--json', '--config', file])).stdout);
     expect(status).toMatchObject({
       instances: [{ id: 'store@node01', checks: [{ id: 'store@node01#port', verdict: 'ok' }] }],
@@ -70,14 +73,14 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
     });
     const text = await runInside(['status', '--config', file]);
     expect(text.stdout.includes('Checked over ssh, as there is no direct route: node01')).toBe(
-      choices.written === undefined,
+      setup.configLine === undefined,
     );
     const { stdout } = await runInside(['doctor', '--config', file]);
     expect(stdout).toMatch(/✓ store +port, port \d+, over ssh/u);
     expect(stdout).toMatch(/✓ name +node01\.invalid is not known here/u);
   });
 
-  it('is not called unreachable before ssh has been tried, even if the login is slow', async () => {
+  it('is not reported as unreachable while a slow ssh login is in progress', async () => {
     const file = await configure({ client: SLOW_PROXY, fall: 1 });
     const status = JSON.parse((await runInside(['status', '--json', '--config', file])).stdout);
     expect(status).toMatchObject({
@@ -87,7 +90,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
   });
 
   it('has services whose state is unknown, not down, if its sshd forbids port forwarding', async () => {
-    const file = await configure({ written: WRITTEN, sshd: ['AllowTcpForwarding no'] });
+    const file = await configure({ configLine: VIA_SSH, sshd: ['AllowTcpForwarding no'] });
     const { stdout } = await runInside(['status', '--config', file]);
     expect(stdout).toMatch(/ssh does not forward the checks to node01/u);
     expect(stdout).toMatch(/set AllowTcpForwarding local/u);

@@ -8,12 +8,12 @@ import { toolOrSkip } from '../../helpers/tool.ts';
 import { openSimulated } from '../../sim/harness/simulated.ts';
 import { openInBrowser } from './browser.ts';
 
-/** Harmless, but a page that took it for markup would have these elements. */
+/** The name and the reason contain markup, which would become elements if the report did not escape it. */
 const NAME = '<b>demo</b>';
 const REASON = 'ticket <i>4711</i>';
 
-describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
-  it('can be read and searched on a phone and a desk, and shows markup in names and reasons as text', async () => {
+describe.skipIf(toolOrSkip('chromium'))('the HTML report', () => {
+  it('is readable and searchable at phone and desktop widths, and escapes markup in names and reasons', async () => {
     const { screen, run, clock, directory } = await openSimulated({
       scenario: 'quorum-loss',
       config: { cluster: NAME },
@@ -28,9 +28,13 @@ describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
     const page = readFileSync(join(directory, 'incident.html'), 'utf8');
     expect(page).not.toMatch(/<script|src=|href=|url\(/u);
     for (const width of [360, 1000]) {
-      const { beyond, isDiscovered, pictures, tags, text } = await openInBrowser(page, width, noQuorum(1, 3));
-      expect({ beyond, isDiscovered }).toEqual({ beyond: 0, isDiscovered: true });
-      for (const words of ['Why did it happen?', NAME, REASON]) expect(text).toContain(words);
+      const { overflowPx, isTextFound, pictures, tags, text } = await openInBrowser(
+        page,
+        width,
+        noQuorum(1, 3),
+      );
+      expect({ overflowPx, isTextFound }).toEqual({ overflowPx: 0, isTextFound: true });
+      for (const expected of ['Why did it happen?', NAME, REASON]) expect(text).toContain(expected);
       for (const tag of ['b', 'i', 'script', 'link', 'img', 'a']) expect(tags).not.toContain(tag);
       expect(pictures.map(({ label }) => label)).toContainEqual(
         expect.stringContaining(lostQuorum('Chainfire')),
@@ -39,9 +43,9 @@ describe.skipIf(toolOrSkip('chromium'))('the page of a report', () => {
     }
   });
 
-  it('stays as wide as a phone, however long a name in a table is', async () => {
+  it('does not overflow a phone screen when a table contains a very long name', async () => {
     const rows = [['03:09:58', 'longname'.repeat(8)]];
     const page = toHtml('incident', [{ kind: 'table', head: ['when', 'where'], rows }]);
-    expect(await openInBrowser(page, 360, '03:09:58')).toMatchObject({ beyond: 0, isDiscovered: true });
+    expect(await openInBrowser(page, 360, '03:09:58')).toMatchObject({ overflowPx: 0, isTextFound: true });
   });
 });

@@ -9,12 +9,12 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ProgramEnd } from '../../e2e/demo-cluster.ts';
 import { runInside } from '../../e2e/inside.ts';
 
-/** Blocks within blocks. */
-const staircase = (depth: number): string =>
+/** Returns YAML mappings nested to this depth. */
+const nestedYaml = (depth: number): string =>
   Array.from({ length: depth }, (_, level) => `${' '.repeat(level)}a:`).join('\n');
 
 /** Aliases that expand to nine to the power of `levels` values. */
-const aliases = (levels: number): string =>
+const aliasBomb = (levels: number): string =>
   Array.from({ length: levels }, (_, level) => {
     const item = level === 0 ? 'x' : `*a${level - 1}`;
     return `a${level}: &a${level} [${Array.from({ length: 9 }, () => item).join(', ')}]`;
@@ -22,24 +22,25 @@ const aliases = (levels: number): string =>
 
 describe('plasmatop refuses', () => {
   let directory: string;
-  let trap: string;
+  /** A file that exists only if an injected command has run. */
+  let markerFile: string;
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), 'pt-config-'));
-    trap = join(directory, 'trap-was-sprung');
+    markerFile = join(directory, 'trap-was-sprung');
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-  const at = (name: string): string => join(directory, name);
-  const file = (name: string, content: string): string => {
-    writeFileSync(at(name), content);
-    return at(name);
+  const pathOf = (name: string): string => join(directory, name);
+  const writeFile = (name: string, content: string): string => {
+    writeFileSync(pathOf(name), content);
+    return pathOf(name);
   };
   const expectRefusal = ({ exitCode, stdout, stderr }: ProgramEnd): string => {
     expect(stderr).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/);
     expect(stderr).not.toMatch(/^ +at /m);
     expect(stderr).toMatch(/^ {2}remedy: ./m);
     expect({ exitCode, stdout }).toEqual({ exitCode: 78, stdout: '' });
-    expect(existsSync(trap)).toBe(false);
+    expect(existsSync(markerFile)).toBe(false);
     return stderr;
   };
 
@@ -47,21 +48,21 @@ describe('plasmatop refuses', () => {
     const evil = [
       `cluster: "x\\e]52;c;RVZJTA==\\a"`,
       'nodes:',
-      `  - name: -oProxyCommand=touch ${trap}`,
-      `  - name: "$(touch ${trap})"`,
-      `    address: "10.0.0.1; touch ${trap}"`,
-      `    ssh: "-oProxyCommand=touch ${trap}"`,
+      `  - name: -oProxyCommand=touch ${markerFile}`,
+      `  - name: "$(touch ${markerFile})"`,
+      `    address: "10.0.0.1; touch ${markerFile}"`,
+      `    ssh: "-oProxyCommand=touch ${markerFile}"`,
       '  - name: node03',
       '    adress: 10.0.0.3',
-      `    ssh: "ops@\`touch ${trap}\`"`,
-      `    services: ["chainfire; touch ${trap}", "--now"]`,
+      `    ssh: "ops@\`touch ${markerFile}\`"`,
+      `    services: ["chainfire; touch ${markerFile}", "--now"]`,
       '    ports: { 2379: 99999 }',
       '    serverName: "a b"',
       'ssh:',
       '  user: -l root',
       '  options:',
-      `    - ProxyCommand=touch ${trap}`,
-      `    - Match=exec "touch ${trap}"`,
+      `    - ProxyCommand=touch ${markerFile}`,
+      `    - Match=exec "touch ${markerFile}"`,
       '    - --',
       '    - ControlPath=/elsewhere',
       'poll: { interval: soon }',
@@ -69,12 +70,12 @@ describe('plasmatop refuses', () => {
       'readonly: true',
       '__proto__: { readOnly: false }',
     ];
-    const said = expectRefusal(await runInside(['--config', file('evil.yaml', evil.join('\n'))]));
-    const places = [...said.matchAll(/^\S+evil\.yaml:(\d+):\d+: /gm)].map(([, line]) => Number(line));
-    expect(places).toEqual([1, 3, 4, 5, 6, 8, 9, 10, 10, 11, 12, 14, 16, 17, 18, 19, 20, 21, 22, 23]);
-    expect(said.match(/^ {2}remedy: ./gm)).toHaveLength(places.length);
-    expect(said).toContain('did you mean address?');
-    expect(said).toContain('did you mean readOnly?');
+    const stderr = expectRefusal(await runInside(['--config', writeFile('evil.yaml', evil.join('\n'))]));
+    const lineNumbers = [...stderr.matchAll(/^\S+evil\.yaml:(\d+):\d+: /gm)].map(([, line]) => Number(line));
+    expect(lineNumbers).toEqual([1, 3, 4, 5, 6, 8, 9, 10, 10, 11, 12, 14, 16, 17, 18, 19, 20, 21, 22, 23]);
+    expect(stderr.match(/^ {2}remedy: ./gm)).toHaveLength(lineNumbers.length);
+    expect(stderr).toContain('did you mean address?');
+    expect(stderr).toContain('did you mean readOnly?');
   });
 
   it('hostile units, paths and names in a topology', async () => {
@@ -86,7 +87,7 @@ describe('plasmatop refuses', () => {
         services: [
           {
             ...{ name: '--now', title: 'a', level: 1, purpose: 'x', type: 'simple', start: '1s' },
-            unit: `a.service; touch ${trap}`,
+            unit: `a.service; touch ${markerFile}`,
             after: ['--root=/'],
             data: '../etc',
             checks: [
@@ -99,38 +100,38 @@ describe('plasmatop refuses', () => {
       undefined,
       1,
     );
-    const topology = file('topology.yaml', evil);
+    const topology = writeFile('topology.yaml', evil);
     for (const args of [
       ['--nodes', 'node01', '--topology', topology],
       ['status', '--nodes', 'node01', '--topology', topology],
     ]) {
-      const said = expectRefusal(await runInside(args));
-      for (const what of ['title', 'name', 'unit', 'after', 'data', 'port', 'path', 'query', 'address']) {
-        expect(said).toMatch(new RegExp(`topology\\.yaml:\\d+:\\d+: .*\\b${what}`));
+      const stderr = expectRefusal(await runInside(args));
+      for (const key of ['title', 'name', 'unit', 'after', 'data', 'port', 'path', 'query', 'address']) {
+        expect(stderr).toMatch(new RegExp(`topology\\.yaml:\\d+:\\d+: .*\\b${key}`));
       }
     }
   });
 
-  it.each<[what: string, text: string, says: RegExp]>([
+  it.each<[label: string, text: string, expectedError: RegExp]>([
     ['empty', '', /:1:1: .*must be a block of keys and values/],
     ['10 MB long', '  - node\n'.repeat(1_111_111), /larger than 256 KiB/],
     ['one long line', `cluster: ${'x'.repeat(200_000)}\nnodes: [a]`, /longer than 400/],
-    ['as deep as it is long', `nodes: ${'['.repeat(100_000)}`, /nested too deeply/],
-    ['deep by its indentation', staircase(700), /unknown key|nested too deeply/],
+    ['nested 100,000 brackets deep', `nodes: ${'['.repeat(100_000)}`, /nested too deeply/],
+    ['nested 700 indentation levels deep', nestedYaml(700), /unknown key|nested too deeply/],
     ['wrong in every line', `nodes:\n${'  - -x\n'.repeat(20_000)}`, /and 19950 more$/m],
-    ['text that is no YAML', 'nodes: [a\n\tb: }{', /:\d+:\d+: /],
-    ['a picture of itself', 'nodes: &a [*a]', /:1:\d+: /],
-    ['a bomb of aliases', aliases(9), /:1:1: .*alias/i],
-  ])('a file that is %s', async (_what, text, says) => {
-    const path = file('odd.yaml', text);
-    expect(expectRefusal(await runInside(['status', '--config', path]))).toMatch(says);
+    ['not valid YAML', 'nodes: [a\n\tb: }{', /:\d+:\d+: /],
+    ['a self-referencing alias', 'nodes: &a [*a]', /:1:\d+: /],
+    ['an alias bomb', aliasBomb(9), /:1:1: .*alias/i],
+  ])('a file that is %s', async (_label, text, expectedError) => {
+    const path = writeFile('odd.yaml', text);
+    expect(expectRefusal(await runInside(['status', '--config', path]))).toMatch(expectedError);
   });
 
   it('devices, missing files, and hostile names on the command line', async () => {
     for (const nodes of ['-oProxyCommand=x', '$(id)', 'x\u001b[2J'])
       expectRefusal(await runInside([`--nodes=${nodes}`]));
     expect(expectRefusal(await runInside(['--config', '/dev/zero']))).toMatch(/not a regular file/);
-    expect(expectRefusal(await runInside(['--config', at('evil.yaml/x')]))).toMatch(/no such file/);
+    expect(expectRefusal(await runInside(['--config', pathOf('evil.yaml/x')]))).toMatch(/no such file/);
     expect(expectRefusal(await runInside(['--config', 'x'.repeat(5000)]))).toMatch(/ENAMETOOLONG|too long/);
   });
 });

@@ -1,3 +1,5 @@
+/** Tests reading configuration text from real files, pipes and directories. The size limit is given in KiB. */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

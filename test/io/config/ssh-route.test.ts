@@ -7,7 +7,7 @@ import { sshRoutes } from '../../../src/config/ssh-route.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { effectiveSsh } from '../../../src/observe/ssh/effective-config.ts';
 
-it('leads where ssh leads', async () => {
+it('resolves the same host, port and proxy from ssh_config as the real ssh client', async () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-route-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
   const configFile = join(home, 'config');
@@ -21,18 +21,19 @@ Host web* !web3\n  ProxyJump ops@gate\n  Port 2022
 Host mail\n  ProxyCommand nc %h %p
 Host *\n  Port 23\n  User ops\n`,
   );
-  const bySsh = async (target: string, options: readonly string[]): Promise<string> => {
+  /** Returns the route that `ssh -G` resolves, as "proxy > host:port". */
+  const routeFromRealSsh = async (target: string, options: readonly string[]): Promise<string> => {
     const effective = await effectiveSsh({ target, configFile, options }, systemClock);
     if (!effective.ok) throw new Error(effective.reason);
     const { hostName, port, jump, proxyCommand } = effective.ssh;
-    const proxy = jump === undefined ? proxyCommand : await bySsh(jump, []);
+    const proxy = jump === undefined ? proxyCommand : await routeFromRealSsh(jump, []);
     return [proxy, `${hostName}:${port}`].filter(Boolean).join(' > ');
   };
   for (const options of [[], ['Port=7', 'ProxyJump=gate2']]) {
     const routeTo = sshRoutes({ configFile, options }, home);
     for (const target of ['db1', 'db2', 'db10', 'eve@web1', 'web3', 'mail', 'fe80::1'])
-      expect(routeTo(target)).toBe(await bySsh(target, options));
+      expect(routeTo(target)).toBe(await routeFromRealSsh(target, options));
   }
   const target = 'ssh://eve@web1:99';
-  expect(sshRoutes({ configFile, options: [] }, home)(target)).toBe(await bySsh(target, []));
+  expect(sshRoutes({ configFile, options: [] }, home)(target)).toBe(await routeFromRealSsh(target, []));
 });

@@ -1,4 +1,8 @@
-/** What the files in the current folder make the program run. The programs in them only create a marker. */
+/**
+ * Tests that a configuration in the current folder runs no program until it is trusted. Its ssh_config has a `Match
+ * exec` that creates a marker file.
+ */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,34 +19,34 @@ beforeEach(() => {
 });
 
 const run = (...args: string[]) => runInside(args, { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') } });
-const hasRun = (): boolean => existsSync(join(cwd, 'marker'));
-const configure = (): void =>
+const markerExists = (): boolean => existsSync(join(cwd, 'marker'));
+const writeConfig = (): void =>
   writeFileSync(
     join(cwd, 'plasmatop.yaml'),
     'nodes: [{ name: a, address: 127.0.0.1, services: [iam], ports: { 8080: 1 } }]\nssh: { config: ssh_config }\n',
   );
 
 it('runs nothing of a configuration in the current folder until it is trusted', async () => {
-  configure();
-  const refused = await run('status', '--read-only');
-  expect(refused).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('plasmatop trust') });
+  writeConfig();
+  const untrustedResult = await run('status', '--read-only');
+  expect(untrustedResult).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('plasmatop trust') });
   chmodSync(join(cwd, 'ssh_config'), 0o666);
   expect(await run('trust')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('chmod o-w') });
   chmodSync(join(cwd, 'ssh_config'), 0o644);
 
-  const trusted = await run('trust');
-  expect(trusted.stdout).toContain(
+  const trustResult = await run('trust');
+  expect(trustResult.stdout).toContain(
     'is trusted until it changes\n  ssh.config lets "ssh_config" run programs',
   );
-  expect(hasRun()).toBe(false);
+  expect(markerExists()).toBe(false);
   await run('status');
-  expect(hasRun()).toBe(true);
+  expect(markerExists()).toBe(true);
 });
 
-it('is not fooled by a file that is removed as soon as it is read', async () => {
-  configure();
+it('refuses a world-writable configuration even if it is deleted as soon as it is opened', async () => {
+  writeConfig();
   chmodSync(join(cwd, 'plasmatop.yaml'), 0o666);
-  // 1024 is F_SETLEASE: the holder of a lease is told when somebody opens the file.
+  // 1024 is F_SETLEASE: the holder of a lease gets SIGIO when somebody opens the file.
   const script = `$| = 1; open F, "+<", "plasmatop.yaml" or die; $SIG{IO} = sub { unlink "plasmatop.yaml"; exit };
     fcntl(F, 1024, 1) or die; print "held"; <STDIN>`;
   const holder = spawn('perl', ['-e', script], { cwd, stdio: ['pipe', 'pipe', 'inherit'] });
@@ -54,5 +58,5 @@ it('is not fooled by a file that is removed as soon as it is read', async () => 
   await once(holder.stdout, 'data');
   const { stderr } = await run('status', '--config', 'plasmatop.yaml');
   expect(stderr).toContain('everybody may write to it: not used');
-  expect(hasRun()).toBe(false);
+  expect(markerExists()).toBe(false);
 });

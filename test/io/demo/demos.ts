@@ -54,9 +54,9 @@ export const portOf = (demo: Demo, node: string, port: number): number => {
 export type Ran = { readonly code: number | null; readonly out: string; readonly err: string };
 
 /** The system's OpenSSH client with the demo's ssh_config; `input` is its stdin. */
-export const ssh = (demo: Demo, words: readonly string[], input = ''): Promise<Ran> =>
+export const ssh = (demo: Demo, argv: readonly string[], input = ''): Promise<Ran> =>
   new Promise((resolve, reject) => {
-    const child = spawn('ssh', ['-F', demo.sshConfigFile, '-o', 'BatchMode=yes', ...words]);
+    const child = spawn('ssh', ['-F', demo.sshConfigFile, '-o', 'BatchMode=yes', ...argv]);
     let out = '';
     let err = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -85,7 +85,7 @@ export const get = (
 ): Promise<HttpsReply> => {
   const { tls } = configOf(demo);
   return new Promise((resolve, reject) => {
-    const sent = request(
+    const httpRequest = request(
       {
         ...{
           host: '127.0.0.1',
@@ -105,9 +105,9 @@ export const get = (
         response.on('end', () => resolve({ status: response.statusCode ?? 0, body }));
       },
     );
-    sent.on('timeout', () => sent.destroy(new Error('silent')));
-    sent.on('error', reject);
-    sent.end();
+    httpRequest.on('timeout', () => httpRequest.destroy(new Error('silent')));
+    httpRequest.on('error', reject);
+    httpRequest.end();
   });
 };
 

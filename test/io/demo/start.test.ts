@@ -66,22 +66,22 @@ describe('a unit that goes down', () => {
     const targets = expectedTargets(topology, config.inventory).filter(
       ({ service, node }) => service === 'flashdns' && node === 'node02',
     );
-    const look = () =>
+    const probeAll = () =>
       Promise.all(targets.map((target) => prober.probe(target, new AbortController().signal)));
-    expect((await look()).map(({ ok }) => ok)).toEqual([true, true]);
+    expect((await probeAll()).map(({ ok }) => ok)).toEqual([true, true]);
 
     expect(await ssh(demo, ['node02', 'sudo -n systemctl stop --no-block flashdns'])).toMatchObject({
       code: 0,
     });
     await waitFor(async () => {
-      const kinds = (await look()).map((result) => (result.ok ? 'ok' : result.failure.kind));
+      const kinds = (await probeAll()).map((result) => (result.ok ? 'ok' : result.failure.kind));
       expect(kinds).toEqual(['refused', 'refused']);
     });
     await expect(get(demo, 'node02', 853, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
 
     await ssh(demo, ['node02', 'sudo -n systemctl start --no-block flashdns']);
     demo.advanceTo(demo.world.nowMs + 10_000);
-    await waitFor(async () => expect((await look()).map(({ ok }) => ok)).toEqual([true, true]));
+    await waitFor(async () => expect((await probeAll()).map(({ ok }) => ok)).toEqual([true, true]));
   });
 
   test('makes a degraded service answer 503 with the reason', async () => {
@@ -115,8 +115,8 @@ test('node-loss: the node accepts connections but stays silent, also on open con
   });
   expect(await accepts(target.port)).toBe(true);
   await expect(get(demo, 'node02', 9090, '/health', 300)).rejects.toThrow('silent');
-  const other = await ssh(demo, ['-o', 'ConnectTimeout=1', 'node02', 'true']);
-  expect(other.code).toBe(255);
+  const sshResult = await ssh(demo, ['-o', 'ConnectTimeout=1', 'node02', 'true']);
+  expect(sshResult.code).toBe(255);
   expect((await get(demo, 'node01', 2379, '/health')).status).toBe(200);
 });
 
@@ -131,7 +131,7 @@ test('first-boot: ports open one after the other', async () => {
   await waitFor(async () => expect((await get(demo, 'node03', 10_250, '/healthz')).body).toBe('ok'));
 });
 
-test('slow: the answer comes late', async () => {
+test('the slow scenario delays HTTP responses', async () => {
   const demo = await startTestDemo({ scenario: 'slow' });
   demo.advanceTo(5000);
   const endpoint = demo.world.endpoint('node02', 'flaredb');
@@ -157,7 +157,7 @@ test('cert-expiry: one certificate is refused, another expires in some days', as
   expect(result.certificate?.names).toEqual(expect.arrayContaining(['node03', 'localhost', '127.0.0.1']));
 });
 
-test('world time follows the clock at the given speed', async () => {
+test('simulated time follows the clock at the configured speed', async () => {
   let monotonicMs = 0;
   const clock = {
     ...systemClock,
@@ -174,7 +174,7 @@ test('world time follows the clock at the given speed', async () => {
   expect(demo.world.nowMs).toBe(5000);
 });
 
-describe('the stop of a demo', () => {
+describe('stopping a demo', () => {
   test('leaves no open port, connection or file, even while commands run', async () => {
     const demo = await startTestDemo({ scenario: 'node-loss' });
     const config = configOf(demo);
@@ -182,14 +182,14 @@ describe('the stop of a demo', () => {
     const prober = proberOf(demo);
     const targets = expectedTargets(topology, config.inventory);
     await Promise.all(targets.map((target) => prober.probe(target, new AbortController().signal)));
-    const tracked = ssh(demo, ['node01', 'journalctl -f -u chainfire']);
+    const journalFollower = ssh(demo, ['node01', 'journalctl -f -u chainfire']);
     const loggedIn = ssh(demo, ['node03', 'hostname']);
     await loggedIn;
     demo.advanceTo(10_000);
     const hanging = ssh(demo, ['node02', 'true']);
     await waitFor(async () => expect(await accepts(portOf(demo, 'node02', 2379))).toBe(true));
     await demo.stop();
-    expect((await tracked).code).toBe(255);
+    expect((await journalFollower).code).toBe(255);
     expect((await hanging).code).toBe(255);
     for (const port of ports) expect(await accepts(port)).toBe(false);
     expect(existsSync(demo.directory)).toBe(false);

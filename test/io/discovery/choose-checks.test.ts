@@ -1,4 +1,5 @@
-/** Asks a real HAProxy, which has no exporter, about its backends. */
+/** Tests how discovery chooses a check for the backends of a real HAProxy that has no Prometheus exporter. */
+
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -23,7 +24,7 @@ import { waitFor } from '../../helpers/wait-for.ts';
 import { shop } from '../../unit/discovery/shop.ts';
 import { target } from '../../unit/observe/checks/target.ts';
 
-const never = new AbortController().signal;
+const signal = new AbortController().signal;
 const proberWith = (credentials?: Credentials) =>
   createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5 },
@@ -31,12 +32,12 @@ const proberWith = (credentials?: Credentials) =>
   });
 
 const configuration = (
-  site: number,
-  page: number,
-  locked: number,
-  dead: number,
-  passing: number,
-  database: number,
+  sitePort: number,
+  statsPort: number,
+  protectedStatsPort: number,
+  closedPort: number,
+  tcpProxyPort: number,
+  databasePort: number,
 ): string => `
 defaults
   mode http
@@ -44,23 +45,23 @@ defaults
   timeout client 5s
   timeout server 5s
 frontend site
-  bind 127.0.0.1:${site}
+  bind 127.0.0.1:${sitePort}
   default_backend pages
 backend pages
-  server web1 127.0.0.1:${dead} check inter 50ms
-  server web2 127.0.0.1:${dead} disabled
+  server web1 127.0.0.1:${closedPort} check inter 50ms
+  server web2 127.0.0.1:${closedPort} disabled
 backend files
-  server disk1 127.0.0.1:${dead}
+  server disk1 127.0.0.1:${closedPort}
 listen page
-  bind 127.0.0.1:${page}
+  bind 127.0.0.1:${statsPort}
   stats enable
   stats uri /stats
 listen database
   mode tcp
-  bind 127.0.0.1:${passing}
-  server db1 127.0.0.1:${database}
+  bind 127.0.0.1:${tcpProxyPort}
+  server db1 127.0.0.1:${databasePort}
 listen locked
-  bind 127.0.0.1:${locked}
+  bind 127.0.0.1:${protectedStatsPort}
   stats enable
   stats uri /
   stats auth admin:secret
@@ -68,7 +69,7 @@ listen locked
 
 describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-haproxy-'));
-  let [site, page, locked, passing]: readonly number[] = [];
+  let [sitePort, statsPort, protectedStatsPort, tcpProxyPort]: readonly number[] = [];
   let received = '';
   const database = createServer((socket) =>
     socket
@@ -83,13 +84,22 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
   beforeAll(async () => {
     // The database listens first, or it could be given one of the free ports.
     await once(database.listen(0, '127.0.0.1'), 'listening');
-    [site = 0, page = 0, locked = 0, passing = 0] = await Promise.all(Array.from({ length: 4 }, freePort));
+    [sitePort = 0, statsPort = 0, protectedStatsPort = 0, tcpProxyPort = 0] = await Promise.all(
+      Array.from({ length: 4 }, freePort),
+    );
     // A free port may be taken by another test at any time, but the kernel never hands out this one.
-    const dead = 1;
+    const closedPort = 1;
     const file = join(directory, 'haproxy.cfg');
     writeFileSync(
       file,
-      configuration(site, page, locked, dead, passing, (database.address() as AddressInfo).port),
+      configuration(
+        sitePort,
+        statsPort,
+        protectedStatsPort,
+        closedPort,
+        tcpProxyPort,
+        (database.address() as AddressInfo).port,
+      ),
     );
     const daemon = spawn(toolPath('haproxy') ?? 'haproxy', ['-db', '-f', file], { stdio: 'ignore' });
     const ended = once(daemon, 'exit');
@@ -104,21 +114,35 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     rmSync(directory, { recursive: true, force: true });
   });
 
-  const choose = async (...ports: readonly (number | undefined)[]): Promise<readonly ChosenCheck[]> => {
+  /** Chooses the checks for an HAProxy that listens on these ports. */
+  const chooseOnPorts = async (
+    ...ports: readonly (number | undefined)[]
+  ): Promise<readonly ChosenCheck[]> => {
     const known = knownSoftware('haproxy.service');
     const service = draftOf(shop()).services.find(({ name }) => name === 'haproxy');
     if (known === undefined || service === undefined) throw new Error('HAProxy is not known');
     const open = new Map([['node01', ports.filter((port) => port !== undefined)]]);
-    const own = { ...service, ports: open, localPorts: [], peerPorts: [] };
+    const serviceWithPorts = { ...service, ports: open, localPorts: [], peerPorts: [] };
     const prober = proberWith();
-    const remembering = skipRejected(prober.probe, join(directory, randomUUID()), Date.now, () => undefined);
-    const probe: Prober['probe'] = (to, signal) => remembering(to, signal, service.unit);
-    return chooseChecks(own, { node: 'node01', host: '127.0.0.1' }, { ...prober, probe }, never);
+    const probeUnlessRejected = skipRejected(
+      prober.probe,
+      join(directory, randomUUID()),
+      Date.now,
+      () => undefined,
+    );
+    const probe: Prober['probe'] = (probeTarget, signal) =>
+      probeUnlessRejected(probeTarget, signal, service.unit);
+    return chooseChecks(
+      serviceWithPorts,
+      { node: 'node01', host: '127.0.0.1' },
+      { ...prober, probe },
+      signal,
+    );
   };
 
-  /** What the check says once it is in the topology that was written. */
-  const ask = async (chosen: readonly ChosenCheck[], credentials?: Credentials) => {
-    const checks = new Map([['haproxy', chosen.map(({ isOff: _, ...one }) => one)]]);
+  /** Writes the chosen checks to a topology, loads it, and runs its `backends` check. */
+  const runBackendsCheck = async (chosen: readonly ChosenCheck[], credentials?: Credentials) => {
+    const checks = new Map([['haproxy', chosen.map(({ isOff: _, ...enabledCheck }) => enabledCheck)]]);
     const nodes = shop();
     const loaded = loadTopology({
       text: topologyText({ draft: draftOf(nodes), checks, nodes, silent: [] }, 'shop'),
@@ -126,20 +150,20 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     const services = loaded.ok ? loaded.topology.services : [];
     const spec = services.find(({ name }) => name === 'haproxy')?.checks.find(({ id }) => id === 'backends');
     if (spec === undefined) throw new Error('no check of the backends was chosen');
-    return proberWith(credentials).probe(target(spec.port, spec, { service: 'haproxy' }), never);
+    return proberWith(credentials).probe(target(spec.port, spec, { service: 'haproxy' }), signal);
   };
 
-  it('are read from its stats page, with the servers of those that have none first', async () => {
+  it('are read from the stats page, and backends without a working server are listed first', async () => {
     const chosen = await waitFor(async () => {
-      const checks = await choose(site, page);
+      const checks = await chooseOnPorts(sitePort, statsPort);
       expect(checks.map(({ check, isOff }) => [check.id, check.port, isOff])).toEqual([
-        ['web', site, undefined],
-        ['backends', page, undefined],
+        ['web', sitePort, undefined],
+        ['backends', statsPort, undefined],
       ]);
       return checks;
     });
     await waitFor(async () =>
-      expect(await ask(chosen)).toMatchObject({
+      expect(await runBackendsCheck(chosen)).toMatchObject({
         failure: { detail: 'no server for pages (1 DOWN, 1 MAINT)' },
         response: {
           body: expect.stringMatching(/^pages\/web1 DOWN\npages\/web2 MAINT\npages\/BACKEND DOWN\n/u),
@@ -148,29 +172,32 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     );
   });
 
-  it('are looked for without sending a byte to the database behind another port', async () => {
-    expect((await choose(passing, site, page)).map(({ check }) => check.port)).toEqual([site, page]);
+  it('are discovered without sending any data to a database behind a TCP listener', async () => {
+    expect((await chooseOnPorts(tcpProxyPort, sitePort, statsPort)).map(({ check }) => check.port)).toEqual([
+      sitePort,
+      statsPort,
+    ]);
     expect(received).toBe('');
   });
 
-  it('are read with a password, which the configuration holds', async () => {
-    const chosen = await choose(site, locked);
-    const off = chosen.find(({ isOff }) => isOff);
-    expect(off).toMatchObject({
-      check: { id: 'backends', port: locked },
+  it('are read from a password-protected stats page with the configured credentials', async () => {
+    const chosen = await chooseOnPorts(sitePort, protectedStatsPort);
+    const disabledCheck = chosen.find(({ isOff }) => isOff);
+    expect(disabledCheck).toMatchObject({
+      check: { id: 'backends', port: protectedStatsPort },
       source: expect.stringContaining('services.haproxy.headers'),
     });
-    expect(await ask(chosen)).toMatchObject({ failure: { detail: '401 Unauthorized' } });
+    expect(await runBackendsCheck(chosen)).toMatchObject({ failure: { detail: '401 Unauthorized' } });
     const authorization = `Basic ${Buffer.from('admin:secret').toString('base64')}`;
     await waitFor(async () =>
-      expect(await ask(chosen, { headers: { authorization } })).toMatchObject({
+      expect(await runBackendsCheck(chosen, { headers: { authorization } })).toMatchObject({
         failure: { detail: 'no server for pages (1 DOWN, 1 MAINT)' },
       }),
     );
   });
 
   it('get no check and are no blind spot without a stats page, because the journal has their state', async () => {
-    const chosen = await choose(site);
+    const chosen = await chooseOnPorts(sitePort);
     const nodes = shop();
     const checks = new Map([['haproxy', chosen]]);
     const text = topologyText({ draft: draftOf(nodes), checks, nodes, silent: [] }, 'shop');

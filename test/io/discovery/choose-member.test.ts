@@ -1,4 +1,8 @@
-/** Chooses the checks of groups whose members hang, list each other, or keep their data in different ways. */
+/**
+ * Tests how discovery chooses the checks of a clustered service. Each member is a local HTTP server that replays
+ * recorded pages or hangs.
+ */
+
 import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -18,24 +22,25 @@ import { shop } from '../../unit/discovery/shop.ts';
 const etcd = known('etcd');
 const vault = known('vault');
 
-const recorded = (name: string): string =>
+const recordedBody = (name: string): string =>
   JSON.parse(readFileSync(new URL(`../../fixtures/known/${name}.json`, import.meta.url), 'utf8')).body;
 
+/** Response bodies by path. */
 type Pages = Readonly<Record<string, string>>;
 const HANGS = undefined;
 const { signal } = new AbortController();
 
-/** Starts one member for each entry, and chooses the checks with the first one as the model. */
-const choose = async (software: KnownSoftware, ...members: readonly (Pages | typeof HANGS)[]) => {
-  const asked = members.map((_, index) => ({ node: `node0${index + 1}`, host: `127.0.0.${index + 1}` }));
+/** Starts one server per member, and chooses the checks, beginning with the first member. */
+const chooseAmong = async (software: KnownSoftware, ...members: readonly (Pages | typeof HANGS)[]) => {
+  const endpoints = members.map((_, index) => ({ node: `node0${index + 1}`, host: `127.0.0.${index + 1}` }));
   let port = 0;
   for (const [index, pages] of members.entries()) {
-    const answer: RequestListener = ({ url = '' }, response) => {
+    const handleRequest: RequestListener = ({ url = '' }, response) => {
       if (pages !== HANGS) response.writeHead(url in pages ? 200 : 404).end(pages[url]);
     };
-    const server = createServer(answer);
+    const server = createServer(handleRequest);
     if (pages === HANGS) server.on('clientError', () => {});
-    await new Promise<void>((resolve) => server.listen(port, asked[index]?.host, resolve));
+    await new Promise<void>((resolve) => server.listen(port, endpoints[index]?.host, resolve));
     ({ port } = server.address() as AddressInfo);
     onTestFinished(() => {
       server.closeAllConnections();
@@ -43,48 +48,62 @@ const choose = async (software: KnownSoftware, ...members: readonly (Pages | typ
     });
   }
   const proberWith = (timeoutMs: number): Prober => {
-    const made = createProber({ tls: { insecure: false }, timeoutMs, clock: systemClock, random: () => 0.5 });
-    onTestFinished(() => made.close());
-    return made;
+    const prober = createProber({
+      tls: { insecure: false },
+      timeoutMs,
+      clock: systemClock,
+      random: () => 0.5,
+    });
+    onTestFinished(() => prober.close());
+    return prober;
   };
-  // Only a question that is never answered gets the short time limit, so the speed of the machine does not matter.
-  const patient = proberWith(30_000);
-  const hasty = proberWith(50);
-  const probe: Prober['probe'] = (target, stopped) => {
-    const hangs = members[asked.findIndex(({ node }) => node === target.node)] === HANGS;
-    return (hangs && target.spec.kind !== 'tcp' ? hasty : patient).probe(target, stopped);
+  // Only requests to hanging members get the short timeout, so the speed of the machine does not matter.
+  const longTimeoutProber = proberWith(30_000);
+  const shortTimeoutProber = proberWith(50);
+  const probe: Prober['probe'] = (target, abortSignal) => {
+    const hangs = members[endpoints.findIndex(({ node }) => node === target.node)] === HANGS;
+    return (hangs && target.spec.kind !== 'tcp' ? shortTimeoutProber : longTimeoutProber).probe(
+      target,
+      abortSignal,
+    );
   };
-  const [model] = asked;
-  const found = draftOf(shop()).services.find(({ name }) => name === 'etcd');
-  if (found === undefined || model === undefined) throw new Error('there is no member');
+  const [firstMember] = endpoints;
+  const etcdDraft = draftOf(shop()).services.find(({ name }) => name === 'etcd');
+  if (etcdDraft === undefined || firstMember === undefined) throw new Error('there is no member');
   const service: DraftService = {
-    ...found,
+    ...etcdDraft,
     software: { ...software, checks: software.checks.map((check) => ({ ...check, port })) },
-    ports: new Map(asked.map(({ node }) => [node, [port]])),
+    ports: new Map(endpoints.map(({ node }) => [node, [port]])),
     localPorts: [],
   };
-  const chosen = await chooseChecksAmongMembers(service, model, asked, { ...patient, probe }, signal);
+  const chosen = await chooseChecksAmongMembers(
+    service,
+    firstMember,
+    endpoints,
+    { ...longTimeoutProber, probe },
+    signal,
+  );
   const checks = new Map([[service.name, chosen]]);
   const text = topologyText({ draft: { services: [service], gaps: [] }, checks, nodes: [], silent: [] }, 'x');
-  return { chosen, text, probe, model };
+  return { chosen, text, probe, firstMember };
 };
 
 const ETCD: Pages = {
-  '/metrics': recorded('etcd-follower'),
-  '/health': recorded('etcd-health'),
+  '/metrics': recordedBody('etcd-follower'),
+  '/health': recordedBody('etcd-health'),
   '/members':
     '[{"id":1,"name":"a"},{"id":2,"name":"b"},{"id":3,"name":""},{"id":4,"name":"d","isLearner":true}]',
 };
 
-it('asks another member if the first one hangs', async () => {
-  const { chosen } = await choose(etcd, HANGS, HANGS, ETCD);
+it('chooses the checks from another member if the first ones hang', async () => {
+  const { chosen } = await chooseAmong(etcd, HANGS, HANGS, ETCD);
   expect(chosen.map(({ check, source }) => `${check.id} ${source}`)).toEqual(
     ['metrics', 'health', 'members'].map((id) => `${id} answers on node03`),
   );
 });
 
-it('does not take open ports for health if all members hang', async () => {
-  const { chosen } = await choose(etcd, HANGS, HANGS, HANGS);
+it('keeps a provisional HTTP check instead of a TCP check if all members hang', async () => {
+  const { chosen } = await chooseAmong(etcd, HANGS, HANGS, HANGS);
   expect(chosen).toMatchObject([{ check: { id: 'metrics', kind: 'http' }, isProvisional: true }]);
 });
 
@@ -92,15 +111,15 @@ it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
   'keeps the usual check of a %s that hangs',
   async (name) => {
     const software = known(name);
-    const { chosen } = await choose(software, HANGS);
+    const { chosen } = await chooseAmong(software, HANGS);
     expect(chosen).toMatchObject([{ check: { kind: software.checks[0]?.kind }, isProvisional: true }]);
   },
 );
 
 it('counts the members that etcd lists, also one that never started, but no learner', async () => {
-  const { chosen, probe, model } = await choose(etcd, ETCD);
+  const { chosen, probe, firstMember } = await chooseAmong(etcd, ETCD);
   const sizes = chosen.map(async ({ check }) => {
-    const target = probeTargetOf('etcd', model, check);
+    const target = probeTargetOf('etcd', firstMember, check);
     return interpretResponse(target.spec, await probe(target, signal)).clusterSize;
   });
   expect(await Promise.all(sizes)).toEqual([undefined, undefined, 3]);
@@ -110,19 +129,19 @@ it.each([
   ['raft', 'quorum: {}'],
   [undefined, 'quorum: {}'],
   ['consul', 'quorum: {votes: 1}'],
-])('gives a Vault whose storage is %s "%s"', async (storage, quorum) => {
+])('for a Vault with storage type %s, writes "%s"', async (storage, quorum) => {
   const pages = {
-    '/v1/sys/health': recorded('vault-active'),
+    '/v1/sys/health': recordedBody('vault-active'),
     '/v1/sys/seal-status': JSON.stringify({ sealed: false, storage_type: storage }),
   };
-  expect((await choose(vault, pages, pages)).text).toContain(quorum);
+  expect((await chooseAmong(vault, pages, pages)).text).toContain(quorum);
 });
 
-it('keeps members together that list each other, although they have no connections now', () => {
+it('treats members that list each other as one cluster even without open connections between them', () => {
   const services = draftOf(shop()).services.map((service) => ({ ...service, hasUnconnectedMembers: true }));
   const memberships = new Map([['etcd.service', new Map([['node01', { ids: ['1', '2', '3'] }]])]]);
-  const together = withMemberships({ services, gaps: [] }, memberships).services.filter(
+  const connectedServices = withMemberships({ services, gaps: [] }, memberships).services.filter(
     ({ hasUnconnectedMembers }) => !hasUnconnectedMembers,
   );
-  expect(together.map(({ name }) => name)).toEqual(['etcd']);
+  expect(connectedServices.map(({ name }) => name)).toEqual(['etcd']);
 });

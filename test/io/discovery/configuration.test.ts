@@ -1,4 +1,7 @@
-/** Reads configuration files in a real shell, and concludes the dependencies from them. */
+/**
+ * Tests how discovery reads web server configurations in a real shell, and derives sites and dependencies from them.
+ */
+
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -9,66 +12,66 @@ import { withConfigurations } from '../../../src/discovery/server-configuration.
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { configuredNode, shownUnit } from '../../helpers/configured-node.ts';
 
-const running = (name: string): FoundUnit => ({
+const runningUnit = (name: string): FoundUnit => ({
   ...(placeholderUnit(`${name}.service`, name) as FoundUnit),
   ...{ load: 'loaded', active: 'active', unitFile: 'enabled', type: 'notify', hasRun: true },
 });
 
-const OPTIONS: Readonly<Record<string, string>> = { nginx: '-c', caddy: 'run --config' };
+const CONFIG_FLAGS: Readonly<Record<string, string>> = { nginx: '-c', caddy: 'run --config' };
 
 /** Reads the fixture with the name of the unit. */
-const read = async (name: string) => {
+const readFixture = async (name: string) => {
   const text = readFileSync(new URL(`../../fixtures/configuration/${name}`, import.meta.url), 'utf8');
-  const node = configuredNode(shownUnit(`${name} ${OPTIONS[name] ?? '-f'} ROOT/main`), {
+  const node = configuredNode(shownUnit(`${name} ${CONFIG_FLAGS[name] ?? '-f'} ROOT/main`), {
     main: name === 'nginx' ? `http { ${text} }` : text,
     'snippets/fastcgi-php.conf': 'fastcgi_param PASSWORD secret;',
   });
-  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running(name)]));
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [runningUnit(name)]));
   return { output: node.traffic.output, unit: unit as FoundUnit };
 };
 
-const PHP = { path: '/run/php/php8.2-fpm.sock' };
-const SHOP = ['shop.example', 'www.shop.example'];
-const LARKSPUR = ['www.larkspur.example'];
+const PHP_SOCKET = { path: '/run/php/php8.2-fpm.sock' };
+const SHOP_NAMES = ['shop.example', 'www.shop.example'];
+const LARKSPUR_NAMES = ['www.larkspur.example'];
 
 it.each([
   {
     name: 'nginx',
     sites: [
-      { names: LARKSPUR, port: 8080, isTls: false },
+      { names: LARKSPUR_NAMES, port: 8080, isTls: false },
       { names: [], port: 443, isTls: true },
       { names: ['shop.example'], port: 8443, isTls: true },
     ],
-    upstreams: [PHP, { host: '10.77.0.12', port: 8081 }],
+    upstreams: [PHP_SOCKET, { host: '10.77.0.12', port: 8081 }],
   },
   {
     name: 'apache2',
     sites: [
       { names: [], port: 80, isTls: false },
-      { names: SHOP, port: 443, isTls: true, address: '10.77.0.11' },
+      { names: SHOP_NAMES, port: 443, isTls: true, address: '10.77.0.11' },
     ],
-    upstreams: [{ host: '127.0.0.1', port: 3000 }, PHP],
+    upstreams: [{ host: '127.0.0.1', port: 3000 }, PHP_SOCKET],
   },
   {
     name: 'caddy',
     sites: [
-      { names: SHOP, port: 443, isTls: true },
+      { names: SHOP_NAMES, port: 443, isTls: true },
       { names: ['status.shop.example'], port: 8080, isTls: false },
     ],
-    upstreams: [PHP, { host: '127.0.0.1', port: 3000 }, { host: '127.0.0.1', port: 9000 }],
+    upstreams: [PHP_SOCKET, { host: '127.0.0.1', port: 3000 }, { host: '127.0.0.1', port: 9000 }],
   },
   {
     name: 'haproxy',
     sites: [
-      { names: LARKSPUR, port: 80, isTls: false },
-      { names: LARKSPUR, port: 443, isTls: true },
+      { names: LARKSPUR_NAMES, port: 80, isTls: false },
+      { names: LARKSPUR_NAMES, port: 443, isTls: true },
       { names: [], port: 8404, isTls: false, address: '127.0.0.1' },
     ],
     upstreams: ['10.77.0.11', '10.77.0.12'].map((host) => ({ host, port: 8080 })),
     listeners: expect.arrayContaining([expect.objectContaining({ ports: [8404] })]),
   },
 ])('reads the sites and upstreams of $name, and no secret leaves the node', async ({ name, ...expected }) => {
-  const { output, unit } = await read(name);
+  const { output, unit } = await readFixture(name);
   expect(unit.configuration).toEqual({ ...expected, problems: [] });
   expect(output).not.toContain('secret');
 });
@@ -79,7 +82,7 @@ it('follows the imports of a Caddyfile', async () => {
     'sites/a':
       'a.example,\nb.example:8443 {\n import common\n reverse_proxy {\n  to 10.0.0.2:81 # secret\n }\n}\n',
   });
-  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running('caddy')]));
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [runningUnit('caddy')]));
   expect(unit?.configuration).toEqual({
     sites: [
       { names: ['a.example'], port: 443, isTls: true },
@@ -93,7 +96,7 @@ it('follows the imports of a Caddyfile', async () => {
 it('names a file that the account may not read', async () => {
   const node = configuredNode(shownUnit('haproxy -f ROOT/a.cfg'));
   node.write('a.cfg', '', 0);
-  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [running('haproxy')]));
+  const [unit] = await node.withEachAwk((shell) => withConfigurations(shell, [runningUnit('haproxy')]));
   const nodes = [nodeOf(1, [[unit as FoundUnit, 80]])];
   const { services } = toDiscoveredTopology({
     draft: draftOf(nodes),
@@ -101,14 +104,14 @@ it('names a file that the account may not read', async () => {
     nodes,
     silent: [],
   }).topology;
-  expect(services[0]?.unanswered).toContain(
+  expect(services[0]?.blindSpots).toContain(
     'its sites may be unknown. Remedy: let this account read ROOT/a.cfg',
   );
 });
 
-it('sends nothing to a node without a web server', async () => {
+it('runs no command on a node without a web server', async () => {
   const node = configuredNode('');
-  await withConfigurations(node.shellWith(), [running('postgresql')]);
+  await withConfigurations(node.shellWith(), [runningUnit('postgresql')]);
   expect(node.traffic.lines).toEqual([]);
 });
 
@@ -122,24 +125,30 @@ const nodeOf = (
   const listeners = units.flatMap(([{ unit }, port]) =>
     port === undefined ? [] : { unit, port, host: '0.0.0.0', protocol: 'tcp' as const },
   );
-  const ends = closed.flatMap((port) =>
-    [1, 2, 3].map((one) => ({
-      local: { host: address, port: 50_000 + one },
+  const closedConnections = closed.flatMap((port) =>
+    [1, 2, 3].map((offset) => ({
+      local: { host: address, port: 50_000 + offset },
       peer: { host: '10.77.0.12', port },
     })),
   );
-  const sockets = { addresses: [address], open: new Set<number>(), listeners, connections: [], closed: ends };
+  const sockets = {
+    addresses: [address],
+    open: new Set<number>(),
+    listeners,
+    connections: [],
+    closed: closedConnections,
+  };
   return { node: `node0${index}`, address, units: units.map(([unit]) => unit), sockets };
 };
 
-it('puts callers above what they call, although no connection is open', async () => {
+it('derives dependencies and levels from configured upstreams and closed connections', async () => {
   const web: [FoundUnit, number?][] = [
-    [(await read('haproxy')).unit, 443],
-    [(await read('nginx')).unit, 8080],
-    [running('php8.2-fpm')],
-    [running('memcached'), 11_211],
+    [(await readFixture('haproxy')).unit, 443],
+    [(await readFixture('nginx')).unit, 8080],
+    [runningUnit('php8.2-fpm')],
+    [runningUnit('memcached'), 11_211],
   ];
-  const nodes = [nodeOf(1, web, [6432]), nodeOf(2, [[running('pgbouncer'), 6432]])];
+  const nodes = [nodeOf(1, web, [6432]), nodeOf(2, [[runningUnit('pgbouncer'), 6432]])];
   const { services } = toDiscoveredTopology({
     draft: draftOf(nodes),
     checks: new Map(),

@@ -1,4 +1,8 @@
-/** Finds several clusters of one program, whose members all run as the same unit, with answers that real ones gave. */
+/**
+ * Tests how discovery separates several clusters (groups) of one program that all use the same unit name. Local
+ * servers replay recorded responses.
+ */
+
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
@@ -19,11 +23,11 @@ import { createServers } from '../../helpers/servers.ts';
 const servers = createServers();
 afterEach(() => servers.closeAll());
 
-const recorded = (name: string): { readonly body: string; readonly base64: string } =>
+const readFixture = (name: string): { readonly body: string; readonly base64: string } =>
   JSON.parse(readFileSync(new URL(`../../fixtures/known/${name}.json`, import.meta.url), 'utf8'));
 
 /** Answers each request over HTTP with this text. */
-const page =
+const httpResponder =
   (text: string) =>
   (socket: Socket): unknown =>
     socket.on('data', () =>
@@ -31,12 +35,12 @@ const page =
     );
 
 /** A node on which this unit listens on `port`. */
-const linkOf = (unit: string, port: number): SshConnection => {
-  const answer = (question: string): string => {
-    if (question.includes('--user')) return '';
-    if (question.includes('plasmatop:units'))
+const connectionWithUnit = (unit: string, port: number): SshConnection => {
+  const outputFor = (command: string): string => {
+    if (command.includes('--user')) return '';
+    if (command.includes('plasmatop:units'))
       return `plasmatop:units\nId=${unit}\nLoadState=loaded\nActiveState=active\nType=notify\nplasmatop:end`;
-    if (!question.includes('plasmatop:open')) return 'plasmatop:connections\nplasmatop:end';
+    if (!command.includes('plasmatop:open')) return 'plasmatop:connections\nplasmatop:end';
     return [
       ...['plasmatop:addresses', 'plasmatop:open', 'plasmatop:listeners'],
       `tcp LISTEN 0 9 0.0.0.0:${port} 0.0.0.0:* cgroup:/system.slice/${unit}`,
@@ -46,18 +50,18 @@ const linkOf = (unit: string, port: number): SshConnection => {
   return {
     state: () => ({ state: 'up' }),
     isIndirect: async () => false,
-    runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(question) }),
+    runLine: async (command: string) => ({ ok: true, truncated: false, stdout: outputFor(command) }),
   } as unknown as SshConnection;
 };
 
-/** Searches on nodes at 127.0.0.1, 127.0.0.2 and so on. */
-const follow = (
+/** Starts discovery on nodes at 127.0.0.1, 127.0.0.2 and so on. */
+const startDiscovery = (
   unit: string,
   port: number,
   nodes: readonly string[],
   rounds: number,
 ): AsyncGenerator<DiscoveryResult> => {
-  const connection = linkOf(unit, port);
+  const connection = connectionWithUnit(unit, port);
   const prober = createProber({
     ...{
       tls: { insecure: false },
@@ -67,31 +71,35 @@ const follow = (
       connection: () => connection,
     },
   });
-  const end = new AbortController();
+  const controller = new AbortController();
   onTestFinished(async () => {
-    end.abort();
+    controller.abort();
     await prober.close();
   });
   return discover({
     nodes: () => nodes.map((name, index) => ({ name, address: `127.0.0.${index + 1}` })),
-    ...{ connection: () => connection, prober, signal: end.signal, rounds },
+    ...{ connection: () => connection, prober, signal: controller.signal, rounds },
   });
 };
 
-/** What is found in the end. */
-const search = async (unit: string, port: number, nodes: readonly string[]): Promise<DiscoveryResult> => {
+/** Runs one round of discovery and returns its final result. */
+const discoverOnce = async (
+  unit: string,
+  port: number,
+  nodes: readonly string[],
+): Promise<DiscoveryResult> => {
   let last: DiscoveryResult | undefined;
-  for await (const found of follow(unit, port, nodes, 1)) last = found;
+  for await (const found of startDiscovery(unit, port, nodes, 1)) last = found;
   if (last === undefined) throw new Error('nothing was found');
   return last;
 };
 
-const placesOf = (found: DiscoveryResult): Readonly<Record<string, string>> => {
+const servicesByNode = (found: DiscoveryResult): Readonly<Record<string, string>> => {
   const { nodes } = toDiscoveredTopology(found);
   return Object.fromEntries(nodes.map(({ name, services }) => [name, services?.join(' ') ?? '']));
 };
 
-/** The configuration that is written for it. */
+/** Returns the configuration that would be written for a discovery result. */
 const configOf = (found: DiscoveryResult): Parameters<typeof differences>[0] => {
   const { topology, nodes } = toDiscoveredTopology(found);
   const inventory = nodes.map(({ name, services = [] }) => ({
@@ -100,21 +108,23 @@ const configOf = (found: DiscoveryResult): Parameters<typeof differences>[0] => 
   return { topology, inventory: { cluster: 'x', nodes: inventory } };
 };
 
-/** Patroni clusters on nodes at 127.0.0.1 and so on, by their scopes. */
+/**
+ * Starts one Patroni API per entry of `scopes` (cluster names) on consecutive loopback addresses. Returns the port.
+ */
 const servePatroni = async (scopes: readonly string[], port = 0, firstHost = 1): Promise<number> => {
-  const { body } = recorded('patroni-4-primary');
-  let own = port;
+  const { body } = readFixture('patroni-4-primary');
+  let sharedPort = port;
   for (const [index, scope] of scopes.entries()) {
     const text = body.replace('"scope": "shop"', `"scope": "${scope}"`);
-    own = (await servers.tcp(page(text), `127.0.0.${index + firstHost}`, own)).port;
+    sharedPort = (await servers.tcp(httpResponder(text), `127.0.0.${index + firstHost}`, sharedPort)).port;
   }
-  return own;
+  return sharedPort;
 };
 
-it('takes Patroni clusters for a service each, with the name of its scope', async () => {
+it('creates one service per Patroni cluster, named after its scope', async () => {
   const port = await servePatroni(['orders', 'orders', 'users', 'users']);
-  const found = await search('patroni.service', port, ['a', 'b', 'c', 'd']);
-  expect(placesOf(found)).toEqual({
+  const found = await discoverOnce('patroni.service', port, ['a', 'b', 'c', 'd']);
+  expect(servicesByNode(found)).toEqual({
     ...{ a: 'patroni-orders', b: 'patroni-orders', c: 'patroni-users', d: 'patroni-users' },
   });
   const { services } = toDiscoveredTopology(found).topology;
@@ -123,55 +133,55 @@ it('takes Patroni clusters for a service each, with the name of its scope', asyn
     ['Patroni users', 'patroni.service', { votes: 1 }],
   ]);
   expect(differences(configOf(found), found)).toEqual([]);
-  // No member has told its scope.
+  // There is no difference either before any member has reported its scope.
   expect(differences(configOf(found), { ...found, draft: draftOf(found.nodes) })).toEqual([]);
 });
 
-it('asks a single member that comes later for its group', async () => {
+it('assigns a node that is added later to its Patroni cluster', async () => {
   const port = await servePatroni(['orders', 'orders', 'users', 'users', 'users']);
   const nodes = ['a', 'b', 'c', 'd'];
-  let places = {};
-  for await (const found of follow('patroni.service', port, nodes, 4)) {
-    places = placesOf(found);
+  let placement = {};
+  for await (const found of startDiscovery('patroni.service', port, nodes, 4)) {
+    placement = servicesByNode(found);
     if (nodes.length === 4 && found.checks.has('patroni-users')) nodes.push('e');
   }
-  expect(places).toMatchObject({ d: 'patroni-users', e: 'patroni-users' });
+  expect(placement).toMatchObject({ d: 'patroni-users', e: 'patroni-users' });
 });
 
-it('tells two groups apart also if one of them was silent at first', async () => {
+it('separates two clusters even if one did not respond at first', async () => {
   const port = await servePatroni(['orders', 'orders']);
-  let places = {};
+  let placement = {};
   let isSilent = true;
-  for await (const found of follow('patroni.service', port, ['a', 'b', 'c', 'd'], 6)) {
-    places = placesOf(found);
+  for await (const found of startDiscovery('patroni.service', port, ['a', 'b', 'c', 'd'], 6)) {
+    placement = servicesByNode(found);
     if (isSilent && found.checks.has('patroni')) {
       isSilent = false;
       await servePatroni(['users', 'users'], port, 3);
     }
   }
-  expect(places).toMatchObject({ a: 'patroni-orders', c: 'patroni-users', d: 'patroni-users' });
+  expect(placement).toMatchObject({ a: 'patroni-orders', c: 'patroni-users', d: 'patroni-users' });
 });
 
-it('takes the replica sets of a MongoDB for a service each, and those of one set for one', async () => {
-  const answer = Buffer.from(recorded('mongodb-primary').base64, 'base64').toString('latin1');
-  const found = async (...sets: readonly string[]): Promise<DiscoveryResult> => {
+it('creates one service per MongoDB replica set, unless every set has only one member', async () => {
+  const response = Buffer.from(readFixture('mongodb-primary').base64, 'base64').toString('latin1');
+  const discoverSets = async (...sets: readonly string[]): Promise<DiscoveryResult> => {
     let port = 0;
     for (const [index, set] of sets.entries()) {
-      const text = Buffer.from(answer.replace('shop\0', `${set}\0`), 'latin1');
+      const text = Buffer.from(response.replace('shop\0', `${set}\0`), 'latin1');
       const server = await servers.tcp((socket) => socket.resume().write(text), `127.0.0.${index + 1}`, port);
       port = server.port;
     }
-    return await search('mongod.service', port, ['a', 'b', 'c'].slice(0, sets.length));
+    return await discoverOnce('mongod.service', port, ['a', 'b', 'c'].slice(0, sets.length));
   };
-  const places = { a: 'mongod-shop', b: 'mongod-cart', c: 'mongod-shop' };
-  expect(placesOf(await found('shop', 'cart', 'shop'))).toEqual(places);
-  expect(placesOf(await found('shop', 'shop'))).toEqual({ a: 'mongod', b: 'mongod' });
-  const alone = await found('shop', 'cart');
-  expect(placesOf(alone)).toEqual({ a: 'mongod', b: 'mongod' });
-  expect(toDiscoveredTopology(alone).topology.services[0]).not.toHaveProperty('quorum');
+  const placement = { a: 'mongod-shop', b: 'mongod-cart', c: 'mongod-shop' };
+  expect(servicesByNode(await discoverSets('shop', 'cart', 'shop'))).toEqual(placement);
+  expect(servicesByNode(await discoverSets('shop', 'shop'))).toEqual({ a: 'mongod', b: 'mongod' });
+  const singleMemberSets = await discoverSets('shop', 'cart');
+  expect(servicesByNode(singleMemberSets)).toEqual({ a: 'mongod', b: 'mongod' });
+  expect(toDiscoveredTopology(singleMemberSets).topology.services[0]).not.toHaveProperty('quorum');
 });
 
-/** Of etcd 3.4.16 and ZooKeeper 3.8.0. */
+/** Member lists recorded from etcd 3.4.16 and ZooKeeper 3.8.0. */
 const MEMBERS = {
   etcd: '[{"id":235830627660697210,"peerURLs":["http://127.0.11.1:2380"],"name":"m1","clientURLs":["http://127.0.11.1:2379"]},{"id":7423980758227478800,"peerURLs":["http://127.0.11.2:2380"],"name":"m2","clientURLs":["http://127.0.11.2:2379"]}]',
   zookeeper: `{
@@ -195,7 +205,7 @@ const MEMBERS = {
 } as const;
 
 const membersOf = async (name: keyof typeof MEMBERS, text: string): Promise<readonly string[]> => {
-  const { port } = await servers.tcp(page(text));
+  const { port } = await servers.tcp(httpResponder(text));
   const known = knownSoftware(`${name}.service`);
   if (known?.group === undefined || 'check' in known.group) throw new Error(`${name} lists no members`);
   const prober = createProber({
@@ -204,9 +214,9 @@ const membersOf = async (name: keyof typeof MEMBERS, text: string): Promise<read
   const service = { name, software: { ...known, group: { ...known.group, port } } };
   const member = { node: 'a', host: '127.0.0.1' };
   const { signal } = new AbortController();
-  const answer = await queryMemberGroup(service, [], member, (same) => same, prober, signal);
+  const response = await queryMemberGroup(service, [], member, (same) => same, prober, signal);
   await prober.close();
-  return answer?.ids ?? [];
+  return response?.ids ?? [];
 };
 
 it.each(['etcd', 'zookeeper'] as const)('reads the members that %s lists', async (name) => {
@@ -216,14 +226,15 @@ it.each(['etcd', 'zookeeper'] as const)('reads the members that %s lists', async
 });
 
 it.each(['0.0.0.0', '127.0.0.1', 'localhost', '[::]', '0:0:0:0:0:0:0:0'])(
-  'does not take %s, as which a ZooKeeper may list itself, for a member that groups have in common',
-  async (own) => {
-    const ids = await membersOf('zookeeper', MEMBERS.zookeeper.replaceAll('127.0.21.1', own));
+  'ignores the local address %s in a ZooKeeper member list',
+  async (localAddress) => {
+    const ids = await membersOf('zookeeper', MEMBERS.zookeeper.replaceAll('127.0.21.1', localAddress));
     expect(ids).toEqual([expect.stringContaining('127.0.21.2:2888')]);
   },
 );
 
-const said = (members: Readonly<Record<string, readonly string[]>>) =>
+/** Builds etcd group reports from the member ids that each node lists. */
+const groupReports = (members: Readonly<Record<string, readonly string[]>>) =>
   new Map([
     [
       'etcd.service',
@@ -231,12 +242,13 @@ const said = (members: Readonly<Record<string, readonly string[]>>) =>
     ],
   ]);
 
+/** Returns the nodes of each group. The result is empty if all nodes form one group. */
 const groupsOf = (members: Readonly<Record<string, readonly string[]>>) =>
   Object.fromEntries(
-    (groupsIn(said(members)).get('etcd.service') ?? []).map(({ label, nodes }) => [label, nodes]),
+    (groupsIn(groupReports(members)).get('etcd.service') ?? []).map(({ label, nodes }) => [label, nodes]),
   );
 
-it('joins the members that know each other, and names a group by its nodes', () => {
+it('groups nodes that list the same members, and derives the group label from the node names', () => {
   expect(groupsOf({ db1a: ['1', '2'], db2a: ['3', '4'], db1b: ['1', '2'], db2b: ['3', '4'] })).toEqual({
     db1: ['db1a', 'db1b'],
     db2: ['db2a', 'db2b'],
@@ -247,7 +259,7 @@ it('joins the members that know each other, and names a group by its nodes', () 
   });
 });
 
-it('cuts the long name of a group between two characters', () => {
+it('truncates a long group name without splitting a character', () => {
   const name = `${'x'.repeat(38)}🦀🦀`;
   const members = new Map([
     ...['a', 'b'].map((node): [string, GroupReport] => [node, { name, ids: [name] }]),
@@ -257,18 +269,18 @@ it('cuts the long name of a group between two characters', () => {
   expect(first?.label).toBe(`${'x'.repeat(38)}…`);
 });
 
-it('keeps a group whole whose network is cut, also if one side has replaced a member since', () => {
+it('does not split a group during a network partition, even if one side has replaced a member', () => {
   // c is cut off, and still counts a as a member, which the others have replaced by d.
   expect(groupsOf({ c: ['a', 'b', 'c'], b: ['b', 'c', 'd'], d: ['b', 'c', 'd'] })).toEqual({});
   // The only common member was seen last.
   expect(groupsOf({ c: ['a', 'c'], d: ['b', 'd'], b: ['a', 'b'] })).toEqual({});
 });
 
-it('lets the only group keep its name, and with it its past, when another one appears', () => {
-  const groups = groupsIn(said({ a: ['1'], b: ['2'], c: ['2'] }));
+it('keeps the unit name of the existing group when a second group appears', () => {
+  const groups = groupsIn(groupReports({ a: ['1'], b: ['2'], c: ['2'] }));
   const known = new Set(['etcd.service']);
-  const later = groupUnits(groups, (unit) => known.has(unit));
-  expect([later.nameOn('a', 'etcd.service'), later.nameOn('b', 'etcd.service')]).toEqual([
+  const unitNames = groupUnits(groups, (unit) => known.has(unit));
+  expect([unitNames.nameOn('a', 'etcd.service'), unitNames.nameOn('b', 'etcd.service')]).toEqual([
     'etcd.service',
     'etcd@=b.service',
   ]);
@@ -276,9 +288,14 @@ it('lets the only group keep its name, and with it its past, when another one ap
   expect(groupUnits(groups, (unit) => known.has(unit)).nameOn('a', 'etcd.service')).toBe('etcd.service');
 });
 
-it('says which members did not tell their group', async () => {
+it('notes in the topology which members did not report their group', async () => {
   const port = await servePatroni(['shop', 'shop', 'cart']);
-  const found = await search('patroni.service', port, ['a', 'b', 'c', 'd']);
-  expect(placesOf(found)).toEqual({ a: 'patroni-shop', b: 'patroni-shop', c: 'patroni-cart', d: 'patroni' });
+  const found = await discoverOnce('patroni.service', port, ['a', 'b', 'c', 'd']);
+  expect(servicesByNode(found)).toEqual({
+    a: 'patroni-shop',
+    b: 'patroni-shop',
+    c: 'patroni-cart',
+    d: 'patroni',
+  });
   expect(topologyText(found, 'x')).toContain('These members did not say to which group they belong');
 });

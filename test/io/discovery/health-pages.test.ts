@@ -1,4 +1,8 @@
-/** Finds and reads the health pages of programs that nobody has described. They answer as the real ones do. */
+/**
+ * Tests how discovery finds and interprets the health page of an unknown program. A local HTTP server imitates
+ * common frameworks.
+ */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -18,16 +22,17 @@ import { shop } from '../../unit/discovery/shop.ts';
 /** With a status of 3xx, the text is the location. */
 type Page = readonly [status: number, body: string | object];
 
-const at = { node: 'node01', host: '127.0.0.1' };
+const endpoint = { node: 'node01', host: '127.0.0.1' };
 const { signal } = new AbortController();
 
-const program = async (pageAt: (path: string) => Page, software?: KnownSoftware) => {
+/** Starts a server with these pages, and returns a function that chooses its check. */
+const startProgram = async (pageAt: (path: string) => Page, software?: KnownSoftware) => {
   const server = createServer(({ url = '' }, response) => {
     const [status, body] = pageAt(url);
     const text = typeof body === 'string' ? body : JSON.stringify(body);
     if (status >= 300 && status < 400) response.writeHead(status, { location: text }).end();
     else response.writeHead(status, { 'content-encoding': 'gzip' }).end(gzipSync(text));
-  }).listen(0, at.host);
+  }).listen(0, endpoint.host);
   await once(server, 'listening');
   const prober = createProber({
     tls: { insecure: false },
@@ -40,24 +45,24 @@ const program = async (pageAt: (path: string) => Page, software?: KnownSoftware)
     server.closeAllConnections();
     server.close();
   });
-  const [some] = draftOf(shop()).services;
-  if (some === undefined) throw new Error('the shop has no services');
-  const ports = new Map([[at.node, [(server.address() as AddressInfo).port]]]);
-  const service = { ...some, software, ports, localPorts: [], peerPorts: [] };
-  /** Chooses the check. `says` gives its reason at the time of the call. */
+  const [templateService] = draftOf(shop()).services;
+  if (templateService === undefined) throw new Error('the shop has no services');
+  const ports = new Map([[endpoint.node, [(server.address() as AddressInfo).port]]]);
+  const service = { ...templateService, software, ports, localPorts: [], peerPorts: [] };
+  /** Chooses the check. `currentReason` runs it and returns the failure reason, or '' if healthy. */
   return async () => {
-    const [chosen] = await chooseChecks(service, at, prober, signal);
+    const [chosen] = await chooseChecks(service, endpoint, prober, signal);
     if (chosen === undefined) throw new Error('no check was chosen');
-    const target = probeTargetOf('svc', at, chosen.check);
-    const says = async () =>
+    const target = probeTargetOf('svc', endpoint, chosen.check);
+    const currentReason = async () =>
       reasonText(interpretResponse(target.spec, await prober.probe(target, signal)).reason);
-    return { kind: chosen.check.kind, says };
+    return { kind: chosen.check.kind, currentReason };
   };
 };
 
-const rails = (colour: string) =>
+const railsPage = (colour: string) =>
   `<!DOCTYPE html><html><body style="background-color: ${colour}"></body></html>`;
-const only =
+const onlyPages =
   (pages: Readonly<Record<string, Page>>) =>
   (path: string): Page =>
     pages[path] ?? [404, ''];
@@ -110,46 +115,55 @@ it.each<[string, Page, Page, string]>([
     [503, { status: 'down', db }],
     '503 db is DOWN: Connection to db1:5432 refused',
   ],
-  ['/up', [200, rails('green')], [500, rails('red')], '500 Internal Server Error'],
+  ['/up', [200, railsPage('green')], [500, railsPage('red')], '500 Internal Server Error'],
   ['/health/', [200, 'working'], [500, 'working'], '500 Internal Server Error'],
-])('reads %s with %j, and with %j also if that is its first answer', async (page, well, sick, words) => {
-  let now = well;
-  const choose = await program((path) => {
-    if (path === page) return now;
-    if (`${path}/` === page) return [301, page];
-    return path === '/login' ? [200, 'Who are you?'] : [302, '/login'];
-  });
-  const before = await choose();
-  now = sick;
-  const during = await choose();
-  expect([await before.says(), await during.says()]).toEqual([words, words]);
-  now = well;
-  expect([await before.says(), await during.says()]).toEqual(['', '']);
-});
+])(
+  'finds %s and interprets %j as healthy and %j as unhealthy, whichever discovery sees first',
+  async (healthPath, healthyPage, unhealthyPage, expectedReason) => {
+    let currentPage = healthyPage;
+    const choose = await startProgram((path) => {
+      if (path === healthPath) return currentPage;
+      if (`${path}/` === healthPath) return [301, healthPath];
+      return path === '/login' ? [200, 'Who are you?'] : [302, '/login'];
+    });
+    const chosenWhileHealthy = await choose();
+    currentPage = unhealthyPage;
+    const chosenWhileUnhealthy = await choose();
+    expect([await chosenWhileHealthy.currentReason(), await chosenWhileUnhealthy.currentReason()]).toEqual([
+      expectedReason,
+      expectedReason,
+    ]);
+    currentPage = healthyPage;
+    expect([await chosenWhileHealthy.currentReason(), await chosenWhileUnhealthy.currentReason()]).toEqual([
+      '',
+      '',
+    ]);
+  },
+);
 
 it.each<[string, (path: string) => Page, KnownSoftware?]>([
   ['has the same page at each path', () => [200, { status: 'error' }]],
   ['redirects in a circle', (path) => [302, path]],
-  ['has a page for people at /status', only({ '/status': [200, '<h1>Your order is ok</h1>'] })],
+  ['serves an ordinary HTML page at /status', onlyPages({ '/status': [200, '<h1>Your order is ok</h1>'] })],
   [
-    'tells of others at /status',
-    only({ '/status': [200, { printers: [{ status: 'ok' }, { status: 'down' }] }] }),
+    'reports the state of other devices at /status',
+    onlyPages({ '/status': [200, { printers: [{ status: 'ok' }, { status: 'down' }] }] }),
   ],
-  ['wants a parameter at /ping', only({ '/ping': [500, 'KeyError: host'] })],
-  ['asks for fewer requests', only({ '/api/health': [429, ''], '/ping': [200, 'pong'] })],
+  ['requires a parameter at /ping', onlyPages({ '/ping': [500, 'KeyError: host'] })],
+  ['responds with 429 Too Many Requests', onlyPages({ '/api/health': [429, ''], '/ping': [200, 'pong'] })],
   ['is a Caddy without a site at its address', () => [200, ''], known('caddy')],
-])('has only the port of a program that %s', async (_, pageAt, software = undefined) => {
-  const choose = await program(pageAt, software);
+])('chooses only a TCP check for a program that %s', async (_, pageAt, software = undefined) => {
+  const choose = await startProgram(pageAt, software);
   expect((await choose()).kind).toBe('tcp');
 });
 
-it('prefers the page that says "ready" to those that only say "alive", and asks no further', async () => {
-  const asked: string[] = [];
-  const pages = only({ '/-/healthy': [200, 'OK'], '/-/ready': [503, ''], '/ping': [200, 'pong'] });
-  const choose = await program((path) => {
-    asked.push(path);
+it('prefers a readiness page to liveness pages, and then stops searching', async () => {
+  const requestedPaths: string[] = [];
+  const pages = onlyPages({ '/-/healthy': [200, 'OK'], '/-/ready': [503, ''], '/ping': [200, 'pong'] });
+  const choose = await startProgram((path) => {
+    requestedPaths.push(path);
     return pages(path);
   });
-  expect(await (await choose()).says()).toBe('503 Service Unavailable');
-  expect(asked).not.toContain('/up');
+  expect(await (await choose()).currentReason()).toBe('503 Service Unavailable');
+  expect(requestedPaths).not.toContain('/up');
 });

@@ -17,14 +17,15 @@ import { topologyOf } from '../../unit/diagnose/shop.ts';
 import { unit } from '../../unit/diagnose/world.ts';
 import { serve } from './serve.ts';
 
-const LOCK = `const server = require('net').createServer().listen(0, '127.0.0.1', () => {
+/** A program that listens, prints its port, and then blocks without ever accepting a connection. */
+const NEVER_ACCEPT_SCRIPT = `const server = require('net').createServer().listen(0, '127.0.0.1', () => {
   require('fs').writeSync(1, String(server.address().port));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 });`;
 const CGROUP = 'cgroup:/system.slice/importer.service';
 
-const lockedPort = async (): Promise<number> => {
-  const child = spawn(process.execPath, ['-e', LOCK], { stdio: ['ignore', 'pipe', 'ignore'] });
+const startBlockedListener = async (): Promise<number> => {
+  const child = spawn(process.execPath, ['-e', NEVER_ACCEPT_SCRIPT], { stdio: ['ignore', 'pipe', 'ignore'] });
   const ended = once(child, 'exit');
   onTestFinished(async () => void (child.kill('SIGKILL') && (await ended)));
   return Number(String(await once(child.stdout, 'data')));
@@ -35,7 +36,7 @@ const queueLength = (port: number): number => Number(shell(`ss -Hltn sport :${po
 
 /** A node on which the port belongs to importer.service. `ss` is real, apart from the unit that it names. */
 const nodeWith = (port: number): SshConnection => {
-  const answer = (line: string): string => {
+  const outputFor = (line: string): string => {
     if (line.startsWith('ss '))
       return shell(`${line} | grep ':${port} ' | sed 's|$| ${CGROUP}|; s|cgroup:[^ ]* ||'`);
     if (line.includes('--user')) return '';
@@ -44,7 +45,7 @@ const nodeWith = (port: number): SshConnection => {
     const listener = `tcp LISTEN 0 9 0.0.0.0:${port} 0.0.0.0:* ${CGROUP}`;
     return `plasmatop:addresses\nplasmatop:open\nplasmatop:listeners\n${listener}\nplasmatop:connections\nplasmatop:closed\nplasmatop:end`;
   };
-  const runLine = async (line: string) => ({ ok: true, exitCode: 0, stderr: '', stdout: answer(line) });
+  const runLine = async (line: string) => ({ ok: true, exitCode: 0, stderr: '', stdout: outputFor(line) });
   const run = (command: readonly string[]) => runLine(command.join(' '));
   return { state: () => ({ state: 'up' }), runLine, run } as unknown as SshConnection;
 };
@@ -65,6 +66,7 @@ const discoveredChecks = async (port: number) => {
   return last?.checks.get('importer');
 };
 
+/** Returns the accept queues that the collector reports as stuck. `checks` is YAML for the service. */
 const reportedQueues = (port: number, checks = '') => {
   const topology = topologyOf(
     `{ name: c, services: [{ name: importer, unit: importer.service, ${checks} }] }`,
@@ -75,7 +77,7 @@ const reportedQueues = (port: number, checks = '') => {
   return collectorOn(queuesCollector, nodeWith(port), { topology, snapshot, clock })();
 };
 
-const client = async (port: number) => {
+const connectClient = async (port: number) => {
   const socket = connect(port, '127.0.0.1').on('error', () => {});
   onTestFinished(() => void socket.destroy());
   await once(socket, 'connect');
@@ -84,46 +86,46 @@ const client = async (port: number) => {
 
 describe.skipIf(toolOrSkip('ss') !== undefined)('a port that accepts no connections', () => {
   it('gets one connection over several discoveries, no check, and no report of its queue', async () => {
-    const port = await lockedPort();
+    const port = await startBlockedListener();
     for (let runs = 0; runs < 3; runs += 1)
       expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
     expect([queueLength(port), await reportedQueues(port)]).toEqual([1, []]);
   });
 
-  it('differs from a port that accepts them, which gets its check', async () => {
+  it('is distinguished from a working port, which gets an HTTP check', async () => {
     const port = await serve((path) => (path === '/health' ? 200 : 404));
     expect(await discoveredChecks(port)).toMatchObject([{ check: { kind: 'http', path: '/health' } }]);
   });
 
   it('is reported while a client waits, and after a client with a request has given up', async () => {
-    const port = await lockedPort();
+    const port = await startBlockedListener();
     await discoveredChecks(port);
-    const waiting = await client(port);
+    const waiting = await connectClient(port);
     expect(await reportedQueues(port)).toMatchObject([{ length: 2 }]);
     await once(waiting.end('GET / HTTP/1.0\r\n\r\n'), 'finish');
     expect(await reportedQueues(port)).toMatchObject([{ length: 2 }]);
   });
 
-  it('gets no further connection when clients begin to wait', async () => {
-    const port = await lockedPort();
+  it('is not probed again by discovery once clients are queued', async () => {
+    const port = await startBlockedListener();
     await discoveredChecks(port);
-    await client(port);
-    await once((await client(port)).end('GET / HTTP/1.0\r\n\r\n'), 'finish');
+    await connectClient(port);
+    await once((await connectClient(port)).end('GET / HTTP/1.0\r\n\r\n'), 'finish');
     expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
     expect(await reportedQueues(port)).toMatchObject([{ length: 3 }]);
   });
 
   it('is reported and checked after many clients have waited for its greeting in vain', async () => {
-    const port = await lockedPort();
-    for (let clients = 0; clients < 4; clients += 1) await once((await client(port)).end(), 'finish');
+    const port = await startBlockedListener();
+    for (let clients = 0; clients < 4; clients += 1) await once((await connectClient(port)).end(), 'finish');
     expect(await reportedQueues(port)).toMatchObject([{ length: 4 }]);
-    for (let clients = 0; clients < 2; clients += 1) await once((await client(port)).end(), 'finish');
+    for (let clients = 0; clients < 2; clients += 1) await once((await connectClient(port)).end(), 'finish');
     expect((await discoveredChecks(port))?.map(({ isOff }) => isOff)).toEqual([undefined]);
   });
 
-  it('is reported without clients if it has a check', async () => {
-    const port = await lockedPort();
-    (await client(port)).end();
+  it('has its accept queue reported if it has a check, even when only probes are queued', async () => {
+    const port = await startBlockedListener();
+    (await connectClient(port)).end();
     await expect.poll(() => queueContentOf(linesOf(shell(ABANDONED_COMMAND.join(' '))), port)).toBe('probes');
     const checks = `checks: [{ id: port, kind: tcp, port: ${port} }]`;
     expect(await reportedQueues(port, checks)).toMatchObject([{ length: 1 }]);

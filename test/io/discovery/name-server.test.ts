@@ -1,4 +1,5 @@
-/** Chooses the check of a name server by its answer. */
+/** Tests which checks discovery chooses for a DNS server, depending on its response to a query for localhost. */
+
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { type Answer, decode, encode } from 'dns-packet';
@@ -9,6 +10,7 @@ import { chooseFor } from '../../unit/discovery/choose-for.ts';
 const servers = createServers();
 afterEach(() => servers.closeAll());
 
+/** Starts a DNS server that returns these records and flags. Returns the kind of each chosen check, or 'disabled'. */
 const checksWith = async (answers: readonly Answer[], unit = 'unbound.service', flags = 0) => {
   const { port } = await servers.tcp((socket) => socket.resume());
   const socket = createSocket('udp4', (message, { port: from, address }) => {
@@ -19,16 +21,19 @@ const checksWith = async (answers: readonly Answer[], unit = 'unbound.service', 
   await once(socket, 'listening');
   const chosen = await chooseFor(unit, port);
   socket.close();
-  return chosen.map(({ check, isOff }) => (isOff ? 'a note' : check.kind));
+  return chosen.map(({ check, isOff }) => (isOff ? 'disabled' : check.kind));
 };
 
-it('asks a name server for localhost, and only connects to one that does not know it', async () => {
-  expect(await checksWith([{ type: 'A', name: 'localhost', data: '127.0.0.1' }])).toEqual(['dns', 'a note']);
-  expect(await checksWith([])).toEqual(['tcp', 'a note', 'a note']);
+it('chooses a DNS check if the server resolves localhost, and a TCP check otherwise', async () => {
+  expect(await checksWith([{ type: 'A', name: 'localhost', data: '127.0.0.1' }])).toEqual([
+    'dns',
+    'disabled',
+  ]);
+  expect(await checksWith([])).toEqual(['tcp', 'disabled', 'disabled']);
 });
 
-it('takes the refusal of a server that knows only its own domains as a sign of life', async () => {
+it('chooses a DNS check for an authoritative server that responds with REFUSED', async () => {
   const REFUSED = 5;
-  expect(await checksWith([], 'knot.service', REFUSED)).toEqual(['dns', 'a note']);
-  expect(await checksWith([], 'knot.service')).toEqual(['tcp', 'a note', 'a note']);
+  expect(await checksWith([], 'knot.service', REFUSED)).toEqual(['dns', 'disabled']);
+  expect(await checksWith([], 'knot.service')).toEqual(['tcp', 'disabled', 'disabled']);
 });

@@ -1,4 +1,8 @@
-/** Chooses the check of PostgreSQL by its real answers. */
+/**
+ * Tests whether discovery chooses a login check or a TCP check for PostgreSQL. A local server replays recorded
+ * responses.
+ */
+
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import { createServers } from '../../helpers/servers.ts';
@@ -8,15 +12,17 @@ const servers = createServers();
 afterEach(() => servers.closeAll());
 
 it.each([
-  ['wants a password', 'postgresql', 'postgresql'],
-  ['has no connections left: the check must not be lost in an incident', 'postgresql-full', 'postgresql'],
-  ['accepts nobody yet', 'postgresql-no-reads', 'postgresql'],
+  ['requests a password', 'postgresql', 'postgresql'],
+  ['is at its connection limit', 'postgresql-full', 'postgresql'],
+  ['does not accept connections yet', 'postgresql-no-reads', 'postgresql'],
   ['refuses only the console, and would log each refusal', 'postgresql-no-password', 'tcp'],
-])('asks a PostgreSQL for a login, or only connects to it, if it %s', async (_, name, kind) => {
-  const fixture = new URL(`../../fixtures/known/${name}.json`, import.meta.url);
-  const answer = Buffer.from(JSON.parse(readFileSync(fixture, 'utf8')).base64, 'base64');
-  const { port } = await servers.tcp((socket) => socket.on('data', () => socket.end(answer)));
+])('for a PostgreSQL that %s (fixture %s), chooses a %s check', async (_, fixtureName, kind) => {
+  const fixture = new URL(`../../fixtures/known/${fixtureName}.json`, import.meta.url);
+  const response = Buffer.from(JSON.parse(readFileSync(fixture, 'utf8')).base64, 'base64');
+  const { port } = await servers.tcp((socket) => socket.on('data', () => socket.end(response)));
   expect(
-    (await chooseFor('postgresql.service', port)).map(({ check, isOff }) => (isOff ? 'a note' : check.kind)),
-  ).toEqual(kind === 'tcp' ? [kind, 'a note'] : [kind]);
+    (await chooseFor('postgresql.service', port)).map(({ check, isOff }) =>
+      isOff ? 'disabled' : check.kind,
+    ),
+  ).toEqual(kind === 'tcp' ? [kind, 'disabled'] : [kind]);
 });

@@ -11,8 +11,9 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
 import { shop } from '../../unit/discovery/shop.ts';
 
-const quorumWith = async (recorded: string, hasUnconnectedMembers = false) => {
-  const file = new URL(`../../fixtures/known/${recorded}.json`, import.meta.url);
+/** Serves the named fixture at /metrics, and returns the discovered quorum setting. `{}` means a plain majority. */
+const quorumWith = async (fixtureName: string, hasUnconnectedMembers = false) => {
+  const file = new URL(`../../fixtures/known/${fixtureName}.json`, import.meta.url);
   const { status, body } = JSON.parse(readFileSync(file, 'utf8'));
   const server = createServer(({ url }, reply) => {
     reply.writeHead(url === '/metrics' ? status : 404).end(body);
@@ -22,12 +23,12 @@ const quorumWith = async (recorded: string, hasUnconnectedMembers = false) => {
   const port = typeof address === 'object' ? (address?.port ?? 0) : 0;
 
   const nodes = shop();
-  const etcd = draftOf(nodes).services.find(({ name }) => name === 'etcd');
+  const templateService = draftOf(nodes).services.find(({ name }) => name === 'etcd');
   const known = knownSoftware('rabbitmq-server.service');
-  if (etcd === undefined || known === undefined) throw new Error('etcd or RabbitMQ is not known');
-  const ports = new Map([...etcd.ports.keys()].map((node) => [node, [port]]));
+  if (templateService === undefined || known === undefined) throw new Error('etcd or RabbitMQ is not known');
+  const ports = new Map([...templateService.ports.keys()].map((node) => [node, [port]]));
   const service = {
-    ...etcd,
+    ...templateService,
     name: 'rabbitmq',
     software: known,
     ports,
@@ -39,8 +40,8 @@ const quorumWith = async (recorded: string, hasUnconnectedMembers = false) => {
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5 },
   });
-  const at = { node: 'node01', host: '127.0.0.1' };
-  const chosen = await chooseChecks(service, at, prober, new AbortController().signal);
+  const endpoint = { node: 'node01', host: '127.0.0.1' };
+  const chosen = await chooseChecks(service, endpoint, prober, new AbortController().signal);
   await prober.close();
   server.close();
   expect(chosen.map(({ check }) => [check.id, check.port])).toEqual([['alarms', port]]);
@@ -49,7 +50,7 @@ const quorumWith = async (recorded: string, hasUnconnectedMembers = false) => {
   return describeCluster(found).topology.services[0]?.quorum;
 };
 
-it('gives RabbitMQ a quorum only where it declares no queue without a majority', async () => {
+it('gives RabbitMQ a quorum only if its members are connected and its metadata store needs a majority', async () => {
   expect(await quorumWith('rabbitmq-4-no-majority')).toEqual({});
   expect(await quorumWith('rabbitmq-4-no-majority', true)).toBeUndefined();
   expect(await quorumWith('rabbitmq-4-mnesia')).toBeUndefined();

@@ -1,4 +1,5 @@
-/** What discovery concludes from the real answers of Patroni and of DNS servers. */
+/** Tests which checks discovery chooses for Patroni and DNS servers. Local servers replay recorded responses. */
+
 import { createSocket } from 'node:dgram';
 import { afterEach, expect, it, onTestFinished } from 'vitest';
 import { recordedAs } from '../../helpers/known.ts';
@@ -11,35 +12,40 @@ afterEach(() => servers.closeAll());
 it.each([
   ['patroni-config-strict', true],
   ['patroni-config', false],
-])('with the answer %s, that Patroni needs a replica to write is %s', async (name, isStrict) => {
-  const answers = ['patroni-three-primary', name].map(recordedAs);
+])('marks Patroni members as voters only in strict synchronous mode (%s: %s)', async (name, isStrict) => {
+  const responses = ['patroni-three-primary', name].map(recordedAs);
   const { port } = await servers.tcp((socket) =>
     socket.once('data', (head) => {
       const path = /^GET (\S+)/u.exec(String(head))?.[1];
-      const found = answers.find(({ request }) => request.endsWith(`${path}`));
-      socket.end(`HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${found && 'body' in found ? found.body : ''}`);
+      const response = responses.find(({ request }) => request.endsWith(`${path}`));
+      socket.end(
+        `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${response && 'body' in response ? response.body : ''}`,
+      );
     }),
   );
-  const [role] = await chooseFor('patroni.service', port);
-  expect(role?.check.id).toBe('role');
-  expect(role?.isVoter === true).toBe(isStrict);
+  const [roleCheck] = await chooseFor('patroni.service', port);
+  expect(roleCheck?.check.id).toBe('role');
+  expect(roleCheck?.isVoter === true).toBe(isStrict);
 });
 
-it.each(['unbound', 'knot', 'dnsmasq'])('says that %s is asked for no real name', async (name) => {
-  const { port } = await servers.tcp((socket) => socket.end());
-  const udp = createSocket('udp4', (question, from) => {
-    const recorded = recordedAs(
-      `${name}-${question.includes('localhost') ? 'localhost-as-ever' : 'name-fails'}`,
-    );
-    const answer = Buffer.from('base64' in recorded ? recorded.base64 : '', 'base64');
-    // The id of the question.
-    question.copy(answer, 0, 0, 2);
-    udp.send(answer, from.port, from.address);
-  });
-  onTestFinished(() => new Promise<void>((resolve) => udp.close(resolve)));
-  await new Promise<void>((resolve) => udp.bind(port, '127.0.0.1', resolve));
-  expect(await chooseFor(`${name}.service`, port)).toMatchObject([
-    { check: { kind: 'dns', query: 'localhost' } },
-    { check: { id: 'name' }, isOff: true, source: expect.stringMatching(/^no real name is asked/u) },
-  ]);
-});
+it.each(['unbound', 'knot', 'dnsmasq'])(
+  'queries %s only for localhost, and adds a disabled check for a real domain name',
+  async (name) => {
+    const { port } = await servers.tcp((socket) => socket.end());
+    const udp = createSocket('udp4', (query, from) => {
+      const recorded = recordedAs(
+        `${name}-${query.includes('localhost') ? 'localhost-as-ever' : 'name-fails'}`,
+      );
+      const response = Buffer.from('base64' in recorded ? recorded.base64 : '', 'base64');
+      // The response must repeat the two-byte id of the query.
+      query.copy(response, 0, 0, 2);
+      udp.send(response, from.port, from.address);
+    });
+    onTestFinished(() => new Promise<void>((resolve) => udp.close(resolve)));
+    await new Promise<void>((resolve) => udp.bind(port, '127.0.0.1', resolve));
+    expect(await chooseFor(`${name}.service`, port)).toMatchObject([
+      { check: { kind: 'dns', query: 'localhost' } },
+      { check: { id: 'name' }, isOff: true, source: expect.stringMatching(/^no real name is asked/u) },
+    ]);
+  },
+);

@@ -1,4 +1,5 @@
-/** Asks a web server that sends everybody to another port. */
+/** Tests which port discovery checks when one port of a web server only redirects. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import type { DraftService } from '../../../src/discovery/draft.ts';
@@ -9,7 +10,8 @@ import { serve } from './serve.ts';
 
 const nginx = known('nginx');
 
-const portsAsked = async (ports: readonly number[]): Promise<readonly number[]> => {
+/** Returns the ports of the checks chosen for an nginx that listens on `ports`. */
+const checkedPorts = async (ports: readonly number[]): Promise<readonly number[]> => {
   const service: DraftService = {
     ...{ id: 'nginx.service', name: 'nginx', software: nginx, ports: new Map([['a', ports]]) },
     ...{ localPorts: [], needs: new Map(), peerPorts: [], hasUnconnectedMembers: false },
@@ -24,13 +26,13 @@ const portsAsked = async (ports: readonly number[]): Promise<readonly number[]> 
   return chosen.map(({ check }) => check.port);
 };
 
-it('asks the site behind a redirect, also while it fails', async () => {
-  const redirect = await serve(() => 301);
-  const site = await serve(() => 502);
-  expect(await portsAsked([redirect, site])).toEqual([site]);
+it('prefers the port of the site to a redirecting port, even while the site returns 502', async () => {
+  const redirectPort = await serve(() => 301);
+  const sitePort = await serve(() => 502);
+  expect(await checkedPorts([redirectPort, sitePort])).toEqual([sitePort]);
 });
 
-it('is content with a redirect where nothing else answers', async () => {
-  const redirect = await serve(() => 301);
-  expect(await portsAsked([redirect])).toEqual([redirect]);
+it('checks the redirecting port if there is no other port', async () => {
+  const redirectPort = await serve(() => 301);
+  expect(await checkedPorts([redirectPort])).toEqual([redirectPort]);
 });

@@ -1,4 +1,8 @@
-/** Chooses the check of Redis from its real answers, with and without a password. */
+/**
+ * Tests which check discovery chooses for Redis, with and without a password. A local server replays recorded
+ * responses.
+ */
+
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import { createServers } from '../../helpers/servers.ts';
@@ -7,15 +11,15 @@ import { chooseFor } from '../../unit/discovery/choose-for.ts';
 const servers = createServers();
 afterEach(() => servers.closeAll());
 
-type Recorded = { readonly request: string; readonly body: string };
+type RecordedExchange = { readonly request: string; readonly body: string };
 
-/** A Redis that has given these answers, and what it is asked for. */
+/** Serves the named fixtures. Returns the chosen checks and the requests that the server received. */
 const choose = async (...names: readonly string[]) => {
-  const answers = names.map(
-    (name): Recorded =>
+  const exchanges = names.map(
+    (name): RecordedExchange =>
       JSON.parse(readFileSync(new URL(`../../fixtures/known/${name}.json`, import.meta.url), 'utf8')),
   );
-  const asked: string[] = [];
+  const requests: string[] = [];
   const { port } = await servers.tcp((socket) => {
     let received = '';
     socket.on('data', (chunk) => {
@@ -23,20 +27,20 @@ const choose = async (...names: readonly string[]) => {
     });
     socket.on('end', () => {
       const request = received.trim().split('\r\n').join(', ');
-      if (request !== '') asked.push(request);
-      socket.end(answers.find((one) => one.request === request)?.body ?? '');
+      if (request !== '') requests.push(request);
+      socket.end(exchanges.find((exchange) => exchange.request === request)?.body ?? '');
     });
   });
   const chosen = await chooseFor('redis-server.service', port);
-  return { chosen, asked };
+  return { chosen, requests };
 };
 
-const OPEN = 'PING, INFO';
+const BASIC_COMMANDS = 'PING, INFO';
 
-it('asks Redis for its role, and with a password as the user that needs none', async () => {
-  const open = await choose('redis');
-  expect(open.asked).toEqual([`CLUSTER INFO, ${OPEN}`, OPEN]);
-  expect(open.chosen).toMatchObject([{ check: { id: 'state', kind: 'line' } }]);
+it('chooses a PING and INFO check, adding CLUSTER INFO in cluster mode and AUTH if a login is required', async () => {
+  const withoutPassword = await choose('redis');
+  expect(withoutPassword.requests).toEqual([`CLUSTER INFO, ${BASIC_COMMANDS}`, BASIC_COMMANDS]);
+  expect(withoutPassword.chosen).toMatchObject([{ check: { id: 'state', kind: 'line' } }]);
   expect((await choose('valkey-cluster-down', 'redis')).chosen).toMatchObject([
     { check: { send: ['CLUSTER INFO', 'PING', 'INFO'] } },
   ]);
@@ -45,10 +49,14 @@ it('asks Redis for its role, and with a password as the user that needs none', a
   ]);
 });
 
-it('only connects to a Redis that wants a password, and says how it would tell more', async () => {
-  const { chosen, asked } = await choose('redis-password');
-  // Redis takes a request over HTTP for an attack.
-  expect(asked).toEqual([`CLUSTER INFO, ${OPEN}`, OPEN, `AUTH plasmatop -, ${OPEN}`]);
+it('chooses a TCP check if Redis requires a password, and suggests an ACL user for monitoring', async () => {
+  const { chosen, requests } = await choose('redis-password');
+  // No HTTP request is sent, because Redis would log it as an attack.
+  expect(requests).toEqual([
+    `CLUSTER INFO, ${BASIC_COMMANDS}`,
+    BASIC_COMMANDS,
+    `AUTH plasmatop -, ${BASIC_COMMANDS}`,
+  ]);
   expect(chosen).toMatchObject([
     { check: { kind: 'tcp' } },
     {

@@ -1,4 +1,8 @@
-/** Counts the requests that reach real servers over several starts of discovery. */
+/**
+ * Tests that discovery remembers rejected requests in a state file and does not repeat them at every start. The
+ * tests count the requests that reach local servers.
+ */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { Socket } from 'node:net';
@@ -22,13 +26,13 @@ const MINUTE_MS = 60_000;
 const { signal } = new AbortController();
 
 /** Each call of `start` is a new start with the same state file. It returns the kinds of the chosen checks. */
-const watching = (name: string, ports: readonly number[], known = knownSoftware(name)) => {
+const discoveryFor = (name: string, ports: readonly number[], known = knownSoftware(name)) => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-rejections-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'rejected');
   const contacted = new Set<number>();
-  const [some] = draftOf(shop()).services;
-  if (some === undefined) throw new Error('the shop has no services');
+  const [templateService] = draftOf(shop()).services;
+  if (templateService === undefined) throw new Error('the shop has no services');
   const start = async ({ nowMs = 0, readyUs = 1, password = '', timeoutMs = 30_000 } = {}) => {
     const prober = createProber({
       tls: { insecure: false },
@@ -36,19 +40,19 @@ const watching = (name: string, ports: readonly number[], known = knownSoftware(
       clock: systemClock,
       random: Math.random,
     });
-    const unit = { ...some.unit, unit: name, program: '', readyUs };
-    const remembering = skipRejected(
+    const unit = { ...templateService.unit, unit: name, program: '', readyUs };
+    const probeUnlessRejected = skipRejected(
       prober.probe,
       file,
       () => nowMs,
       () => new Map([[name, password]]),
     );
-    const probe: Prober['probe'] = (target, stop) => {
+    const probe: Prober['probe'] = (target, abortSignal) => {
       contacted.add(target.port);
-      return remembering(target, stop, unit);
+      return probeUnlessRejected(target, abortSignal, unit);
     };
     const service = {
-      ...some,
+      ...templateService,
       software: known,
       ports: new Map([['a', ports]]),
       localPorts: [],
@@ -66,13 +70,14 @@ const watching = (name: string, ports: readonly number[], known = knownSoftware(
   return { start, file, contacted };
 };
 
-const site = async (statusOf: (path: string) => number) => {
+/** Starts a web server. `requestsOf` runs discovery once and returns the number of requests received. */
+const startSite = async (statusOf: (path: string) => number) => {
   const paths: string[] = [];
   const port = await serve((path) => {
     paths.push(path);
     return statusOf(path);
   });
-  const { start, file } = watching('site.service', [port]);
+  const { start, file } = discoveryFor('site.service', [port]);
   const requestsOf = async (options?: Parameters<typeof start>[0]): Promise<number> => {
     await start(options);
     return paths.splice(0).length;
@@ -81,94 +86,107 @@ const site = async (statusOf: (path: string) => number) => {
 };
 
 /** A server that keeps the first bytes of each connection that sends any. */
-const recording = async (answer: (socket: Socket) => void) => {
+const startRecordingServer = async (reply: (socket: Socket) => void) => {
   const requests: string[] = [];
   const { port } = await servers.tcp((socket) =>
     socket.once('data', (data) => {
       requests.push(data.toString('latin1'));
-      answer(socket);
+      reply(socket);
     }),
   );
   return { port, requests };
 };
 
-const recorded = (name: string): Buffer => {
+const recordedResponse = (name: string): Buffer => {
   const fixture = new URL(`../../fixtures/known/${name}.json`, import.meta.url);
   return Buffer.from(JSON.parse(readFileSync(fixture, 'utf8')).base64, 'base64');
 };
 
 it('repeats rejected paths only after growing pauses', async () => {
-  const { requestsOf } = await site(() => 404);
+  const { requestsOf } = await startSite(() => 404);
   const counts: number[] = [];
   for (const minutes of [0, 1, 14, 16, 60, 81]) counts.push(await requestsOf({ nowMs: minutes * MINUTE_MS }));
   expect(counts).toEqual([20, 0, 0, 19, 0, 19]);
 });
 
 it.each([
-  ['a restart', { readyUs: 2 }],
+  ['a restart of the service', { readyUs: 2 }],
   ['a new password', { password: 'other' }],
-  ['the pause', { nowMs: 16 * MINUTE_MS }],
+  ['the backoff has expired', { nowMs: 16 * MINUTE_MS }],
   ['a step back of the clock', { nowMs: -1 }],
 ])('finds a new health page after %s', async (_, change) => {
   let page = '';
-  const { start } = await site((path) => (path === page ? 200 : 404));
+  const { start } = await startSite((path) => (path === page ? 200 : 404));
   await start();
   page = '/healthz';
   expect([await start(), await start(change)]).toEqual([['tcp'], ['http']]);
 });
 
 it('requests only the health page that it has found, and searches again when the file is damaged', async () => {
-  const { requestsOf, file } = await site((path) => (path === '/healthz' ? 200 : 404));
+  const { requestsOf, file } = await startSite((path) => (path === '/healthz' ? 200 : 404));
   expect([await requestsOf(), await requestsOf()]).toEqual([14, 1]);
   writeFileSync(file, '[["a", {}]]');
   expect(await requestsOf()).toBe(14);
 });
 
-it.each([500, 503, 429])('does not remember a service that answers %d to everything', async (sick) => {
-  let isSick = true;
-  const { start } = await site((path) => (isSick ? sick : path === '/health' ? 200 : 404));
-  expect(await start()).toEqual(['tcp']);
-  isSick = false;
-  expect(await start()).toEqual(['http']);
+it('discards a file that stores responses under their old name', async () => {
+  const { requestsOf, file } = await startSite((path) => (path === '/healthz' ? 200 : 404));
+  await requestsOf();
+  writeFileSync(file, readFileSync(file, 'utf8').replaceAll('"response":', '"answer":'));
+  expect(await requestsOf()).toBe(14);
 });
+
+it.each([500, 503, 429])(
+  'searches again for a health page after a service returned %d for every path',
+  async (errorStatus) => {
+    let isUnhealthy = true;
+    const { start } = await startSite((path) => (isUnhealthy ? errorStatus : path === '/health' ? 200 : 404));
+    expect(await start()).toEqual(['tcp']);
+    isUnhealthy = false;
+    expect(await start()).toEqual(['http']);
+  },
+);
 
 it.each([
   [403, 404, 'tcp'],
   [404, 404, 'tcp'],
   [404, 200, 'http'],
-])('does not poll a front page that answers %d, if /health answers %d', async (front, health, kind) => {
-  const paths: string[] = [];
-  const port = await serve((path) => {
-    paths.push(path);
-    return path === '/health' ? health : front;
-  });
-  const { start } = watching('nginx.service', [port]);
-  expect([await start(), await start()]).toEqual([[kind], [kind]]);
-  expect(paths.filter((path) => path === '/')).toHaveLength(1);
-  expect(paths).toContain('/health');
-});
+])(
+  'does not poll a front page that answers %d, if /health answers %d',
+  async (frontStatus, healthStatus, kind) => {
+    const paths: string[] = [];
+    const port = await serve((path) => {
+      paths.push(path);
+      return path === '/health' ? healthStatus : frontStatus;
+    });
+    const { start } = discoveryFor('nginx.service', [port]);
+    expect([await start(), await start()]).toEqual([[kind], [kind]]);
+    expect(paths.filter((path) => path === '/')).toHaveLength(1);
+    expect(paths).toContain('/health');
+  },
+);
 
 it('sends one line without headers, and no TLS, to a program that answers in another protocol', async () => {
-  const { port, requests } = await recording((socket) => socket.end('UNKNOWN_COMMAND\r\n'));
-  const { start } = watching('queue.service', [port]);
+  const { port, requests } = await startRecordingServer((socket) => socket.end('UNKNOWN_COMMAND\r\n'));
+  const { start } = discoveryFor('queue.service', [port]);
   expect([await start(), await start({ nowMs: 60 * MINUTE_MS })]).toEqual([['tcp'], ['tcp']]);
   expect(requests).toEqual(['GET /no-such-page-of-plasmatop HTTP/1.0\r\n\r\n']);
 });
 
-it('sends nothing to a program that speaks first', async () => {
+it('sends nothing to a server that sends a greeting first', async () => {
   const received: Buffer[] = [];
   const { port } = await servers.tcp((socket) => {
     socket.on('data', (data: Buffer) => received.push(data)).write('220 mail.example ESMTP\r\n');
   });
-  expect([await watching('mail.service', [port]).start(), received]).toEqual([['tcp'], []]);
+  expect([await discoveryFor('mail.service', [port]).start(), received]).toEqual([['tcp'], []]);
 });
 
 it.each([
   ['closes the connection', Buffer.of()],
   ['answers with a TLS alert', Buffer.of(0x15, 3, 3, 0, 2, 2, 0x50)],
-])('tries TLS once, and no more HTTP, if a program %s', async (_, answer) => {
-  const { port, requests } = await recording((socket) => socket.end(answer));
-  const { start } = watching('store.service', [port]);
+])('tries TLS once, and no more HTTP, if a program %s', async (_, reply) => {
+  const { port, requests } = await startRecordingServer((socket) => socket.end(reply));
+  const { start } = discoveryFor('store.service', [port]);
   expect([await start(), await start()]).toEqual([['tcp'], ['tcp']]);
   expect(requests.map((request) => request.slice(0, 2))).toEqual(['GE', '\x16\x03']);
 });
@@ -176,17 +194,22 @@ it.each([
 it.each([
   ['postgresql-no-password', 'tcp', 0],
   ['postgresql-full', 'postgresql', 1],
-])('after the answer %s, chooses %s and makes %d logins at the next start', async (name, kind, logins) => {
-  const { port, requests } = await recording((socket) => socket.end(recorded(name)));
-  const { start } = watching('postgresql.service', [port]);
-  await start();
-  requests.length = 0;
-  expect([await start(), requests.length]).toEqual([[kind], logins]);
-});
+])(
+  'after the recorded response %s, chooses a %s check and makes %d logins at the next start',
+  async (name, kind, logins) => {
+    const { port, requests } = await startRecordingServer((socket) => socket.end(recordedResponse(name)));
+    const { start } = discoveryFor('postgresql.service', [port]);
+    await start();
+    requests.length = 0;
+    expect([await start(), requests.length]).toEqual([[kind], logins]);
+  },
+);
 
 it('repeats a rejected login only once a day', async () => {
-  const { port, requests } = await recording((socket) => socket.end(recorded('postgresql-no-password')));
-  const { start } = watching('postgresql.service', [port]);
+  const { port, requests } = await startRecordingServer((socket) =>
+    socket.end(recordedResponse('postgresql-no-password')),
+  );
+  const { start } = discoveryFor('postgresql.service', [port]);
   const logins: number[] = [];
   for (const hours of [0, 1, 23, 25]) {
     await start({ nowMs: hours * 60 * MINUTE_MS });
@@ -196,14 +219,16 @@ it('repeats a rejected login only once a day', async () => {
 });
 
 it('sends no HTTP or TLS to the PostgreSQL of a Patroni whose API does not answer', async () => {
-  const api = await recording((socket) => socket.destroy());
-  const database = await recording((socket) => socket.end(recorded('postgresql-no-password')));
+  const api = await startRecordingServer((socket) => socket.destroy());
+  const database = await startRecordingServer((socket) =>
+    socket.end(recordedResponse('postgresql-no-password')),
+  );
   const patroni = knownSoftware('patroni.service');
-  const checks = patroni?.checks.map((one) => ({
-    ...one,
-    port: one.kind === 'http' ? api.port : database.port,
+  const checks = patroni?.checks.map((check) => ({
+    ...check,
+    port: check.kind === 'http' ? api.port : database.port,
   }));
-  await watching(
+  await discoveryFor(
     'patroni.service',
     [api.port, database.port],
     patroni && checks && { ...patroni, checks },
@@ -213,30 +238,30 @@ it('sends no HTTP or TLS to the PostgreSQL of a Patroni whose API does not answe
 });
 
 it('does not send HTTP or TLS again to a program that ignores them', async () => {
-  const { port, requests } = await recording(() => {});
-  const { start } = watching('policy.service', [port]);
+  const { port, requests } = await startRecordingServer(() => {});
+  const { start } = discoveryFor('policy.service', [port]);
   await start({ timeoutMs: 1000 });
   requests.length = 0;
   expect([await start({ timeoutMs: 1000 }), requests]).toEqual([['tcp'], []]);
 });
 
-it('does not remember a web server whose pages all hang', async () => {
-  let isSick = true;
+it('searches again for a health page after all pages of a web server hung', async () => {
+  let isUnhealthy = true;
   const server = createServer(({ url }, response) => {
-    if (!isSick) response.writeHead(url === '/health' ? 200 : 404).end();
+    if (!isUnhealthy) response.writeHead(url === '/health' ? 200 : 404).end();
   });
   const { port } = await servers.tcp((socket) => server.emit('connection', socket));
-  const { start } = watching('site.service', [port]);
+  const { start } = discoveryFor('site.service', [port]);
   expect(await start({ timeoutMs: 1000 })).toEqual(['tcp']);
-  isSick = false;
+  isUnhealthy = false;
   expect(await start()).toEqual(['http']);
 });
 
 it('does not connect to the control port of a program that listens on its usual port', async () => {
-  const clients = await recording(() => {});
-  const control = await recording(() => {});
+  const clients = await startRecordingServer(() => {});
+  const control = await startRecordingServer(() => {});
   const known = { units: ['store'], checks: [{ id: 'clients', kind: 'tcp', port: clients.port }] } as const;
-  const { start, contacted } = watching('store.service', [control.port, clients.port], {
+  const { start, contacted } = discoveryFor('store.service', [control.port, clients.port], {
     ...known,
     units: ['store'],
   });

@@ -1,4 +1,5 @@
-/** A real service that is asked for its health. */
+/** A local HTTP server for the discovery tests. */
+
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';

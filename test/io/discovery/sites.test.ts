@@ -22,20 +22,20 @@ import { serve } from './serve.ts';
 const SITE = 'shop.example';
 const names = [SITE];
 const EXPIRED = { names, notBefore: new Date(0), notAfter: new Date(1000) };
-const at = { node: 'node01', host: '127.0.0.1' };
+const endpoint = { node: 'node01', host: '127.0.0.1' };
 const { signal } = new AbortController();
 const servers = createServers();
-let trusted: TestCa;
-let unknown: TestCa;
+let trustedCa: TestCa;
+let privateCa: TestCa;
 
 beforeAll(async () => {
-  [trusted, unknown] = await Promise.all([createTestCa(), createTestCa('Private CA')]);
+  [trustedCa, privateCa] = await Promise.all([createTestCa(), createTestCa('Private CA')]);
 });
 afterEach(() => servers.closeAll());
 
 const proberWith = (timeoutMs = 30_000): Prober => {
   const credentials = new Map([['nginx', { headers: { authorization: 'secret', 'user-agent': 'other' } }]]);
-  const tls = { ca: trusted.cert, insecure: false };
+  const tls = { ca: trustedCa.cert, insecure: false };
   const prober = createProber({ tls, credentials, timeoutMs, clock: systemClock, random: () => 0.5 });
   onTestFinished(() => prober.close());
   return prober;
@@ -50,7 +50,7 @@ const nginxOn = (...ports: readonly number[]): DraftService => ({
 });
 
 /** Serves a site on node01 only, chooses its check, and polls it once. `configured`: the names in the configuration. */
-const chooseFor = async (certificate: Issued, status = 200, configured = names) => {
+const chooseAndPollSite = async (certificate: Issued, status = 200, configured = names) => {
   const requests: Parameters<RequestListener>[0]['headers'][] = [];
   const { port } = await servers.https(certificate, ({ headers }, response) => {
     requests.push(headers);
@@ -62,11 +62,14 @@ const chooseFor = async (certificate: Issued, status = 200, configured = names) 
   );
   const service = nginxOn(port);
   const prober = proberWith();
-  const chosen = await chooseSites(service, [at, { ...at, node: 'node02' }], nodes, (member, check) =>
-    prober.probe(probeTargetOf('nginx', member, check), signal),
+  const chosen = await chooseSites(
+    service,
+    [endpoint, { ...endpoint, node: 'node02' }],
+    nodes,
+    (member, check) => prober.probe(probeTargetOf('nginx', member, check), signal),
   );
   const check = chosen[0]?.check;
-  const result = check && (await prober.probe(probeTargetOf('nginx', at, check), signal));
+  const result = check && (await prober.probe(probeTargetOf('nginx', endpoint, check), signal));
   const found = {
     draft: { services: [service], gaps: [] },
     checks: new Map([['nginx', chosen]]),
@@ -77,19 +80,19 @@ const chooseFor = async (certificate: Issued, status = 200, configured = names) 
 };
 
 it.each([
-  ['a trusted certificate', () => trusted.issue({ names }), 'ok'],
-  ['a private authority', () => unknown.issue({ names }), 'ok'],
-  ['a self-issued certificate', () => unknown.issue({ names, subject: 'CN=Private CA' }), 'ok'],
-  ['an expired certificate', () => trusted.issue(EXPIRED), 'tls-expired'],
-  ['an expired certificate of a private authority', () => unknown.issue(EXPIRED), 'tls-expired'],
-  ['the certificate of another site', () => trusted.issue(), 'tls-name'],
-  ['the private certificate of another site', () => unknown.issue(), 'tls-name'],
-])('judges a site with %s', async (_, issue, expected) => {
-  expect((await chooseFor(await issue())).outcome).toBe(expected);
+  ['a trusted certificate', () => trustedCa.issue({ names }), 'ok'],
+  ['a private authority', () => privateCa.issue({ names }), 'ok'],
+  ['a self-issued certificate', () => privateCa.issue({ names, subject: 'CN=Private CA' }), 'ok'],
+  ['an expired certificate', () => trustedCa.issue(EXPIRED), 'tls-expired'],
+  ['an expired certificate of a private authority', () => privateCa.issue(EXPIRED), 'tls-expired'],
+  ['the certificate of another site', () => trustedCa.issue(), 'tls-name'],
+  ['the private certificate of another site', () => privateCa.issue(), 'tls-name'],
+])('classifies the TLS check result of a site with %s', async (_, issue, expected) => {
+  expect((await chooseAndPollSite(await issue())).outcome).toBe(expected);
 });
 
-it('finds that a site fails only under its own name, and sends it no credentials', async () => {
-  const { outcome, requests } = await chooseFor(await trusted.issue({ names }), 502);
+it('detects a site that fails only for its Host header, and sends it no credentials', async () => {
+  const { outcome, requests } = await chooseAndPollSite(await trustedCa.issue({ names }), 502);
   expect(outcome).toBe('status');
   expect(requests.map((one) => [one['user-agent'], one.authorization])).toEqual(
     requests.map(() => ['plasmatop', undefined]),
@@ -99,8 +102,8 @@ it('finds that a site fails only under its own name, and sends it no credentials
 it.each([
   ['the certificate', []],
   ['an alias that the certificate covers', ['old.example', SITE]],
-])('takes the name from %s', async (_, configured) => {
-  expect(await chooseFor(await trusted.issue({ names }), 200, configured)).toMatchObject({
+])('takes the site name from %s', async (_, configured) => {
+  expect(await chooseAndPollSite(await trustedCa.issue({ names }), 200, configured)).toMatchObject({
     check: { site: SITE },
     outcome: 'ok',
   });
@@ -108,10 +111,10 @@ it.each([
 
 it('finishes the handshake although it refuses the certificate, so that the server logs no error', async () => {
   const finished = Promise.withResolvers<boolean>();
-  const { port } = await servers.tls(await unknown.issue({ names }), (socket) => {
+  const { port } = await servers.tls(await privateCa.issue({ names }), (socket) => {
     socket.resume().on('end', () => finished.resolve(true));
   });
-  const target = probeTargetOf('nginx', at, { id: 'web', kind: 'https', port, site: SITE });
+  const target = probeTargetOf('nginx', endpoint, { id: 'web', kind: 'https', port, site: SITE });
   expect(await proberWith().probe(target, signal)).toMatchObject({ failure: { kind: 'tls-untrusted' } });
   expect(await finished.promise).toBe(true);
 });
@@ -120,7 +123,7 @@ it('sends no plain HTTP to a port that the configuration uses for TLS', async ()
   const { port, accepted } = await servers.tcp((socket) => socket.destroy());
   const probe = skipRejected(proberWith().probe, '/dev/null/rejected', Date.now, () => undefined);
   const configuration = { sites: [{ names, port, isTls: true }], upstreams: [], problems: [] };
-  await probe(probeTargetOf('nginx', at, { id: 'web', kind: 'http', port }), signal, {
+  await probe(probeTargetOf('nginx', endpoint, { id: 'web', kind: 'http', port }), signal, {
     ...nginxOn().unit,
     configuration,
   });
@@ -128,13 +131,15 @@ it('sends no plain HTTP to a port that the configuration uses for TLS', async ()
 });
 
 it('watches only the certificate of a site whose front page is forbidden', async () => {
-  const { check, requests } = await chooseFor(await trusted.issue({ names }), 403);
+  const { check, requests } = await chooseAndPollSite(await trustedCa.issue({ names }), 403);
   expect(check).toMatchObject({ kind: 'tcp', tls: true, site: SITE });
   expect(requests).toHaveLength(1);
 });
 
 it('checks a site only on the nodes that serve it, and says that its authority is unknown', async () => {
-  const { topology } = toDiscoveredTopology((await chooseFor(await unknown.issue({ names }))).found);
+  const { topology } = toDiscoveredTopology(
+    (await chooseAndPollSite(await privateCa.issue({ names }))).found,
+  );
   const counts = topology.services.flatMap((one) =>
     ['node01', 'node02'].map((node) => checksOn(one, node).length),
   );
@@ -143,19 +148,23 @@ it('checks a site only on the nodes that serve it, and says that its authority i
 });
 
 it('does not accept an unknown authority for a site that was trusted earlier', async () => {
-  const { found, check } = await chooseFor(await trusted.issue({ names }));
+  const { found, check } = await chooseAndPollSite(await trustedCa.issue({ names }));
   const { memory } = withMemory(found, undefined, 0);
-  const later = found.checks
+  const relaxedChecks = found.checks
     .get('nginx')
-    ?.map((one) => ({ ...one, check: { ...one.check, anyAuthority: true } }));
-  const { checks } = withMemory({ ...found, checks: new Map([['nginx', later ?? []]]) }, memory, 1).found;
+    ?.map((one) => ({ ...one, check: { ...one.check, allowUnknownCa: true } }));
+  const { checks } = withMemory(
+    { ...found, checks: new Map([['nginx', relaxedChecks ?? []]]) },
+    memory,
+    1,
+  ).found;
   expect(checks.get('nginx')?.map((one) => one.check)).toEqual([check]);
 });
 
 /** A web server that never answers the paths for which `hangs` is true, and has no other page. */
 const hangingServer = async (hangs: (path: string) => boolean): Promise<number> => {
   const server = createServer(({ url = '' }, response) => hangs(url) || response.writeHead(404).end());
-  await once(server.listen(0, at.host), 'listening');
+  await once(server.listen(0, endpoint.host), 'listening');
   onTestFinished(() => {
     server.closeAllConnections();
     server.close();
@@ -165,29 +174,29 @@ const hangingServer = async (hangs: (path: string) => boolean): Promise<number> 
 
 /** Only the requests that are never answered get a short time limit. */
 const chooseDuringHang = (service: DraftService, hangs: (port: number, id: string) => boolean) => {
-  const patient = proberWith();
-  const hasty = proberWith(300);
-  const probe: Prober['probe'] = (target, stopped) =>
-    (hangs(target.port, target.id) ? hasty : patient).probe(target, stopped);
-  return chooseChecks(service, at, { ...patient, probe }, signal);
+  const longTimeoutProber = proberWith();
+  const shortTimeoutProber = proberWith(300);
+  const probe: Prober['probe'] = (target, abortSignal) =>
+    (hangs(target.port, target.id) ? shortTimeoutProber : longTimeoutProber).probe(target, abortSignal);
+  return chooseChecks(service, endpoint, { ...longTimeoutProber, probe }, signal);
 };
 
 it('keeps the check on the port whose pages hang, although another port answers', async () => {
-  const pages = await hangingServer(() => true);
-  const statistics = await serve(() => 503);
-  const service = { ...nginxOn(pages, statistics), software: known('haproxy') };
-  const [web] = await chooseDuringHang(service, (port, id) => port === pages && id.includes('#http'));
-  expect(web).toMatchObject({ check: { id: 'web', kind: 'http', port: pages }, isProvisional: true });
+  const sitePort = await hangingServer(() => true);
+  const statsPort = await serve(() => 503);
+  const service = { ...nginxOn(sitePort, statsPort), software: known('haproxy') };
+  const [web] = await chooseDuringHang(service, (port, id) => port === sitePort && id.includes('#http'));
+  expect(web).toMatchObject({ check: { id: 'web', kind: 'http', port: sitePort }, isProvisional: true });
 });
 
-it('does not take a port that ignores HTTP for a site that hangs', async () => {
+it('does not mistake a non-HTTP port for a hanging site', async () => {
   const { port: silent } = await servers.tcp((socket) => socket.resume());
-  const pages = await serve(() => 502);
+  const sitePort = await serve(() => 502);
   const chosen = await chooseDuringHang(
-    nginxOn(silent, pages),
+    nginxOn(silent, sitePort),
     (port, id) => port === silent && !id.endsWith('#tcp'),
   );
-  expect(chosen.map(({ check }) => check.port)).toEqual([pages]);
+  expect(chosen.map(({ check }) => check.port)).toEqual([sitePort]);
 });
 
 it('keeps the health page of an unknown program while it hangs', async () => {

@@ -1,4 +1,8 @@
-/** Finds what begins to run on a node after the first search. */
+/**
+ * Tests continuous discovery, which picks up changes on a node after the first pass. The nodes are fakes, and their
+ * ports are real local servers.
+ */
+
 import { readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it, onTestFinished } from 'vitest';
@@ -23,28 +27,30 @@ type Unit = {
 /** The port of a service with a health page. */
 const serveHealth = (): Promise<number> => serve((path) => (path === '/health' ? 200 : 404));
 
-/** A node whose units are those of `units()` at the time of each question. */
-const nodeWith = (units: (question: string) => readonly Unit[]): SshConnection => {
-  const answer = (question: string): string => {
-    if (question.includes('--user')) return '';
-    const now = units(question);
-    const open = now.flatMap(({ port }) => (port === undefined ? [] : [`LISTEN 0 9 127.0.0.1:${port} *:*`]));
-    if (question.includes('list-units')) {
-      const running = now.filter(({ active }) => active !== 'inactive');
+/** A node whose units are those of `units()` at the time of each command. */
+const nodeWith = (units: (command: string) => readonly Unit[]): SshConnection => {
+  const outputFor = (command: string): string => {
+    if (command.includes('--user')) return '';
+    const current = units(command);
+    const open = current.flatMap(({ port }) =>
+      port === undefined ? [] : [`LISTEN 0 9 127.0.0.1:${port} *:*`],
+    );
+    if (command.includes('list-units')) {
+      const running = current.filter(({ active }) => active !== 'inactive');
       const lines = running.map(({ name, active }) => `${name}.service loaded ${active} running ${name}`);
       return ['plasmatop:units', ...lines, 'plasmatop:open', ...open, 'plasmatop:end'].join('\n');
     }
-    if (question.includes('plasmatop:units')) {
-      const shown = now.map(({ name, active, properties = [] }) =>
+    if (command.includes('plasmatop:units')) {
+      const showOutput = current.map(({ name, active, properties = [] }) =>
         [
           ...[`Id=${name}.service`, 'LoadState=loaded', `ActiveState=${active}`, 'Type=notify'],
           ...['UnitFileState=enabled', `FragmentPath=/etc/systemd/system/${name}.service`, ...properties, ''],
         ].join('\n'),
       );
-      return ['plasmatop:units', ...shown, 'plasmatop:end'].join('\n');
+      return ['plasmatop:units', ...showOutput, 'plasmatop:end'].join('\n');
     }
-    if (!question.includes('plasmatop:open')) return 'plasmatop:connections\nplasmatop:end';
-    const listeners = now.flatMap(({ name, port }) =>
+    if (!command.includes('plasmatop:open')) return 'plasmatop:connections\nplasmatop:end';
+    const listeners = current.flatMap(({ name, port }) =>
       port === undefined
         ? []
         : [`tcp LISTEN 0 9 0.0.0.0:${port} 0.0.0.0:* cgroup:/system.slice/${name}.service`],
@@ -55,39 +61,39 @@ const nodeWith = (units: (question: string) => readonly Unit[]): SshConnection =
     ].join('\n');
   };
   return {
-    runLine: async (question: string) => ({ ok: true, truncated: false, stdout: answer(question) }),
+    runLine: async (command: string) => ({ ok: true, truncated: false, stdout: outputFor(command) }),
   } as unknown as SshConnection;
 };
 
-it('finds what starts, appears or moves later, and removes nothing that is down', async () => {
-  const first = await serveHealth();
-  const second = await serveHealth();
-  const other = await serveHealth();
-  const web: Unit = { name: 'web', active: 'active', port: other };
+it('detects services that start, appear or change port later, and keeps services that are down', async () => {
+  const firstPort = await serveHealth();
+  const secondPort = await serveHealth();
+  const webPort = await serveHealth();
+  const web: Unit = { name: 'web', active: 'active', port: webPort };
   let units: readonly Unit[] = [web, { name: 'shop', active: 'inactive' }];
   let samples = 0;
-  const connection = nodeWith((question) => {
-    samples += question.includes('list-units') ? 1 : 0;
-    // After the first search, a job runs at each question, but never the same one at two.
+  const connection = nodeWith((command) => {
+    samples += command.includes('list-units') ? 1 : 0;
+    // After the first pass, each listing shows a different short-lived unit, which must be ignored.
     return samples === 0 ? units : [...units, { name: `job${samples}`, active: 'active' }];
   });
-  const end = new AbortController();
+  const controller = new AbortController();
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 1000, clock: systemClock, random: Math.random },
     connection: () => connection,
   });
   onTestFinished(async () => {
-    end.abort();
+    controller.abort();
     await prober.close();
   });
-  const search = discover({
+  const discovery = discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
-    ...{ connection: () => connection, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ connection: () => connection, prober, signal: controller.signal, rounds: 1, watchMs: 5 },
   });
-  /** The checked ports of each service, once they are these. */
+  /** Waits until discovery reports exactly these checked ports for each service. */
   const until = async (wanted: Readonly<Record<string, readonly number[]>>): Promise<void> => {
     for (;;) {
-      const { value, done } = (await search.next()) as IteratorResult<DiscoveryResult, undefined>;
+      const { value, done } = (await discovery.next()) as IteratorResult<DiscoveryResult, undefined>;
       if (done === true || value === undefined) throw new Error('the search has ended');
       const ports = value.draft.services.map(({ name }) => [
         name,
@@ -96,21 +102,21 @@ it('finds what starts, appears or moves later, and removes nothing that is down'
       if (JSON.stringify(Object.fromEntries(ports)) === JSON.stringify(wanted)) return;
     }
   };
-  await until({ shop: [], web: [other] });
-  units = [web, { name: 'shop', active: 'active', port: first }];
-  await until({ shop: [first], web: [other] });
-  units = [web, { name: 'shop', active: 'active', port: second }];
-  await until({ shop: [second], web: [other] });
+  await until({ shop: [], web: [webPort] });
+  units = [web, { name: 'shop', active: 'active', port: firstPort }];
+  await until({ shop: [firstPort], web: [webPort] });
+  units = [web, { name: 'shop', active: 'active', port: secondPort }];
+  await until({ shop: [secondPort], web: [webPort] });
   // Both others are down, and systemd has forgotten one of them.
-  const third = await serveHealth();
+  const cartPort = await serveHealth();
   units = [
     { name: 'shop', active: 'failed' },
-    { name: 'cart', active: 'active', port: third },
+    { name: 'cart', active: 'active', port: cartPort },
   ];
-  await until({ cart: [third], shop: [second], web: [other] });
+  await until({ cart: [cartPort], shop: [secondPort], web: [webPort] });
 }, 30_000);
 
-it('asks for the health again with other TLS settings, and shows what it had until then', async () => {
+it('chooses checks again when the TLS settings change, and keeps the old check meanwhile', async () => {
   const ca = await createTestCa();
   const servers = createServers();
   const { port } = await servers.https(await ca.issue({ names: ['127.0.0.1'] }), (request, response) => {
@@ -119,47 +125,47 @@ it('asks for the health again with other TLS settings, and shows what it had unt
   });
   const connection = nodeWith(() => [{ name: 'web', active: 'active', port }]);
   const common = { timeoutMs: 5000, clock: systemClock, random: Math.random };
-  const stranger = createProber({ ...common, tls: { insecure: false } });
-  const friend = createProber({ ...common, tls: { insecure: false, ca: ca.cert } });
-  const end = new AbortController();
+  const proberWithoutCa = createProber({ ...common, tls: { insecure: false } });
+  const proberWithCa = createProber({ ...common, tls: { insecure: false, ca: ca.cert } });
+  const controller = new AbortController();
   onTestFinished(async () => {
-    end.abort();
-    await Promise.all([stranger.close(), friend.close(), servers.closeAll()]);
+    controller.abort();
+    await Promise.all([proberWithoutCa.close(), proberWithCa.close(), servers.closeAll()]);
   });
   let settings = 'without a CA';
   const probe: Prober['probe'] = (target, signal) =>
-    (settings === 'without a CA' ? stranger : friend).probe(target, signal);
+    (settings === 'without a CA' ? proberWithoutCa : proberWithCa).probe(target, signal);
   const kinds: (readonly string[])[] = [];
   for await (const { checks } of discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
     ...{ connection: () => connection, prober: { probe, close: async () => {} }, settings: () => settings },
-    ...{ signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ signal: controller.signal, rounds: 1, watchMs: 5 },
   })) {
-    const now = (checks.get('web') ?? []).map(({ check }) => check.kind);
-    kinds.push(now);
-    if (now.includes('tcp')) settings = 'with the CA';
-    if (now.includes('https')) end.abort();
+    const current = (checks.get('web') ?? []).map(({ check }) => check.kind);
+    kinds.push(current);
+    if (current.includes('tcp')) settings = 'with the CA';
+    if (current.includes('https')) controller.abort();
   }
   expect(kinds).toEqual([[], [], ['tcp'], ['https']]);
 });
 
-it('asks a MariaDB again that did not let it log in', async () => {
+it('retries a MariaDB that refused the login, and enables its check on success', async () => {
   const servers = createServers();
-  let answer = 'mariadb-no-user';
+  let fixtureName = 'mariadb-no-user';
   const { port } = await servers.tcp((socket) => {
-    const file = new URL(`../../fixtures/known/${answer}.json`, import.meta.url);
+    const file = new URL(`../../fixtures/known/${fixtureName}.json`, import.meta.url);
     const { base64 } = JSON.parse(readFileSync(file, 'utf8'));
     socket.once('data', () => socket.end(Buffer.from(base64, 'base64')));
   });
   const connection = nodeWith(() => [{ name: 'mariadb', active: 'active', port }]);
   const common = { timeoutMs: 1000, clock: systemClock, random: Math.random };
   const prober = createProber({ ...common, tls: { insecure: false } });
-  const end = new AbortController();
+  const controller = new AbortController();
   onTestFinished(async () => {
     await prober.close();
     await servers.closeAll();
   });
-  const signal = AbortSignal.any([end.signal, AbortSignal.timeout(4000)]);
+  const signal = AbortSignal.any([controller.signal, AbortSignal.timeout(4000)]);
   const isOff: unknown[] = [];
   for await (const { checks } of discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
@@ -168,20 +174,20 @@ it('asks a MariaDB again that did not let it log in', async () => {
     const [check] = checks.get('mariadb') ?? [];
     if (check === undefined) continue;
     isOff.push(check.isOff);
-    if (check.isOff) answer = 'mariadb-replica';
-    else end.abort();
+    if (check.isOff) fixtureName = 'mariadb-replica';
+    else controller.abort();
   }
   expect(isOff).toEqual([true, undefined]);
 });
 
-it('asks a node that comes back at another address there', async () => {
+it('probes a node at its new address after the address changes', async () => {
   const units: Unit[] = [{ name: 'web', active: 'active', port: await serveHealth() }];
   const connection = nodeWith(() => units);
   const common = { timeoutMs: 1000, clock: systemClock, random: Math.random };
   const prober = createProber({ ...common, tls: { insecure: false } });
-  const end = new AbortController();
+  const controller = new AbortController();
   onTestFinished(async () => {
-    end.abort();
+    controller.abort();
     await prober.close();
   });
   let address = '127.0.0.1';
@@ -193,9 +199,9 @@ it('asks a node that comes back at another address there', async () => {
   for await (const { checks } of discover({
     nodes: () => [{ name: 'a', address }],
     ...{ connection: () => connection, prober: { probe, close: async () => {} } },
-    ...{ signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ signal: controller.signal, rounds: 1, watchMs: 5 },
   })) {
-    if (checks.has('shop')) end.abort();
+    if (checks.has('shop')) controller.abort();
     else if (checks.has('web')) {
       address = 'localhost';
       units.push({ name: 'shop', active: 'active', port: await serveHealth() });
@@ -204,42 +210,43 @@ it('asks a node that comes back at another address there', async () => {
   expect(Object.fromEntries(hosts)).toEqual({ web: new Set(['127.0.0.1']), shop: new Set(['localhost']) });
 });
 
-it('asks a node that does not answer once at a time', async () => {
-  const end = new AbortController();
+it('sends at most one query at a time to an unresponsive node', async () => {
+  const controller = new AbortController();
   const giveUp = Promise.withResolvers<void>();
-  let looks = 0;
-  const good = nodeWith((question) => {
-    looks += question.includes('list-units') ? 1 : 0;
-    if (looks === 5) giveUp.resolve();
-    if (looks === 10) end.abort();
+  let listings = 0;
+  const healthyNode = nodeWith((command) => {
+    listings += command.includes('list-units') ? 1 : 0;
+    if (listings === 5) giveUp.resolve();
+    if (listings === 10) controller.abort();
     return [{ name: 'web', active: 'active' }];
   });
-  let asked = 0;
-  let now = 0;
-  let most = 0;
-  const dead = {
-    runLine: async (question: string) => {
-      if (!question.includes('plasmatop:owners')) return { ok: false };
-      [asked, now] = [asked + 1, now + 1];
-      most = Math.max(most, now);
-      if (asked > 1) await giveUp.promise;
+  let queryCount = 0;
+  let inFlight = 0;
+  let maxInFlight = 0;
+  const unresponsiveNode = {
+    runLine: async (command: string) => {
+      if (!command.includes('plasmatop:owners')) return { ok: false };
+      queryCount += 1;
+      inFlight += 1;
+      maxInFlight = Math.max(maxInFlight, inFlight);
+      if (queryCount > 1) await giveUp.promise;
       await setImmediate();
-      now -= 1;
+      inFlight -= 1;
       return { ok: false };
     },
   } as unknown as SshConnection;
-  const connection = (node: string): SshConnection => (node === 'a' ? good : dead);
+  const connection = (node: string): SshConnection => (node === 'a' ? healthyNode : unresponsiveNode);
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 1000, clock: systemClock, random: Math.random, connection },
   });
   onTestFinished(() => prober.close());
   const nodes = ['a', 'b'].map((name) => ({ name, address: '127.0.0.1' }));
-  const search = discover({
-    ...{ nodes: () => nodes, connection, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+  const discovery = discover({
+    ...{ nodes: () => nodes, connection, prober, signal: controller.signal, rounds: 1, watchMs: 5 },
   });
-  for await (const { silent } of search) expect(silent).toHaveLength(1);
-  expect(asked).toBeGreaterThan(2);
-  expect(most).toBe(1);
+  for await (const { silent } of discovery) expect(silent).toHaveLength(1);
+  expect(queryCount).toBeGreaterThan(2);
+  expect(maxInFlight).toBe(1);
 });
 
 /** Watches a node until the test ends. The returned function resolves with the first result that `isWanted` accepts. */
@@ -251,18 +258,18 @@ const watch = (units: () => readonly Unit[]) => {
     clock: systemClock,
     random: Math.random,
   });
-  const end = new AbortController();
+  const controller = new AbortController();
   onTestFinished(async () => {
-    end.abort();
+    controller.abort();
     await prober.close();
   });
-  const search = discover({
+  const discovery = discover({
     nodes: () => [{ name: 'a', address: '127.0.0.1' }],
-    ...{ connection: () => connection, prober, signal: end.signal, rounds: 1, watchMs: 5 },
+    ...{ connection: () => connection, prober, signal: controller.signal, rounds: 1, watchMs: 5 },
   });
   return async (isWanted: (found: DiscoveryResult) => unknown): Promise<DiscoveryResult> => {
     for (;;) {
-      const { value } = await search.next();
+      const { value } = await discovery.next();
       if (value === undefined) throw new Error('the search has ended');
       if (isWanted(value)) return value;
     }
@@ -301,7 +308,7 @@ it('accepts any front page below 500 from a load balancer, and never chooses one
   expect(await checkOf(400)).toEqual(['tcp', undefined]);
 });
 
-it('forgets what existed only during the boot', async () => {
+it('drops units and ports that existed only during boot', async () => {
   const properties = ['WantedBy=multi-user.target'];
   let hasHealthPage = false;
   const port = await serve((path) => (hasHealthPage && path === '/health' ? 200 : 404));

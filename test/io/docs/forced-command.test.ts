@@ -1,6 +1,6 @@
 /**
- * Runs share/plasmatop-read-only in a real shell. The filter allows what the console sends to read a node, and nothing
- * else.
+ * Runs share/plasmatop-read-only, an sshd forced command, in a real shell. It must allow the commands with which the
+ * console reads a node, and refuse all others with exit code 126.
  */
 
 import { execFile, execFileSync } from 'node:child_process';
@@ -59,17 +59,19 @@ import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.t
 const filter = fileURLToPath(new URL('../../../share/plasmatop-read-only', import.meta.url));
 const units = builtinTopology().services.map(({ unit }) => unit);
 
-const disks = (folders: readonly string[], isBusybox = false, processes: readonly string[] = []) =>
+const diskCommands = (folders: readonly string[], isBusybox = false, processes: readonly string[] = []) =>
   planDisks({ mounts: ['/'], folders, isBusybox, processes, hanging: new Map(), nowMs: 0 }).toRun;
 
-const singly = (isBusybox: boolean) =>
-  disks(
+/** Returns the per-disk commands that are used while the combined command still hangs. */
+const perDiskCommands = (isBusybox: boolean) =>
+  diskCommands(
     [],
     isBusybox,
-    disks([], isBusybox).map(({ argv }) => argv.join(' ')),
+    diskCommands([], isBusybox).map(({ argv }) => argv.join(' ')),
   );
 
-const counting = (source: string): string => remoteCommand(readCommand([{ source, from: 0, bytes: 100 }]));
+const countRequestsCommand = (source: string): string =>
+  remoteCommand(readCommand([{ source, from: 0, bytes: 100 }]));
 
 let directory: string;
 beforeAll(() => {
@@ -92,29 +94,34 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const sent = async (
+/** Passes a command line to the filter, as sshd does. */
+const runFiltered = async (
   line: string,
-): Promise<{ readonly code: number; readonly said: string; readonly errors?: string }> => {
+): Promise<{ readonly code: number; readonly output: string; readonly errors?: string }> => {
   const env = { PATH: `${directory}:/usr/bin:/bin`, SSH_ORIGINAL_COMMAND: line };
   try {
     const { stdout, stderr } = await promisify(execFile)(filter, { env });
-    return { code: 0, said: stdout, errors: stderr };
+    return { code: 0, output: stdout, errors: stderr };
   } catch (error) {
     const { code, stdout } = error as { readonly code: number; readonly stdout: string };
-    return { code, said: stdout };
+    return { code, output: stdout };
   }
 };
 
 describe('the forced command', () => {
   it.each([
-    ['a look', snapshotCommand(units), /ran systemctl show -p Version[\s\S]*ran systemctl list-jobs/],
     [
-      'a look at all instances of a template',
+      'a systemd snapshot',
+      snapshotCommand(units),
+      /ran systemctl show -p Version[\s\S]*ran systemctl list-jobs/,
+    ],
+    [
+      'all instances of a template unit',
       snapshotCommand(units, [], ['worker@*.service']),
       /ran systemctl list-units --all .* worker@\*\.service/,
     ],
     [
-      'a look at a unit whose name has an escaped character',
+      'a unit whose name has an escaped character',
       snapshotCommand(['worker@a\\x2db.service']),
       /ran systemctl show .* worker@a\\x2db\.service/,
     ],
@@ -123,16 +130,16 @@ describe('the forced command', () => {
       partsLine(UNIT_LIST_PARTS),
       /ran systemctl list-units --all[\s\S]*ran systemctl show --all/,
     ],
-    ['their memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
-    ['a status', remoteCommand(statusCommand('iam.service')), /ran systemctl status/],
-    ['their files', remoteCommand(FILES_COMMAND), /ran systemctl list-unit-files/],
+    ['process memory', remoteCommand(RSS_COMMAND), /ran ps -e -o rss/],
+    ['the status of a unit', remoteCommand(statusCommand('iam.service')), /ran systemctl status/],
+    ['the list of unit files', remoteCommand(FILES_COMMAND), /ran systemctl list-unit-files/],
     [
       'the journal',
       remoteCommand(journalctl({ units, follow: true, boot: 0, lines: 200 })),
       /ran journalctl .*chainfire\.service/,
     ],
     [
-      'a search for any text',
+      'journal lines matching arbitrary text',
       remoteCommand(searchCommand({ pattern: literalPattern("it's; $(ü)|"), withinMs: 1, lines: 1 }, [])),
       /ran journalctl .*--grep=/,
     ],
@@ -142,32 +149,28 @@ describe('the forced command', () => {
       /ran journalctl .*--grep=/,
     ],
     [
-      'what happened before',
+      'the history of units',
       remoteCommand(queryCommand(changesQuery(units, 86_400_000))),
       /ran journalctl .*--since=-86400s .*UNIT=chainfire\.service/,
     ],
     [
-      'what a host lacks',
-      hostCommand(disks(['/var/lib', '/tmp'])),
+      'host resources',
+      hostCommand(diskCommands(['/var/lib', '/tmp'])),
       /MemTotal[\s\S]*stat:cpu [\s\S]*plasmatop:disks[\s\S]*\n\/tmp +\/[\s\S]*ran systemctl list-units/,
     ],
-    [
-      'its disks, where df is that of busybox',
-      hostCommand(disks(['/var/lib'], true)),
-      /% \/[\s\S]*\d,\/var\/lib/,
-    ],
+    ['disk usage with busybox df', hostCommand(diskCommands(['/var/lib'], true)), /% \/[\s\S]*\d,\/var\/lib/],
     ['a unit file', remoteCommand(catCommand({ unit: 'iam.service' })), /ran systemctl cat -- iam\.service/],
-    ['what hangs', partsLine(HANG_SURVEY_PARTS), /plasmatop:mounts\n\d+ /],
-    ['its disks one by one', hostCommand(singly(false)), /\d \/\n/],
-    ['its disks one by one, where df is that of busybox', hostCommand(singly(true)), /% \/\n/],
-    ['what was changed', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
+    ['hanging mounts and processes', partsLine(HANG_SURVEY_PARTS), /plasmatop:mounts\n\d+ /],
+    ['each disk separately', hostCommand(perDiskCommands(false)), /\d \/\n/],
+    ['each disk separately with busybox df', hostCommand(perDiskCommands(true)), /% \/\n/],
+    ['recent software changes', `${CHANGES_COMMAND}; ${RPM_COMMAND}`, /\n[+-]\d{4}\n[\s\S]*ran rpm -qa/],
     [
-      'the units of a NixOS',
+      'NixOS unit links',
       `${remoteCommand(unitLinksCommand('/nix/store/0a-nixos-system-a-25.05'))}; echo plasmatop:end`,
       /plasmatop:end/,
     ],
-    ['who wrote to the log of sudo', remoteCommand(accountsCommand(['0'])), /^root:/],
-    ['its ports', partsLine(LISTENERS_PARTS), /ran ss -n -t state listening/],
+    ['account names for the sudo log', remoteCommand(accountsCommand(['0'])), /^root:/],
+    ['listening ports', partsLine(LISTENERS_PARTS), /ran ss -n -t state listening/],
     [
       'the diagnostics',
       partsLine(diagnosticsParts(units, [process.pid], ['localhost'])),
@@ -178,145 +181,157 @@ describe('the forced command', () => {
       remoteCommand('ps -ww -o pid,args -p 12 --ppid 12'.split(' ')),
       /ran ps -ww/,
     ],
-    ['its containers', remoteCommand(showCommand({}, ['docker-*.scope'])), /docker-\*\.scope/],
+    ['container scopes', remoteCommand(showCommand({}, ['docker-*.scope'])), /docker-\*\.scope/],
     [
       'the titles of processes',
       remoteCommand(titlesCommand([{ rules: { program: 'postgres' } }])),
       /ran ps -ww/,
     ],
     ['the log of pm2', partsLine(pm2LogParts('/home/app/.pm2/pm2.log')), /plasmatop:end/],
-    ['its processes', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
+    ['the process list', remoteCommand(PROCESSES_COMMAND), /ran ps -e/],
     [
-      'what its kernel knows',
+      'process statistics',
       partsLine(processStatsParts([process.pid])),
       /State:[\s\S]*open files[\s\S]*fd:\d[\s\S]*ran ss/,
     ],
     ['the programs and sockets of units', partsLine(CONTENTS_PARTS), /ran ps/],
     ['the work that a reboot would interrupt', partsLine(SHUTDOWN_PARTS), /\/proc\/locks,\d/],
     ['the accounts that linger', partsLine(ACCOUNTS_PARTS), /ran id -un/],
-    ['its log files', remoteCommand(listCommand(['/var/log'], 3)), /^/],
+    ['the list of log files', remoteCommand(listCommand(['/var/log'], 3)), /^/],
     ['a named log file', remoteCommand(listCommand(['/var/log/'], 0, ANY_DAYS)), /^/],
-    ['the settings that name them', partsLine({ all: hintCommands(['/etc/nginx']) }), /plasmatop:end/],
-    ['the counting of requests', counting('/var/log/none.log'), /plasmatop:range\nread 0 0/],
-    ['the connections in its queues', remoteCommand(ABANDONED_COMMAND), /ran ss/],
-    ['its accept queues', remoteCommand(QUEUES_COMMAND), /ran ss/],
-    ['its connections', partsLine(WAIT_PARTS), /plasmatop:end/],
-    ['its locks', partsLine(LIMIT_PARTS), /plasmatop:end/],
+    ['log file settings', partsLine({ all: hintCommands(['/etc/nginx']) }), /plasmatop:end/],
     [
-      'its limits',
+      'request counts from an access log',
+      countRequestsCommand('/var/log/none.log'),
+      /plasmatop:range\nread 0 0/,
+    ],
+    ['queued connections', remoteCommand(ABANDONED_COMMAND), /ran ss/],
+    ['accept queues', remoteCommand(QUEUES_COMMAND), /ran ss/],
+    ['open connections', partsLine(WAIT_PARTS), /plasmatop:end/],
+    ['file locks', partsLine(LIMIT_PARTS), /plasmatop:end/],
+    [
+      'cgroup limits',
       partsLine({ all: [cgroupCommand(['/system-db\\x2dpool.slice/db@1.service', '/system.slice'])] }),
       /plasmatop:end/,
     ],
-    ['the bridge', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
-  ])('lets %s through', async (_, line, said) => {
-    const end = await sent(line);
-    expect(end.said).toMatch(said);
-    expect(end.code).toBe(0);
+    ['the system bus', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
+  ])('allows the command that reads %s', async (_, line, output) => {
+    const result = await runFiltered(line);
+    expect(result.output).toMatch(output);
+    expect(result.code).toBe(0);
   });
 
-  it('lets a node tell what its units depend on, together and one by one', async () => {
-    const ends: Awaited<ReturnType<typeof sent>>[] = [];
+  it('allows reading unit dependencies, both in bulk and per unit', async () => {
+    const results: Awaited<ReturnType<typeof runFiltered>>[] = [];
     const runLine = async (line: string) => {
-      ends.push(await sent(line));
+      results.push(await runFiltered(line));
       return { ok: true, exitCode: 1, stdout: '' };
     };
     await collectorOn(relationsCollector, { runLine }, { units })();
-    const allowed = { code: 0, said: expect.stringMatching(/ran systemctl show .*chainfire\.service/) };
-    expect(ends).toMatchObject([allowed, allowed]);
+    const allowed = { code: 0, output: expect.stringMatching(/ran systemctl show .*chainfire\.service/) };
+    expect(results).toMatchObject([allowed, allowed]);
   });
 
   it('allows reading the processes and counters of a node', async () => {
     const runLine = async (line: string) => {
-      const { code, said } = await sent(line);
-      const isListing = said === `ran ${LIST_PROCESSES.join(' ')}\n`;
-      const stdout = isListing ? execFileSync('ps', LIST_PROCESSES.slice(1), { encoding: 'utf8' }) : said;
+      const { code, output } = await runFiltered(line);
+      const isListing = output === `ran ${LIST_PROCESSES.join(' ')}\n`;
+      const stdout = isListing ? execFileSync('ps', LIST_PROCESSES.slice(1), { encoding: 'utf8' }) : output;
       return { ok: true, exitCode: code, stdout, stderr: '' };
     };
     const shell = shellOn({
-      run: (words: string[]) => runLine(remoteCommand(words)),
+      run: (argv: string[]) => runLine(remoteCommand(argv)),
     } as unknown as SshConnection);
-    const own = { pid: process.pid, command: expect.stringContaining('vitest') };
+    const testProcess = { pid: process.pid, command: expect.stringContaining('vitest') };
     const result = await readActivity(shell, undefined);
     expect(result).toMatchObject({
-      activity: { kernel: release(), processes: expect.arrayContaining([expect.objectContaining(own)]) },
+      activity: {
+        kernel: release(),
+        processes: expect.arrayContaining([expect.objectContaining(testProcess)]),
+      },
     });
     expect(typeof result !== 'string' && result.counters.get(`cpu ${process.pid}`)).toBeGreaterThan(0);
   });
 
-  it('lets a node tell what a unit is made of', async () => {
-    const at = (name: string): string => join(directory, name);
-    writeFileSync(at('app.conf'), 'port = 1\n');
+  it('allows hashing the program and configuration files of a unit', async () => {
+    const pathOf = (name: string): string => join(directory, name);
+    writeFileSync(pathOf('app.conf'), 'port = 1\n');
     const unit = (name: string, argv: string): string =>
       `Id=${name}\nInvocationID=a1\nMainPID=1\nExecMainStartTimestampMonotonic=1\nExecStart={ path=${argv.split(' ')[0]} ; argv[]=${argv} ; }\n\n`;
-    const shown =
-      unit('a.service', `/bin/sh ${at('id')} --config=${at('app.conf')} ${at('rm')}`) +
-      unit('b.service', at('gone'));
-    const link = {
+    const showOutput =
+      unit('a.service', `/bin/sh ${pathOf('id')} --config=${pathOf('app.conf')} ${pathOf('rm')}`) +
+      unit('b.service', pathOf('gone'));
+    const connection = {
       runLine: async (line: string) => {
-        const { code, said, errors } = await sent(line);
-        const stdout = said.replace(/^ran systemctl.*\n/mu, shown);
+        const { code, output, errors } = await runFiltered(line);
+        const stdout = output.replace(/^ran systemctl.*\n/mu, showOutput);
         return { ok: true, exitCode: code, stdout, stderr: errors ?? '', truncated: false, durationMs: 0 };
       },
     } as unknown as SshConnection;
-    const [script, gone] =
-      (await readManifest(shellOn(link), ['a.service', 'b.service'], systemClock))?.units ?? [];
+    const [script, missingProgram] =
+      (await readManifest(shellOn(connection), ['a.service', 'b.service'], systemClock))?.units ?? [];
     const hash = expect.stringMatching(/^[\da-f]{16}$/u);
     const changedMs = expect.any(Number);
     expect(script).toEqual({
       invocation: 'a1',
       unit: 'a.service',
       parts: [
-        { path: at('app.conf'), role: 'configuration', hash, changedMs, isNewer: true },
-        { path: at('id'), role: 'program', hash, changedMs, isNewer: true },
+        { path: pathOf('app.conf'), role: 'configuration', hash, changedMs, isNewer: true },
+        { path: pathOf('id'), role: 'program', hash, changedMs, isNewer: true },
       ],
     });
-    expect(gone).toEqual({
+    expect(missingProgram).toEqual({
       invocation: 'a1',
       unit: 'b.service',
-      parts: [{ path: at('gone'), role: 'program' }],
+      parts: [{ path: pathOf('gone'), role: 'program' }],
       isProgramMissing: true,
     });
   });
 
   it('allows reading the versions of services, and what has changed since their start', async () => {
-    const shown = 'Id=a.service\nMainPID=1\nExecStart={ path=/usr/bin/find ; argv[]=/usr/bin/find ; }\n\n';
+    const showOutput =
+      'Id=a.service\nMainPID=1\nExecStart={ path=/usr/bin/find ; argv[]=/usr/bin/find ; }\n\n';
     const refused: string[] = [];
     const runLine = async (line: string) => {
-      const { code, said, errors = '' } = await sent(line);
+      const { code, output, errors = '' } = await runFiltered(line);
       if (code === 126) refused.push(line);
       return {
         ok: true,
         exitCode: code,
-        stdout: said.replace(/^ran systemctl.*\n/mu, shown),
+        stdout: output.replace(/^ran systemctl.*\n/mu, showOutput),
         stderr: errors,
       };
     };
-    const link = {
+    const connection = {
       runLine,
-      run: (words: string[]) => runLine(remoteCommand(words)),
+      run: (argv: string[]) => runLine(remoteCommand(argv)),
     } as unknown as SshConnection;
     const snapshot = { bootId: 'b1', units: [{ unit: 'a.service' }] } as unknown as NodeUnits;
-    const versions = await readVersions(shellOn(link), snapshot, systemClock);
+    const versions = await readVersions(shellOn(connection), snapshot, systemClock);
     expect(refused).toEqual([]);
     expect(versions).toMatchObject({ kernel: release(), units: [{ unit: 'a.service' }] });
   });
 
   it('lists files only below /var/log, and only with the known options', async () => {
-    const listing = (...starts: readonly string[]): string => remoteCommand(listCommand(starts, 1));
+    const listFilesCommand = (...starts: readonly string[]): string => remoteCommand(listCommand(starts, 1));
     const lines = [
-      listing('/var/log', '/etc'),
-      listing('/var/log/../../etc'),
-      listing('/var/log', '-ls'),
-      `${listing('/var/log')} -ls`,
+      listFilesCommand('/var/log', '/etc'),
+      listFilesCommand('/var/log/../../etc'),
+      listFilesCommand('/var/log', '-ls'),
+      `${listFilesCommand('/var/log')} -ls`,
     ];
-    for (const line of lines) expect(await sent(line)).toEqual({ code: 126, said: '' });
+    for (const line of lines) expect(await runFiltered(line)).toEqual({ code: 126, output: '' });
   });
 
   it('counts requests only with the known script, and only below /var/log', async () => {
-    const line = counting('/var/log/a.log');
+    const line = countRequestsCommand('/var/log/a.log');
     const others = [line.replace('shift', 'id; shift'), `${line}; id`, `${line}\nid`];
-    for (const one of [...others, counting('/etc/hostname'), counting('/var/log/../../etc/hostname')])
-      expect(await sent(one)).toEqual({ code: 126, said: '' });
+    for (const variant of [
+      ...others,
+      countRequestsCommand('/etc/hostname'),
+      countRequestsCommand('/var/log/../../etc/hostname'),
+    ])
+      expect(await runFiltered(variant)).toEqual({ code: 126, output: '' });
   });
 
   it.each([
@@ -330,15 +345,18 @@ describe('the forced command', () => {
   });
 
   it('reads a configuration only with a known program, and only for one system unit', async () => {
-    const reading = (unit: string): string => remoteCommand(configurationCommand('nginx', unit));
-    const line = reading(UNIT);
+    const readConfigCommand = (unit: string): string => remoteCommand(configurationCommand('nginx', unit));
+    const line = readConfigCommand(UNIT);
     const changed = [line.replace('BEGIN {', 'BEGIN { print 1;'), `${line}; id`, `${line}\nid`, `${line} b`];
-    for (const one of [...changed, ...['/etc/hostname', 'user/a.service', '-f', 'a=b', '*'].map(reading)])
-      expect(await sent(one)).toEqual({ code: 126, said: '' });
+    for (const variant of [
+      ...changed,
+      ...['/etc/hostname', 'user/a.service', '-f', 'a=b', '*'].map(readConfigCommand),
+    ])
+      expect(await runFiltered(variant)).toEqual({ code: 126, output: '' });
   });
 
-  it('does not tell the names of files', async () => {
-    expect((await sent('echo plasmatop: /*')).said).toBe('plasmatop: /*\n');
+  it('does not expand globs, which would reveal file names', async () => {
+    expect((await runFiltered('echo plasmatop: /*')).output).toBe('plasmatop: /*\n');
   });
 
   it.each([
@@ -375,6 +393,6 @@ describe('the forced command', () => {
     '',
     ' ; id',
   ])('refuses %j', async (line) => {
-    expect(await sent(line)).toEqual({ code: 126, said: '' });
+    expect(await runFiltered(line)).toEqual({ code: 126, output: '' });
   });
 });

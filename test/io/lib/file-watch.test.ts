@@ -1,3 +1,5 @@
+/** Tests watchFiles, which polls real files. It calls `files()` once per poll, which lets the tests count polls. */
+
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,28 +11,28 @@ it('a file watch reports once that a file is written, replaced, removed or creat
   const directory = mkdtempSync(join(tmpdir(), 'pt-watch-'));
   const file = join(directory, 'plasmatop.yaml');
   writeFileSync(file, 'a');
-  let told = 0;
-  let looks = 0;
+  let changeCount = 0;
+  let pollCount = 0;
   const stop = watchFiles({
     files: () => {
-      looks += 1;
+      pollCount += 1;
       return [file];
     },
     everyMs: 10,
     onChange: () => {
-      told += 1;
+      changeCount += 1;
     },
   });
   onTestFinished(() => {
     stop();
     rmSync(directory, { recursive: true, force: true });
   });
-  const looked = (more: number): Promise<void> => {
-    const from = looks;
-    return waitFor(() => expect(looks).toBeGreaterThanOrEqual(from + more));
+  const waitForPolls = (count: number): Promise<void> => {
+    const startCount = pollCount;
+    return waitFor(() => expect(pollCount).toBeGreaterThanOrEqual(startCount + count));
   };
-  await looked(3);
-  expect(told).toBe(0);
+  await waitForPolls(3);
+  expect(changeCount).toBe(0);
   const changes = [
     () => writeFileSync(file, 'longer'),
     () => {
@@ -42,9 +44,9 @@ it('a file watch reports once that a file is written, replaced, removed or creat
   ];
   for (const [index, change] of changes.entries()) {
     change();
-    await waitFor(() => expect(told).toBe(index + 1));
-    await looked(4);
-    expect(told).toBe(index + 1);
+    await waitFor(() => expect(changeCount).toBe(index + 1));
+    await waitForPolls(4);
+    expect(changeCount).toBe(index + 1);
   }
 });
 
@@ -52,54 +54,55 @@ it('a file watch waits until the writing of a file has ended', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-watch-'));
   const file = join(directory, 'plasmatop.yaml');
   let text = 'a';
-  let looks = 0;
-  const toldAt: number[] = [];
+  let pollCount = 0;
+  const reportedAtPolls: number[] = [];
   const stop = watchFiles({
     files: () => {
-      looks += 1;
+      pollCount += 1;
       // The file grows at each of the first checks.
-      if (looks <= 6) text += 'a';
-      if (looks <= 6) writeFileSync(file, text);
+      if (pollCount <= 6) text += 'a';
+      if (pollCount <= 6) writeFileSync(file, text);
       return [file];
     },
     everyMs: 10,
-    onChange: () => toldAt.push(looks),
+    onChange: () => reportedAtPolls.push(pollCount),
   });
   onTestFinished(() => {
     stop();
     rmSync(directory, { recursive: true, force: true });
   });
-  await waitFor(() => expect(looks).toBeGreaterThan(10));
-  expect(toldAt).toEqual([7]);
+  await waitFor(() => expect(pollCount).toBeGreaterThan(10));
+  expect(reportedAtPolls).toEqual([7]);
 });
 
-it('a file watch keeps reporting while it is unsettled, even if no file changes', async () => {
-  let told = 0;
+it('a file watch calls onChange repeatedly while isUnsettled() is true, even if no file changes', async () => {
+  let changeCount = 0;
   let isUnsettled = true;
   const stop = watchFiles({
     files: () => [],
     everyMs: 5,
     onChange: () => {
-      told += 1;
+      changeCount += 1;
     },
     isUnsettled: () => isUnsettled,
   });
   onTestFinished(stop);
-  await waitFor(() => expect(told).toBeGreaterThanOrEqual(3));
+  await waitFor(() => expect(changeCount).toBeGreaterThanOrEqual(3));
   isUnsettled = false;
-  const before = told;
+  const before = changeCount;
+  // A second watch serves as a timer for 12 poll intervals.
   await new Promise<void>((resolve) => {
-    let looks = 0;
-    const other = watchFiles({
+    let pollCount = 0;
+    const stopSecondWatch = watchFiles({
       files: () => {
-        looks += 1;
-        if (looks > 12) resolve();
+        pollCount += 1;
+        if (pollCount > 12) resolve();
         return [];
       },
       everyMs: 5,
       onChange: () => {},
     });
-    onTestFinished(other);
+    onTestFinished(stopSecondWatch);
   });
-  expect(told).toBeLessThanOrEqual(before + 1);
+  expect(changeCount).toBeLessThanOrEqual(before + 1);
 });

@@ -1,3 +1,5 @@
+/** Tests isRunning against real processes in /proc. */
+
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -10,7 +12,7 @@ afterEach(() => {
 });
 
 /** A zombie: a process that has ended but was not waited for. A container without an init has many. */
-const unreaped = async (): Promise<number> => {
+const createZombie = async (): Promise<number> => {
   const parent = spawn('sh', ['-c', 'sleep 0.2 & echo $!; exec sleep 600'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
@@ -34,7 +36,7 @@ describe('isRunning', () => {
   });
 
   it('is false for a zombie', async () => {
-    const pid = await unreaped();
+    const pid = await createZombie();
     expect(isRunning(pid)).toBe(false);
     expect(isRunning(pid, processStart(pid))).toBe(false);
   });

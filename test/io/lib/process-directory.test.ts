@@ -1,3 +1,5 @@
+/** Tests per-process temporary directories, and the detection of those whose process has exited. */
+
 import { spawnSync } from 'node:child_process';
 import { chownSync, mkdirSync, mkdtempSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,14 +10,14 @@ import { abandonedDirectories, makeProcessDirectory } from '../../../src/lib/pro
 /** The pid of a process that has ended. */
 const deadPid = (): number => spawnSync(process.execPath, ['-e', '']).pid;
 
-describe('directories of processes', () => {
+describe('per-process temporary directories', () => {
   let parent: string;
   beforeEach(() => {
     parent = mkdtempSync(join(tmpdir(), 'pt-lib-'));
   });
   afterEach(() => rmSync(parent, { recursive: true, force: true }));
 
-  const make = (name: string, mode = 0o700): string => {
+  const makeDirectory = (name: string, mode = 0o700): string => {
     const path = join(parent, name);
     mkdirSync(path, { mode });
     return path;
@@ -30,31 +32,31 @@ describe('directories of processes', () => {
 
   it('are abandoned when their process has ended, each under its own prefix', async () => {
     const pid = deadPid();
-    const left = make(`plasmatop-${pid}-aB3dE6`);
-    const ofDemo = make(`plasmatop-demo-${pid}-aB3dE6`);
-    expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([left]);
-    expect(await abandonedDirectories(parent, 'plasmatop-demo')).toEqual([ofDemo]);
+    const consoleDirectory = makeDirectory(`plasmatop-${pid}-aB3dE6`);
+    const demoDirectory = makeDirectory(`plasmatop-demo-${pid}-aB3dE6`);
+    expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([consoleDirectory]);
+    expect(await abandonedDirectories(parent, 'plasmatop-demo')).toEqual([demoDirectory]);
   });
 
   it('are left alone if others can read them, if they are links, or if their names have another form', async () => {
     const pid = deadPid();
-    make(`plasmatop-${pid}-aaaaaa`, 0o755);
-    symlinkSync(make('elsewhere'), join(parent, `plasmatop-${pid}-bbbbbb`));
-    make(`plasmatop-${pid}`);
-    make(`plasmatop-${pid}-cc`);
-    make('plasmatop-x-dddddd');
-    make(`other-${pid}-eeeeee`);
+    makeDirectory(`plasmatop-${pid}-aaaaaa`, 0o755);
+    symlinkSync(makeDirectory('elsewhere'), join(parent, `plasmatop-${pid}-bbbbbb`));
+    makeDirectory(`plasmatop-${pid}`);
+    makeDirectory(`plasmatop-${pid}-cc`);
+    makeDirectory('plasmatop-x-dddddd');
+    makeDirectory(`other-${pid}-eeeeee`);
     expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
   });
 
   it.runIf(process.getuid?.() === 0)('are left alone when they belong to another user', async () => {
-    const path = make(`plasmatop-${deadPid()}-aB3dE6`);
+    const path = makeDirectory(`plasmatop-${deadPid()}-aB3dE6`);
     expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([path]);
     chownSync(path, 65_534, 65_534);
     expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
   });
 
-  it('are an empty list if their parent does not exist', async () => {
+  it('are not listed, without an error, if the parent directory does not exist', async () => {
     expect(await abandonedDirectories(join(parent, 'nowhere'), 'plasmatop')).toEqual([]);
   });
 });

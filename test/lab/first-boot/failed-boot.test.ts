@@ -1,4 +1,8 @@
-/** Boots the cloud with a mistake, corrects it, and finishes the boot from the keyboard. */
+/**
+ * Boots the lab's cloud cluster with a wrong etcd join address, corrects it, and finishes the boot with the fix key,
+ * F.
+ */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
@@ -10,9 +14,9 @@ import { BOOT, openWithNodeNames } from './watching.ts';
 const SETTINGS = '/etc/cluster/settings';
 
 describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong join address', () => {
-  it('shows the error of the step, and is finished by the fix', { timeout: 3 * BOOT.timeout }, async ({
-    skip,
-  }) => {
+  it('shows the error of the join step, and F completes the boot once the address is corrected', {
+    timeout: 3 * BOOT.timeout,
+  }, async ({ skip }) => {
     skip(inject('whyNoLab') !== '', inject('whyNoLab'));
     await lab('down');
     await lab('prepare');

@@ -5,8 +5,8 @@ import { HEALTHY } from '../../helpers/screen-text.ts';
 import { lab, nodes } from '../hosts.ts';
 import { BOOT, openWithNodeNames, type WatchingConsole } from './watching.ts';
 
-/** Describes what is red at this moment: the header, or the row of a service or of an instance. */
-const redAt = ({ cluster }: Moment): readonly string[] => [
+/** Lists the outages at one moment: in the headline, of services and of instances. */
+const outagesAt = ({ cluster }: Moment): readonly string[] => [
   ...(['down', 'blocked'].includes(cluster.headline.verdict) ? [cluster.headline.sentence] : []),
   ...[...cluster.services.values()].flatMap(({ name, verdict }) =>
     verdict === 'down' ? `${name} is down` : [],
@@ -16,32 +16,35 @@ const redAt = ({ cluster }: Moment): readonly string[] => [
   ),
 ];
 
-/** Describes everything that was ever red on the console. */
-const redTextsOf = async ({ moments }: WatchingConsole): Promise<readonly string[]> => {
+/** Lists all outages that the console has ever displayed. */
+const displayedOutages = async ({ moments }: WatchingConsole): Promise<readonly string[]> => {
   const recorded: Moment[] = [];
   for await (const moment of moments()) recorded.push(moment);
   expect(recorded[0]?.facts.units.size, 'the recording begins before any node answers').toBe(0);
-  return [...new Set(recorded.flatMap(redAt))];
+  return [...new Set(recorded.flatMap(outagesAt))];
 };
 
-it('is never red, ends green, and learns the same topology as a fresh discovery', {
+it('a console that watches a first boot reports no outage, ends healthy, and discovers the same topology as a new one', {
   timeout: 3 * BOOT.timeout,
 }, async ({ skip }) => {
   skip(inject('whyNoLab') !== '', inject('whyNoLab'));
   await lab('down');
   await lab('prepare');
-  const watching = await openWithNodeNames();
-  await watching.session.until(/No node can be read over ssh/);
+  const earlyConsole = await openWithNodeNames();
+  await earlyConsole.session.until(/No node can be read over ssh/);
 
   for (const node of nodes) await lab('on', node);
   await expect.poll(() => lab('settled'), BOOT).toBe('');
-  await watching.session.until(HEALTHY);
-  expect.soft(await redTextsOf(watching)).toEqual([]);
+  await earlyConsole.session.until(HEALTHY);
+  expect.soft(await displayedOutages(earlyConsole)).toEqual([]);
 
-  const fresh = await openWithNodeNames();
-  await fresh.session.until(HEALTHY);
+  const lateConsole = await openWithNodeNames();
+  await lateConsole.session.until(HEALTHY);
   // Both consoles keep sampling connections for a while.
-  await vi.waitFor(async () => expect(await watching.learned()).toEqual(await fresh.learned()), BOOT);
-  await watching.session.until(HEALTHY);
-  expect(await redTextsOf(watching)).toEqual([]);
+  await vi.waitFor(
+    async () => expect(await earlyConsole.learned()).toEqual(await lateConsole.learned()),
+    BOOT,
+  );
+  await earlyConsole.session.until(HEALTHY);
+  expect(await displayedOutages(earlyConsole)).toEqual([]);
 });

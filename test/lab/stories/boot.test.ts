@@ -5,18 +5,18 @@ import { CAUSE_LABEL, pattern } from '../../helpers/screen-text.ts';
 import { confirm, desk, dropIn, healthy, lab, nodes, shown, statusSays } from '../hosts.ts';
 
 describe('a first boot', { tags: 'gate' }, () => {
-  it('is shown until all services on three hosts are healthy', async () => {
+  it('displays its progress until all services on three hosts are healthy', async () => {
     // Chainfire does not become ready before the console has seen the boot.
     await Promise.all(nodes.map((node) => lab('firstboot', node, 'hang', 'chainfire')));
-    const at = desk();
-    const session = await at.open();
+    const operator = desk();
+    const session = await operator.open();
     await session.until(/Booting 3 nodes: \d+ of 45 steps done/);
     await Promise.all(nodes.map((node) => lab('clear', node)));
     // The view opens by itself.
     await session.until(/● Ready after \d:\d\d/);
     await session.until(healthy);
-    expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok', counts: { ok: 27, down: 0 } });
-    expect(at.audit()).toEqual([]);
+    expect(await statusSays(operator, healthy)).toMatchObject({ verdict: 'ok', counts: { ok: 27, down: 0 } });
+    expect(operator.audit()).toEqual([]);
   });
 
   it('names a failed step as the cause, and the console can run it again', async () => {
@@ -27,8 +27,8 @@ describe('a first boot', { tags: 'gate' }, () => {
     await dropIn('node03', step, '[Service]\nRestartSec=1h');
     await expect.poll(() => shown('node03', step, 'SubState')).toBe('auto-restart');
     await lab('clear', 'node03');
-    const at = desk();
-    const session = await at.open();
+    const operator = desk();
+    const session = await operator.open();
     await session.until(pattern`${CAUSE_LABEL} +flaredb-cluster-join on node03 · fails?, exit 1`);
     await session.press('5');
     await session.until(/\d\d:\d\d:\d\d +flaredb-cluster-join: ERROR refused: no leader/);
@@ -38,7 +38,7 @@ describe('a first boot', { tags: 'gate' }, () => {
     await confirm(session, 'r', `Rerun ${step} on node03`);
     await session.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/);
     expect(await shown('node03', step, 'SubState')).toBe('exited');
-    await expect.poll(at.audit).toMatchObject([
+    await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'rerun', target: `${step}@node03` },
       { phase: 'outcome', verb: 'rerun', outcome: 'succeeded', exitCode: 0 },
     ]);

@@ -6,16 +6,16 @@ import { desk, healthy, onHost } from '../hosts.ts';
 
 describe('a console on a jump host that is too busy', () => {
   it('reports a healthy cluster as healthy, and names a service that stops', async () => {
-    // Other stories keep their intervals; this one is about stretching them.
+    // The other stories disable the lengthening of poll intervals under load, which this story needs.
     const session = await desk({ env: { PLASMATOP_TEST_NO_STRETCH: '0' } }).openHealthy();
-    const feed = starve(session.pid);
-    onTestFinished(feed);
-    const busy = /Local host is too busy: each node is checked every \d+ s/;
-    await session.until((text) => busy.test(text) && healthy.test(text));
+    const stopThrottling = starve(session.pid);
+    onTestFinished(stopThrottling);
+    const busyWarning = /Local host is too busy: each node is checked every \d+ s/;
+    await session.until((text) => busyWarning.test(text) && healthy.test(text));
     await onHost('node02', 'systemctl', 'stop', 'novanet');
     await session.until(pattern`${downOn('NovaNET', 'node02', 'stopped')}`);
 
-    feed();
+    stopThrottling();
     await session.until((text) => !text.includes('too busy'));
   });
 });

@@ -4,7 +4,7 @@ import { degradedOn, downOn, FIRST_STEP, LOST_QUORUM, pattern } from '../../help
 import { desk, dropIn, healthy, lab, onHost, sh, shown, statusSays } from '../hosts.ts';
 
 describe('a service', () => {
-  it('fails for want of disk space, which is named before its exit code, and comes first in the next steps', {
+  it('that fails on a full disk has the disk as its cause, and freeing space as the first step', {
     tags: 'gate',
   }, async () => {
     const folder = '/var/lib/plasmavmc';
@@ -12,16 +12,16 @@ describe('a service', () => {
       'node02',
       `mkdir -p ${folder}; mount -t tmpfs -o size=1m tmpfs ${folder}; cat /dev/zero >${folder}/fill`,
     );
-    const at = desk();
-    const session = await at.open();
-    // Its checks still pass.
+    const operator = desk();
+    const session = await operator.open();
+    // The service's health checks still pass.
     await session.until(/PlasmaVMC is degraded[\s\S]*plasmavmc on node02 · \/var\/lib\/plasmavmc is full/);
     await lab('fault', 'node02', 'fail', 'plasmavmc');
     await onHost('node02', 'systemctl', 'restart', '--no-block', 'plasmavmc');
     await session.until(pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`);
     await session.until(pattern`${FIRST_STEP}free space on \/var\/lib\/plasmavmc: plasmavmc on node02`);
     const status = await statusSays(
-      at,
+      operator,
       pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`,
     );
     expect(status.nodes).toContainEqual(
@@ -40,16 +40,16 @@ describe('a service', () => {
     expect(await shown('node02', 'fiberlb', 'ActiveState')).toBe('deactivating');
   });
 
-  it('is slow behind a slow link, not down', async () => {
+  it('behind a slow network link is reported as slow, not as down', async () => {
     // The timeout leaves time for a new connection, which takes three round trips.
     const session = await desk({ poll: '{ interval: 4s, timeout: 3900ms }' }).openHealthy();
     await lab('slow', 'node03', '390');
-    const seen: string[] = [];
+    const frames: string[] = [];
     await session.until((text) => {
-      seen.push(text);
+      frames.push(text);
       return /The link to node03 is slow[\s\S]*chainfire +◐ degraded:? slow/.test(text);
     });
-    expect(seen.filter((text) => pattern`${LOST_QUORUM}|✖`.test(text))).toEqual([]);
+    expect(frames.filter((text) => pattern`${LOST_QUORUM}|✖`.test(text))).toEqual([]);
     await lab('heal', 'node03');
     await session.until(healthy);
   });

@@ -1,11 +1,15 @@
+/**
+ * Tests that watching does not harm the lab hosts: it causes no failed logins, and does not pile up hung processes.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { untilHeard } from '../../e2e/answer.ts';
 import { palette } from '../../helpers/keys.ts';
 import { IS_HEALTHY, pattern } from '../../helpers/screen-text.ts';
 import { configDesk, desk, plain, sh, sshConfig } from '../hosts.ts';
 
-describe('watching', () => {
-  it('asks once for the code of a jump host, sends no wrong one, and asks again at a key', async () => {
+describe('watching a cluster', () => {
+  it("prompts once for a jump host's password, causes no failed login, and prompts again on :log in", async () => {
     const settings = '/etc/ssh/sshd_config.d/00-code.conf';
     const since = await sh(
       'node02',
@@ -13,16 +17,16 @@ describe('watching', () => {
       echo ops:123456 | chpasswd; systemctl reload ssh; date +@%s.%6N`,
     );
     // An operator's ssh_config has no BatchMode.
-    const at = configDesk('topology: one.yaml\nnodes: [node01, node03]\nrecordHours: 0', {
+    const operator = configDesk('topology: one.yaml\nnodes: [node01, node03]\nrecordHours: 0', {
       ssh_config: `Host node01 node03\n  ProxyJump node02\n${sshConfig().replace(/.*BatchMode.*/, '')}`,
       'one.yaml': '{ name: shop, services: [{ name: iam, unit: iam.service }] }',
     });
-    expect((await at.run('status')).stdout).toContain('the node requires a code or a password');
+    expect((await operator.run('status')).stdout).toContain('the node requires a code or a password');
 
-    const session = await at.open(80, 24);
-    const giveCode = async (question: number): Promise<void> => {
-      // The earlier questions are still on the terminal.
-      await session.until((text) => text.match(/Password:/g)?.length === question);
+    const session = await operator.open(80, 24);
+    const enterPassword = async (promptCount: number): Promise<void> => {
+      // The earlier prompts are still on the terminal.
+      await session.until((text) => text.match(/Password:/g)?.length === promptCount);
       // ssh reads this, not the console.
       session.terminal.input('123456\r');
       await session.until(pattern`${IS_HEALTHY}`);
@@ -30,26 +34,26 @@ describe('watching', () => {
     const bothUp = /node01 .* ssh up[\s\S]*node03 .* ssh up/;
     // On a busy machine the screen may open before the jump host has answered.
     if (/:log in/.test(await session.until(/Password:|:log in/))) await session.press(...palette('log in'));
-    await giveCode(1);
+    await enterPassword(1);
     await untilHeard(session);
     await session.press('2');
     await session.until(bothUp);
     await sh('node02', 'pkill -u ops sshd');
     await session.until(/wants a code or password at the jump host[\s\S]*:log in/);
     await session.press(...palette('log in'));
-    await giveCode(2);
+    await enterPassword(2);
     await session.until(bothUp);
 
     // Not by unit: the journal cannot tell the unit of a process that has ended right after its line.
     const log = await sh('node02', `journalctl -t sshd -t sshd-session -o cat --since ${since}`);
     expect(log).not.toContain('authentication failure');
     expect(log.match(/^Accepted /gm)).toHaveLength(2);
-    // Each has learnt that a code is needed: status, the console, and the console after the cut.
+    // Three logins ended at the password prompt: those of status, of the console, and of its reconnection.
     expect(log.match(/by authenticating user/g)).toHaveLength(3);
   });
 
-  it('names a mount that hangs, keeps the other disks, and leaves no further df while one is there', async () => {
-    // Like a df that waits for a mount, it outlives the KILL of `timeout` and keeps its output open.
+  it('reports a hung mount, still reads the other disks, and starts no further df while one hangs', async () => {
+    // Like a real df on a hung mount, this fake survives the KILL of `timeout` and keeps its output open.
     await sh(
       'node02',
       `mount -t tmpfs share /mnt; mount -t tmpfs -o size=1m small /var/tmp; head -c 2m /dev/zero >/var/tmp/big
@@ -64,15 +68,18 @@ exec /usr/bin/df "$@"
 END
       chmod +x /usr/local/bin/df`,
     );
-    const at = desk();
-    const session = await at.open(100, 50);
+    const operator = desk();
+    const session = await operator.open(100, 50);
     await session.until(/node02 · \/var\/tmp is full/);
     await session.press('2', 'j', 'enter');
     await session.until(/df does not answer for \/mnt/);
-    const [status, doctor] = await Promise.all([at.status(), at.run('doctor', '--node', 'node02')]);
+    const [status, doctor] = await Promise.all([
+      operator.status(),
+      operator.run('doctor', '--node', 'node02'),
+    ]);
     expect(status.nodes[1]?.hostFaults).toMatchObject([{ kind: 'full' }, { kind: 'hanging', path: '/mnt' }]);
     expect(plain(doctor.stdout)).toContain('df does not answer for /mnt');
-    // One about all mounts, and one about this one.
+    // One df ran for all mounts, and one for /mnt.
     expect(await sh('node02', 'wc -l </tmp/df-calls')).toBe('2');
     await sh('node02', 'rm /run/hangs');
     await session.until((text) => /\/var\/tmp is full/.test(text) && !/df does not answer/.test(text));

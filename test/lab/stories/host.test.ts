@@ -1,4 +1,4 @@
-/** Tests services that fail because their host denies them something: a disk that takes their data, or their port. */
+/** Tests services that fail because of their lab host: the data disk is not writable, or the port is in use. */
 
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -11,70 +11,73 @@ import { labDirectory } from '../script.ts';
 
 const node = 'node02';
 
-/** The first step of the view that lists them, in full. */
+/** Opens the next steps, and returns the full text of the first one. */
 const firstStep = async (session: ProcessSession): Promise<string | undefined> => {
   await session.press(...palette('next steps'));
   const text = await session.until(/❯1 [\s\S]*^ +why /m);
   return /^ (\S.*?) *\n +why /m.exec(text)?.[1];
 };
 
-const folder = '/var/lib/plasmavmc';
-const disk = '/var/lib/lab/disk';
-/** Where a link leads the data. */
-const elsewhere = '/srv/elsewhere';
-const disks = [
+const dataFolder = '/var/lib/plasmavmc';
+const diskImage = '/var/lib/lab/disk';
+/** The target of a symlink that replaces the data folder. */
+const symlinkTarget = '/srv/elsewhere';
+const diskFaults = [
   {
-    mount: elsewhere,
+    mount: symlinkTarget,
     fault: 'has no inodes left',
-    make: `rm -r ${folder}; mkdir -p ${elsewhere}; mount -t tmpfs -o nr_inodes=3 tmpfs ${elsewhere}
-      touch ${elsewhere}/small1 ${elsewhere}/small2; ln -s ${elsewhere} ${folder}`,
-    remedy: `delete small files on ${elsewhere}`,
-    fix: `rm ${elsewhere}/small?`,
+    faultScript: `rm -r ${dataFolder}; mkdir -p ${symlinkTarget}; mount -t tmpfs -o nr_inodes=3 tmpfs ${symlinkTarget}
+      touch ${symlinkTarget}/small1 ${symlinkTarget}/small2; ln -s ${symlinkTarget} ${dataFolder}`,
+    remedy: `delete small files on ${symlinkTarget}`,
+    repairScript: `rm ${symlinkTarget}/small?`,
   },
   {
-    mount: folder,
+    mount: dataFolder,
     fault: 'has no inodes left',
-    // The folder itself takes one.
-    make: `mount -t tmpfs -o nr_inodes=3 tmpfs ${folder}; touch ${folder}/small1 ${folder}/small2`,
-    remedy: `delete small files on ${folder}`,
-    fix: `rm ${folder}/small?`,
+    // The folder itself uses one inode.
+    faultScript: `mount -t tmpfs -o nr_inodes=3 tmpfs ${dataFolder}; touch ${dataFolder}/small1 ${dataFolder}/small2`,
+    remedy: `delete small files on ${dataFolder}`,
+    repairScript: `rm ${dataFolder}/small?`,
   },
   {
-    mount: folder,
+    mount: dataFolder,
     fault: 'is read-only',
     // A container has no loop devices of its own.
-    make: `[ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237
+    faultScript: `[ -e /dev/loop-control ] || mknod /dev/loop-control c 10 237
       for i in $(seq 0 15); do [ -e /dev/loop$i ] || mknod /dev/loop$i b 7 $i; done
-      mount -o loop ${disk} ${folder}; mount -o remount,ro ${folder}`,
-    remedy: `make ${folder} writable (dmesg, fsck)`,
-    fix: `mount -o remount,rw ${folder}`,
+      mount -o loop ${diskImage} ${dataFolder}; mount -o remount,ro ${dataFolder}`,
+    remedy: `make ${dataFolder} writable (dmesg, fsck)`,
+    repairScript: `mount -o remount,rw ${dataFolder}`,
   },
 ] as const;
 
-describe('a service is down', () => {
-  it.each(disks)(
-    'because $mount, with its data, $fault, until the first step is done',
-    async ({ mount, fault, make, remedy, fix }) => {
-      // The hosts have no program for that.
-      await execa('mkfs.ext4', ['-q', join(labDirectory(), 'nodes', node, 'merged', disk), '4M']);
-      await dropIn(node, 'plasmavmc', `[Service]\nExecStartPre=touch ${folder}/lock`);
-      await sh(node, `mkdir -p ${folder}; ${make}; systemctl restart --no-block plasmavmc`);
+describe('a service that cannot start', () => {
+  it.each(diskFaults)(
+    'reports that its data mount $mount $fault, and recovers after the advised repair',
+    async ({ mount, fault, faultScript, remedy, repairScript }) => {
+      // The lab hosts have no mkfs.
+      await execa('mkfs.ext4', ['-q', join(labDirectory(), 'nodes', node, 'merged', diskImage), '4M']);
+      await dropIn(node, 'plasmavmc', `[Service]\nExecStartPre=touch ${dataFolder}/lock`);
+      await sh(node, `mkdir -p ${dataFolder}; ${faultScript}; systemctl restart --no-block plasmavmc`);
       const session = await desk().open(80, 24);
       await session.until(pattern`${downSentence('PlasmaVMC', 'node02', `${mount} ${fault}`)}`);
       expect(await firstStep(session)).toBe(`${remedy}: plasmavmc on node02`);
-      await sh(node, `${fix}; systemctl reset-failed plasmavmc; systemctl restart --no-block plasmavmc`);
+      await sh(
+        node,
+        `${repairScript}; systemctl reset-failed plasmavmc; systemctl restart --no-block plasmavmc`,
+      );
       await session.until(healthy);
     },
   );
 
-  it('because a command before it fails, which says nothing itself', async () => {
+  it('names an ExecStartPre command that fails without output', async () => {
     await dropIn(node, 'plasmavmc', '[Service]\nExecStartPre=false');
     await sh(node, 'systemctl restart --no-block plasmavmc');
     const session = await desk().open(80, 24);
     await session.until(/ExecStartPre=false: exit 1/);
   });
 
-  it('because another process uses its port, until that process has ended', async () => {
+  it('reports that another process uses its port, and recovers when that process ends', async () => {
     await sh(
       node,
       `systemctl stop fiberlb; systemd-run --unit=squatter python3 -m http.server 9092

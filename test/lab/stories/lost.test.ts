@@ -8,7 +8,7 @@ import { pattern, RECOVERED_IN } from '../../helpers/screen-text.ts';
 import { desk, healthy, holdStart, lab, nodes, onHost, shown, statusSays, untilConnected } from '../hosts.ts';
 
 /** Matches only on the page of actions, because other pages have the same text in a line at the bottom. */
-const onActions = (words: RegExp): RegExp => new RegExp(`TIME .*WHY[\\s\\S]*(?:${words.source})`);
+const onActionsPage = (expected: RegExp): RegExp => new RegExp(`TIME .*WHY[\\s\\S]*(?:${expected.source})`);
 
 /** Sends a restart that runs on the host until the returned function is called. */
 const restartThatHangs = async (session: ProcessSession): Promise<() => Promise<unknown>> => {
@@ -21,70 +21,71 @@ const restartThatHangs = async (session: ProcessSession): Promise<() => Promise<
 
 describe('an action', () => {
   it('gets its outcome from the host when its lost ssh connection is back', { tags: 'gate' }, async () => {
-    const at = desk();
-    const session = await at.openHealthy();
+    const operator = desk();
+    const session = await operator.openHealthy();
     const release = await restartThatHangs(session);
     await session.press('4');
-    await session.until(onActions(/restart novanet@node02/));
+    await session.until(onActionsPage(/restart novanet@node02/));
     await lab('cut', 'node02', 'drop');
-    await session.until(onActions(/connection lost/));
+    await session.until(onActionsPage(/connection lost/));
     await release();
     await lab('heal', 'node02');
-    const text = await session.until(onActions(pattern`${RECOVERED_IN}|no sign that`));
+    const text = await session.until(onActionsPage(pattern`${RECOVERED_IN}|no sign that`));
     expect(text).toContain('although the ssh connection was lost');
     await session.until(healthy);
-    const run = await shown('node02', 'novanet', 'InvocationID');
-    await expect.poll(() => at.audit().length).toBe(2);
-    expect(at.audit()).toMatchObject([
+    const invocationId = await shown('node02', 'novanet', 'InvocationID');
+    await expect.poll(() => operator.audit().length).toBe(2);
+    expect(operator.audit()).toMatchObject([
       { phase: 'intent', verb: 'restart', target: 'novanet@node02' },
-      { phase: 'outcome', outcome: 'succeeded', runs: { 'novanet.service': run } },
+      { phase: 'outcome', outcome: 'succeeded', runs: { 'novanet.service': invocationId } },
     ]);
   });
 
-  it('is shown by the next console, and goes on, when its own console was killed', async () => {
-    const at = desk();
-    const first = await at.openUnderShell();
-    await first.until(healthy);
-    await untilConnected(first);
-    const before = await shown('node02', 'novanet', 'InvocationID');
-    const release = await restartThatHangs(first);
-    const pid = await childOf(first.pid);
+  it('continues after its console is killed, and the next console lists its outcome as unknown', async () => {
+    const operator = desk();
+    const killedConsole = await operator.openUnderShell();
+    await killedConsole.until(healthy);
+    await untilConnected(killedConsole);
+    const invocationBefore = await shown('node02', 'novanet', 'InvocationID');
+    const release = await restartThatHangs(killedConsole);
+    const pid = await childOf(killedConsole.pid);
     process.kill(pid, 'SIGKILL');
     await expect.poll(() => isAlive(pid)).toBe(false);
-    expect(at.audit()).toMatchObject([
-      { phase: 'intent', target: 'novanet@node02', before: { 'novanet.service': before } },
+    expect(operator.audit()).toMatchObject([
+      { phase: 'intent', target: 'novanet@node02', previousRuns: { 'novanet.service': invocationBefore } },
     ]);
 
-    const session = await at.open();
+    const session = await operator.open();
     await session.until(/4 details/);
     await session.press('4');
-    await session.until(onActions(/restart novanet@node02[\s\S]*outcome not known/));
+    await session.until(onActionsPage(/restart novanet@node02[\s\S]*outcome not known/));
     await release();
-    await expect.poll(() => shown('node02', 'novanet', 'InvocationID')).not.toBe(before);
+    await expect.poll(() => shown('node02', 'novanet', 'InvocationID')).not.toBe(invocationBefore);
     await session.until(healthy);
-    expect(at.audit()).toHaveLength(1);
+    expect(operator.audit()).toHaveLength(1);
   });
 });
 
 describe('a console', () => {
   it('leaves no process on the hosts, neither log readers nor ssh sessions', { tags: 'gate' }, async () => {
-    const at = desk();
-    const session = await at.openHealthy();
-    const readers = async (): Promise<number> =>
+    const operator = desk();
+    const session = await operator.openHealthy();
+    const countLogReaders = async (): Promise<number> =>
       (await onHost('node02', 'pgrep', '-u', 'ops', '-x', 'journalctl')).split('\n').filter(Boolean).length;
-    const sessions = () => Promise.all(nodes.map((node) => onHost(node, 'pgrep', '-u', 'ops', '-a')));
-    await expect.poll(readers).toBe(1);
+    const operatorProcesses = () =>
+      Promise.all(nodes.map((node) => onHost(node, 'pgrep', '-u', 'ops', '-a')));
+    await expect.poll(countLogReaders).toBe(1);
     await selectInstance(session, 'fiberlb', 'node02');
     await session.press('L');
     await session.until(/fiberlb: listening/);
-    await expect.poll(readers).toBe(2);
+    await expect.poll(countLogReaders).toBe(2);
     await session.press('esc');
-    await expect.poll(readers).toBe(1);
+    await expect.poll(countLogReaders).toBe(1);
     await session.press('q');
     expect((await session.exited).code).toBe(0);
-    await expect.poll(sessions).toEqual(nodes.map(() => ''));
-    expect(await statusSays(at, healthy)).toMatchObject({ verdict: 'ok' });
-    await expect.poll(sessions).toEqual(nodes.map(() => ''));
-    expect(at.audit()).toEqual([]);
+    await expect.poll(operatorProcesses).toEqual(nodes.map(() => ''));
+    expect(await statusSays(operator, healthy)).toMatchObject({ verdict: 'ok' });
+    await expect.poll(operatorProcesses).toEqual(nodes.map(() => ''));
+    expect(operator.audit()).toEqual([]);
   });
 });

@@ -10,7 +10,7 @@ import { labDirectory, labScript } from '../script.ts';
 const node = 'node04';
 
 /** Why no host can have its own kernel here; empty if one can. */
-const whyNot = (): string => {
+const skipReason = (): string => {
   if (inject('whyNoLab') !== '') return inject('whyNoLab');
   const { status, stdout } = spawnSync(labScript, ['kernel', 'check'], { encoding: 'utf8' });
   const why = status === 0 ? '' : stdout.trim();
@@ -19,11 +19,11 @@ const whyNot = (): string => {
   return why;
 };
 
-describe('a service that outgrows its memory', () => {
-  // Only when a test runs: the gate loads this file, too, and does not install that program.
-  beforeEach(({ skip }) => skip(whyNot() !== ''));
+describe('a service that exceeds its memory limit', () => {
+  // Checked for each test, because the quick CI job also loads this file but does not install User-Mode Linux.
+  beforeEach(({ skip }) => skip(skipReason() !== ''));
 
-  it('is shown with its limit as the cause, without a key', async () => {
+  it('has the limit as its cause on the first screen, with the advice to raise MemoryMax', async () => {
     await lab('kernel', 'on', node);
     // The kernel is slow, and so are the logins there.
     const config = `topology: topology.yaml\nnodes: [${node}]\npoll: { interval: 5s }`;
@@ -33,10 +33,10 @@ describe('a service that outgrows its memory', () => {
     await expect.poll(() => lab('ssh', node, 'systemctl', 'is-active', 'cache')).toBe('active');
     const session = await configDesk(config, files, 'options: [ConnectTimeout=30]').open(80, 24);
     await session.until(/healthy/);
-    // Both kernels see this file.
+    // The cache service starts to allocate memory when this file appears.
     writeFileSync(join(labDirectory(), 'nodes', node, 'merged', 'var', 'lib', 'lab', 'grow'), '');
     const screen = await session.until(pattern`${downOn('Cache', 'node04', 'failed, killed')} .*\d MiB`);
-    // systemd 252 does not tell how much it has used.
+    // systemd 252 does not report the peak memory usage.
     expect(screen).toMatch(/killed (?:at its memory limit of|for lack of memory, limit) 32 MiB/);
     await session.until(pattern`${FIRST_STEP}raise MemoryMax=`);
   });

@@ -7,26 +7,26 @@ import { desk, healthy, holdStart, lab, shown, statusSays, untilConnected } from
 import { expectReport } from '../report.ts';
 
 describe('a host', () => {
-  it('costs the quorum when it loses power with a second one, until they are on again', async () => {
-    const at = desk();
+  it('that loses power together with a second host breaks the quorum until both are back', async () => {
+    const operator = desk();
     const openedMs = Date.now();
-    const session = await at.openHealthy();
-    const both = (command: string) => Promise.all([lab(command, 'node02'), lab(command, 'node03')]);
-    await both('yank');
+    const session = await operator.openHealthy();
+    const onTwoHosts = (command: string) => Promise.all([lab(command, 'node02'), lab(command, 'node03')]);
+    await onTwoHosts('yank');
     await session.until(pattern`${LOST_QUORUM}: ${voteCount(1, 3, 2)}`);
-    const shownMs = Date.now();
-    expect((await statusSays(at, /quorum/)).verdict).toBe('down');
-    await both('on');
+    const displayedMs = Date.now();
+    expect((await statusSays(operator, /quorum/)).verdict).toBe('down');
+    await onTwoHosts('on');
     await session.until(healthy);
-    await expectReport(at, {
+    await expectReport(operator, {
       openedMs,
-      shownMs,
+      displayedMs,
       cause: /^node02, node03: no answer to any check\./m,
       fixed: /Resolved after a reboot: node02, node03:/,
     });
   });
 
-  it('is shown as starting during a reboot, then as healthy, without data from before it', async () => {
+  it('is displayed as booting during a reboot, then as healthy with its new process id', async () => {
     const session = await desk().openHealthy();
     const release = await holdStart('node02', 'chainfire');
     await lab('reboot', 'node02');

@@ -12,14 +12,14 @@ const downtimeOn = async (node: Node) => ({
 
 describe('the quorum', { tags: 'gate' }, () => {
   it('is kept during a rolling restart of chainfire, in which the leader is last', async () => {
-    const at = desk();
-    const session = await at.openHealthy();
+    const operator = desk();
+    const session = await operator.openHealthy();
     await session.press('g');
     await session.until(/❯.*chainfire +● ok, leader node01/);
     await confirm(session, 'r', restartTitle('chainfire', '3 nodes'));
     for (const done of [1, 2, 3])
       await expect
-        .poll(() => at.audit().filter(({ outcome }) => outcome === 'succeeded').length)
+        .poll(() => operator.audit().filter(({ outcome }) => outcome === 'succeeded').length)
         .toBeGreaterThanOrEqual(done);
     await session.until(/3 of 3 done in/);
 
@@ -30,10 +30,10 @@ describe('the quorum', { tags: 'gate' }, () => {
     expect(downtimes.at(-1)?.node).toBe('node01');
   });
 
-  it('is kept when an operator restarts a member while another operator does', async () => {
-    // Each operator has a separate audit file, as on two hosts: only the notes on the nodes tell of the other's action.
-    const restart = (node: Node, ...answer: string[]) =>
-      desk().run('restart', `chainfire@${node}`, ...answer);
+  it('is kept by refusing a restart while another operator is restarting another member', async () => {
+    // Each operator has a separate audit file, as on two hosts: only the notes on the nodes reveal the other's action.
+    const restart = (node: Node, ...confirmFlags: string[]) =>
+      desk().run('restart', `chainfire@${node}`, ...confirmFlags);
     const release = await holdStart('node03', 'chainfire');
     const first = restart('node03', '--confirm', 'chainfire');
     await expect.poll(() => shown('node03', 'chainfire', 'SubState')).toBe('start-pre');

@@ -9,35 +9,35 @@ describe('a host', () => {
   it('is unreachable, not down, while its packets are lost, and healthy again afterwards', {
     tags: 'gate',
   }, async () => {
-    const at = desk();
+    const operator = desk();
     const openedMs = Date.now();
-    const session = await at.openHealthy();
+    const session = await operator.openHealthy();
     await lab('cut', 'node03', 'drop');
     const text = await session.until(pattern`${unreachableNode('node03')}`);
-    const shownMs = Date.now();
+    const displayedMs = Date.now();
     expect(text).not.toContain(LOST_QUORUM);
     await allActiveOn('node03');
-    expect(await statusSays(at, pattern`${unreachableNode('node03')}`)).toMatchObject({
+    expect(await statusSays(operator, pattern`${unreachableNode('node03')}`)).toMatchObject({
       verdict: 'degraded',
       counts: { down: 0, blocked: 0 },
     });
     await lab('heal', 'node03');
     await session.until(healthy);
-    await expectReport(at, {
+    await expectReport(operator, {
       openedMs,
-      shownMs,
+      displayedMs,
       cause: /^node03: no answer to any check\./m,
       fixed: /Resolved: node03:/,
     });
-    expect(at.audit()).toEqual([]);
+    expect(operator.audit()).toEqual([]);
   });
 
-  it('is not unreachable when it refuses every connection', async () => {
-    const at = desk();
-    const session = await at.openHealthy();
+  it('that refuses every connection is reported as possibly booting, not as unreachable', async () => {
+    const operator = desk();
+    const session = await operator.openHealthy();
     await lab('refuse', 'node03');
-    // A refused connection does not tell a stopped host from one that boots.
-    const status = await statusSays(at, /node03 may be booting/);
+    // A refused connection does not distinguish a stopped host from a booting one.
+    const status = await statusSays(operator, /node03 may be booting/);
     expect(status.nodes).toContainEqual(
       expect.objectContaining({
         name: 'node03',
@@ -50,24 +50,24 @@ describe('a host', () => {
   });
 
   it('has no ssh connection after a reinstallation until its new host key is trusted', async () => {
-    const at = desk();
-    const session = await at.openHealthy();
+    const operator = desk();
+    const session = await operator.openHealthy();
     await session.press('2', 'j', 'j');
     await lab('rekey', 'node03');
     await session.until(/❯node03 .* ssh fails[\s\S]*key has changed|❯node03 .* ssh fails[\s\S]*host key/i);
     await allActiveOn('node03');
-    expect(JSON.stringify(await at.status())).toContain('host-key-changed');
+    expect(JSON.stringify(await operator.status())).toContain('host-key-changed');
     await lab('trust');
     await session.until(/All 9[\s\S]*❯node03 .* ssh up/);
-    expect(JSON.stringify(await at.status())).not.toContain('host-key-changed');
-    expect(at.audit()).toEqual([]);
+    expect(JSON.stringify(await operator.status())).not.toContain('host-key-changed');
+    expect(operator.audit()).toEqual([]);
   });
 
   it('is watched when sudo allows nothing, but a restart does not run', { tags: 'gate' }, async () => {
-    const at = desk({ as: 'viewer' });
-    const session = await at.open();
+    const operator = desk({ as: 'viewer' });
+    const session = await operator.open();
     await session.until(healthy);
-    const before = await shown('node02', 'fiberlb', 'InvocationID');
+    const invocationBefore = await shown('node02', 'fiberlb', 'InvocationID');
     await session.press('2');
     await session.until(/node02 .*no sudo/);
     await session.press('1');
@@ -76,7 +76,7 @@ describe('a host', () => {
     await session.until(/sudo/);
     await session.press('ctrl-y');
     await session.until((text) => !text.includes(READY_FOR_YES));
-    expect(at.audit()).toEqual([]);
-    expect(await shown('node02', 'fiberlb', 'InvocationID')).toBe(before);
+    expect(operator.audit()).toEqual([]);
+    expect(await shown('node02', 'fiberlb', 'InvocationID')).toBe(invocationBefore);
   });
 });

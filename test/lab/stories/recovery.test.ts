@@ -8,29 +8,29 @@ import { allActiveOn, confirm, desk, healthy, lab, onHost, sh, shown, statusSays
 import { expectReport } from '../report.ts';
 
 describe('a service that went down', () => {
-  it('recovers by a restart when it has ended after a SIGTERM', { tags: 'gate' }, async () => {
-    const at = desk();
+  it('after a SIGTERM recovers when it is restarted from the console', { tags: 'gate' }, async () => {
+    const operator = desk();
     const openedMs = Date.now();
-    const session = await at.openHealthy();
+    const session = await operator.openHealthy();
     // systemd does not restart a daemon that exits cleanly after a SIGTERM, nor stop the units that require it.
     await lab('kill', 'node02', 'chainfire', 'TERM');
     await session.until(/chainfire.*down/i);
-    const shownMs = Date.now();
+    const displayedMs = Date.now();
     expect(await shown('node02', 'chainfire', 'ActiveState')).toBe('inactive');
-    expect((await statusSays(at, /chainfire/i)).verdict).not.toBe('ok');
+    expect((await statusSays(operator, /chainfire/i)).verdict).not.toBe('ok');
 
     await selectInstance(session, 'chainfire', 'node02');
     await confirm(session, palette('restart'), restartTitle('chainfire', 'node02'));
     await session.until(/● restart chainfire@node02[\s\S]*recovered/);
     await session.until(healthy);
     await allActiveOn('node02');
-    await expectReport(at, {
+    await expectReport(operator, {
       openedMs,
-      shownMs,
+      displayedMs,
       cause: /^chainfire on node02: stopped\./m,
       fixed: /Action: restart chainfire@node02,.*Resolved after a start: chainfire on node02:/s,
     });
-    await expect.poll(at.audit).toMatchObject([
+    await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'restart', target: 'chainfire@node02' },
       { phase: 'outcome', verb: 'restart', outcome: 'succeeded', exitCode: 0 },
     ]);
@@ -48,17 +48,17 @@ describe('a service that went down', () => {
     await session.until(/active \(running\) for .* · 1 restart/);
   });
 
-  it('recovers by a bring-up of the node when it was stopped together with chainfire', {
+  it('together with its dependency chainfire recovers through the "bring up" action on the node', {
     tags: 'gate',
   }, async () => {
-    const at = desk();
-    const session = await at.openHealthy();
+    const operator = desk();
+    const session = await operator.openHealthy();
     await onHost('node02', 'systemctl', 'stop', 'chainfire');
     await onHost('node02', 'systemctl', 'start', 'chainfire');
     expect(await shown('node02', 'iam', 'ActiveState')).toBe('inactive');
     expect(await onHost('node02', 'systemctl', '--failed', '--no-legend')).toBe('');
     expect(
-      (await statusSays(at, /5 units on node02 were not restarted after chainfire restarted/)).verdict,
+      (await statusSays(operator, /5 units on node02 were not restarted after chainfire restarted/)).verdict,
     ).not.toBe('ok');
     await session.press('2', 'j');
     await session.until(/❯node02/);
@@ -67,30 +67,30 @@ describe('a service that went down', () => {
     expect(dialog).toMatch(/starts flaredb, iam and 3 boot steps/);
     await session.until(/brought back flaredb, iam and 3 steps in \d+ s/);
     await allActiveOn('node02');
-    await expect.poll(at.audit).toMatchObject([
+    await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'bring-up', target: 'node02' },
       { phase: 'outcome', verb: 'bring-up', outcome: 'succeeded', exitCode: 0 },
     ]);
   });
 
   it('recovers by a start that first resets its start limit', async () => {
-    const at = desk();
-    const session = await at.openHealthy();
+    const operator = desk();
+    const session = await operator.openHealthy();
     await lab('fault', 'node02', 'fail', 'fiberlb', 'no config');
     await lab('kill', 'node02', 'fiberlb');
     // The restarts by systemd alone would take half a minute to reach the limit.
     await sh('node02', 'for try in 1 2 3 4 5 6; do systemctl start fiberlb; done');
-    const state = () => shown('node02', 'fiberlb', 'ActiveState');
-    await expect.poll(state).toBe('failed');
-    expect((await statusSays(at, /fiberlb/i)).verdict).not.toBe('ok');
+    const fiberlbState = () => shown('node02', 'fiberlb', 'ActiveState');
+    await expect.poll(fiberlbState).toBe('failed');
+    expect((await statusSays(operator, /fiberlb/i)).verdict).not.toBe('ok');
     await lab('clear', 'node02', 'fail', 'fiberlb');
     await selectInstance(session, 'fiberlb', 'node02');
     await session.until(/✖ (failed|down)/);
     const dialog = await confirm(session, [...palette('start'), 'tab'], 'Start fiberlb on node02');
     expect(dialog).toMatch(/reset-failed -- fiberlb\.service/);
     await session.until(/● start fiberlb@node02[\s\S]*up in <?\d+ s/);
-    expect(await state()).toBe('active');
-    await expect.poll(at.audit).toMatchObject([
+    expect(await fiberlbState()).toBe('active');
+    await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'start', target: 'fiberlb@node02' },
       { phase: 'outcome', verb: 'start', outcome: 'succeeded', exitCode: 0 },
     ]);

@@ -38,10 +38,10 @@ const prepareHosts = () =>
 
 const openConsole = async (routes = '') => {
   await prepareHosts();
-  const at = configDesk(CONFIG, { 'topology.yaml': TOPOLOGY, ssh_config: `${routes}\n${sshConfig()}` });
-  const screen = await at.open(160, 50);
+  const operator = configDesk(CONFIG, { 'topology.yaml': TOPOLOGY, ssh_config: `${routes}\n${sshConfig()}` });
+  const screen = await operator.open(160, 50);
   await untilConnected(screen);
-  return { at, screen };
+  return { operator, screen };
 };
 
 /** Opens the confirmation, and returns its text once all nodes have answered. */
@@ -55,10 +55,11 @@ const planReboot = async (screen: ProcessSession): Promise<string> => {
   );
 };
 
-const rebooted = (at: Desk) => at.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node] : []));
+const rebootedNodes = (operator: Desk) =>
+  operator.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node] : []));
 
-const untilEnded = (at: Desk) =>
-  expect.poll(() => at.audit().find(({ phase }) => phase === 'rollout-end')).toBeDefined();
+const untilRolloutEnds = (operator: Desk) =>
+  expect.poll(() => operator.audit().find(({ phase }) => phase === 'rollout-end')).toBeDefined();
 
 /** Installs a package whose script never ends. dpkg runs in no job, as it does in somebody's shell. */
 const beginUpgrade = async (node: Node): Promise<void> => {
@@ -72,7 +73,7 @@ const beginUpgrade = async (node: Node): Promise<void> => {
   await expect.poll(() => onHost(node, 'ls', '/run/installing')).not.toBe('');
 };
 
-it('names an inhibitor, the job of a timer, a job started by hand and dpkg', async () => {
+it("the reboot confirmation warns of an inhibitor, a timer's job, a manual job and a running dpkg", async () => {
   const { screen } = await openConsole();
   await sh(
     'node01',
@@ -96,30 +97,31 @@ it('names an inhibitor, the job of a timer, a job started by hand and dpkg', asy
   expect(text).not.toMatch(/patient|could not be read|at work on node0[12]/u);
 });
 
-it('reboots an idle node without logind on a plain yes, and stops at an upgrade that began later', async () => {
+it('reboots an idle node without logind, and stops the rollout at a node where an upgrade has begun since', async () => {
   await sh('node01', 'systemctl mask --now systemd-logind dbus-org.freedesktop.login1.service');
-  const { at, screen } = await openConsole();
+  const { operator, screen } = await openConsole();
   await planReboot(screen);
   await screen.until((text) => text.includes(READY_FOR_YES) && !text.includes('hazard'));
   await beginUpgrade('node02');
   await sayYes(screen);
-  await untilEnded(at);
+  await untilRolloutEnds(operator);
   await screen.until(/dpkg is at work on node02/u);
-  expect(rebooted(at)).toEqual(['node01']);
+  expect(rebootedNodes(operator)).toEqual(['node01']);
   expect(await onHost('node02', 'pgrep', '-c', '-x', 'dpkg')).toBe('1');
 });
 
 it('reboots the jump host last, and reaches the other nodes again', async () => {
-  const { at, screen } = await openConsole('Host node02\n ProxyJump node01');
+  const { operator, screen } = await openConsole('Host node02\n ProxyJump node01');
   const text = await planReboot(screen);
   expect(text).toContain('node01 is the jump host');
   expect(text).toContain('3. node01 (jump host)');
   await screen.press(...'node01');
   await sayYes(screen);
-  for (const count of [2, 3]) await expect.poll(() => rebooted(at).length).toBeGreaterThanOrEqual(count);
-  await untilEnded(at);
-  expect(rebooted(at)).toEqual(['node02', 'node03', 'node01']);
-  expect(at.audit().at(-1)).toMatchObject({ outcome: 'done' });
+  for (const count of [2, 3])
+    await expect.poll(() => rebootedNodes(operator).length).toBeGreaterThanOrEqual(count);
+  await untilRolloutEnds(operator);
+  expect(rebootedNodes(operator)).toEqual(['node02', 'node03', 'node01']);
+  expect(operator.audit().at(-1)).toMatchObject({ outcome: 'done' });
 });
 
 /** Copies the console, Node with its libraries and the ssh key to a host. Returns the command that starts it there. */
@@ -148,7 +150,7 @@ const installConsole = async (node: Node): Promise<readonly string[]> => {
   ];
 };
 
-it('recognises its own host behind ssh, although all hosts share a kernel', async () => {
+it('detects which node the console runs on and plans its reboot last, although all hosts share a kernel', async () => {
   await prepareHosts();
   const variables = ['HOME=/root', 'LANG=C.UTF-8', 'TERM=xterm', 'PLASMATOP_TEST_ACK_KEYS=1'];
   const command = [labScript, 'exec', 'node01', ...variables, ...(await installConsole('node01'))] as const;

@@ -1,10 +1,15 @@
+/**
+ * Tests on a real systemd that plans include the side effects of PropagatesStopTo=, Conflicts=, Upholds=,
+ * FailureAction= and RefuseManualStop=.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { type Desk, servicesDesk, sh, shown } from '../hosts.ts';
 
 const NODE = 'node01';
 
-/** Installs and starts units, each with these further lines. `watched`: the names that the topology has. */
-const deskWith = async (
+/** Installs and starts units, each with its extra lines. Returns an operator whose topology has the `watched` ones. */
+const installUnits = async (
   files: Readonly<Record<string, string>>,
   watched: readonly string[],
 ): Promise<Desk> => {
@@ -24,36 +29,36 @@ const deskWith = async (
   );
 };
 
-const etc = (name: string): string => `/etc/systemd/system/${name}.service`;
+const unitPath = (name: string): string => `/etc/systemd/system/${name}.service`;
 
-describe('an action that reaches further', () => {
-  it('is planned with what systemd stops, starts again, reboots and refuses', async () => {
-    const at = await deskWith(
+describe('the plan of an action with side effects', () => {
+  it('predicts the stops, restarts, reboots and refusals that unit settings cause', async () => {
+    const operator = await installUnits(
       {
-        [etc('proxy')]: '[Unit]\\nPropagatesStopTo=tunnel.service',
-        [etc('tunnel')]: '',
-        [etc('green')]: '[Unit]\\nConflicts=blue.service',
-        [etc('blue')]: '',
-        [etc('keeper')]: '[Unit]\\nUpholds=agent.service',
-        [etc('agent')]: '',
-        [etc('lock')]: '[Unit]\\nFailureAction=reboot',
-        [etc('journal')]: '[Unit]\\nRefuseManualStop=yes',
+        [unitPath('proxy')]: '[Unit]\\nPropagatesStopTo=tunnel.service',
+        [unitPath('tunnel')]: '',
+        [unitPath('green')]: '[Unit]\\nConflicts=blue.service',
+        [unitPath('blue')]: '',
+        [unitPath('keeper')]: '[Unit]\\nUpholds=agent.service',
+        [unitPath('agent')]: '',
+        [unitPath('lock')]: '[Unit]\\nFailureAction=reboot',
+        [unitPath('journal')]: '[Unit]\\nRefuseManualStop=yes',
       },
       ['proxy', 'green', 'agent', 'lock', 'journal'],
     );
     const run = async (verb: string, name: string, ...flags: string[]): Promise<string> =>
-      (await at.run(verb, `${name}@${NODE}`, ...flags)).stdout;
+      (await operator.run(verb, `${name}@${NODE}`, ...flags)).stdout;
 
-    // It depends on the version of systemd.
-    const restart = await run('restart', 'proxy', '--confirm', 'proxy');
+    // Whether a restart leaves the tunnel stopped depends on the version of systemd.
+    const restartOutput = await run('restart', 'proxy', '--confirm', 'proxy');
     const isStopped = (await shown(NODE, 'tunnel', 'ActiveState')) === 'inactive';
-    expect(restart.includes('tunnel stops, and stays stopped'), restart).toBe(isStopped);
+    expect(restartOutput.includes('tunnel stops, and stays stopped'), restartOutput).toBe(isStopped);
     expect(await run('start', 'green', '--yes')).toMatch(/blue stops, and stays stopped[\s\S]*unconfirmed/);
     expect(await run('stop', 'agent', '--confirm', 'agent')).toMatch(
       /keeper starts agent again[\s\S]*failed .* stopped, and was started again/,
     );
     expect(await run('restart', 'journal', '--dry-run')).toContain('refused: restart journal');
-    expect((await at.run('systemctl', 'kill', `lock@${NODE}`, '--dry-run')).stdout).toContain(
+    expect((await operator.run('systemctl', 'kill', `lock@${NODE}`, '--dry-run')).stdout).toContain(
       'the node reboots when lock is killed',
     );
   });

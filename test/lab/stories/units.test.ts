@@ -1,13 +1,15 @@
+/** Tests two special kinds of service on a real systemd: a pool of template instances, and a user unit. */
+
 import { describe, expect, it } from 'vitest';
 import { sayYes } from '../../e2e/answer.ts';
 import { KILLED, pattern, RECOVERED_IN, restartTitle } from '../../helpers/screen-text.ts';
 import { confirm, servicesDesk, sh, shown, statusSays } from '../hosts.ts';
 
 const NODE = 'node02';
-const runOf = (id: number): Promise<string> => shown(NODE, `worker@${id}`, 'InvocationID');
+const invocationIdOf = (id: number): Promise<string> => shown(NODE, `worker@${id}`, 'InvocationID');
 
 describe('a pool of workers', () => {
-  it('is restarted only where it has failed, and shows new workers by itself', async () => {
+  it('restarts only its failed worker, and picks up new workers automatically', async () => {
     await sh(
       NODE,
       `cat >/run/systemd/system/worker@.service <<'X'
@@ -16,9 +18,9 @@ ExecStart=/bin/sh -c 'echo number %i is at work; exec sleep infinity'
 X
       systemctl daemon-reload; systemctl start worker@1 worker@2 worker@3`,
     );
-    const before = [await runOf(1), await runOf(2), await runOf(3)];
-    const at = servicesDesk(NODE, [{ name: 'worker', unit: 'worker@*.service' }]);
-    const session = await at.open();
+    const before = [await invocationIdOf(1), await invocationIdOf(2), await invocationIdOf(3)];
+    const operator = servicesDesk(NODE, [{ name: 'worker', unit: 'worker@*.service' }]);
+    const session = await operator.open();
     await session.until(/healthy/);
 
     await sh(NODE, 'systemctl kill --signal=KILL worker@2');
@@ -27,9 +29,9 @@ X
     await session.until(/worker@2, not the other 2/);
     await sayYes(session);
     await session.until(pattern`${RECOVERED_IN}`);
-    const after = [await runOf(1), await runOf(2), await runOf(3)];
-    expect(after.map((run, index) => run === before[index])).toEqual([true, false, true]);
-    await expect.poll(at.audit).toMatchObject([
+    const after = [await invocationIdOf(1), await invocationIdOf(2), await invocationIdOf(3)];
+    expect(after.map((invocationId, index) => invocationId === before[index])).toEqual([true, false, true]);
+    await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', units: ['worker@2.service'] },
       { phase: 'outcome', outcome: 'succeeded' },
     ]);
@@ -41,17 +43,17 @@ X
     await session.until(/worker@4: number 4 is at work/);
     await session.press('g');
 
-    // Nobody misses an instance that is not enabled and was stopped: the open console and a new one agree on it.
+    // A stopped instance that is not enabled is no fault, for both the open console and a new `status`.
     await sh(NODE, 'systemctl stop worker@4');
     await session.until(/stopped and not enabled: worker@4/);
     await session.press('esc');
     await session.until(/healthy/);
-    await statusSays(at, /healthy/);
+    await statusSays(operator, /healthy/);
   });
 });
 
-describe('a service of the account that logs in', () => {
-  it('is restarted without sudo, on a host whose logins do not lead to it', async () => {
+describe('a user unit of the ssh account', () => {
+  it('is restarted without sudo, on a host without pam_systemd', async () => {
     const settings = '/run/systemd/system/user@.service.d';
     const asAccount = (command: string): Promise<string> =>
       sh(NODE, `su ops -c 'export XDG_RUNTIME_DIR=/run/user/$(id -u); ${command}'`);
@@ -64,10 +66,10 @@ ExecStart=/bin/sh -c 'echo hello from %n; exec sleep infinity'
 WantedBy=default.target
 X`,
     );
-    const at = servicesDesk(NODE, [{ name: 'sync', unit: 'sync.service', scope: 'user' }]);
-    const session = await at.open();
+    const operator = servicesDesk(NODE, [{ name: 'sync', unit: 'sync.service', scope: 'user' }]);
+    const session = await operator.open();
     await session.until(/systemd does not run for its account/);
-    // Without PAM's part of systemd, the account's own has to be status where it belongs.
+    // Without pam_systemd, the user manager needs XDG_RUNTIME_DIR to be set explicitly.
     await sh(
       NODE,
       `mkdir -p ${settings}; printf '[Service]\\nEnvironment=XDG_RUNTIME_DIR=/run/user/%%i\\n' >${settings}/where.conf

@@ -1,4 +1,5 @@
-/** Tests that a console that is opened after an incident tells of it from the journals of the hosts. */
+/** Tests that a console opened after an incident reconstructs it from the journals of the lab hosts. */
+
 import { describe, expect, it } from 'vitest';
 import { KILLED, pattern } from '../../helpers/screen-text.ts';
 import { allActiveOn, desk, lab, sh, shown } from '../hosts.ts';
@@ -10,8 +11,8 @@ const loggedMs = async (message: string): Promise<number> => {
   return 1000 * Number.parseFloat(lines.split('\n').find((line) => line.includes(message)) ?? '');
 };
 
-describe('a console that comes late', () => {
-  it('lists when a unit failed and was started again before it was opened', async () => {
+describe('a console opened after an incident', () => {
+  it("lists the times of a unit's earlier failure and restart from the journal", async () => {
     await lab('kill', 'node02', 'fiberlb');
     await expect.poll(() => shown('node02', 'fiberlb', 'NRestarts')).toBe('1');
     await allActiveOn('node02');
@@ -21,8 +22,8 @@ describe('a console that comes late', () => {
     const session = await desk().openHealthy();
     await session.press('4');
     const text = await session.until(pattern`fiberlb@node02 .*journal: failed, ${KILLED}`);
-    const timeOf = (what: string): string =>
-      new RegExp(`(\\d\\d:\\d\\d:\\d\\d).*fiberlb@node02 .*journal: ${what}`).exec(text)?.[1] ?? '';
+    const timeOf = (event: string): string =>
+      new RegExp(`(\\d\\d:\\d\\d:\\d\\d).*fiberlb@node02 .*journal: ${event}`).exec(text)?.[1] ?? '';
     // systemd waits five seconds before it starts the unit again.
     expect(secondsAfter(startedMs, timeOf('failed'))).toBeLessThan(0);
     expect(secondsAfter(failedMs, timeOf('started'))).toBeGreaterThan(0);

@@ -1,10 +1,15 @@
-/** Tests actions from the command line: plan, confirmation, output and exit code. */
+/**
+ * Tests actions from the command line: plan, confirmation, output and exit code. An action exits with 1 if it fails, 2
+ * if it is refused, and 3 if its result is unknown. The whole program runs against the simulated demo cluster in
+ * virtual time.
+ */
 import { describe, expect, it } from 'vitest';
 import { pattern, restartTitle } from '../../helpers/screen-text.ts';
+import { EXIT } from '../harness/exit-codes.ts';
 import { simulate } from '../harness/simulated.ts';
 import { changing, expectUntouched, shown, untilUnit } from './helpers.ts';
 
-const parsed = (stdout: string): Record<string, unknown>[] =>
+const parseJsonLines = (stdout: string): Record<string, unknown>[] =>
   stdout.split('\n').map((line) => JSON.parse(line));
 
 describe('an action', () => {
@@ -23,11 +28,11 @@ describe('an action', () => {
   it('runs with --yes, is audited before it is sent, and is tracked until the service is healthy', async () => {
     const cluster = simulate();
     const before = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
-    const recordsAtCommands: number[] = [];
-    cluster.wires.intercept = ({ line }) =>
-      void (line.startsWith('sudo -n systemctl') && recordsAtCommands.push(cluster.audit().length));
+    const auditCountsWhenSent: number[] = [];
+    cluster.fakeSsh.intercept = ({ line }) =>
+      void (line.startsWith('sudo -n systemctl') && auditCountsWhenSent.push(cluster.audit().length));
     const { exitCode, stdout, stderr } = await cluster.run('restart', 'fiberlb', '--node', 'node02', '--yes');
-    expect({ exitCode, stderr, recordsAtCommands }).toEqual({
+    expect({ exitCode, stderr, recordsAtCommands: auditCountsWhenSent }).toEqual({
       exitCode: 0,
       stderr: '',
       recordsAtCommands: [1, 1],
@@ -42,7 +47,7 @@ describe('an action', () => {
   });
 
   it('prints the plan, every change and the end as JSON lines with --json', async () => {
-    const lines = parsed(
+    const lines = parseJsonLines(
       (await simulate().run('restart', 'novanet.service@node01', '--yes', '--json')).stdout,
     );
     expect(lines.every(({ v, verb }) => v === 1 && verb === 'restart')).toBe(true);
@@ -59,7 +64,7 @@ describe('an action', () => {
       refusals: [],
     });
     expect(lines.at(-1)).toMatchObject({
-      about: 'novanet@node01',
+      title: 'novanet@node01',
       outcome: 'succeeded',
       exitCode: 0,
       actions: [{ target: 'novanet@node01', outcome: 'succeeded' }],
@@ -67,45 +72,53 @@ describe('an action', () => {
   });
 
   it.each([
-    ['restart novanet@node02', 77, /\nunconfirmed: restart novanet@node02: .*nothing was sent/],
-    ['restart novanet@node02 --confirm fiberlb', 77, /--confirm names "fiberlb"/],
-    ['restart chainfire --all-at-once --yes', 77, /--yes is not enough for this/],
-    ['stop chainfire@node02 --yes', 77, /--yes is not enough for this/],
+    [
+      'restart novanet@node02',
+      EXIT.notPermitted,
+      /\nunconfirmed: restart novanet@node02: .*nothing was sent/,
+    ],
+    ['restart novanet@node02 --confirm fiberlb', EXIT.notPermitted, /--confirm names "fiberlb"/],
+    ['restart chainfire --all-at-once --yes', EXIT.notPermitted, /--yes is not enough for this/],
+    ['stop chainfire@node02 --yes', EXIT.notPermitted, /--yes is not enough for this/],
     ['start node02 --yes', 2, /\nrefused: bring-up node02: nothing is down on node02; nothing was sent/],
     ['start node02 --dry-run', 2, /^ {2}refused +nothing is down on node02$/m],
-    ['restart --yes', 64, /^[^\n]*restart needs a target/],
-    ['restart chainfire --yes', 64, /this matches 3 targets\n {2}Add --rolling \(one after the other\)/],
+    ['restart --yes', EXIT.usage, /^[^\n]*restart needs a target/],
+    [
+      'restart chainfire --yes',
+      EXIT.usage,
+      /this matches 3 targets\n {2}Add --rolling \(one after the other\)/,
+    ],
     [
       'restart chainfir@node02 --yes',
-      64,
+      EXIT.usage,
       /no service or step is called "chainfir"\n {2}did you mean chainfire\?/,
     ],
-    ['restart chainfire@node2 --yes', 64, /no node is called "node2"\n {2}did you mean node0\d\?/],
-    ['systemctl kill node02 --yes', 64, /does not work on a whole node/],
-    ['restart iam-initial-setup@node02 iam@node02 --yes', 64, /Use one command for each/],
-    ['systemctl --yes', 64, /systemctl needs a verb/],
-    ['restart chainfire@node02 --timeout soon --yes', 64, /--timeout soon is not a duration/],
-  ])('does not run as `%s`', async (line, code, says) => {
+    ['restart chainfire@node2 --yes', EXIT.usage, /no node is called "node2"\n {2}did you mean node0\d\?/],
+    ['systemctl kill node02 --yes', EXIT.usage, /does not work on a whole node/],
+    ['restart iam-initial-setup@node02 iam@node02 --yes', EXIT.usage, /Use one command for each/],
+    ['systemctl --yes', EXIT.usage, /systemctl needs a verb/],
+    ['restart chainfire@node02 --timeout soon --yes', EXIT.usage, /--timeout soon is not a duration/],
+  ])('is rejected with an explanation for the command line `%s`', async (line, code, expectedOutput) => {
     const cluster = simulate();
     const { exitCode, stdout, stderr } = await cluster.run(...line.split(' '));
-    expect(stdout + stderr).toMatch(says);
+    expect(stdout + stderr).toMatch(expectedOutput);
     expect(exitCode).toBe(code);
     expectUntouched(cluster);
   });
 
   it.each([
-    [{ ssh: { enabled: false } }, 78, /ssh is off/],
-    [{ audit: { file: 'audit.jsonl', reason: true } }, 64, /requires a reason/],
-  ])('does not run with %j', async (config, exitCode, says) => {
-    const end = await simulate({ config }).run('restart', 'iam@node02', '--yes');
-    expect(end).toEqual({ exitCode, stdout: '', stderr: expect.stringMatching(says) });
+    [{ ssh: { enabled: false } }, EXIT.badConfig, /ssh is off/],
+    [{ audit: { file: 'audit.jsonl', reason: true } }, EXIT.usage, /requires a reason/],
+  ])('is rejected with the configuration %j', async (config, exitCode, expectedOutput) => {
+    const result = await simulate({ config }).run('restart', 'iam@node02', '--yes');
+    expect(result).toEqual({ exitCode, stdout: '', stderr: expect.stringMatching(expectedOutput) });
   });
 
   it.each([
-    ['', 77],
-    ['n', 77],
+    ['', EXIT.notPermitted],
+    ['n', EXIT.notPermitted],
     ['y', 0],
-  ])('ends on a terminal after the answer "%s" with %i', async (answer, code) => {
+  ])('that gets "%s" at its confirmation prompt exits with %i', async (answer, code) => {
     const cluster = simulate();
     const screen = await cluster.open(['restart', 'fiberlb@node03']);
     await screen.until('Continue? [y/N]');
@@ -119,22 +132,22 @@ describe('an action', () => {
     await cluster.onNode('node03', 'sudo systemctl stop chainfire');
     const restart = ['restart', 'chainfire@node02'];
     expect(await cluster.run(...restart, '--yes')).toEqual({
-      exitCode: 77,
+      exitCode: EXIT.notPermitted,
       stdout: expect.stringContaining('LOST for chainfire and flaredb: 2 votes now, 1 during the action'),
       stderr: expect.stringMatching(/--yes is not enough.*\n.*add --confirm chainfire/),
     });
-    const other = await cluster.run(...restart, '--confirm', 'iam', '--json');
-    expect(other.exitCode).toBe(77);
-    expect(parsed(other.stdout)[0]).toMatchObject({ kind: 'plan', danger: { kind: 'quorum' } });
-    const answer = async (text: string): Promise<number> => {
+    const wrongName = await cluster.run(...restart, '--confirm', 'iam', '--json');
+    expect(wrongName.exitCode).toBe(EXIT.notPermitted);
+    expect(parseJsonLines(wrongName.stdout)[0]).toMatchObject({ kind: 'plan', risk: { kind: 'quorum' } });
+    const exitCodeAfterTyping = async (text: string): Promise<number> => {
       const screen = await cluster.open([...restart, '--yes']);
       await screen.until('This breaks the quorum. Type chainfire to continue:');
       await screen.press(`${text}\n`);
       return cluster.clock.resolve(screen.exited);
     };
-    expect(await answer('y')).toBe(77);
+    expect(await exitCodeAfterTyping('y')).toBe(EXIT.notPermitted);
     expectUntouched(cluster);
-    expect(await answer('chainfire')).toBe(0);
+    expect(await exitCodeAfterTyping('chainfire')).toBe(0);
     expect(await cluster.run(...restart, '--confirm', 'chainfire')).toMatchObject({ exitCode: 0 });
   });
 
@@ -156,7 +169,7 @@ describe('an action', () => {
     expect(audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'cancelled' }]);
   });
 
-  it('has failed when a stop interrupts it', async () => {
+  it('fails when the unit is stopped during its restart', async () => {
     const cluster = simulate();
     const restart = cluster.start('restart', 'plasmavmc@node02', '--yes');
     await untilUnit(cluster, 'node02', 'plasmavmc', 'activating');
@@ -169,14 +182,16 @@ describe('an action', () => {
 });
 
 describe('a rolling restart', () => {
-  it('has the leader last, and restarts all', async () => {
+  it('restarts all members, with the leader last', async () => {
     const { run, audit } = simulate({ speed: 10 });
-    const dry = await run('restart', 'chainfire', '--rolling', '--dry-run');
-    expect(dry.stdout).toMatch(/1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/);
-    const lines = parsed((await run('restart', 'chainfire', '--rolling', '--yes', '--json')).stdout);
+    const dryRun = await run('restart', 'chainfire', '--rolling', '--dry-run');
+    expect(dryRun.stdout).toMatch(
+      /1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/,
+    );
+    const lines = parseJsonLines((await run('restart', 'chainfire', '--rolling', '--yes', '--json')).stdout);
     expect(lines[0]).toMatchObject({ kind: 'plan', gated: true, batch: 1, refusals: [] });
     expect(lines.at(-1)).toMatchObject({
-      about: 'chainfire on 3 nodes',
+      title: 'chainfire on 3 nodes',
       outcome: 'succeeded',
       exitCode: 0,
       actions: ['node02', 'node03', 'node01'].map((node) => ({ node, outcome: 'succeeded' })),
@@ -184,7 +199,7 @@ describe('a rolling restart', () => {
     expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' });
   });
 
-  it('stops at the first node that does not come back, and names the others', async () => {
+  it('stops at the first node that does not recover, and lists the finished and the remaining nodes', async () => {
     const { run, audit } = simulate({ scenario: 'stuck-restart', speed: 10 });
     const { exitCode, stdout } = await run('restart', 'chainfire', '--rolling', '--yes');
     expect(stdout).toMatch(/\nincomplete after .*; done node02; node03: .+; not started node01 \(leader\)$/);

@@ -1,6 +1,6 @@
 /**
- * Tests every verb with every fault that must keep its command from the node. Each verb also runs without a fault,
- * which shows that the fault was the only reason.
+ * Tests each action verb (restart, stop, …) with each fault that must prevent its command. Each verb also runs without
+ * a fault, which shows that the fault was the only reason. Exit code 2 means refused, and 3 unverified.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,9 +21,10 @@ const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run'>, string>> = {
   stop: 'novanet@node02',
   kill: 'novanet@node03',
 };
-const ALL = Object.entries(TARGETS) as [Verb, string][];
+const VERBS_WITH_TARGETS = Object.entries(TARGETS) as [Verb, string][];
 
-const act = ({ run }: Simulation, verb: Verb, target: string) =>
+/** Runs the subcommand of a verb, and confirms it with the name of the service or node. */
+const runVerb = ({ run }: Simulation, verb: Verb, target: string) =>
   run(...commandFor(verb).split(' ').slice(1), target, '--confirm', target.replace(/@.*/u, ''));
 
 /** A cluster in which each verb has something to do. */
@@ -34,86 +35,97 @@ const brokenCluster = async (): Promise<Simulation> => {
   return cluster;
 };
 
-const changeHostKeys = ({ world, wires }: Simulation): void => {
+const changeHostKeys = ({ world, fakeSsh }: Simulation): void => {
   for (const { name } of world.nodes())
-    wires.cut.set(name, { kind: 'host-key-changed', detail: 'its host key has changed', remedy: 'check it' });
+    fakeSsh.cut.set(name, {
+      kind: 'host-key-changed',
+      detail: 'its host key has changed',
+      remedy: 'check it',
+    });
 };
 
+/** Switches to a topology whose unit names do not exist on the nodes. */
 const renameUnits = ({ directory, configure }: Simulation): void => {
-  const known = readFileSync('src/config/topology/plasmacloud.yaml', 'utf8');
-  const gone = known.replace(
+  const topologyYaml = readFileSync('src/config/topology/plasmacloud.yaml', 'utf8');
+  const renamedYaml = topologyYaml.replace(
     /\b(?:fiberlb|novanet|chainfire|k8shost|cluster-health-check)\.service\b/gu,
     'gone-$&',
   );
-  writeFileSync(join(directory, 'gone.yaml'), gone);
+  writeFileSync(join(directory, 'gone.yaml'), renamedYaml);
   configure({ topology: 'gone.yaml' });
 };
 
-it.each<[why: string, spoil: (cluster: Simulation) => void, says: RegExp, except?: Verb]>([
-  ['ssh does not reach the node', changeHostKeys, /^refused: .*no ssh to node0\d: .*host key/mu],
+it.each<[why: string, injectFault: (cluster: Simulation) => void, expectedOutput: RegExp, exemptVerb?: Verb]>(
   [
-    'the audit cannot be written',
-    ({ configure }) => configure({ audit: { file: '/dev/full' } }),
-    /^refused.*: nothing ran: .*no space left on device/mu,
+    ['ssh does not reach the node', changeHostKeys, /^refused: .*no ssh to node0\d: .*host key/mu],
+    [
+      'the audit cannot be written',
+      ({ configure }) => configure({ audit: { file: '/dev/full' } }),
+      /^refused.*: nothing ran: .*no space left on device/mu,
+    ],
+    // A daemon-reload is still allowed, because it loads new units.
+    [
+      'the unit does not exist on the node',
+      renameUnits,
+      /^refused: .*(?:does not exist|nothing to start) on/mu,
+      'daemon-reload',
+    ],
   ],
-  // A daemon-reload is what makes a node know a unit.
-  [
-    'the node does not know the unit',
-    renameUnits,
-    /^refused: .*(?:does not exist|nothing to start) on/mu,
-    'daemon-reload',
-  ],
-])('is refused where %s', async (_why, spoil, says, except) => {
+)('every verb is refused when %s', async (_why, injectFault, expectedOutput, exemptVerb) => {
   const cluster = await brokenCluster();
-  spoil(cluster);
-  for (const [verb, target] of ALL.filter(([one]) => one !== except))
-    expect(await act(cluster, verb, target), verb).toMatchObject({
+  injectFault(cluster);
+  for (const [verb, target] of VERBS_WITH_TARGETS.filter(([one]) => one !== exemptVerb))
+    expect(await runVerb(cluster, verb, target), verb).toMatchObject({
       exitCode: 2,
-      stdout: expect.stringMatching(says),
+      stdout: expect.stringMatching(expectedOutput),
     });
   expect(changing(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
 });
 
-it('sends its own systemctl command when there is no fault, and writes two audit records', async () => {
+it('every verb sends its systemctl command when there is no fault, and writes two audit records', async () => {
   const cluster = await brokenCluster();
   await cluster.onNode('node02', 'sudo systemctl reset-failed chainfire; sudo systemctl restart chainfire');
-  for (const [verb, target] of ALL) {
-    cluster.wires.sent.length = 0;
-    const { exitCode, stdout } = await act(cluster, verb, target);
+  for (const [verb, target] of VERBS_WITH_TARGETS) {
+    cluster.fakeSsh.sent.length = 0;
+    const { exitCode, stdout } = await runVerb(cluster, verb, target);
     // The demo's services have no workers that would prove a reload.
     expect(exitCode, stdout).toBe(verb === 'reload' ? 3 : 0);
     expect(changing(cluster).join('\n')).toContain(`sudo -n systemctl ${verbs[verb].systemctl.join(' ')}`);
   }
   expect(cluster.audit().map(({ verb, phase }) => `${verb} ${phase}`)).toEqual(
-    ALL.flatMap(([verb]) => [`${verb} intent`, `${verb} outcome`]),
+    VERBS_WITH_TARGETS.flatMap(([verb]) => [`${verb} intent`, `${verb} outcome`]),
   );
 });
 
-it('is refused where sudo does not allow it, or by sudo itself when the rights were not checked', async () => {
+it('a verb without sudo rights is refused in advance, or fails in sudo if the rights check is off', async () => {
   const cluster = simulate({ scenario: 'no-sudo' });
-  // About some verbs, sudo is not asked in advance.
-  for (const [verb] of ALL.filter(([one]) => !verbs[one].skipsRightsCheck)) {
-    const { exitCode, stdout } = await act(cluster, verb, verb === 'bring-up' ? 'node02' : 'fiberlb@node02');
+  // Some verbs have no advance check of the sudo rights.
+  for (const [verb] of VERBS_WITH_TARGETS.filter(([one]) => !verbs[one].skipsRightsCheck)) {
+    const { exitCode, stdout } = await runVerb(
+      cluster,
+      verb,
+      verb === 'bring-up' ? 'node02' : 'fiberlb@node02',
+    );
     expect(stdout).toContain(`no permission for \`sudo -n systemctl ${verbs[verb].systemctl.join(' ')} -- `);
     expect(exitCode).toBe(2);
   }
   expectUntouched(cluster);
   cluster.configure({ ssh: { sudo: true, checkRights: false } });
-  expect(await act(cluster, 'stop', 'fiberlb@node02')).toMatchObject({
+  expect(await runVerb(cluster, 'stop', 'fiberlb@node02')).toMatchObject({
     exitCode: 1,
     stdout: expect.stringMatching(/^failed .*a password is required – allow it in sudoers: NOPASSWD/mu),
   });
   expect(await shown(cluster, 'node02', 'fiberlb')).toBe('active');
 });
 
-it('warns of a start limit that only another account may clear, from the last start that it allows', async () => {
+it('a restart plan warns before the last start within the start limit if the account may not run reset-failed', async () => {
   // node03 allows this account to restart units, and nothing else.
   const { run, onNode } = simulate({ scenario: 'no-sudo' });
-  const plan = async () => (await run('restart', 'fiberlb@node03', '--dry-run')).stdout;
+  const dryRunOutput = async () => (await run('restart', 'fiberlb@node03', '--dry-run')).stdout;
   for (let times = 0; times < 3; times += 1) await onNode('node03', 'sudo -n systemctl restart fiberlb');
-  expect(await plan()).not.toMatch(/^ *limit /mu);
+  expect(await dryRunOutput()).not.toMatch(/^ *limit /mu);
   await onNode('node03', 'sudo -n systemctl restart fiberlb');
-  expect(await plan()).toMatch(
+  expect(await dryRunOutput()).toMatch(
     /^ *limit +fiberlb@node03 was started 4 times in 5 min: if this start fails/mu,
   );
 });

@@ -1,4 +1,7 @@
-/** Tests the advice after an operator's attempt has failed, in the console, in `status` and in the fix. */
+/**
+ * Tests the next steps that the console, `status` and the fix (the key F) propose after an operator's restart has
+ * failed. The whole program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { HEALTHY, READY_FOR_YES, restartStep } from '../../helpers/screen-text.ts';
@@ -6,8 +9,8 @@ import { openSimulated, type Simulation, simulate } from '../harness/simulated.t
 
 const UNIT = 'fiberlb.service';
 const ERROR = 'ERROR the secret is wrong';
-const RESTART = restartStep('fiberlb', 'node02');
-const FAILED = /fiberlb on node02 failed \d+ (?:s|min) ago; correct this first/u;
+const RESTART_STEP = restartStep('fiberlb', 'node02');
+const FAILED_ATTEMPT_ADVICE = /fiberlb on node02 failed \d+ (?:s|min) ago; correct this first/u;
 
 /** Makes every start of the unit fail, until the faults are cleared. */
 const breakUnit = async ({ world, clock }: Simulation, unit = UNIT): Promise<void> => {
@@ -25,11 +28,11 @@ const breakUnit = async ({ world, clock }: Simulation, unit = UNIT): Promise<voi
   await clock.advance(120_000);
 };
 
-type Step = { readonly message: string; readonly why: string; readonly command?: string };
-const stepsIn = async ({ run }: Simulation): Promise<readonly Step[]> =>
+type Step = { readonly message: string; readonly reason: string; readonly command?: string };
+const nextStepsFromStatus = async ({ run }: Simulation): Promise<readonly Step[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
-const wordsIn = async (simulation: Simulation): Promise<string> =>
-  (await stepsIn(simulation)).map(({ message }) => message).join('\n');
+const nextStepMessages = async (simulation: Simulation): Promise<string> =>
+  (await nextStepsFromStatus(simulation)).map(({ message }) => message).join('\n');
 
 const afterFailedRestart = async () => {
   const simulation = simulate();
@@ -39,21 +42,24 @@ const afterFailedRestart = async () => {
   return simulation;
 };
 
-it('does not mention a failure that no operator has caused', async () => {
+it('mentions no failed attempt if no operator has tried a restart', async () => {
   const simulation = simulate();
   await breakUnit(simulation);
-  expect(await wordsIn(simulation)).not.toMatch(FAILED);
+  expect(await nextStepMessages(simulation)).not.toMatch(FAILED_ATTEMPT_ADVICE);
 });
 
-it('names the failure and its error in status, without a command', async () => {
-  const steps = await stepsIn(await afterFailedRestart());
+it('status reports a failed restart with its error, and proposes no command', async () => {
+  const steps = await nextStepsFromStatus(await afterFailedRestart());
   expect(steps).toMatchObject([
-    { message: expect.stringMatching(FAILED), why: expect.stringContaining('the secret is wrong') },
+    {
+      message: expect.stringMatching(FAILED_ATTEMPT_ADVICE),
+      reason: expect.stringContaining('the secret is wrong'),
+    },
   ]);
   expect(steps[0]?.command).toBeUndefined();
 });
 
-it('lets the operator finish with the fix after a correction that the console cannot see', async () => {
+it('the fix can be retried after a correction that the console cannot detect', async () => {
   const simulation = await openSimulated({ columns: 80, rows: 24 });
   const { screen, world } = simulation;
   await breakUnit(simulation, 'flaredb.service');
@@ -72,21 +78,21 @@ it('lets the operator finish with the fix after a correction that the console ca
   await screen.until(HEALTHY);
 });
 
-it('treats a boot step as failed only after an operator has rerun it', async () => {
+it('reports a failed attempt for a boot step only after an operator has rerun the step', async () => {
   const simulation = simulate({ scenario: 'first-boot' });
   const rerun = 'rerun flaredb-cluster-join on node02';
   await breakUnit(simulation, 'flaredb-cluster-join.service');
-  expect((await wordsIn(simulation)).split('\n')).toContain(rerun);
+  expect((await nextStepMessages(simulation)).split('\n')).toContain(rerun);
   await simulation.run('restart', 'flaredb-cluster-join@node02', '--yes');
   await simulation.clock.advance(60_000);
-  const [first] = await stepsIn(simulation);
+  const [first] = await nextStepsFromStatus(simulation);
   expect(first?.message).toBe(`${rerun} failed 1 min ago; correct this first`);
 });
 
-it('sees a correction of the configuration while the console is open', async () => {
+it('an open console drops the failed-attempt advice when the service configuration changes', async () => {
   const { open, world } = await afterFailedRestart();
   const screen = await open();
-  await screen.until(FAILED);
+  await screen.until(FAILED_ATTEMPT_ADVICE);
   await screen.until(/failed 2 min ago/u, 200_000);
   world.inject({ kind: 'file', node: 'node02', path: '/etc/fiberlb/config.toml' });
   await screen.until(/next +read the log of fiberlb on node02/u, 60_000);
@@ -94,12 +100,12 @@ it('sees a correction of the configuration while the console is open', async () 
 
 it.each<[string, boolean, (simulation: Simulation) => unknown]>([
   [
-    'its configuration changes',
+    'the service configuration changes',
     true,
     ({ world }) => world.inject({ kind: 'file', node: 'node02', path: '/etc/fiberlb/config.toml' }),
   ],
   ['a peer comes up', true, ({ onNode }) => onNode('node03', 'sudo systemctl restart fiberlb')],
-  ['its node reboots', true, ({ world }) => world.reboot('node02')],
+  ['the node reboots', true, ({ world }) => world.reboot('node02')],
   ['ten minutes pass', true, ({ clock }) => clock.advance(500_000)],
   [
     'another file changes',
@@ -111,11 +117,11 @@ it.each<[string, boolean, (simulation: Simulation) => unknown]>([
     false,
     ({ onNode }) => onNode('node03', 'sudo systemctl restart flashdns'),
   ],
-])('after %s, the step counts as new: %s', async (_, isNew, happen) => {
+])('after %s, an earlier failed restart is disregarded: %s', async (_, isForgotten, applyChange) => {
   const simulation = await afterFailedRestart();
-  await happen(simulation);
+  await applyChange(simulation);
   await simulation.clock.advance(200_000);
-  const words = await wordsIn(simulation);
-  expect(words).toContain(RESTART);
-  expect(FAILED.test(words)).toBe(!isNew);
+  const messages = await nextStepMessages(simulation);
+  expect(messages).toContain(RESTART_STEP);
+  expect(FAILED_ATTEMPT_ADVICE.test(messages)).toBe(!isForgotten);
 });

@@ -1,23 +1,25 @@
-/** What the tests of actions share: what has changed a node, and the keys that lead to an action. */
+/** Helpers for the tests of actions: they detect changes to a node, and press the keys that lead to an action. */
 import { expect } from 'vitest';
 import { READY_FOR_YES } from '../../helpers/screen-text.ts';
 import type { Screen, Simulation } from '../harness/simulated.ts';
 
 /** sudo for anything but reading or asking, a verb of systemctl that does not only read, or a note in /dev/shm. */
-const CHANGES = [
+const MUTATING_PATTERNS = [
   /\bsudo (?!-n (?:journalctl|-l) |--version )/u,
   /\bsystemctl (?!(?:--user )?(?:show|status|cat|list-[a-z-]+) )[a-z]/u,
   /\b(?:ln|rm) -/u,
 ];
 
 /** The lines that have reached a node and do more than read. */
-export const changing = ({ wires }: Pick<Simulation, 'wires'>): readonly string[] =>
-  wires.sent
+export const changing = ({ fakeSsh }: Pick<Simulation, 'fakeSsh'>): readonly string[] =>
+  fakeSsh.sent
     .map(({ line }) => line)
-    .filter((line) => CHANGES.some((change) => change.test(line.replace(/sudo -n -l [^;]*/gu, ''))));
+    .filter((line) =>
+      MUTATING_PATTERNS.some((change) => change.test(line.replace(/sudo -n -l [^;]*/gu, ''))),
+    );
 
 /** Fails if a node was changed, or if the audit has a record. */
-export const expectUntouched = (simulation: Pick<Simulation, 'wires' | 'audit'>): void =>
+export const expectUntouched = (simulation: Pick<Simulation, 'fakeSsh' | 'audit'>): void =>
   expect({ sent: changing(simulation), audit: simulation.audit() }).toEqual({ sent: [], audit: [] });
 
 /** One property of a unit, as systemd has it. */

@@ -1,4 +1,7 @@
-/** Walks through docs/incident.md, key by key. */
+/**
+ * Walks through docs/incident.md, key by key. `press(key, pattern)` checks that the page mentions the key, presses it,
+ * and waits for a matching screen. The whole program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import {
   FIRST_STEP,
@@ -14,7 +17,7 @@ import { sayYes } from './helpers.ts';
 
 const TREE = /SERVICE +STATE/u;
 
-it('leads from the outage to the report', async () => {
+it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report describes the incident', async () => {
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
   const press = walk('docs/incident.md', screen);
 

@@ -1,7 +1,13 @@
-/** Tests actions that lose their connection, and those that meet the action of another operator. */
+/**
+ * Tests actions that lose their ssh connection, or overlap with another operator's action. A running action is
+ * announced by a lease note: a symlink in /dev/shm on the nodes. The whole program runs against the simulated demo
+ * cluster in virtual time.
+ */
 import { describe, expect, it } from 'vitest';
 import { LEASE_MS } from '../../../src/act/run/lease-notes.ts';
 import { pattern, READY_FOR_YES, RECOVERED_IN } from '../../helpers/screen-text.ts';
+import { EXIT } from '../harness/exit-codes.ts';
+import { HANGING_COMMAND } from '../harness/links.ts';
 import { openSimulated, simulate } from '../harness/simulated.ts';
 import { changing, plain, sayYes, selectOnNode02 } from './helpers.ts';
 
@@ -9,89 +15,92 @@ describe.each([
   ['restart', pattern`^${RECOVERED_IN} .*, although the ssh connection was lost$`],
   ['start', /^up in .*, although the ssh connection was lost/u],
   ['stop', /^stopped in .*; flaredb, iam and .* stopped with it, although/u],
-])('a %s', (verb, afterCut) => {
-  /** Resolves when the command has reached the node. It hangs there; `carryOut` does its work. */
-  const begin = async () => {
+])('a %s', (verb, expectedMessage) => {
+  /** Resolves when the command has reached the node. It hangs there; `applyOnNode` does its work. */
+  const startHangingAction = async () => {
     const cluster = simulate();
     if (verb === 'start') await cluster.onNode('node02', 'sudo systemctl stop chainfire');
     const command = `sudo -n systemctl ${verb} -- chainfire.service`;
-    cluster.wires.intercept = ({ line }) => (line === command ? { out: '', err: '' } : undefined);
-    const acting = cluster.start(verb, 'chainfire@node02', '--confirm', 'chainfire');
+    cluster.fakeSsh.intercept = ({ line }) => (line === command ? HANGING_COMMAND : undefined);
+    const action = cluster.start(verb, 'chainfire@node02', '--confirm', 'chainfire');
     await cluster.clock.until(() => expect(changing(cluster)).toContain(command));
-    const carryOut = () => cluster.onNode('node02', `sudo systemctl ${verb} chainfire`);
-    return { ...cluster, acting, carryOut };
+    const applyOnNode = () => cluster.onNode('node02', `sudo systemctl ${verb} chainfire`);
+    return { ...cluster, action, applyOnNode };
   };
 
-  it('gets its outcome from the node when its lost connection is back', async () => {
-    const { wires, clock, acting, carryOut, audit } = await begin();
-    wires.cut.set('node02', { kind: 'closed', detail: 'the connection ended', remedy: '' });
-    await clock.until(() => expect(acting.stdout()).toContain('connection lost'));
-    await carryOut();
-    wires.cut.clear();
-    expect(await acting.ended()).toMatchObject({ exitCode: 0 });
+  it('reads its outcome from the node after ssh reconnects', async () => {
+    const { fakeSsh, clock, action, applyOnNode, audit } = await startHangingAction();
+    fakeSsh.cut.set('node02', { kind: 'closed', detail: 'the connection ended', remedy: '' });
+    await clock.until(() => expect(action.stdout()).toContain('connection lost'));
+    await applyOnNode();
+    fakeSsh.cut.clear();
+    expect(await action.ended()).toMatchObject({ exitCode: 0 });
     expect(audit()).toMatchObject([
       { verb },
-      { outcome: 'succeeded', message: expect.stringMatching(afterCut) },
+      { outcome: 'succeeded', message: expect.stringMatching(expectedMessage) },
     ]);
     expect(audit()[1]).not.toHaveProperty('exitCode');
   });
 });
 
-describe('the note of another operator who restarts a member of the quorum', () => {
+describe('the lease note of another operator who restarts a member of the quorum', () => {
   const NOTE =
     'verb=restart&target=chainfire%40node01&node=node01&user=bob&host=jump2&for=0&id=x&unit=chainfire.service';
-  const LEAVE_NOTE = `ln -sfT -- '${NOTE}' /dev/shm/plasmatop-jump2-7-1`;
-  const BOB = /bob on jump2 has been restarting chainfire@node01 for \d+ s/u;
+  const WRITE_NOTE_COMMAND = `ln -sfT -- '${NOTE}' /dev/shm/plasmatop-jump2-7-1`;
+  const OTHER_OPERATOR_WARNING = /bob on jump2 has been restarting chainfire@node01 for \d+ s/u;
 
-  it('makes --yes too little for another member, until it expires', async () => {
+  it('makes --yes insufficient for restarting another member, until the note expires', async () => {
     const { onNode, run, clock, audit } = simulate();
-    await onNode('node01', LEAVE_NOTE);
+    await onNode('node01', WRITE_NOTE_COMMAND);
     const restart = () => run('restart', 'chainfire@node02', '--yes');
-    expect(await restart()).toMatchObject({ exitCode: 77, stdout: expect.stringMatching(BOB) });
+    expect(await restart()).toMatchObject({
+      exitCode: EXIT.notPermitted,
+      stdout: expect.stringMatching(OTHER_OPERATOR_WARNING),
+    });
     expect(audit()).toEqual([]);
     await clock.advance(2 * LEASE_MS);
     expect(await restart()).toMatchObject({ exitCode: 0 });
   });
 
-  it('stops a restart whose confirmation was open before it', async () => {
+  it('blocks a restart whose confirmation opened before the note was written', async () => {
     const { screen, onNode, clock, ...cluster } = await openSimulated();
     await selectOnNode02(screen, 'chainfire');
     await screen.press('r');
     await screen.until(READY_FOR_YES);
-    await onNode('node01', LEAVE_NOTE);
+    await onNode('node01', WRITE_NOTE_COMMAND);
     await screen.press('ctrl-y');
-    await clock.until(() => expect(plain(screen.text())).toMatch(BOB));
+    await clock.until(() => expect(plain(screen.text())).toMatch(OTHER_OPERATOR_WARNING));
     await clock.advance(2000);
     expect(changing(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
     expect(cluster.audit()).toEqual([]);
   });
 
-  it('does not stop a restart once the name is typed, even if it has changed since', async () => {
+  it('does not block a restart confirmed by typing the service name, even if the note changes', async () => {
     const { screen, onNode } = await openSimulated();
-    const onTarget = LEAVE_NOTE.replaceAll('node01', 'node02');
-    await onNode('node01', onTarget);
+    const writeNoteForNode02 = WRITE_NOTE_COMMAND.replaceAll('node01', 'node02');
+    await onNode('node01', writeNoteForNode02);
     await selectOnNode02(screen, 'chainfire');
     await screen.press('r');
     await sayYes(screen);
     await screen.until(/bob on jump2/u);
     await screen.press('r');
     await screen.until(/Type chainfire/u);
-    await onNode('node01', onTarget.replace('id=x', 'id=y'));
+    await onNode('node01', writeNoteForNode02.replace('id=x', 'id=y'));
     await screen.press('chainfire');
     await sayYes(screen);
     await screen.until(RECOVERED_IN);
   });
 
-  it('does not stop a rollout with --confirm that began before it', async () => {
+  it('does not block a rollout with --confirm that is already running', async () => {
     const { onNode, start, clock } = simulate();
     const restart = start('restart', 'chainfire', '--rolling', '--confirm', 'chainfire');
     await clock.until(() => expect(restart.stdout()).toMatch(/running +sudo/u));
-    await onNode('node01', LEAVE_NOTE);
+    await onNode('node01', WRITE_NOTE_COMMAND);
     expect(await restart.ended()).toMatchObject({ exitCode: 0 });
   });
 });
 
-it('leaves a note on the nodes while it runs, and removes it', async () => {
+it('an action writes a lease note on the nodes while it runs, and removes it afterwards', async () => {
   const { start, clock, world } = simulate();
   const notes = () => world.nodes().flatMap(({ manager }) => [...(manager?.shared.values() ?? [])]);
   const restart = start('restart', 'chainfire@node02', '--yes');
@@ -101,7 +110,7 @@ it('leaves a note on the nodes while it runs, and removes it', async () => {
   expect(notes()).toEqual([]);
 });
 
-it('names in a confirmation who has used sudo on the node, but not what this console did', async () => {
+it('a confirmation lists recent sudo commands of other users, but not the commands of this console', async () => {
   const { screen, onNode, clock } = await openSimulated({ columns: 100, rows: 30, speed: 10 });
   await selectOnNode02(screen, 'fiberlb');
   await screen.press('r');

@@ -1,4 +1,7 @@
-/** Tests actions from the keyboard: what the confirmation shows, what reaches the node, and what is recorded. */
+/**
+ * Tests actions from the keyboard: what the confirmation shows, what reaches the node, and what is recorded. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 
 import { expect, it } from 'vitest';
 import { palette } from '../../helpers/keys.ts';
@@ -13,16 +16,16 @@ import {
 import { openSimulated } from '../harness/simulated.ts';
 import { expectUntouched, plain, sayYes, selectOnNode02, shown, untilUnit } from './helpers.ts';
 
-const QUICK = { columns: 80, rows: 24, speed: 10 };
+const FAST_SIMULATION = { columns: 80, rows: 24, speed: 10 };
 
-it('stops a service only after its name is typed, starts it alone, and brings up the rest', async () => {
-  const cluster = await openSimulated(QUICK);
+it('stop requires the typed service name, start starts only that unit, and bring-up starts its dependants', async () => {
+  const cluster = await openSimulated(FAST_SIMULATION);
   const { screen, audit } = cluster;
-  const stop = plain(await screen.press('l', 'j', 'j', ...palette('stop')));
-  expect(stop).toContain('runs node02$ sudo -n systemctl stop -- chainfire.service');
-  expect(stop).toContain('effect flaredb, iam and 3 boot steps stop');
-  expect(stop).toContain('to undo bring up node02, or start only chainfire');
-  expect(stop).toContain('holds for chainfire and flaredb: 3 votes now and 2 afterwards');
+  const stopConfirmation = plain(await screen.press('l', 'j', 'j', ...palette('stop')));
+  expect(stopConfirmation).toContain('runs node02$ sudo -n systemctl stop -- chainfire.service');
+  expect(stopConfirmation).toContain('effect flaredb, iam and 3 boot steps stop');
+  expect(stopConfirmation).toContain('to undo bring up node02, or start only chainfire');
+  expect(stopConfirmation).toContain('holds for chainfire and flaredb: 3 votes now and 2 afterwards');
   await cluster.clock.advance(1000);
   expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
   await screen.press('esc');
@@ -57,7 +60,7 @@ it('stops a service only after its name is typed, starts it alone, and brings up
 });
 
 it('stops and starts a whole node, each with one command that names all its services', async () => {
-  const cluster = await openSimulated(QUICK);
+  const cluster = await openSimulated(FAST_SIMULATION);
   const { screen } = cluster;
   expect(plain(await screen.press('2', 'j', ...palette('stop'), 'tab'))).toMatch(
     /systemctl stop -- chainfire\.service .*k8shost\.service/u,
@@ -74,8 +77,8 @@ it('stops and starts a whole node, each with one command that names all its serv
   expect(await shown(cluster, 'node02', 'k8shost')).toBe('active');
 });
 
-it('clears a failed state, and starts nothing', async () => {
-  const cluster = await openSimulated({ ...QUICK, scenario: 'quorum-loss' });
+it('reset-failed clears a failed state, and starts nothing', async () => {
+  const cluster = await openSimulated({ ...FAST_SIMULATION, scenario: 'quorum-loss' });
   const { screen } = cluster;
   await screen.until(/✖ down +failed/u);
   await untilUnit(cluster, 'node02', 'chainfire', 'failed');
@@ -88,8 +91,8 @@ it('clears a failed state, and starts nothing', async () => {
   expect(await shown(cluster, 'node02', 'chainfire')).toBe('inactive');
 });
 
-it('reruns a failed first-boot step after a yes, and not after a no', async () => {
-  const cluster = await openSimulated({ ...QUICK, scenario: 'join-failure' });
+it('reruns a failed first-boot step when confirmed, but not when cancelled', async () => {
+  const cluster = await openSimulated({ ...FAST_SIMULATION, scenario: 'join-failure' });
   const { screen } = cluster;
   await screen.press('5');
   await screen.until(new RegExp(`flaredb-cluster-join +\\S+ +${failedWithExit(1)}`, 'u'));
@@ -108,7 +111,7 @@ it('reruns a failed first-boot step after a yes, and not after a no', async () =
 });
 
 it('restarts a service on one node at a time, the leader last, and never loses the quorum', async () => {
-  const cluster = await openSimulated({ ...QUICK, columns: 100, rows: 30 });
+  const cluster = await openSimulated({ ...FAST_SIMULATION, columns: 100, rows: 30 });
   const { screen, audit } = cluster;
   expect(await screen.press('g', 'r')).toMatch(
     /1\. node02 \(follower\) {2}2\. node03 \(follower\) {2}3\. node01 \(leader\)/u,
@@ -131,8 +134,8 @@ it('restarts a service on one node at a time, the leader last, and never loses t
   ]);
 });
 
-it('brings up a node in rescue mode over the connection that is left, and proposes no restart', async () => {
-  const { screen, world } = await openSimulated(QUICK);
+it('brings up a node in rescue mode over the existing ssh connection, and proposes no restart', async () => {
+  const { screen, world } = await openSimulated(FAST_SIMULATION);
   await screen.press('2', 'down');
   world.rescue('node02');
   await screen.until(/❯node02.*no data/u);
@@ -144,8 +147,11 @@ it('brings up a node in rescue mode over the connection that is left, and propos
   await screen.until(HEALTHY);
 });
 
-it('runs neither an action nor a shell without the reason that is required, and records it', async () => {
-  const cluster = await openSimulated({ ...QUICK, config: { audit: { file: 'audit.jsonl', reason: true } } });
+it('with audit.reason set, actions and shells require a reason, which is written to the audit log', async () => {
+  const cluster = await openSimulated({
+    ...FAST_SIMULATION,
+    config: { audit: { file: 'audit.jsonl', reason: true } },
+  });
   const { screen } = cluster;
   await selectOnNode02(screen, 'fiberlb');
   for (const keys of [['r'], palette('shell')]) {
@@ -161,12 +167,12 @@ it('runs neither an action nor a shell without the reason that is required, and 
 });
 
 it('runs nothing when the audit cannot be written, and says why', async () => {
-  const cluster = await openSimulated({ ...QUICK, config: { audit: { file: '/dev/full' } } });
-  const before = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
+  const cluster = await openSimulated({ ...FAST_SIMULATION, config: { audit: { file: '/dev/full' } } });
+  const invocationBefore = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
   await selectOnNode02(cluster.screen, 'fiberlb');
   await cluster.screen.press('r');
   await sayYes(cluster.screen);
   await cluster.screen.until(/nothing ran: [\s\S]*no space left/u);
   await cluster.clock.advance(2000);
-  expect(await shown(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(before);
+  expect(await shown(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(invocationBefore);
 });

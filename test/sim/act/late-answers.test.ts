@@ -1,13 +1,18 @@
-/** A node's late answer makes a new plan, for which a yes that is on its way would not count. */
+/**
+ * Tests confirmations whose plan can still change, because a node responds late or the cluster changes. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
 import { expect, it } from 'vitest';
 import { READY_FOR_YES, restartTitle } from '../../helpers/screen-text.ts';
+import { HANGING_COMMAND } from '../harness/links.ts';
 import { openSimulated } from '../harness/simulated.ts';
 import { expectUntouched, sayYes, selectOnNode02, untilUnit } from './helpers.ts';
 
-it('offers no yes while the node is asked about the plan, but does not wait for ever', async () => {
-  const { screen, wires, clock } = await openSimulated({ columns: 80, rows: 24 });
+it('a confirmation offers Ctrl-Y only after a pending query to the node has timed out', async () => {
+  const { screen, fakeSsh, clock } = await openSimulated({ columns: 80, rows: 24 });
   await selectOnNode02(screen, 'fiberlb');
-  wires.intercept = ({ line }) => (line.includes('ls /etc') ? { out: '', err: '' } : undefined);
+  // This is one of the queries that are sent to the node when a confirmation opens.
+  fakeSsh.intercept = ({ line }) => (line.includes('ls /etc') ? HANGING_COMMAND : undefined);
   expect(await screen.press('r')).toContain(restartTitle('fiberlb', 'node02'));
   await clock.advance(1500);
   expect(screen.text()).not.toContain(READY_FOR_YES);

@@ -1,4 +1,7 @@
-/** Tests read-only mode with every key in every scope, and with every command that acts and each of its flags. */
+/**
+ * Tests that read-only mode changes nothing on the simulated cluster: with every key in every scope (a view or dialog
+ * with key bindings), and with every action subcommand and flag.
+ */
 
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -15,6 +18,7 @@ import { BINDINGS, type Binding, type Command, liveScopes } from '../../../src/s
 import { press } from '../../../src/state/keys/resolve.ts';
 import { choose } from '../../helpers/keys.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
+import { EXIT } from '../harness/exit-codes.ts';
 import { openSimulated, simulate } from '../harness/simulated.ts';
 import type { VirtualClock } from '../harness/virtual-time.ts';
 import { changing, expectUntouched, selectOnNode02, untilUnit } from './helpers.ts';
@@ -51,7 +55,7 @@ const startApp = async (readOnly: boolean) => {
 };
 
 /** The commands that lead from the home view to each scope. All of them only read. */
-const WAY: Readonly<Record<Exclude<Scope, `confirm${string}`>, readonly Command[]>> = {
+const COMMANDS_TO_SCOPE: Readonly<Record<Exclude<Scope, `confirm${string}`>, readonly Command[]>> = {
   view: [],
   tree: [],
   nodes: ['view-nodes'],
@@ -91,13 +95,14 @@ const TARGETS: Readonly<Record<Verb, ActionTarget>> = {
 };
 
 /** Scopes with a text input. It takes letters, so they trigger no command. */
-const INPUTS: readonly Scope[] = ['filter', 'palette', 'command-line', 'logs-search'];
+const TEXT_INPUT_SCOPES: readonly Scope[] = ['filter', 'palette', 'command-line', 'logs-search'];
 
 /** Returns to the home view with nothing open. */
 const goHome = ({ store }: App): void => {
   for (let depth = 0; depth < 6; depth += 1) {
     if (store.getState().ui.dialog !== undefined) store.dispatch({ kind: 'command', command: 'cancel' });
-    else if (liveScopes(store.getState()).some((scope) => INPUTS.includes(scope))) press(store, ['esc']);
+    else if (liveScopes(store.getState()).some((scope) => TEXT_INPUT_SCOPES.includes(scope)))
+      press(store, ['esc']);
     else store.dispatch({ kind: 'command', command: 'back' });
   }
   store.dispatch({ kind: 'command', command: 'view-tree' });
@@ -115,41 +120,41 @@ const goTo = (app: App, scope: Scope, row: number, verb: Verb): void => {
   ) {
     // No key opens a dialog in read-only mode. It is opened here directly, to test the policy behind the keys, too.
     const plan = { ...app.plan({ verb, target: TARGETS[verb] }), refusals: [] };
-    const { confirmationText = 'x', ...untyped } = plan;
+    const { confirmationText = 'x', ...plainPlan } = plan;
     store.dispatch({
       kind: 'planned',
-      plan: scope === 'confirm-typed' ? { ...untyped, confirmationText } : untyped,
+      plan: scope === 'confirm-typed' ? { ...plainPlan, confirmationText } : plainPlan,
     });
     if (scope === 'confirm-reason') return;
     store.dispatch({ kind: 'text', text: 'trial' });
     store.dispatch({ kind: 'command', command: 'give-reason' });
     if (scope === 'confirm-changed')
-      store.dispatch({ kind: 'replanned', of: untyped, plan: { ...untyped, confirmationText } });
+      store.dispatch({ kind: 'replanned', of: plainPlan, plan: { ...plainPlan, confirmationText } });
     return;
   }
   store.dispatch({ kind: 'command', command: 'move-first' });
-  const down = (): void => {
+  const moveToRow = (): void => {
     for (let step = 0; step < row; step += 1) store.dispatch({ kind: 'command', command: 'move-down' });
   };
-  const way = WAY[scope];
+  const commands = COMMANDS_TO_SCOPE[scope];
   const [action] = actionsOf(store.getState().rollouts);
-  // The events open at an action whose end is unread.
+  // The events view selects the action with an unread result, so add such an action.
   if (scope === 'action' && action)
     store.dispatch({
       kind: 'action',
       action: { ...action, id: `${action.id}+`, startedAtMs: action.startedAtMs + 1 },
     });
   // A page is about the selected row, so the row is selected first. In a list, the row is selected there.
-  const isList = way.every((command) => command.startsWith('view-'));
-  if (!isList) down();
-  for (const command of way) store.dispatch({ kind: 'command', command });
-  if (isList) down();
+  const isList = commands.every((command) => command.startsWith('view-'));
+  if (!isList) moveToRow();
+  for (const command of commands) store.dispatch({ kind: 'command', command });
+  if (isList) moveToRow();
 };
 
 /** Without a chord, the command is chosen in the palette. */
-type Press = { readonly binding: Binding; readonly scope: Scope; readonly chord?: string };
+type KeyPress = { readonly binding: Binding; readonly scope: Scope; readonly chord?: string };
 
-const PRESSES: readonly Press[] = BINDINGS.flatMap((binding) =>
+const KEY_PRESSES: readonly KeyPress[] = BINDINGS.flatMap((binding) =>
   binding.scopes.flatMap((scope) =>
     (binding.chords.length > 0 ? binding.chords : [undefined]).map((chord) => ({ binding, scope, chord })),
   ),
@@ -158,50 +163,58 @@ const PRESSES: readonly Press[] = BINDINGS.flatMap((binding) =>
 /** Enough rows to include every kind. */
 const ROWS = 14;
 
+/** Keys that act, and the keys of a confirmation, are tried on every kind of row. */
+const rowCountFor = ({ scope, chord, binding }: KeyPress): number =>
+  (binding.risk && chord !== undefined) || scope.startsWith('confirm') ? ROWS : 1;
+
+/** Presses one key, and then tries every way to confirm a dialog. */
+const pressAndConfirm = ({ store }: App, { scope, chord, binding }: KeyPress): void => {
+  if (chord === undefined) choose(store, binding.title);
+  else press(store, [chord]);
+  const { dialog } = store.getState().ui;
+  const confirmationText = dialog && planOf(dialog)?.confirmationText;
+  if (confirmationText !== undefined) for (const letter of confirmationText) press(store, [letter]);
+  store.dispatch({ kind: 'quiet' });
+  // Also send the command directly, as if the keys had let it through.
+  if (scope.startsWith('confirm')) store.dispatch({ kind: 'command', command: 'confirm' });
+  // In a dialog that waits for a yes, enter means no.
+  if (!liveScopes(store.getState()).includes('confirm')) press(store, ['enter']);
+  sayYes(store);
+  store.dispatch({ kind: 'returned' });
+};
+
 /**
- * Presses every key in each of its scopes, on every kind of row, and answers every confirmation with yes, until `isEnough`.
+ * Presses every key in each of its scopes, on every kind of row, and answers every confirmation with yes, until `shouldStop`.
  */
 const pressAll = async (
   app: App,
   clock: VirtualClock,
-  isEnough: () => boolean = () => false,
+  shouldStop: () => boolean = () => false,
 ): Promise<ReadonlySet<Scope>> => {
   const { store } = app;
-  const reached = new Set<Scope>();
-  for (const { scope, chord, binding } of PRESSES) {
-    const rows = (binding.risk && chord !== undefined) || scope.startsWith('confirm') ? ROWS : 1;
-    for (let row = 0; row < rows; row += 1) {
-      // An action asks its node several things before it sends anything.
-      const isProbingPorts = (): boolean =>
-        app.runner?.running().some(({ phase }) => phase === 'audit') === true;
-      if (isProbingPorts()) await clock.until(() => expect(isProbingPorts()).toBe(false));
-      // The page of an action needs one, and a refusal is reported asynchronously.
+  const reachedScopes = new Set<Scope>();
+  // An action sends several queries to its node before its command.
+  const isPreparing = (): boolean => app.runner?.running().some(({ phase }) => phase === 'audit') === true;
+  for (const keyPress of KEY_PRESSES) {
+    const { scope } = keyPress;
+    for (let row = 0; row < rowCountFor(keyPress); row += 1) {
+      if (isPreparing()) await clock.until(() => expect(isPreparing()).toBe(false));
+      // The action page needs an action, and refused actions are reported asynchronously.
       if (scope === 'action') await clock.advance(1);
-      if (isEnough()) return reached;
+      if (shouldStop()) return reachedScopes;
       goTo(app, scope, row, VERBS[row % VERBS.length] ?? 'restart');
-      for (const live of liveScopes(store.getState())) reached.add(live);
-      if (chord === undefined) choose(store, binding.title);
-      else press(store, [chord]);
-      const { dialog } = store.getState().ui;
-      const typed = dialog && planOf(dialog)?.confirmationText;
-      if (typed !== undefined) for (const letter of typed) press(store, [letter]);
-      store.dispatch({ kind: 'quiet' });
-      // Also send the command directly, as if the keys had let it through.
-      if (scope.startsWith('confirm')) store.dispatch({ kind: 'command', command: 'confirm' });
-      // In a dialog that waits for a yes, enter means no.
-      if (!liveScopes(store.getState()).includes('confirm')) press(store, ['enter']);
-      sayYes(store);
-      store.dispatch({ kind: 'returned' });
+      for (const live of liveScopes(store.getState())) reachedScopes.add(live);
+      pressAndConfirm(app, keyPress);
     }
   }
   goHome(app);
-  return reached;
+  return reachedScopes;
 };
 
-describe('every key', () => {
+describe('pressing every key', () => {
   it('changes nothing in a read-only console, not even from an open dialog', async () => {
     const { app, clock, ...cluster } = await startApp(true);
-    expect(await pressAll(app, clock)).toEqual(new Set(PRESSES.map(({ scope }) => scope)));
+    expect(await pressAll(app, clock)).toEqual(new Set(KEY_PRESSES.map(({ scope }) => scope)));
     await clock.advance(4000);
     expectUntouched(cluster);
     // The runner received an action of every verb, and refused it.
@@ -224,7 +237,7 @@ describe.each([
   ['--read-only', {}, ['--read-only']],
   ['readOnly: true', { readOnly: true }, []],
 ])('with %s', (_how, config, args) => {
-  it('the console says so, and refuses a key with the reason', async () => {
+  it('the console shows READ-ONLY, and explains why it refuses the restart key', async () => {
     const { screen, ...cluster } = await openSimulated({ config, args, columns: 100, rows: 24 });
     expect(screen.text()).toMatch(/^.*READ-ONLY/u);
     await selectOnNode02(screen, 'fiberlb');
@@ -233,9 +246,9 @@ describe.each([
     expectUntouched(cluster);
   });
 
-  it('no command acts, whatever its other flags, and --dry-run still shows the plan', async () => {
+  it('every action subcommand is refused, whatever its other flags, and --dry-run still shows the plan', async () => {
     const cluster = simulate({ config });
-    const run = (...words: string[]) => cluster.run(...words, ...args);
+    const run = (...argv: string[]) => cluster.run(...argv, ...args);
     for (const verb of [
       ['restart'],
       ['start'],
@@ -243,7 +256,7 @@ describe.each([
       ...SYSTEMCTL_VERBS.map((one) => ['systemctl', one]),
     ]) {
       expect(await run(...verb, 'fiberlb@node02', '--confirm', 'fiberlb')).toMatchObject({
-        exitCode: 77,
+        exitCode: EXIT.notPermitted,
         stderr: expect.stringContaining('read-only: actions are refused'),
       });
     }
@@ -253,7 +266,9 @@ describe.each([
       const flag = type === undefined ? [`--${name}`] : [`--${name}`, values[name] ?? 'x'];
       // A flag that does not fit is a usage error, and the action does not run either.
       expect((await run('restart', 'fiberlb@node02', '--yes', ...flag)).exitCode, name).toBeOneOf([
-        77, 64, 78,
+        EXIT.notPermitted,
+        EXIT.usage,
+        EXIT.badConfig,
       ]);
     }
     const { stdout } = await run('restart', 'novanet@node02', '--dry-run');

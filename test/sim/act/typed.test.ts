@@ -1,4 +1,7 @@
-/** Types text that was meant for an input, or for another program, while the console reads keys. */
+/**
+ * Tests that stray typing, meant for a text input or another program, starts no action. The texts contain action keys
+ * such as `r`, followed by `y` and Enter. The whole program runs against the simulated demo cluster in virtual time.
+ */
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +10,7 @@ import { palette } from '../../helpers/keys.ts';
 import { openSimulated } from '../harness/simulated.ts';
 import { expectUntouched, sayYes, selectOnNode02 } from './helpers.ts';
 
-const open = async () => {
+const openWithInstanceSelected = async () => {
   const cluster = await openSimulated({ columns: 80, rows: 24 });
   await selectOnNode02(cluster.screen, 'fiberlb');
   return cluster;
@@ -17,8 +20,8 @@ it.each([
   ['at once', undefined],
   ['quickly', 10],
   ['slowly', 450],
-])('starts no action when it is typed %s', async (_how, gapMs) => {
-  const cluster = await open();
+])('stray text starts no action when it is typed %s', async (_how, gapMs) => {
+  const cluster = await openWithInstanceSelected();
   for (const text of ['ry\r', 'Sry\r', 'xy\r', 'RySy\r', 'uy\r', 'recovery\r', 'restart yes\r']) {
     for (const piece of gapMs === undefined ? [text] : text) {
       await cluster.screen.press(piece);
@@ -29,14 +32,15 @@ it.each([
   expectUntouched(cluster);
 });
 
-it('goes into the filter when the / arrives together with an Esc before it', async () => {
-  const cluster = await open();
+it('text goes into the filter when Esc and / arrive in the same read', async () => {
+  const cluster = await openWithInstanceSelected();
   expect(await cluster.screen.press('r', '\u001b/recovery')).toMatch(/^ \/ fiberlbrecovery/mu);
   expectUntouched(cluster);
 });
 
-it('is ignored after a shell that could not be opened, until there is a pause', async () => {
-  const { screen, directory, clock } = await open();
+it('keys are ignored after a shell fails to open, until the typing pauses', async () => {
+  const { screen, directory, clock } = await openWithInstanceSelected();
+  // An audit log that cannot be written keeps the shell from opening.
   mkdirSync(join(directory, 'audit.jsonl'));
   await screen.press(...palette('shell'));
   await sayYes(screen);

@@ -6,7 +6,7 @@ import { watchBoot } from '../../helpers/boot-cluster.ts';
 
 type Moment = { readonly atMs: number; readonly progress: BootProgress };
 
-const momentsOf = (options: Parameters<typeof watchBoot>[0], untilMs: number): Moment[] => {
+const progressEachSecond = (options: Parameters<typeof watchBoot>[0], untilMs: number): Moment[] => {
   const boot = watchBoot(options);
   const moments: Moment[] = [];
   for (let atMs = 1000; atMs <= untilMs; atMs += 1000) {
@@ -22,10 +22,10 @@ describe.each([
   { nodes: 3, seed: 2 },
   { nodes: 7, seed: 5 },
 ])('a boot of $nodes nodes, seed $seed', (options) => {
-  const moments = momentsOf(options, 80_000);
-  const ready = moments.find(({ progress }) => progress.phase === 'ready');
-  const readyAtMs = ready?.atMs ?? 0;
-  const during = moments.filter(({ atMs }) => atMs < readyAtMs);
+  const moments = progressEachSecond(options, 80_000);
+  const readyMoment = moments.find(({ progress }) => progress.phase === 'ready');
+  const readyAtMs = readyMoment?.atMs ?? 0;
+  const momentsBeforeReady = moments.filter(({ atMs }) => atMs < readyAtMs);
 
   test('ends ready and stays ready', () => {
     expect(readyAtMs).toBeGreaterThan(40_000);
@@ -44,12 +44,12 @@ describe.each([
       const states = progress.nodes.flatMap((node) => node.entries.map((entry) => entry.state));
       expect(states).not.toContain('failed');
       expect(states).not.toContain('late');
-      expect(states).not.toContain('left-behind');
+      expect(states).not.toContain('not-started');
     }
   });
 
   test('keeps the documented order on every node', () => {
-    for (const { entries } of ready?.progress.nodes ?? []) {
+    for (const { entries } of readyMoment?.progress.nodes ?? []) {
       const begin = (name: string): number => entries.find((entry) => entry.name === name)?.beginMs ?? -1;
       const chain = entries.filter((entry) => entry.inChain && entry.name !== 'flaredb');
       const begins = chain.map((entry) => entry.beginMs ?? -1);
@@ -59,8 +59,8 @@ describe.each([
     }
   });
 
-  test('predicts its end to within a fifth of the remaining time once a third has passed', () => {
-    for (const { atMs, progress } of during.filter((moment) => moment.atMs >= readyAtMs / 3)) {
+  test('estimates its remaining time to within 20 % after the first third of the boot', () => {
+    for (const { atMs, progress } of momentsBeforeReady.filter((moment) => moment.atMs >= readyAtMs / 3)) {
       const leftMs = readyAtMs - atMs;
       // Snapshots are one second apart, so no estimate can be more precise.
       expect(Math.abs((progress.etaMs ?? Infinity) - leftMs), `at ${atMs}`).toBeLessThan(
@@ -69,17 +69,19 @@ describe.each([
     }
   });
 
-  test('always names an entry that is still starting or waiting', () => {
-    for (const { progress } of during.filter((moment) => moment.progress.phase === 'booting')) {
+  test('always names a starting or waiting unit as the cause of the delay', () => {
+    for (const { progress } of momentsBeforeReady.filter((moment) => moment.progress.phase === 'booting')) {
       const { node, unit } = progress.heldBy ?? {};
-      const held = progress.nodes.find((one) => one.node === node)?.entries.find((one) => one.unit === unit);
-      expect(held?.state).toMatch(/starting|waiting/u);
+      const blockingEntry = progress.nodes
+        .find((one) => one.node === node)
+        ?.entries.find((one) => one.unit === unit);
+      expect(blockingEntry?.state).toMatch(/starting|waiting/u);
     }
   });
 });
 
 test('a failed join step holds its node back, and the boot has no estimated end', () => {
-  const moments = momentsOf({ scenario: 'join-failure' }, 60_000);
+  const moments = progressEachSecond({ scenario: 'join-failure' }, 60_000);
   const last = moments.at(-1)?.progress;
   expect(last?.phase).not.toBe('ready');
   expect(last?.etaMs).toBeUndefined();

@@ -1,4 +1,7 @@
-/** Properties of the boot progress that hold for every boot and for random facts. */
+/**
+ * Properties of the boot progress that hold for every boot and for random facts. A `World` holds a topology, the
+ * observations so far and the current time.
+ */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { BootProgress } from '../../../src/diagnose/first-boot/boot-types.ts';
@@ -10,7 +13,7 @@ import { cases } from '../../helpers/cases.ts';
 import { histories, reported } from '../../unit/diagnose/arbitrary.ts';
 import { judged, START, seen, unit, type World, worldOf } from '../../unit/diagnose/world.ts';
 
-const expectSound = (progress: BootProgress): void => {
+const expectConsistentProgress = (progress: BootProgress): void => {
   expect(progress.done).toBeGreaterThanOrEqual(0);
   expect(progress.done).toBeLessThanOrEqual(progress.total);
   expect(progress.phase === 'ready').toBe(progress.done === progress.total && progress.phase !== 'unseen');
@@ -20,8 +23,10 @@ const expectSound = (progress: BootProgress): void => {
     expect(progress.heldBy).toBeDefined();
   }
   if (progress.heldBy !== undefined) {
-    const { node, unit: held } = progress.heldBy;
-    const entry = progress.nodes.find((one) => one.node === node)?.entries.find((one) => one.unit === held);
+    const { node, unit: blockingUnit } = progress.heldBy;
+    const entry = progress.nodes
+      .find((one) => one.node === node)
+      ?.entries.find((one) => one.unit === blockingUnit);
     expect(entry?.state).toBeDefined();
     expect(entry?.state).not.toBe('done');
   }
@@ -36,11 +41,11 @@ const expectSound = (progress: BootProgress): void => {
 };
 
 describe('the boot progress of a random cluster', () => {
-  test('is consistent', () => {
+  test('has step counts, times and a phase that agree with each other', () => {
     fc.assert(
       fc.property(histories, (history) => {
         for (const world of reported(history, judged)) {
-          expectSound(bootProgress(judged(world)));
+          expectConsistentProgress(bootProgress(judged(world)));
         }
       }),
       { numRuns: cases(30, 4) },
@@ -51,20 +56,21 @@ describe('the boot progress of a random cluster', () => {
 /** When each unit of a node starts and is active, ms after the boot began, in an order that systemd allows. */
 type Schedule = ReadonlyMap<UnitName, { readonly beginMs: number; readonly endMs: number }>;
 
+/** Schedules each unit after its predecessors. `factors` scale the documented start times. */
 const scheduleOf = (world: World, factors: readonly number[]): Schedule => {
   const { services, firstBoot } = world.topology;
-  const all = [...services, ...firstBoot.steps];
+  const definitions = [...services, ...firstBoot.steps];
   const schedule = new Map<UnitName, { beginMs: number; endMs: number }>();
-  while (schedule.size < all.length) {
-    for (const [index, one] of all.entries()) {
-      const names = all.map((other) => other.unit);
+  while (schedule.size < definitions.length) {
+    for (const [index, one] of definitions.entries()) {
+      const names = definitions.map((other) => other.unit);
       const after = [
         ...one.after,
-        ...firstBoot.steps.filter((s) => s.before.includes(one.unit)).map((s) => s.unit),
+        ...firstBoot.steps.filter((step) => step.before.includes(one.unit)).map((step) => step.unit),
       ];
-      const known = after.filter((name) => names.includes(name));
-      if (schedule.has(one.unit) || known.some((name) => !schedule.has(name))) continue;
-      const beginMs = Math.max(0, ...known.map((name) => schedule.get(name)?.endMs ?? 0));
+      const predecessors = after.filter((name) => names.includes(name));
+      if (schedule.has(one.unit) || predecessors.some((name) => !schedule.has(name))) continue;
+      const beginMs = Math.max(0, ...predecessors.map((name) => schedule.get(name)?.endMs ?? 0));
       const tookMs = one.type === 'simple' ? 0 : (one.startMs ?? 1000) * (factors[index] ?? 1);
       schedule.set(one.unit, { beginMs, endMs: beginMs + tookMs });
     }
@@ -72,18 +78,24 @@ const scheduleOf = (world: World, factors: readonly number[]): Schedule => {
   return schedule;
 };
 
-const BEGUN_MS = 500_000;
+const BOOT_START_MS = 500_000;
 
+/** The systemd state of a unit at this time of its schedule. */
 const unitAt = (name: UnitName, schedule: Schedule, nowMs: number): UnitFacts => {
   const { beginMs, endMs } = schedule.get(name) ?? { beginMs: 0, endMs: 0 };
-  const since = { inactiveExitMs: BEGUN_MS + beginMs, stateChangeMs: BEGUN_MS + beginMs };
-  if (nowMs >= endMs) return unit(name, { ...since, activeEnterMs: BEGUN_MS + endMs });
+  const since = { inactiveExitMs: BOOT_START_MS + beginMs, stateChangeMs: BOOT_START_MS + beginMs };
+  if (nowMs >= endMs) return unit(name, { ...since, activeEnterMs: BOOT_START_MS + endMs });
   if (nowMs >= beginMs) return unit(name, { ...since, active: 'activating', sub: 'start', job: 7 });
   return unit(name, { active: 'inactive', sub: 'dead', job: 7 });
 };
 
 /** Adds a snapshot of each booting node, `afterMs` after START. `lags` says how much later each node boots. */
-const lookedAt = (world: World, schedules: readonly Schedule[], lags: readonly number[], afterMs: number) => {
+const withBootSnapshots = (
+  world: World,
+  schedules: readonly Schedule[],
+  lags: readonly number[],
+  afterMs: number,
+) => {
   const nowMs = START + afterMs;
   const polls = world.inventory.nodes.flatMap((node, index): Observation[] => {
     const sinceMs = afterMs - (lags[index] ?? 0);
@@ -93,7 +105,7 @@ const lookedAt = (world: World, schedules: readonly Schedule[], lags: readonly n
     const isOver = units.every((one) => one.active === 'active');
     const snapshot = {
       atMs: nowMs,
-      monotonicMs: BEGUN_MS + sinceMs,
+      monotonicMs: BOOT_START_MS + sinceMs,
       systemState: isOver ? 'running' : 'starting',
       units,
     };
@@ -126,13 +138,13 @@ describe('a boot without faults', () => {
         const firstMs = Math.min(...lags);
         let done = 0;
         for (let afterMs = firstMs; afterMs < readyMs + 2 * stepMs; afterMs += stepMs) {
-          world = lookedAt(world, schedules, lags, afterMs);
+          world = withBootSnapshots(world, schedules, lags, afterMs);
           const progress = bootProgress(judged(world));
-          expectSound(progress);
+          expectConsistentProgress(progress);
           expect(progress.done).toBeGreaterThanOrEqual(done);
           done = progress.done;
           for (const { state } of progress.nodes.flatMap((node) => node.entries)) {
-            expect(['failed', 'left-behind', 'late']).not.toContain(state);
+            expect(['failed', 'not-started', 'late']).not.toContain(state);
           }
           // iam answers no check here, so it counts as starting for its documented time.
           if (afterMs >= readyMs + 5000) expect(progress.phase).toBe('ready');

@@ -1,4 +1,7 @@
-/** The first-boot view's cursor, folds and rows. */
+/**
+ * Tests the rows, the folding and the cursor of the first-boot view (key 5). `watch(ms)` polls the simulated demo
+ * cluster into the store until that simulated time.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { bootOf, unfoldedBoot } from '../../../src/state/boot.ts';
@@ -12,7 +15,7 @@ import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { choose } from '../../helpers/keys.ts';
 import { run } from '../../unit/demo/shells.ts';
 
-const booting = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
+const openBootViewAt = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
   const boot = watchBoot(options);
   boot.watch(toMs);
   press(boot.store, ['5']);
@@ -20,11 +23,11 @@ const booting = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) =>
 };
 
 const rows = (store: AppStore) => rowIds(store.getState(), topFrame(store.getState().ui));
-const openNode = (store: AppStore) => unfoldedBoot(store.getState())?.node;
+const unfoldedNode = (store: AppStore) => unfoldedBoot(store.getState())?.node;
 
 describe('the rows of the first-boot view', () => {
-  it('are the nodes, then the steps of the one that delays the boot', () => {
-    const { store } = booting(26_000);
+  it('list the nodes, and the steps of the node that delays the boot', () => {
+    const { store } = openBootViewAt(26_000);
     expect(rows(store)).toEqual([
       'node:node01',
       'node:node02',
@@ -40,16 +43,16 @@ describe('the rows of the first-boot view', () => {
   });
 
   it('keep the steps of the node that the operator has unfolded', () => {
-    const { store, watch } = booting(26_000);
+    const { store, watch } = openBootViewAt(26_000);
     press(store, ['g', 'j', 'enter']);
     watch(64_000);
-    expect(openNode(store)).toBe('node02');
+    expect(unfoldedNode(store)).toBe('node02');
     press(store, ['enter']);
-    expect(openNode(store)).toBeUndefined();
+    expect(unfoldedNode(store)).toBeUndefined();
   });
 
   it('keep the step under the cursor when its node is ready', () => {
-    const { store, watch } = booting(26_000);
+    const { store, watch } = openBootViewAt(26_000);
     press(store, ['G']);
     watch(64_000);
     expect(bootOf(store.getState()).phase).toBe('ready');
@@ -57,26 +60,26 @@ describe('the rows of the first-boot view', () => {
   });
 
   it('fold many nodes into one row, which unfolds', () => {
-    const { store } = booting(6000, { nodes: 12 });
+    const { store } = openBootViewAt(6000, { nodes: 12 });
     const nodeRows = () => rows(store).filter((id) => id.startsWith('node:'));
-    expect(rows(store).slice(0, 2)).toEqual([`node:${openNode(store)}`, 'boot-group:rest']);
+    expect(rows(store).slice(0, 2)).toEqual([`node:${unfoldedNode(store)}`, 'boot-group:rest']);
     expect(nodeRows()).toHaveLength(1);
     press(store, ['j', 'enter']);
     expect(nodeRows()).toHaveLength(12);
   });
 
   it('do not change while the screen is paused', () => {
-    const { store, watch } = booting(20_000);
+    const { store, watch } = openBootViewAt(20_000);
     press(store, ['p']);
-    const held = bootOf(store.getState());
+    const pausedProgress = bootOf(store.getState());
     watch(30_000);
-    expect(bootOf(store.getState())).toBe(held);
+    expect(bootOf(store.getState())).toBe(pausedProgress);
     press(store, ['p']);
-    expect(bootOf(store.getState()).done).toBeGreaterThan(held.done);
+    expect(bootOf(store.getState()).done).toBeGreaterThan(pausedProgress.done);
   });
 
   it('can be copied as one line of text', () => {
-    const { store } = booting(22_000);
+    const { store } = openBootViewAt(22_000);
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
     press(store, ['g', 'j', 'j']);
@@ -93,32 +96,35 @@ describe('the rows of the first-boot view', () => {
 });
 
 describe('the cursor of the first-boot view', () => {
-  const holder = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
+  const slowestNodeRow = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
 
   it('follows the node that delays the boot', () => {
-    const { store, watch } = booting(6000, { nodes: 12 });
-    const seen = new Set<string>();
-    for (let toMs = 8000; toMs <= 40_000 && seen.size < 2; toMs += 2000) {
+    const { store, watch } = openBootViewAt(6000, { nodes: 12 });
+    const visitedRows = new Set<string>();
+    for (let toMs = 8000; toMs <= 40_000 && visitedRows.size < 2; toMs += 2000) {
       watch(toMs);
-      expect(selectedRow(store.getState())).toBe(holder(store));
-      seen.add(holder(store));
+      expect(selectedRow(store.getState())).toBe(slowestNodeRow(store));
+      visitedRows.add(slowestNodeRow(store));
     }
-    expect(seen.size).toBeGreaterThan(1);
+    expect(visitedRows.size).toBeGreaterThan(1);
   });
 
-  it.each([':', 'enter'])('stays on a node after %s, also when that is folded into a group', (key) => {
-    const { store, watch } = booting(6000, { nodes: 12 });
-    const first = holder(store);
-    press(store, [key]);
-    for (let toMs = 8000; toMs <= 40_000 && holder(store) === first; toMs += 2000) watch(toMs);
-    expect(holder(store)).not.toBe(first);
-    expect(selectedRow(store.getState())).toBe(first);
-  });
+  it.each([':', 'enter'])(
+    'stays on its node after the key "%s", even when another node begins to delay the boot',
+    (key) => {
+      const { store, watch } = openBootViewAt(6000, { nodes: 12 });
+      const first = slowestNodeRow(store);
+      press(store, [key]);
+      for (let toMs = 8000; toMs <= 40_000 && slowestNodeRow(store) === first; toMs += 2000) watch(toMs);
+      expect(slowestNodeRow(store)).not.toBe(first);
+      expect(selectedRow(store.getState())).toBe(first);
+    },
+  );
 });
 
 describe('the next problem in the first-boot view', () => {
   it('is the step that failed, even below a folded node', () => {
-    const { store } = booting(70_000, { scenario: 'join-failure' });
+    const { store } = openBootViewAt(70_000, { scenario: 'join-failure' });
     press(store, ['n']);
     expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node03');
     press(store, ['n']);
@@ -128,8 +134,8 @@ describe('the next problem in the first-boot view', () => {
     });
   });
 
-  it('is the step that a node lacks once the boot is long past', () => {
-    const { world, store, watch } = booting(2000, { scenario: 'stuck-restart' });
+  it('is a unit that fails to restart long after the boot', () => {
+    const { world, store, watch } = openBootViewAt(2000, { scenario: 'stuck-restart' });
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
     run(world, 'node03', 'systemctl restart --no-block chainfire');
@@ -139,7 +145,7 @@ describe('the next problem in the first-boot view', () => {
   });
 
   it('does not exist while the boot goes well', () => {
-    const { store } = booting(20_000);
+    const { store } = openBootViewAt(20_000);
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
   });

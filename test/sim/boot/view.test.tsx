@@ -1,4 +1,7 @@
-/** Checks what the first-boot view says after a boot, and about a node's clock. */
+/**
+ * Tests the text of the first-boot view: its summary after a boot, short terminals, and a node's clock skew.
+ * `watch(ms)` polls the simulated demo cluster into the store until that simulated time.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ScenarioName } from '../../../src/demo/sim/scenarios.ts';
 import { bootOf } from '../../../src/state/boot.ts';
@@ -8,7 +11,7 @@ import { textOf } from '../../helpers/mount.tsx';
 import { NOW_MS } from '../../helpers/sample-cluster.ts';
 import { run } from '../../unit/demo/shells.ts';
 
-const afterRestart = (scenario: ScenarioName, node: string, afterMs: number): string => {
+const viewAfterRestart = (scenario: ScenarioName, node: string, afterMs: number): string => {
   const { world, store, watch } = watchBoot({ scenario });
   watch(5000);
   run(world, node, 'systemctl restart --no-block chainfire');
@@ -18,39 +21,46 @@ const afterRestart = (scenario: ScenarioName, node: string, afterMs: number): st
 
 describe('the summary after a boot', () => {
   it('shows restarted units as starting again, not as failed', () => {
-    expect(afterRestart('steady', 'node02', 4000)).toMatch(
+    expect(viewAfterRestart('steady', 'node02', 4000)).toMatch(
       /^ ◌ The boot has ended; 7 of 45 steps are starting again\.\n +chainfire on node02: starting 0:0\d/u,
     );
   });
 
-  it('shows a unit that systemd retries in vain as not done, not as given up', () => {
-    expect(afterRestart('stuck-restart', 'node03', 15_000)).toMatch(
+  it('shows a unit in a crash loop as not done', () => {
+    expect(viewAfterRestart('stuck-restart', 'node03', 15_000)).toMatch(
       /^ ✖ The boot has ended, but 7 of 45 steps are not done\.\n +chainfire on node03: exit 3/u,
     );
   });
 });
 
-it.each([10, 14])('a boot in %i rows shows every node, and the step that fails', (rows) => {
-  const { store, watch } = watchBoot({ scenario: 'join-failure' });
-  watch(64_000);
-  const text = textOf(<FirstBootView />, store.getState(), { columns: 80, rows });
-  expect(text).toMatch(/▸ node01 .*\n.▸ node02 .*\n❯▾ node03 [\s\S]*✖ flaredb-cluster-join[\s\S]*\n log /u);
-});
+it.each([10, 14])(
+  'the first-boot view with a height of %i rows shows every node, and the step that fails',
+  (rows) => {
+    const { store, watch } = watchBoot({ scenario: 'join-failure' });
+    watch(64_000);
+    const text = textOf(<FirstBootView />, store.getState(), { columns: 80, rows });
+    expect(text).toMatch(/▸ node01 .*\n.▸ node02 .*\n❯▾ node03 [\s\S]*✖ flaredb-cluster-join[\s\S]*\n log /u);
+  },
+);
 
-const BOOT = '0123abcd'.repeat(4);
+const BOOT_ID = '0123abcd'.repeat(4);
 
 /** The view while the clock of the node that holds up the boot is `offMs` ahead. */
-const withClockOff = (offMs: number): string => {
+const viewWithClockSkew = (offMs: number): string => {
   const { store, watch } = watchBoot({ endMs: 20_000 });
   watch(20_000);
   const node = bootOf(store.getState()).heldBy?.node ?? '';
-  const known = store.getState().facts.units.get(node);
-  if (known?.monotonicMs === undefined) throw new Error('no snapshot');
-  const wall = { atUs: (known.atMs + offMs) * 1000, monotonicUs: known.monotonicMs * 1000, boot: BOOT };
+  const snapshot = store.getState().facts.units.get(node);
+  if (snapshot?.monotonicMs === undefined) throw new Error('no snapshot');
+  const wall = {
+    atUs: (snapshot.atMs + offMs) * 1000,
+    monotonicUs: snapshot.monotonicMs * 1000,
+    boot: BOOT_ID,
+  };
   store.dispatch({
     kind: 'observed',
     observations: [
-      { kind: 'units', node, snapshot: { ...known, bootId: BOOT } },
+      { kind: 'units', node, snapshot: { ...snapshot, bootId: BOOT_ID } },
       { kind: 'log', node, lines: [], dropped: 0, wall },
     ],
     nowMs: NOW_MS,
@@ -63,7 +73,7 @@ describe('the log of a boot', () => {
     [7_200_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 h ahead {2}\S/mu],
     [-95_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 min behind {2}\S/mu],
     [1_900, /^ log {2}\d\d:\d\d:\d\d {2}Starting/mu],
-  ])('says when the node clock is clearly off: %i ms off', (offMs, words) => {
-    expect(withClockOff(offMs)).toMatch(words);
+  ])('mentions the clock skew of the node only if it is large: %i ms', (offMs, expected) => {
+    expect(viewWithClockSkew(offMs)).toMatch(expected);
   });
 });

@@ -1,4 +1,8 @@
-/** Checks when a wait goal holds, what is missing, and when it has failed for good. */
+/**
+ * Tests the goals of `plasmatop wait`: when a goal holds, which items are missing, and when a failure is permanent,
+ * which takes two systemd snapshots. A `World` holds a topology, the observations so far and the current time. Changes
+ * to units apply to node03.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { isFirstPollComplete } from '../../../src/commands/live.ts';
@@ -36,15 +40,16 @@ const GOALS: readonly (readonly [string, (world: World) => WaitGoal])[] = [
   ['a step on one node', (world) => joinGoal(world, NODE3)],
 ];
 
+/** Each missing item of the goal as "kind node name state". */
 const missingOf = (world: World, goal: WaitGoal): string[] => {
   const { outcome } = stepOf(world, goal);
-  return outcome.missing.map(({ what, node = '-', name, state }) => `${what} ${node} ${name} ${state}`);
+  return outcome.missing.map(({ type, node = '-', name, state }) => `${type} ${node} ${name} ${state}`);
 };
 
 describe.each(GOALS)('the wait goal "%s"', (_, goal) => {
   test('holds when everything is healthy', () => {
     const world = wellWorld();
-    expect(stepOf(world, goal(world)).outcome.kind).toBe('holds');
+    expect(stepOf(world, goal(world)).outcome.kind).toBe('met');
   });
 
   test('does not hold before there is any data', () => {
@@ -53,8 +58,8 @@ describe.each(GOALS)('the wait goal "%s"', (_, goal) => {
   });
 });
 
-describe('a missing item', () => {
-  test('is a starting unit with its progress, and the ready unit of its node waits', () => {
+describe('the list of items that plasmatop wait still waits for', () => {
+  test('has a starting unit with its progress, and the waiting ready target of its node', () => {
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: 993_000, job: 7 };
     const world = lookedAgain(wellWorld(), { flaredb: starting }, { systemState: 'starting' });
     const { outcome } = stepOf(world, ready(world));
@@ -62,7 +67,7 @@ describe('a missing item', () => {
       kind: 'not-yet',
       missing: [
         {
-          what: 'unit',
+          type: 'unit',
           node: NODE3,
           name: 'flaredb',
           state: 'starting',
@@ -72,12 +77,12 @@ describe('a missing item', () => {
         { name: 'ready', state: 'waiting' },
       ],
     });
-    const holder = blockerOf(judged(world), ready(world), []);
-    expect(holder).toMatchObject({ node: NODE3, name: 'flaredb', message: 'starting 0:07 of about 0:15' });
+    const blocker = blockerOf(judged(world), ready(world), []);
+    expect(blocker).toMatchObject({ node: NODE3, name: 'flaredb', message: 'starting 0:07 of about 0:15' });
   });
 
-  test('is a whole node if ssh to it fails, whatever its last snapshot showed', () => {
-    const lost = seen(wellWorld(), [
+  test('has a whole node if ssh to it fails, whatever its last snapshot showed', () => {
+    const withoutNode3 = seen(wellWorld(), [
       {
         kind: 'connection',
         node: NODE3,
@@ -88,18 +93,18 @@ describe('a missing item', () => {
         },
       },
     ]);
-    expect(missingOf(lost, ready(lost))).toEqual([`node ${NODE3} node lost`]);
-    expect(missingOf(lost, joinGoal(lost))).toEqual([`node ${NODE3} node lost`]);
-    expect(stepOf(lost, healthy(wellWorld())).outcome.kind).toBe('holds');
+    expect(missingOf(withoutNode3, ready(withoutNode3))).toEqual([`node ${NODE3} node lost`]);
+    expect(missingOf(withoutNode3, joinGoal(withoutNode3))).toEqual([`node ${NODE3} node lost`]);
+    expect(stepOf(withoutNode3, healthy(wellWorld())).outcome.kind).toBe('met');
   });
 
-  test('is a node whose last snapshot is old', () => {
+  test('has a node whose last snapshot is old', () => {
     const world = rounds(wellWorld(), 13);
     expect(missingOf(world, ready(world))).toContain(`node ${NODE3} node lost`);
     expect(missingOf(rounds(wellWorld(), 10), ready(world))).toEqual([]);
   });
 
-  test('is an unreachable node, not its nine services', () => {
+  test('has an unreachable node, not its nine services', () => {
     const world = rounds(wellWorld(), 3, (target, atMs) =>
       target.node === NODE3 ? fail(atMs, 'timeout') : undefined,
     );
@@ -108,8 +113,8 @@ describe('a missing item', () => {
     expect(missing.at(-1)).toBe('cluster - cluster degraded');
   });
 
-  test('is a quorum with two leaders, even if systemd reports the nodes as ready', () => {
-    const split = (world: World): World =>
+  test('has a quorum with two leaders, even if systemd reports the nodes as ready', () => {
+    const withSecondLeader = (world: World): World =>
       rounds(world, 4, (target, atMs) => {
         const isRival = target.service === 'chainfire' && target.node === NODE3;
         const { checks } = world.facts;
@@ -118,16 +123,16 @@ describe('a missing item', () => {
         const json = { ...last.response.json, raft_role: 'leader', role: 'leader', raft: 'leader' };
         return { ...last, atMs, ok: true, response: { ...last.response, json } };
       });
-    const world = lookedAll(split(wellWorld()));
+    const world = lookedAll(withSecondLeader(wellWorld()));
     expect(missingOf(world, ready(world))).toEqual(['quorum - chainfire down']);
   });
 
-  test('is an instance that still answers while systemd stops its unit, as in a restart', () => {
+  test('has an instance that still answers while systemd stops its unit, as in a restart', () => {
     const world = lookedAgain(wellWorld(), { iam: { active: 'deactivating', sub: 'stop-sigterm' } });
     expect(missingOf(world, healthy(wellWorld()))).toEqual([`instance ${NODE3} iam settling`]);
   });
 
-  test('is a service that keeps crashing, although it is up at the moment', () => {
+  test('has a service that keeps crashing, although it is up at the moment', () => {
     const crashing = { restarts: 7, activeExitMs: 990_000, activeEnterMs: 995_000 };
     const world = lookedAll(rounds(worldOf(3), 3), { iam: crashing });
     expect(missingOf(world, healthy(wellWorld()))[0]).toBe(`instance ${NODE3} iam down`);
@@ -138,7 +143,7 @@ describe('a missing item', () => {
     );
   });
 
-  test('is a healthy instance whose last poll has failed', () => {
+  test('has a healthy instance whose last poll has failed', () => {
     const world = rounds(wellWorld(), 1, (target, atMs) =>
       target.id.startsWith(`iam@${NODE3}`) ? fail(atMs, 'refused') : undefined,
     );
@@ -146,32 +151,32 @@ describe('a missing item', () => {
     expect(missingOf(rounds(world, 1), healthy(wellWorld()))).toEqual([]);
   });
 
-  test('is a step only on nodes that have its unit, unless the goal names one node', () => {
-    const gone = { load: 'not-found', active: 'inactive', sub: 'dead' };
-    const world = lookedAgain(wellWorld(), { 'flaredb-cluster-join': gone });
-    expect(stepOf(world, joinGoal(world)).outcome.kind).toBe('holds');
+  test('omits a step whose unit is not installed, unless the goal names that node', () => {
+    const notFound = { load: 'not-found', active: 'inactive', sub: 'dead' };
+    const world = lookedAgain(wellWorld(), { 'flaredb-cluster-join': notFound });
+    expect(stepOf(world, joinGoal(world)).outcome.kind).toBe('met');
     expect(missingOf(world, joinGoal(world, NODE3))).toEqual([`unit ${NODE3} flaredb-cluster-join failed`]);
   });
 });
 
-type Final = {
+type PermanentFailureCase = {
   readonly name: string;
   readonly goal: (world: World) => WaitGoal;
   readonly changes: Changes;
   readonly failure: object;
 };
 
-const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 1 };
+const failed = { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode: 1 };
 const dead = { active: 'inactive', sub: 'dead' };
-const again = { active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 1 };
-const refuse =
+const autoRestarting = { active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 1 };
+const withRefusingService =
   (service: string) =>
   (world: World): World =>
     rounds(world, 3, (target, atMs) =>
       target.instance === `${service}@${NODE3}` ? fail(atMs, 'refused') : undefined,
     );
 
-const FINALS: readonly Final[] = [
+const PERMANENT_FAILURES: readonly PermanentFailureCase[] = [
   {
     name: 'a step that failed',
     goal: ready,
@@ -185,7 +190,7 @@ const FINALS: readonly Final[] = [
     failure: { name: 'iam', kind: 'failed', message: 'exit 1, start limit hit' },
   },
   {
-    name: 'what a step needs, rather than the step',
+    name: 'the failed dependency of a step, rather than the step',
     goal: (world) => joinGoal(world),
     changes: { flaredb: failed, 'flaredb-cluster-join': dead },
     failure: { name: 'flaredb', unit: 'flaredb.service', kind: 'failed' },
@@ -194,15 +199,15 @@ const FINALS: readonly Final[] = [
     name: 'a step that was not started again',
     goal: ready,
     // The step ran once and was stopped later, so systemd does not report a failure.
-    changes: { 'flaredb-cluster-join': { ...dead, type: 'oneshot', exitHow: 1, exitCode: 0 } },
+    changes: { 'flaredb-cluster-join': { ...dead, type: 'oneshot', execMainCode: 1, exitCode: 0 } },
     failure: {
       name: 'flaredb-cluster-join',
-      kind: 'left-behind',
+      kind: 'not-started',
       message: 'down, and nothing will start it',
     },
   },
   {
-    name: 'the failure before what it left behind',
+    name: 'a failed unit in preference to a stopped unit',
     goal: ready,
     changes: { 'chainfire-cluster-join': dead, 'cluster-health-check': failed },
     failure: { name: 'cluster-health-check', kind: 'failed' },
@@ -231,58 +236,61 @@ const skipped = { ...dead, activeEnterMs: undefined, condition: false, condition
 
 test('the goal "ready" holds when the first-boot steps are not needed, as in every later boot', () => {
   const world = lookedAgain(wellWorld(), { 'chainfire-cluster-join': skipped, 'iam-initial-setup': skipped });
-  expect(stepOf(world, ready(world)).outcome.kind).toBe('holds');
+  expect(stepOf(world, ready(world)).outcome.kind).toBe('met');
 });
 
 describe('a permanent failure', () => {
-  test.each(FINALS)('is $name', ({ goal, changes, failure }) => {
+  test.each(PERMANENT_FAILURES)('is reported for $name', ({ goal, changes, failure }) => {
     expect(twice(changes, goal).outcome).toMatchObject({ kind: 'failed', failure });
   });
 
-  test('is a service whose unit has failed, unless the service still answers', () => {
-    const first = lookedAll(refuse('iam')(wellWorld()), { iam: failed });
+  test('is reported for a service whose unit has failed, unless the service still answers', () => {
+    const first = lookedAll(withRefusingService('iam')(wellWorld()), { iam: failed });
     for (const goal of [healthy(first), serviceGoal(first, 'iam'), serviceGoal(first, 'iam', NODE3)]) {
       const { memory, outcome } = stepOf(first, goal);
       expect(outcome.kind).toBe('not-yet');
-      const second = lookedAll(refuse('iam')(first), { iam: failed });
+      const second = lookedAll(withRefusingService('iam')(first), { iam: failed });
       expect(stepOf(second, goal, memory).outcome).toMatchObject({
         kind: 'failed',
         failure: { name: 'iam' },
       });
-      expect(stepOf(second, serviceGoal(second, 'chainfire'), memory).outcome.kind).toBe('holds');
+      expect(stepOf(second, serviceGoal(second, 'chainfire'), memory).outcome.kind).toBe('met');
     }
-    expect(twice({ iam: failed }, healthy).outcome.kind).toBe('holds');
+    expect(twice({ iam: failed }, healthy).outcome.kind).toBe('met');
   });
 
-  test('is not a stopped service, because an operator may start it again', () => {
-    const first = lookedAll(refuse('iam')(wellWorld()), { iam: dead });
+  test('is not reported for a stopped service, because an operator may start it again', () => {
+    const first = lookedAll(withRefusingService('iam')(wellWorld()), { iam: dead });
     const { memory } = stepOf(first, healthy(wellWorld()));
-    const second = lookedAll(refuse('iam')(first), { iam: dead });
+    const second = lookedAll(withRefusingService('iam')(first), { iam: dead });
     expect(stepOf(second, healthy(second), memory).outcome.kind).toBe('not-yet');
   });
 });
 
-describe('no permanent failure', () => {
+describe('plasmatop wait reports no permanent failure', () => {
   test.each<readonly [string, Changes] | readonly [string, Changes, { readonly systemState: string }]>([
-    ['what systemd tries again', { iam: again }],
-    ['what systemd has tried many times', { iam: { ...again, restarts: 40 } }],
-    ['systemd 254 between failure and next try', { iam: { ...failed, sub: 'failed-before-auto-restart' } }],
-    ['a failed unit with a job', { iam: { ...failed, job: 12 } }],
-    ['what is down with a job', { iam: { ...dead, job: 12 } }],
-    ['what is down while systemd still boots', { iam: dead }, { systemState: 'starting' }],
-    ['what is down while the node goes down', { iam: dead }, { systemState: 'stopping' }],
-    ['what is down where systemd does not say how far it is', { iam: dead }, { systemState: '' }],
+    ['a unit that systemd will restart', { iam: autoRestarting }],
+    ['a unit that systemd has restarted many times', { iam: { ...autoRestarting, restarts: 40 } }],
     [
-      'what is behind a step that is tried again',
-      { 'chainfire-cluster-join': again, 'flaredb-cluster-join': dead },
+      'a unit between its failure and its restart on systemd 254',
+      { iam: { ...failed, sub: 'failed-before-auto-restart' } },
     ],
-    ['what is being stopped', { iam: { active: 'deactivating', sub: 'stop-sigterm' } }],
-    ['a state that nobody knows', { iam: { active: 'maintenance', sub: 'x' } }],
-  ])('%s', (...[, changes, more]) => {
-    expect(twice(changes, ready, more).outcome.kind).toBe('not-yet');
+    ['a failed unit with a job', { iam: { ...failed, job: 12 } }],
+    ['an inactive unit with a job', { iam: { ...dead, job: 12 } }],
+    ['an inactive unit while systemd still boots', { iam: dead }, { systemState: 'starting' }],
+    ['an inactive unit while the node goes down', { iam: dead }, { systemState: 'stopping' }],
+    ['an inactive unit while the system state is unknown', { iam: dead }, { systemState: '' }],
+    [
+      'a step that waits for a step that systemd will restart',
+      { 'chainfire-cluster-join': autoRestarting, 'flaredb-cluster-join': dead },
+    ],
+    ['a unit that is being stopped', { iam: { active: 'deactivating', sub: 'stop-sigterm' } }],
+    ['an unrecognised unit state', { iam: { active: 'maintenance', sub: 'x' } }],
+  ])('for %s', (...[, changes, snapshotChanges]) => {
+    expect(twice(changes, ready, snapshotChanges).outcome.kind).toBe('not-yet');
   });
 
-  test('is seen in a single snapshot, however often it is judged', () => {
+  test('from a single snapshot, however often it is evaluated', () => {
     const world = lookedAgain(wellWorld(), { iam: failed });
     let step = stepOf(world, ready(world));
     for (let times = 0; times < 3; times += 1) {
@@ -291,24 +299,24 @@ describe('no permanent failure', () => {
     }
   });
 
-  test('is seen in a pushed event and only one snapshot after it', () => {
+  test('from a systemd signal and only one snapshot after it', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code', stateChangeMs: 1_001_900 };
-    const well = wellWorld();
-    const at = later(well, 1900);
-    const known = lookWith(at, 2).units.find(({ unit }) => unit === 'flaredb.service');
-    if (known === undefined) throw new Error('flaredb is not watched');
-    const unit = { ...known, ...failed };
-    const pushed = seen(at, [{ kind: 'unit', node: NODE3, atMs: at.nowMs, unit }]);
+    const healthyStart = wellWorld();
+    const atEvent = later(healthyStart, 1900);
+    const activeUnit = lookWith(atEvent, 2).units.find(({ unit }) => unit === 'flaredb.service');
+    if (activeUnit === undefined) throw new Error('flaredb is not watched');
+    const unit = { ...activeUnit, ...failed };
+    const pushed = seen(atEvent, [{ kind: 'unit', node: NODE3, atMs: atEvent.nowMs, unit }]);
     const first = stepOf(pushed, ready(pushed));
     expect(first.outcome.kind).toBe('not-yet');
-    const soon = lookedAll(later(pushed, 400), { flaredb: failed });
-    const second = stepOf(soon, ready(soon), first.memory);
+    const afterFirstSnapshot = lookedAll(later(pushed, 400), { flaredb: failed });
+    const second = stepOf(afterFirstSnapshot, ready(afterFirstSnapshot), first.memory);
     expect(second.outcome.kind).toBe('not-yet');
-    const last = lookedAll(later(soon, 2000), { flaredb: failed });
+    const last = lookedAll(later(afterFirstSnapshot, 2000), { flaredb: failed });
     expect(stepOf(last, ready(last), second.memory).outcome.kind).toBe('failed');
   });
 
-  test('is seen if the second snapshot shows another start or another boot', () => {
+  test('if the second snapshot shows another start or another boot', () => {
     const first = lookedAgain(wellWorld(), { iam: failed });
     const { memory } = stepOf(first, ready(first));
     const newer = lookedAgain(first, { iam: { ...failed, stateChangeMs: 900_000 } });
@@ -319,7 +327,7 @@ describe('no permanent failure', () => {
     expect(stepOf(same, ready(same), memory).outcome.kind).toBe('failed');
   });
 
-  test('is seen on a node whose snapshots have stopped, even with a failed unit', () => {
+  test('on a node whose snapshots have stopped, even with a failed unit', () => {
     const first = lookedAgain(wellWorld(), { iam: failed });
     const { memory } = stepOf(first, ready(first));
     const old = later(first, 60_000);
@@ -347,7 +355,7 @@ describe('the first poll', () => {
 
   test('is not complete while ssh to a needed node has only timed out', () => {
     const all = lookedAll(rounds(worldOf(3), 1));
-    const reported = (kind: SshFailureKind, state: 'failed' | 'connecting') => {
+    const withSshFailureOnNode02 = (kind: SshFailureKind, state: 'failed' | 'connecting') => {
       const failure = { kind, detail: 'no answer in 5 s', remedy: '' };
       const connection: SshState =
         state === 'failed' ? { state, sinceMs: 1, failure } : { state, sinceMs: 1, after: failure };
@@ -362,13 +370,13 @@ describe('the first poll', () => {
         ),
       );
     };
-    const isSeen = (state: Cluster, ...needed: string[]) => isFirstPollComplete(state, true, needed);
-    expect(isSeen(reported('timeout', 'failed'))).toBe(true);
-    expect(isSeen(reported('timeout', 'failed'), 'node01')).toBe(true);
-    expect(isSeen(reported('timeout', 'failed'), 'node02')).toBe(false);
-    expect(isSeen(reported('closed', 'connecting'), 'node02')).toBe(false);
+    const isComplete = (state: Cluster, ...needed: string[]) => isFirstPollComplete(state, true, needed);
+    expect(isComplete(withSshFailureOnNode02('timeout', 'failed'))).toBe(true);
+    expect(isComplete(withSshFailureOnNode02('timeout', 'failed'), 'node01')).toBe(true);
+    expect(isComplete(withSshFailureOnNode02('timeout', 'failed'), 'node02')).toBe(false);
+    expect(isComplete(withSshFailureOnNode02('closed', 'connecting'), 'node02')).toBe(false);
     // A refused connection counts as an answer, because waiting does not fix it.
-    expect(isSeen(reported('refused', 'failed'), 'node02')).toBe(true);
+    expect(isComplete(withSshFailureOnNode02('refused', 'failed'), 'node02')).toBe(true);
   });
 });
 
@@ -387,7 +395,7 @@ describe('a simulated boot', () => {
 
   test('meets its goal as soon as it is ready, and never fails before', () => {
     for (const { outcome, phase } of outcomes('first-boot')) {
-      expect(outcome.kind).toBe(phase === 'ready' ? 'holds' : 'not-yet');
+      expect(outcome.kind).toBe(phase === 'ready' ? 'met' : 'not-yet');
     }
   });
 

@@ -1,4 +1,4 @@
-/** Checks what holds for every view, whatever the situation, the size and the keys. */
+/** Property tests of the screen layout, with random cluster states, terminal sizes and key commands. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Command } from '../../../src/state/keys/bindings.ts';
@@ -26,7 +26,7 @@ const bootAt = (toMs: number, options: Parameters<typeof watchBoot>[0]): AppStat
   return reduce(boot.store.getState(), { kind: 'command', command: 'view-first-boot' }).state;
 };
 
-/** Built once, because judging two hundred nodes in every run would be slow. */
+/** Built once, because evaluating two hundred nodes in every run would be slow. */
 const STATES: readonly AppState[] = [
   ...(
     ['unseen', 'healthy', 'quorum-lost', 'node-lost', 'starting', 'wide-glyphs', 'two-hundred-nodes'] as const
@@ -37,8 +37,8 @@ const STATES: readonly AppState[] = [
   bootAt(2000, { scenario: 'steady' }),
 ];
 
-/** The rows of the screen after these commands, which fill it and reach no further. */
-const rowsAfter = (state: AppState, commands: readonly Command[], columns: number, rows: number) => {
+/** Renders the screen after these commands, and expects it to fill the terminal without overflowing. */
+const renderAndExpectFit = (state: AppState, commands: readonly Command[], columns: number, rows: number) => {
   const store = createStoreFrom(state);
   withPlanner(store);
   const screen = mount(store, columns, rows);
@@ -51,7 +51,7 @@ const rowsAfter = (state: AppState, commands: readonly Command[], columns: numbe
   return { lines, state: store.getState() };
 };
 
-it('has the title, the footer and the selected row on the screen', () => {
+it('every view shows the title, the footer and the selected row at any supported terminal size', () => {
   fc.assert(
     fc.property(
       fc.constantFrom(...STATES),
@@ -59,7 +59,7 @@ it('has the title, the footer and the selected row on the screen', () => {
       fc.integer({ min: 40, max: 230 }),
       fc.integer({ min: 15, max: 70 }),
       (start, commands, columns, rows) => {
-        const { lines, state } = rowsAfter(start, commands, columns, rows);
+        const { lines, state } = renderAndExpectFit(start, commands, columns, rows);
         const screen = lines.join('\n');
         expect(lines[0], screen).toMatch(/live|no data|stale/u);
         expect(lines.at(-1), screen).toMatch(/^ \S/u);
@@ -73,25 +73,30 @@ it('has the title, the footer and the selected row on the screen', () => {
   );
 });
 
-it('shows a question, however few rows that leaves to the view and the page beside it', () => {
+it('the restart confirmation is visible on a wide but short terminal', () => {
   fc.assert(
     fc.property(fc.integer({ min: 120, max: 200 }), fc.integer({ min: 20, max: 32 }), (columns, rows) => {
       const healthy = sampleStore('healthy').getState();
-      const { lines } = rowsAfter(healthy, ['move-last', 'unfold', 'move-down', 'restart'], columns, rows);
+      const { lines } = renderAndExpectFit(
+        healthy,
+        ['move-last', 'unfold', 'move-down', 'restart'],
+        columns,
+        rows,
+      );
       expect(lines.join('\n')).toContain(restartTitle('k8shost', 'node01'));
     }),
     { numRuns: cases(100), examples: [20, 21, 22].map((rows) => [160, rows]) },
   );
 });
 
-it('stays inside a terminal that is too small', () => {
+it('the screen does not overflow a terminal that is too small', () => {
   fc.assert(
     fc.property(
       fc.constantFrom(...STATES),
       fc.integer({ min: 1, max: 50 }),
       fc.integer({ min: 2, max: 14 }),
       (state, columns, rows) => {
-        rowsAfter(state, [], columns, rows);
+        renderAndExpectFit(state, [], columns, rows);
       },
     ),
   );

@@ -1,5 +1,5 @@
 /**
- * Judges recorded moments of real faults and harmless events in the lab, and compares the verdict, the causes and the first
+ * Evaluates recorded moments of real faults and harmless events in the lab, and compares the verdict, the causes and the first
  * step with `expected.txt`. Each folder of the corpus is a recording, whose last moment counts. A difference is either an
  * improvement that the commit names, or a bug. Some incidents are known to be missed, and their lines say "ok".
  */
@@ -18,13 +18,13 @@ const CORPUS = join(import.meta.dirname, '../../fixtures/corpus');
 /** The result as values, so that a change of wording changes no line. */
 const resultOf = (cluster: Cluster): readonly string[] => {
   const [step] = plannedSteps(cluster);
-  const how = step?.action ? `${step.action.verb} ${targetName(step.action.target)}` : 'manual';
+  const stepAction = step?.action ? `${step.action.verb} ${targetName(step.action.target)}` : 'manual';
   return [
     `verdict ${cluster.headline.verdict}`,
     ...[...cluster.causes, ...cluster.warnings].map(
       ({ role, kind, subjects }) => `${role} ${kind} ${subjects.map(subjectName).join(' ')}`,
     ),
-    ...(step ? [`first step ${how}, for ${step.cause}`] : []),
+    ...(step ? [`first step ${stepAction}, for ${step.cause}`] : []),
   ];
 };
 
@@ -33,10 +33,10 @@ test('the recorded incidents have their expected verdicts, causes and first step
   let text = '';
   for (const name of names.toSorted()) {
     const recording = await openRecording([join(CORPUS, name)]);
-    let last: Cluster | undefined;
-    for await (const { cluster } of recording.moments()) last = cluster;
+    let finalState: Cluster | undefined;
+    for await (const { cluster } of recording.moments()) finalState = cluster;
     expect(recording.problems, name).toEqual([]);
-    text += [name, ...(last ? resultOf(last) : [])].join('\n  ').concat('\n');
+    text += [name, ...(finalState ? resultOf(finalState) : [])].join('\n  ').concat('\n');
   }
   await expect(text).toMatchFileSnapshot(join(CORPUS, 'expected.txt'));
 });

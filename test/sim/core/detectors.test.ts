@@ -1,4 +1,7 @@
-/** Makes random services fail, and compares the causes that are found with the injected faults. */
+/**
+ * Makes random services fail, and compares the causes that are found with the injected faults. An `Incident` is a
+ * simulated demo cluster with fault injection; its `wait` takes seconds.
+ */
 
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -17,35 +20,38 @@ const faults = fc.uniqueArray(
 
 type Faults = readonly (readonly [service: string, node: string])[];
 
-const requiredBy = (service: string): readonly string[] =>
+const hardDependenciesOf = (service: string): readonly string[] =>
   dependenciesOf(topology, service).flatMap((one) => (isHardDependency(one) ? [one.service] : []));
 
 /** Too few members are up, so the service works on no node. */
-const isLost = (service: string, all: Faults): boolean =>
-  NODES.filter((node) => isOut(service, node, all)).length >= 2;
+const hasLostQuorum = (service: string, injected: Faults): boolean =>
+  NODES.filter((node) => isUnavailable(service, node, injected)).length >= 2;
 
 /** A service that it requires is down on this node or has lost its quorum, which hides a fault of its own. */
-const isHidden = (service: string, node: string, all: Faults): boolean =>
-  requiredBy(service).some((parent) => isOut(parent, node, all) || isLost(parent, all));
+const isMaskedByDependency = (service: string, node: string, injected: Faults): boolean =>
+  hardDependenciesOf(service).some(
+    (parent) => isUnavailable(parent, node, injected) || hasLostQuorum(parent, injected),
+  );
 
-const isOut = (service: string, node: string, all: Faults): boolean =>
-  all.some(([name, at]) => name === service && at === node) || isHidden(service, node, all);
+const isUnavailable = (service: string, node: string, injected: Faults): boolean =>
+  injected.some(([name, faultNode]) => name === service && faultNode === node) ||
+  isMaskedByDependency(service, node, injected);
 
 test('the causes are the injected faults, other failures are symptoms, and repairs clear them all', () => {
-  let echoes = 0;
+  let symptomCount = 0;
   fc.assert(
-    fc.property(faults, (all) => {
+    fc.property(faults, (injected) => {
       const incident = startIncident(3);
-      for (const [service, node] of all) incident.crash(`${service}.service`, [node]);
+      for (const [service, node] of injected) incident.crash(`${service}.service`, [node]);
       incident.wait(150);
       const state = incident.state();
       const subjects = state.causes.flatMap((cause) => cause.subjects.map(subjectName));
-      const made = all.map(([service, node]) => `${service}@${node}`);
-      for (const subject of subjects) expect(made).toContain(subject);
-      for (const [service, node] of all) {
-        if (!isHidden(service, node, all)) expect(subjects).toContain(`${service}@${node}`);
+      const injectedIds = injected.map(([service, node]) => `${service}@${node}`);
+      for (const subject of subjects) expect(injectedIds).toContain(subject);
+      for (const [service, node] of injected) {
+        if (!isMaskedByDependency(service, node, injected)) expect(subjects).toContain(`${service}@${node}`);
       }
-      echoes += state.causes.flatMap(({ explains }) => explains).length;
+      symptomCount += state.causes.flatMap(({ explains }) => explains).length;
 
       incident.mend();
       incident.wait(120);
@@ -65,5 +71,5 @@ test('the causes are the injected faults, other failures are symptoms, and repai
       ],
     },
   );
-  expect(echoes).toBeGreaterThan(4);
+  expect(symptomCount).toBeGreaterThan(4);
 });

@@ -1,4 +1,8 @@
-/** Tests the history of an incident: its period, its faults, the losses of users, and its changes and actions. */
+/**
+ * Tests the incident summary that is derived from a recording: its period, faults, user impact, changes and actions. A
+ * recording is built from phases with a length in seconds. The healthy phase lasts 20 s, polls are 2 s apart, and a
+ * fault is detected at its second failed poll.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { cluesOf } from '../../../src/diagnose/clues/clues.ts';
@@ -24,35 +28,39 @@ import {
 } from '../../unit/history/incident/story.ts';
 
 const IAM = 'iam@node02';
-const on02And03 = (...services: readonly string[]) =>
+const onNode02And03 = (...services: readonly string[]) =>
   services.flatMap((name) => [`${name}@node02`, `${name}@node03`]);
-const subjectsOf = (...phases: readonly Phase[]) =>
+const faultSubjectsOf = (...phases: readonly Phase[]) =>
   incidentOf(...phases).faults.map(({ subjects }) => subjects);
+/** A phase in which the checks of the matching instances time out. */
 const timingOut = (seconds: number, matches: (instance: string) => boolean): Phase => ({
   seconds,
   answers: ({ instance }, atMs) => (matches(instance) ? fail(atMs, 'timeout') : undefined),
 });
 
 describe('the period of an incident', () => {
-  it('agrees with the times that the recorded changes give', () => {
+  it('matches the period that is derived from the recorded events', () => {
     const { incident, events } = play([HEALTHY, refusing(60, ...QUORUM), HEALTHY]);
     expect(incident).toMatchObject({ fromMs: at(24), toMs: at(82), healthyMs: at(82), isOpen: false });
     expect(splitIntoIncidents(events)).toEqual([{ fromMs: at(24), toMs: at(82) }]);
   });
 
-  const minor = 'novanet@node01';
+  const minorInstance = 'novanet@node01';
   it.each([
-    ['ended before it', [refusing(30, minor), { seconds: 50 }, refusing(66, ...QUORUM)]],
-    ['came after it', [refusing(66, ...QUORUM), { seconds: 50 }, refusing(30, minor)]],
-    ['outlasted it', [refusing(40, minor), refusing(66, minor, ...QUORUM), refusing(40, minor)]],
-    ['took the spare vote', [refusing(80, 'chainfire@node02'), refusing(66, ...QUORUM)]],
-  ])('is that of the outage, without a minor fault that %s', (_, phases) => {
+    ['ended before it', [refusing(30, minorInstance), { seconds: 50 }, refusing(66, ...QUORUM)]],
+    ['came after it', [refusing(66, ...QUORUM), { seconds: 50 }, refusing(30, minorInstance)]],
+    [
+      'outlasted it',
+      [refusing(40, minorInstance), refusing(66, minorInstance, ...QUORUM), refusing(40, minorInstance)],
+    ],
+    ['had already removed one quorum member', [refusing(80, 'chainfire@node02'), refusing(66, ...QUORUM)]],
+  ])('covers only the outage, and not a minor fault that %s', (_, phases) => {
     const incident = incidentOf(HEALTHY, ...phases, HEALTHY);
     expect(totalMs([incident])).toBe(64_000);
     expect(incident.faults[0]?.subjects).toEqual(QUORUM);
   });
 
-  it('is open if the recording ends first', () => {
+  it('stays open if the recording ends before the recovery', () => {
     const incident = incidentOf(HEALTHY, refusing(20, ...QUORUM));
     expect(incident).toMatchObject({ toMs: at(40), isOpen: true, healthyMs: undefined });
     expect(incident.faults).toMatchObject([{ isOpen: true, recovery: undefined }]);
@@ -71,54 +79,60 @@ describe('the period of an incident', () => {
   });
 
   it('ends between two outages, although a minor fault lasts', () => {
-    const calm = refusing(240, minor);
-    const outage = refusing(60, minor, ...QUORUM);
-    const { events } = play([refusing(20, minor), outage, calm, outage, refusing(10, minor)]);
+    const withoutOutage = refusing(240, minorInstance);
+    const outage = refusing(60, minorInstance, ...QUORUM);
+    const { events } = play([
+      refusing(20, minorInstance),
+      outage,
+      withoutOutage,
+      outage,
+      refusing(10, minorInstance),
+    ]);
     expect(splitIntoIncidents(events)).toMatchObject([{ toMs: at(82) }, { fromMs: at(324) }]);
   });
 });
 
 describe('the main fault', () => {
-  const novanet = ['novanet@node01', ...on02And03('novanet')];
+  const novanet = ['novanet@node01', ...onNode02And03('novanet')];
 
-  it('is the worst one, although a lesser one lasted longer', () => {
-    expect(subjectsOf(HEALTHY, refusing(10, ...QUORUM), refusing(200, ...novanet), HEALTHY)).toEqual([
+  it('is the most severe fault, even if a milder fault lasted longer', () => {
+    expect(faultSubjectsOf(HEALTHY, refusing(10, ...QUORUM), refusing(200, ...novanet), HEALTHY)).toEqual([
       QUORUM,
       novanet,
     ]);
   });
 
   const stopped = (seconds: number, ...services: readonly string[]): Phase => ({
-    ...refusing(seconds, ...on02And03(...services)),
+    ...refusing(seconds, ...onNode02And03(...services)),
     units: running(Object.fromEntries(services.map((name) => [name, 'stopped']))),
   });
   it.each([
     ['is detected first', [stopped(8, 'flaredb'), stopped(6, 'chainfire', 'flaredb')]],
     ['lasts longer', [stopped(10, 'chainfire', 'flaredb'), stopped(80, 'flaredb')]],
   ])('is the cause, although its symptom %s', (_, phases) => {
-    expect(subjectsOf(HEALTHY, ...phases)[0]).toEqual(QUORUM);
+    expect(faultSubjectsOf(HEALTHY, ...phases)[0]).toEqual(QUORUM);
   });
 
   it('comes before the units that stayed stopped after its repair', () => {
-    const left = on02And03('flaredb', 'iam');
+    const dependants = onNode02And03('flaredb', 'iam');
     const repaired = STOPPED.map((unit, index) =>
       unit.unit === 'chainfire.service' ? (running()[index] ?? unit) : unit,
     );
-    const outage = { ...refusing(10, ...QUORUM, ...left), units: STOPPED };
-    expect(subjectsOf(HEALTHY, outage, { ...refusing(60, ...left), units: repaired })).toEqual([
+    const outage = { ...refusing(10, ...QUORUM, ...dependants), units: STOPPED };
+    expect(faultSubjectsOf(HEALTHY, outage, { ...refusing(60, ...dependants), units: repaired })).toEqual([
       QUORUM,
-      expect.arrayContaining(left),
+      expect.arrayContaining(dependants),
     ]);
   });
 
   it('is a short failure, although a harmless step is left undone for longer', () => {
     const units = running({ 'iam-initial-setup': 'stopped', 'cluster-health-check': 'stopped' });
-    const calm = { seconds: 60, units };
-    const incident = incidentOf(calm, { ...refusing(8, 'novanet@node01'), units }, calm);
+    const withoutOutage = { seconds: 60, units };
+    const incident = incidentOf(withoutOutage, { ...refusing(8, 'novanet@node01'), units }, withoutOutage);
     expect(incident).toMatchObject({ toMs: at(70), isOpen: false, healthyMs: undefined });
     expect(incident.faults).toMatchObject([
       { subjects: ['novanet@node01'] },
-      { subjects: on02And03('iam-initial-setup'), isOpen: true },
+      { subjects: onNode02And03('iam-initial-setup'), isOpen: true },
     ]);
   });
 
@@ -144,7 +158,7 @@ describe('a fault', () => {
     expect(onset?.toMs).toBeLessThanOrEqual(at(22) + POLL_MS);
   });
 
-  it('never began after it was detected', () => {
+  it('never has an onset later than its detection', () => {
     const ended = {
       active: 'inactive',
       sub: 'dead',
@@ -158,12 +172,12 @@ describe('a fault', () => {
     expect(stopped?.onset?.toMs).toBeLessThanOrEqual(stopped?.fromMs ?? 0);
   });
 
-  it('began with the first slow answer, or with the election of a second leader', () => {
+  it('has its onset at the first slow response, or at the election of a second leader', () => {
     const slow: Answers = (target, atMs) =>
       target.instance === IAM ? pass(target, atMs, {}, 1400) : undefined;
-    const leads: Answers = (target, atMs) =>
+    const secondLeader: Answers = (target, atMs) =>
       target.instance === 'chainfire@node02' ? pass(target, atMs, { raft: 'leader' }) : undefined;
-    for (const answers of [slow, leads]) {
+    for (const answers of [slow, secondLeader]) {
       expect(incidentOf(HEALTHY, { seconds: 20, answers }).faults).toMatchObject([
         { onset: { fromMs: at(20) } },
       ]);
@@ -185,9 +199,9 @@ describe('a fault', () => {
   });
 
   it('is not listed if another fault explains it, or if it lasted for one poll', () => {
-    const symptom = refusing(6, ...on02And03('flaredb'));
-    const outage = refusing(20, ...on02And03('chainfire', 'flaredb'));
-    expect(subjectsOf(HEALTHY, symptom, outage, HEALTHY, refusing(4, IAM), HEALTHY)).toEqual([QUORUM]);
+    const symptom = refusing(6, ...onNode02And03('flaredb'));
+    const outage = refusing(20, ...onNode02And03('chainfire', 'flaredb'));
+    expect(faultSubjectsOf(HEALTHY, symptom, outage, HEALTHY, refusing(4, IAM), HEALTHY)).toEqual([QUORUM]);
   });
 
   it('is separate from a different fault of the same instance that ended before', () => {
@@ -197,11 +211,11 @@ describe('a fault', () => {
     expect(faults).toMatchObject([{ log: 'bad magic' }, { log: undefined }]);
   });
 
-  it('has the summary that applied longest, while the headlines keep the others', () => {
+  it('uses its longest-lasting summary, while shorter-lived summaries remain in the headlines', () => {
     const exits = (seconds: number, exitCode: number): Phase => ({
-      ...refusing(seconds, ...on02And03('novanet')),
+      ...refusing(seconds, ...onNode02And03('novanet')),
       units: running({
-        novanet: { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode },
+        novanet: { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode },
       }),
     });
     const { faults, headlines } = incidentOf(HEALTHY, exits(4, 2), exits(20, 3), exits(4, 4));
@@ -224,7 +238,7 @@ describe('a fault', () => {
     ['automatic-restart', { inactiveExitMs: onNodeAt(38), restarts: 1 }],
     ['no-restart', {}],
     [undefined, { inactiveExitMs: onNodeAt(55) }],
-  ])('has the recovery %s', (recovery, novanet) => {
+  ])('has the recovery kind %s when its unit afterwards reports %j', (recovery, novanet) => {
     const units = running();
     const { faults } = incidentOf(
       { ...HEALTHY, units },
@@ -250,7 +264,7 @@ describe('a fault', () => {
 
 describe('the impact on users', () => {
   it('has one period for each time that a capability was lost', () => {
-    const outage = refusing(20, 'iam@node01', ...on02And03('iam'));
+    const outage = refusing(20, 'iam@node01', ...onNode02And03('iam'));
     const { losses } = incidentOf(HEALTHY, outage, HEALTHY, outage, HEALTHY);
     expect(losses.filter(({ title }) => title === 'API logins')).toMatchObject([
       { state: 'lost', fromMs: at(24), toMs: at(42) },
@@ -261,10 +275,13 @@ describe('the impact on users', () => {
   it.each([
     [IAM, undefined, true],
     ['nginx@node02', shopWithoutCapabilities, false],
-  ])('is called harmless only on evidence: %s', (instance, topology, isHarmless) => {
-    const { incident } = play([HEALTHY, refusing(20, instance)], worldOf(3, undefined, topology));
-    expect(incident).toMatchObject({ losses: [], isHarmless });
-  });
+  ])(
+    'is rated harmless only if the topology describes capabilities: failure of %s',
+    (instance, topology, isHarmless) => {
+      const { incident } = play([HEALTHY, refusing(20, instance)], worldOf(3, undefined, topology));
+      expect(incident).toMatchObject({ losses: [], isHarmless });
+    },
+  );
 });
 
 describe('the changes and actions of an incident', () => {
@@ -288,7 +305,7 @@ describe('the changes and actions of an incident', () => {
     );
   });
 
-  it('do not count a node that reported its changes only before the fault', () => {
+  it('do not list a node as a source of changes if it was last read before the fault', () => {
     expect(incidentOf({ ...HEALTHY, changes: [edit] }, refusing(10, ...QUORUM)).changeSources).toEqual([]);
   });
 
@@ -301,13 +318,13 @@ describe('the changes and actions of an incident', () => {
 
   it('include the actions that ran from just before the fault until the recovery', () => {
     const incident = incidentOf(HEALTHY, refusing(20, IAM), HEALTHY);
-    const acts = [
+    const actions = [
       restart('early', -10),
       restart('overlapping', 10),
       restart('during', 30),
       restart('late', 70),
     ];
-    expect(withOperatorActions(incident, acts).actions.map(({ id }) => id)).toEqual([
+    expect(withOperatorActions(incident, actions).actions.map(({ id }) => id)).toEqual([
       'overlapping',
       'during',
     ]);

@@ -10,30 +10,38 @@ import { type History, histories, reported } from '../../unit/diagnose/arbitrary
 import { judged, seen } from '../../unit/diagnose/world.ts';
 
 /** The node of an observation. Observations of one node arrive in the order in which they were made. */
-const nodeOf = (one: Observation): string =>
-  one.kind === 'probe' ? one.check.slice(one.check.indexOf('@') + 1, one.check.indexOf('#')) : one.node;
+const nodeOf = (observation: Observation): string =>
+  observation.kind === 'probe'
+    ? observation.check.slice(observation.check.indexOf('@') + 1, observation.check.indexOf('#'))
+    : observation.node;
 
-/** Mixes the nodes as `deal` says, and keeps the order of each node's observations. */
-const interleaved = (all: readonly Observation[], deal: Iterator<number>): readonly Observation[] => {
-  const queues = [...Map.groupBy(all, nodeOf).values()].map((queue) => [...queue]);
-  const dealt: Observation[] = [];
-  while (dealt.length < all.length) {
+/** Interleaves the nodes' observations in the order of the random `picks`, and keeps the order within each node. */
+const interleave = (
+  observations: readonly Observation[],
+  picks: Iterator<number>,
+): readonly Observation[] => {
+  const queues = [...Map.groupBy(observations, nodeOf).values()].map((queue) => [...queue]);
+  const merged: Observation[] = [];
+  while (merged.length < observations.length) {
     const left = queues.filter((queue) => queue.length > 0);
-    const next = left[(deal.next().value ?? 0) % left.length]?.shift();
-    if (next !== undefined) dealt.push(next);
+    const next = left[(picks.next().value ?? 0) % left.length]?.shift();
+    if (next !== undefined) merged.push(next);
   }
-  return dealt;
+  return merged;
 };
 
 /** Splits the observations into batches of any sizes. */
-const cut = (all: readonly Observation[], sizes: Iterator<number>): readonly (readonly Observation[])[] => {
-  const rest = [...all];
+const splitIntoBatches = (
+  observations: readonly Observation[],
+  sizes: Iterator<number>,
+): readonly (readonly Observation[])[] => {
+  const rest = [...observations];
   const batches: Observation[][] = [];
   while (rest.length > 0) batches.push(rest.splice(0, 1 + ((sizes.next().value ?? 0) % 20)));
   return batches;
 };
 
-const storeOf = ({ world: { topology, inventory, options, nowMs } }: History): AppState =>
+const initialState = ({ world: { topology, inventory, options, nowMs } }: History): AppState =>
   createAppStore({
     topology,
     inventory,
@@ -43,19 +51,22 @@ const storeOf = ({ world: { topology, inventory, options, nowMs } }: History): A
     timeZone: 0,
   }).getState();
 
-const numbers = (): fc.Arbitrary<fc.Stream<number>> => fc.infiniteStream(fc.nat());
+const randomNumbers = (): fc.Arbitrary<fc.Stream<number>> => fc.infiniteStream(fc.nat());
 
 describe('observations of several nodes', () => {
   test('give the same facts and verdicts in any order between the nodes and in any batches', () => {
     fc.assert(
-      fc.property(histories, numbers(), numbers(), (history, deal, sizes) => {
-        const all = history.batches.flat();
+      fc.property(histories, randomNumbers(), randomNumbers(), (history, picks, sizes) => {
+        const observations = history.batches.flat();
         const endMs = history.world.nowMs + 2000 * history.batches.length;
         const world = { ...history.world, nowMs: endMs };
-        const straight = seen(world, all);
-        const dealt = cut(interleaved(all, deal), sizes).reduce((now, batch) => seen(now, batch), world);
-        expect(dealt.facts).toEqual(straight.facts);
-        expect(judged(dealt)).toEqual(judged(straight));
+        const inOrder = seen(world, observations);
+        const reordered = splitIntoBatches(interleave(observations, picks), sizes).reduce(
+          (now, batch) => seen(now, batch),
+          world,
+        );
+        expect(reordered.facts).toEqual(inOrder.facts);
+        expect(judged(reordered)).toEqual(judged(inOrder));
       }),
       { numRuns: cases(60) },
     );
@@ -63,18 +74,19 @@ describe('observations of several nodes', () => {
 
   test('are accepted in any order, with losses and repeats, and the last one received counts', () => {
     fc.assert(
-      fc.property(histories, numbers(), (history, random) => {
-        const all = history.batches.flat().flatMap((one) => {
-          const fate = (random.next().value ?? 0) % 8;
-          return fate === 0 ? [] : fate === 1 ? [one, one] : [one];
+      fc.property(histories, randomNumbers(), (history, random) => {
+        const observations = history.batches.flat().flatMap((observation) => {
+          // One in eight observations is lost, and one in eight is duplicated.
+          const roll = (random.next().value ?? 0) % 8;
+          return roll === 0 ? [] : roll === 1 ? [observation, observation] : [observation];
         });
-        const shuffled = all
-          .map((one) => [random.next().value ?? 0, one] as const)
+        const shuffled = observations
+          .map((observation) => [random.next().value ?? 0, observation] as const)
           .toSorted(([left], [right]) => left - right)
-          .map(([, one]) => one);
-        let state = storeOf(history);
+          .map(([, observation]) => observation);
+        let state = initialState(history);
         let nowMs = history.world.nowMs;
-        for (const batch of cut(shuffled, random)) {
+        for (const batch of splitIntoBatches(shuffled, random)) {
           nowMs += 500;
           const before = state;
           state = reduce(state, { kind: 'observed', observations: batch, nowMs }).state;
@@ -85,12 +97,16 @@ describe('observations of several nodes', () => {
           expect(state.ui).toBe(before.ui);
         }
         for (const [check, { last }] of state.facts.checks) {
-          const said = shuffled.findLast((one) => one.kind === 'probe' && one.check === check);
-          expect(last?.ok).toBe(said?.kind === 'probe' ? said.result.ok : undefined);
+          const lastReceived = shuffled.findLast(
+            (observation) => observation.kind === 'probe' && observation.check === check,
+          );
+          expect(last?.ok).toBe(lastReceived?.kind === 'probe' ? lastReceived.result.ok : undefined);
         }
         for (const [node, snapshot] of state.facts.units) {
-          const said = shuffled.findLast((one) => one.kind === 'units' && one.node === node);
-          const units = said?.kind === 'units' ? said.snapshot.units : [];
+          const lastReceived = shuffled.findLast(
+            (observation) => observation.kind === 'units' && observation.node === node,
+          );
+          const units = lastReceived?.kind === 'units' ? lastReceived.snapshot.units : [];
           expect(snapshot.units.map(({ active }) => active)).toEqual(units.map(({ active }) => active));
         }
       }),
@@ -98,7 +114,7 @@ describe('observations of several nodes', () => {
     );
   });
 
-  test('change no verdict when a link or a snapshot is reported twice', () => {
+  test('change no verdict when an ssh state or a snapshot is reported twice', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const last = reported(history, judged).at(-1);

@@ -1,4 +1,4 @@
-/** A recording, judged again, says what the console said. */
+/** Tests that replaying a recording of random observations gives the same results as the live console. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { momentsOf } from '../../../src/history/recording/play.ts';
@@ -7,7 +7,7 @@ import { type History, histories } from '../../unit/diagnose/arbitrary.ts';
 import { pass, worldOf } from '../../unit/diagnose/world.ts';
 import { type Batch, judgementOf, linesOf, recorded } from '../../unit/history/recording/replayed.ts';
 
-/** Between the observations, time alone passes: data becomes too old, and the judgement's memory is written. */
+/** Adds empty batches between the observations, in which only time passes and data becomes stale. */
 const withTicks = ({ world, batches }: History): readonly Batch[] =>
   batches.flatMap((observations, index) => {
     const nowMs = world.nowMs + 2000 * (index + 1);
@@ -19,42 +19,42 @@ const withTicks = ({ world, batches }: History): readonly Batch[] =>
     ];
   });
 
-describe('a recording that is judged again', () => {
+describe('a replayed recording', () => {
   test('gives the same states, headline and events as live, in each of its files', () => {
     fc.assert(
-      fc.property(histories, fc.subarray([1, 2, 3, 8]), (history, filesFrom) => {
-        const { live, files } = recorded(history.world, withTicks(history), filesFrom);
-        expect(files).toHaveLength(filesFrom.length + 1);
+      fc.property(histories, fc.subarray([1, 2, 3, 8]), (history, fileStartIndexes) => {
+        const { live, files } = recorded(history.world, withTicks(history), fileStartIndexes);
+        expect(files).toHaveLength(fileStartIndexes.length + 1);
         const moments = files.flatMap((file) => [...momentsOf(linesOf(file))]);
         expect(moments.map(({ nowMs }) => nowMs)).toEqual(live.map(({ nowMs }) => nowMs));
         for (const [index, moment] of moments.entries()) {
-          const said = live[index];
-          if (said === undefined) throw new Error('no such moment');
-          expect(judgementOf(moment.cluster)).toEqual(judgementOf(said.cluster));
-          expect(moment.events.slice(0, 100)).toEqual(said.events.slice(0, 100));
+          const liveState = live[index];
+          if (liveState === undefined) throw new Error('no such moment');
+          expect(judgementOf(moment.cluster)).toEqual(judgementOf(liveState.cluster));
+          expect(moment.events.slice(0, 100)).toEqual(liveState.events.slice(0, 100));
         }
       }),
       { numRuns: cases(60, 6) },
     );
   });
 
-  test('says the same after a jump as on the way through', () => {
+  test('gives the same state after a seek as the live console had at that time', () => {
     fc.assert(
-      fc.property(histories, fc.nat({ max: 12 }), (history, place) => {
+      fc.property(histories, fc.nat({ max: 12 }), (history, seekIndex) => {
         const { live, files } = recorded(history.world, withTicks(history));
-        const said = live[place];
-        const [moment] = momentsOf(linesOf(files[0] ?? ''), said?.nowMs);
-        expect(moment && judgementOf(moment.cluster)).toEqual(said && judgementOf(said.cluster));
-        expect(moment?.events).toEqual(said?.events);
+        const liveState = live[seekIndex];
+        const [moment] = momentsOf(linesOf(files[0] ?? ''), liveState?.nowMs);
+        expect(moment && judgementOf(moment.cluster)).toEqual(liveState && judgementOf(liveState.cluster));
+        expect(moment?.events).toEqual(liveState?.events);
       }),
       { numRuns: cases(60, 6) },
     );
   });
 });
 
-test('a host that is always late otherwise writes no more than a quiet one', () => {
+test('varying timer delays on a busy host do not increase the size of a recording', () => {
   const world = worldOf();
-  const sizeOf = (lateMs: (poll: number) => number | undefined): number => {
+  const recordingSize = (lateMs: (poll: number) => number | undefined): number => {
     const batches = Array.from({ length: 20 }, (_, poll): Batch => {
       const nowMs = world.nowMs + 2000 * (poll + 1);
       const observations = world.targets.map((target) => {
@@ -69,10 +69,10 @@ test('a host that is always late otherwise writes no more than a quiet one', () 
       .slice(3)
       .join('').length;
   };
-  expect(sizeOf((poll) => 1 + (poll % 7))).toBe(sizeOf(() => undefined));
+  expect(recordingSize((poll) => 1 + (poll % 7))).toBe(recordingSize(() => undefined));
 });
 
-test('a recording from before the newer questions is read', () => {
+test('an old recording without the newer kinds of facts can still be read', () => {
   const world = worldOf();
   const { files } = recorded(world, [{ nowMs: world.nowMs + 2000, observations: [] }]);
   const [header = '', start = '', ...rest] = linesOf(files[0] ?? '');

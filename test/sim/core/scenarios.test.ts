@@ -1,9 +1,13 @@
-/** Each scenario reaches the state that its description promises. */
+/**
+ * Tests that each scenario of the demo's simulator reaches the state that its description promises.
+ * `world.advance(ms)` runs the simulation until that absolute time.
+ */
 import { describe, expect, test } from 'vitest';
 import { scenarios } from '../../../src/demo/sim/scenarios.ts';
 import { bodyOf, nodeNames, stateOf, topology, worldOf } from '../../unit/demo/worlds.ts';
 
-const documented = (service: string): Record<string, unknown> => {
+/** The fields that the topology documents for a service's JSON health response. */
+const documentedFields = (service: string): Record<string, unknown> => {
   const spec = topology.services
     .find((each) => each.name === service)
     ?.checks.find((check) => check.kind === 'https' && check.json);
@@ -14,6 +18,24 @@ const documented = (service: string): Record<string, unknown> => {
       role === 'info' && typeof example === 'number' ? expect.any(Number) : (equals ?? example),
     ]),
   );
+};
+
+/** Expects each HTTPS check of one instance to get the response that the topology documents. */
+const expectDocumentedResponses = (
+  world: ReturnType<typeof worldOf>,
+  node: string,
+  service: (typeof topology.services)[number],
+): void => {
+  for (const spec of service.checks) {
+    if (spec.kind === 'https' && spec.text !== undefined)
+      expect(world.response(node, service.name, spec).body).toBe(spec.text);
+    if (spec.kind !== 'https' || !spec.json) continue;
+    expect(world.response(node, service.name, spec).status).toBe(200);
+    const body = JSON.parse(world.response(node, service.name, spec).body) as Record<string, unknown>;
+    const { raft: _, ...facts } = documentedFields(service.name);
+    expect(body).toMatchObject(facts);
+    expect(Object.keys(body)).toEqual(spec.fields.map((field) => field.name));
+  }
 };
 
 test('every scenario has a description and runs with few or many nodes', () => {
@@ -33,16 +55,7 @@ describe('the scenario steady', () => {
     for (const service of topology.services) {
       for (const node of nodeNames(3)) {
         expect(world.endpoint(node, service.name)).toEqual({ kind: 'open', delayMs: 0 });
-        for (const spec of service.checks) {
-          if (spec.kind === 'https' && spec.text !== undefined)
-            expect(world.response(node, service.name, spec).body).toBe(spec.text);
-          if (spec.kind !== 'https' || !spec.json) continue;
-          expect(world.response(node, service.name, spec).status).toBe(200);
-          const body = JSON.parse(world.response(node, service.name, spec).body) as Record<string, unknown>;
-          const { raft: _, ...facts } = documented(service.name);
-          expect(body).toMatchObject(facts);
-          expect(Object.keys(body)).toEqual(spec.fields.map((field) => field.name));
-        }
+        expectDocumentedResponses(world, node, service);
       }
     }
     const roles = nodeNames(3).map((node) => bodyOf(world, node, 'chainfire').raft);
@@ -50,7 +63,7 @@ describe('the scenario steady', () => {
     expect(world.nextMs()).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test('has its voters on five nodes of a large cluster', () => {
+  test('runs quorum members on only five nodes of a large cluster', () => {
     const world = worldOf('steady', { nodes: 8 });
     expect(world.raft('chainfire')?.joinedNodes.toSorted()).toEqual(nodeNames(5));
     expect(world.endpoint('node08', 'chainfire').kind).toBe('closed');
@@ -187,7 +200,7 @@ test('split-brain: chainfire has two leaders and two cluster sizes until the sep
   expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ raft: 'follower', cluster_size: 3 });
 });
 
-test('unit files of one node change, systemd reloads them, and later stops follow them', () => {
+test('changed dependencies in a unit file take effect after daemon-reload, and only on that node', () => {
   const world = worldOf('steady');
   world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
   const edit = { requires: ['flaredb.service'] };
@@ -195,14 +208,14 @@ test('unit files of one node change, systemd reloads them, and later stops follo
   const units = () =>
     ['flaredb.service', 'k8shost.service'].map((name) => world.node('node02')?.manager?.unit(name));
   const requires = () => units().map((unit) => unit?.definition.requires);
-  const stale = () =>
+  const needsReload = () =>
     units().map((unit) => world.node('node02')?.manager?.needsReload(unit?.definition.name ?? ''));
   world.advance(4000);
-  expect(stale()).toEqual([true, true]);
+  expect(needsReload()).toEqual([true, true]);
   expect(requires()).toEqual([['chainfire.service'], []]);
   world.daemonReload('node02');
   world.advance(7000);
-  expect(stale()).toEqual([false, false]);
+  expect(needsReload()).toEqual([false, false]);
   expect(requires()).toEqual([[], ['flaredb.service']]);
   expect(units().map((unit) => unit?.active)).toEqual(['active', 'active']);
 

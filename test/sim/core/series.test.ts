@@ -1,4 +1,7 @@
-/** A fault that comes again and again is one cause, and the cluster is not green in between. */
+/**
+ * Tests that a recurring fault is reported as one lasting cause, so that the cluster is not shown as healthy between
+ * its occurrences. Polls are 2 s apart.
+ */
 import { describe, expect, test } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../src/commands/console/alerts.ts';
 import { diffEvents } from '../../../src/history/events.ts';
@@ -20,15 +23,20 @@ import {
   worldOf,
 } from '../../unit/diagnose/world.ts';
 
-const ID = 'fiberlb@node02';
-const refused = silentOn(ID);
-const dark: Answers = ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined);
+const POLLS_PER_CYCLE = 15;
 
-/** The judgements of a cluster that has each of these faults for 10 s of half a minute, and then two quiet minutes. */
-const watch = (faults: readonly Answers[], nodes = 3, isRestarted = false): readonly Cluster[] => {
+const INSTANCE = 'fiberlb@node02';
+const refused = silentOn(INSTANCE);
+const node02TimesOut: Answers = ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined);
+
+/**
+ * Returns the cluster state after each poll. Each fault gets a cycle of 15 polls (30 s), and is present in the first
+ * 5. Four cycles without a fault follow.
+ */
+const statesDuring = (faults: readonly Answers[], nodes = 3, isRestarted = false): readonly Cluster[] => {
   let world = rounds(worldOf(nodes, ['fiberlb']), 8);
   return [...faults, undefined, undefined, undefined, undefined].flatMap((fault) =>
-    Array.from({ length: 15 }, (_, poll) => {
+    Array.from({ length: POLLS_PER_CYCLE }, (_, poll) => {
       const onNodeMs = world.nowMs - START + 900_000;
       if (isRestarted && fault && poll === 5)
         world = looked(world, 'node02', [unit('fiberlb', { inactiveExitMs: onNodeMs })], onNodeMs);
@@ -38,58 +46,63 @@ const watch = (faults: readonly Answers[], nodes = 3, isRestarted = false): read
   );
 };
 
-const times = (count: number, fault: Answers): readonly Answers[] =>
+const repeated = (count: number, fault: Answers): readonly Answers[] =>
   Array.from({ length: count }, () => fault);
 
-describe('a fault that only polls see', () => {
+describe('a fault that only health checks detect', () => {
   test.each([
-    ['a check', refused, 'fiberlb on node02 · refused, 5 times in 2 min, last 26 s ago'],
-    ['a link', dark, '5 times in 2 min, last 2'],
-  ])('is one cause from its third time on, until it stays away: %s', (_, fault, line) => {
-    const all = watch(times(5, fault));
-    const story = all.slice(35, 90);
-    expect(new Set(story.map(({ causes }) => causes.map(({ id }) => id).join())).size).toBe(1);
-    expect(new Set(story.map(({ headline }) => headline.verdict))).toEqual(new Set(['degraded']));
-    expect(all[74]?.headline.cause).toContain(line);
-    expect(all[100]?.verdict).toBe('ok');
+    ['a refused check', refused, 'fiberlb on node02 · refused, 5 times in 2 min, last 26 s ago'],
+    ['an unreachable node', node02TimesOut, '5 times in 2 min, last 2'],
+  ])(
+    'is reported as one lasting cause from its third occurrence until it stops recurring: %s',
+    (_, fault, expectedCause) => {
+      const states = statesDuring(repeated(5, fault));
+      const whileRecurring = states.slice(2 * POLLS_PER_CYCLE + 5, 6 * POLLS_PER_CYCLE);
+      expect(new Set(whileRecurring.map(({ causes }) => causes.map(({ id }) => id).join())).size).toBe(1);
+      expect(new Set(whileRecurring.map(({ headline }) => headline.verdict))).toEqual(new Set(['degraded']));
+      expect(states[5 * POLLS_PER_CYCLE - 1]?.headline.cause).toContain(expectedCause);
+      expect(states[6 * POLLS_PER_CYCLE + 10]?.verdict).toBe('ok');
+    },
+  );
+
+  test('does not count as recurring if it occurred once, differed each time, or was a manual restart', () => {
+    expect(statesDuring([refused])[10]?.verdict).toBe('ok');
+    expect(
+      statesDuring([refused, node02TimesOut, silentOn('fiberlb@node01')])[2 * POLLS_PER_CYCLE + 10]?.verdict,
+    ).toBe('ok');
+    expect(statesDuring(repeated(3, refused), 3, true)[2 * POLLS_PER_CYCLE + 10]?.verdict).toBe('ok');
   });
 
-  test('is over at once if it came once, was another each time, or was a restart by hand', () => {
-    expect(watch([refused])[10]?.verdict).toBe('ok');
-    expect(watch([refused, dark, silentOn('fiberlb@node01')])[40]?.verdict).toBe('ok');
-    expect(watch(times(3, refused), 3, true)[40]?.verdict).toBe('ok');
-  });
-
-  test('is none while its node boots', () => {
-    const countAt = (upMs: number) =>
-      times(3, refused).reduce(
+  test('does not count as recurring while its node boots', () => {
+    const recurrencesAtUptime = (upMs: number) =>
+      repeated(3, refused).reduce(
         (world, fault) => rounds(rounds(world, 3, fault), 7),
         looked(rounds(worldOf(3, ['fiberlb']), 8), 'node02', [unit('fiberlb')], upMs),
       ).previous?.series?.[0]?.count;
-    expect([countAt(5000), countAt(900_000)]).toEqual([undefined, 3]);
+    expect([recurrencesAtUptime(5000), recurrencesAtUptime(900_000)]).toEqual([undefined, 3]);
   });
 
-  test('makes no more events and alerts for coming more often', () => {
-    const told = (count: number) => {
-      const all = watch(times(count, silentOn('fiberlb@node01')), 1);
+  test('causes the same events and alerts for ten occurrences as for five', () => {
+    const alertsAndEvents = (count: number) => {
+      const states = statesDuring(repeated(count, silentOn('fiberlb@node01')), 1);
       let before = NO_ALERTS;
-      const alerts = all.flatMap((cluster) => {
-        const { state: told, alert } = nextAlert(before, cluster);
-        before = told;
+      const alerts = states.flatMap((cluster) => {
+        const { state: nextState, alert } = nextAlert(before, cluster);
+        before = nextState;
         return alert?.verdict ?? [];
       });
       return {
         alerts,
-        events: all.flatMap((one, at) => diffEvents(all[at - 1], one, 0)).map(({ to }) => to),
+        events: states.flatMap((one, index) => diffEvents(states[index - 1], one, 0)).map(({ to }) => to),
       };
     };
-    expect(told(10)).toEqual(told(5));
-    expect(told(10).alerts.at(-1)).toBe('ok');
+    expect(alertsAndEvents(10)).toEqual(alertsAndEvents(5));
+    expect(alertsAndEvents(10).alerts.at(-1)).toBe('ok');
   });
 });
 
 describe('a service that systemd starts again after each crash', () => {
-  test('is one cause, and works in between', () => {
+  test('stays one cause, although its instance is ok between the crashes', () => {
     const { kill, wait, state } = startIncident();
     const causes = new Set<string>();
     for (let crash = 1; crash <= 3; crash += 1) {
@@ -99,8 +112,8 @@ describe('a service that systemd starts again after each crash', () => {
         if (crash >= 2) causes.add(`${state().verdict} ${state().causes.map(({ id }) => id)}`);
       }
     }
-    expect([...causes]).toEqual([`degraded failed:${ID}`]);
-    expect(state().instances.get(ID)?.verdict).toBe('ok');
+    expect([...causes]).toEqual([`degraded failed:${INSTANCE}`]);
+    expect(state().instances.get(INSTANCE)?.verdict).toBe('ok');
     expect(state().headline.cause).toMatch(
       pattern`keeps crashing, ${KILLED}, 3 times in 1 min.*, last 2\d s ago`,
     );
@@ -108,7 +121,8 @@ describe('a service that systemd starts again after each crash', () => {
     expect(state().verdict).toBe('ok');
   });
 
-  const openedAfter = (quietMs: number, agoMs: readonly number[], last?: string): Cluster => {
+  /** The state that a new console finds `quietMs` after the last restart, with crashes in the journal at `agoMs`. */
+  const stateAfterCrashes = (quietMs: number, agoMs: readonly number[], lastLogLine?: string): Cluster => {
     const lines = agoMs.map(
       (ms): LogLine => ({
         unit: 'fiberlb.service',
@@ -118,7 +132,8 @@ describe('a service that systemd starts again after each crash', () => {
         text: "fiberlb.service: Failed with result 'oom-kill'.",
       }),
     );
-    if (last) lines.push({ unit: 'fiberlb.service', atMs: START, priority: 6, from: 'systemd', text: last });
+    if (lastLogLine)
+      lines.push({ unit: 'fiberlb.service', atMs: START, priority: 6, from: 'systemd', text: lastLogLine });
     const facts = { restarts: 3, activeExitMs: 9_000_000, activeEnterMs: 9_000_100 };
     const world = looked(
       round(worldOf(3, ['fiberlb'])),
@@ -129,17 +144,21 @@ describe('a service that systemd starts again after each crash', () => {
     return judged(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]));
   };
 
-  test('is none after a restart by hand, although systemd keeps its count', () => {
+  test('is healthy after a manual restart, although systemd keeps its restart count', () => {
     const crashes = [240_000, 120_000, 60_000];
-    expect(openedAfter(50_000, crashes, 'fiberlb.service: Scheduled restart job').verdict).toBe('degraded');
-    expect(openedAfter(50_000, crashes, 'Stopping fiberlb.service...').verdict).toBe('ok');
-    expect(openedAfter(5000, crashes, 'Stopping fiberlb.service...').verdict).toBe('ok');
+    expect(stateAfterCrashes(50_000, crashes, 'fiberlb.service: Scheduled restart job').verdict).toBe(
+      'degraded',
+    );
+    expect(stateAfterCrashes(50_000, crashes, 'Stopping fiberlb.service...').verdict).toBe('ok');
+    expect(stateAfterCrashes(5000, crashes, 'Stopping fiberlb.service...').verdict).toBe('ok');
   });
 
-  test('is known in a quiet gap, from the count of restarts and the journal', () => {
-    expect(openedAfter(50_000, []).headline.cause).toContain('keeps crashing, 3 times, last 50 s ago');
-    expect(openedAfter(200_000, [240_000, 120_000, 0]).headline.cause).toMatch(/memory.*3 times in 7 min/u);
-    expect(openedAfter(50_000, [20_000, 10_000, 0]).verdict).toBe('ok');
-    expect(openedAfter(50_000, [7_200_000, 3_600_000, 0]).verdict).toBe('ok');
+  test('is detected between two crashes, from the restart count and the journal', () => {
+    expect(stateAfterCrashes(50_000, []).headline.cause).toContain('keeps crashing, 3 times, last 50 s ago');
+    expect(stateAfterCrashes(200_000, [240_000, 120_000, 0]).headline.cause).toMatch(
+      /memory.*3 times in 7 min/u,
+    );
+    expect(stateAfterCrashes(50_000, [20_000, 10_000, 0]).verdict).toBe('ok');
+    expect(stateAfterCrashes(50_000, [7_200_000, 3_600_000, 0]).verdict).toBe('ok');
   });
 });

@@ -1,6 +1,7 @@
 /**
- * The verdicts while the network fails and while hosts boot. Each check runs at its own time, as in the poller, so that
- * every moment between two answers is judged.
+ * Tests the verdicts while the network fails and while hosts boot. Each check runs at its own time, as in the poller,
+ * so that every state between two responses is evaluated. A `World` holds a topology, the observations so far and the
+ * current time.
  */
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../../src/model/cluster.ts';
@@ -30,61 +31,62 @@ import {
   worldOf,
 } from '../../unit/diagnose/world.ts';
 
-type Answer = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+/** Gives the result of a check; undefined means that the check passes. */
+type Responder = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
 const INTERVAL_MS = 2000;
 const STEP_MS = 100;
 
 /** Runs each check at its own time within the interval. A timeout is known 1.5 s after its poll. */
-const play = (
+const pollFor = (
   start: World,
   forMs: number,
-  answer: Answer,
+  respond: Responder,
 ): {
   readonly world: World;
-  readonly reported: readonly string[];
+  readonly headlines: readonly string[];
   readonly states: readonly Cluster[];
 } => {
   let world = start;
   const from = start.nowMs;
   const due = new Map(start.targets.map(({ id }, index) => [id, from + ((index * 730) % INTERVAL_MS)]));
-  let coming: { readonly atMs: number; readonly target: CheckTarget; readonly result: ProbeResult }[] = [];
+  let pending: { readonly atMs: number; readonly target: CheckTarget; readonly result: ProbeResult }[] = [];
   const states: Cluster[] = [];
   for (let nowMs = from; nowMs <= from + forMs; nowMs += STEP_MS) {
     for (const target of world.targets) {
       if ((due.get(target.id) ?? 0) > nowMs) continue;
       due.set(target.id, nowMs + INTERVAL_MS);
-      const result = answer(target, nowMs) ?? pass(target, nowMs);
-      coming.push({ atMs: nowMs + result.phases.totalMs, target, result });
+      const result = respond(target, nowMs) ?? pass(target, nowMs);
+      pending.push({ atMs: nowMs + result.phases.totalMs, target, result });
     }
-    const here = coming.filter(({ atMs }) => atMs <= nowMs);
-    coming = coming.filter(({ atMs }) => atMs > nowMs);
+    const arrived = pending.filter(({ atMs }) => atMs <= nowMs);
+    pending = pending.filter(({ atMs }) => atMs > nowMs);
     world = seen(
       { ...world, nowMs },
-      here.map(({ target, result }) => ({ kind: 'probe', check: target.id, result }) as const),
+      arrived.map(({ target, result }) => ({ kind: 'probe', check: target.id, result }) as const),
     );
     const state = judged(world);
     world = { ...world, previous: state };
     states.push(state);
   }
-  const reported = states.map(({ headline }) => headline.sentence);
-  return { world, states, reported: reported.filter((one, index) => one !== reported[index - 1]) };
+  const sentences = states.map(({ headline }) => headline.sentence);
+  return { world, states, headlines: sentences.filter((one, index) => one !== sentences[index - 1]) };
 };
 
-const healthy = (nodes = 3): World => play(rounds(worldOf(nodes), 3), 4000, () => undefined).world;
-const unreachable: Answer = (_target, atMs) => fail(atMs, 'timeout');
-const darkOn =
-  (...nodes: readonly string[]): Answer =>
+const healthyCluster = (nodes = 3): World => pollFor(rounds(worldOf(nodes), 3), 4000, () => undefined).world;
+const unreachable: Responder = (_target, atMs) => fail(atMs, 'timeout');
+const timesOutOn =
+  (...nodes: readonly string[]): Responder =>
   (target, atMs) =>
     nodes.includes(target.node) ? unreachable(target, atMs) : undefined;
 
-const quorumsLost = (states: readonly Cluster[]): boolean =>
+const isAnyQuorumLost = (states: readonly Cluster[]): boolean =>
   states.some(({ services }) => [...services.values()].some(({ quorum }) => quorum?.status === 'lost'));
 
 describe('a network failure', () => {
-  test('marks no quorum as lost and no node as down until no node answers', () => {
-    const { reported, states } = play(healthy(), 12_000, unreachable);
-    expect(reported).toEqual([
+  test('of all nodes is reported as unreachable nodes, without a lost quorum on the way', () => {
+    const { headlines, states } = pollFor(healthyCluster(), 12_000, unreachable);
+    expect(headlines).toEqual([
       healthySentence(9, 3),
       expect.stringMatching(/^No answer from .*\. Trying again\.$/u),
       expect.stringMatching(/^No answer from .*\. Trying again\.$/u),
@@ -94,61 +96,63 @@ describe('a network failure', () => {
       0,
       states.findIndex(({ verdict }) => verdict === 'down'),
     );
-    expect(quorumsLost(before)).toBe(false);
+    expect(isAnyQuorumLost(before)).toBe(false);
   });
 
   test('marks no quorum as lost while the nodes return one after the other', () => {
-    const cut = play(healthy(), 12_000, unreachable).world;
-    const { reported, states } = play(cut, 6000, (target, atMs) =>
+    const disconnected = pollFor(healthyCluster(), 12_000, unreachable).world;
+    const { headlines, states } = pollFor(disconnected, 6000, (target, atMs) =>
       // The other nodes answer 2 s later.
-      target.node === 'node01' || atMs > cut.nowMs + 2000 ? undefined : unreachable(target, atMs),
+      target.node === 'node01' || atMs > disconnected.nowMs + 2000 ? undefined : unreachable(target, atMs),
     );
-    expect(reported.join('\n')).not.toContain('quorum');
-    expect(reported.at(-1)).toBe(healthySentence(9, 3));
-    expect(quorumsLost(states.slice(1, 15))).toBe(false);
+    expect(headlines.join('\n')).not.toContain('quorum');
+    expect(headlines.at(-1)).toBe(healthySentence(9, 3));
+    expect(isAnyQuorumLost(states.slice(1, 15))).toBe(false);
   });
 
   test('does not hide wrong answers and failed units when the node returns', () => {
-    const bad: Answer = ({ instance }, atMs) => {
+    const faultyResponses: Responder = ({ instance }, atMs) => {
       if (instance === 'iam@node02') return sick(atMs, { status: 'degraded' });
       return instance === 'plasmavmc@node02' ? fail(atMs, 'refused') : undefined;
     };
-    const before = rounds(rounds(worldOf(3), 3), 2, bad);
+    const before = rounds(rounds(worldOf(3), 3), 2, faultyResponses);
     const units = before.topology.services.map(({ name }) =>
       unit(name, name === 'plasmavmc' ? { active: 'failed', sub: 'failed', result: 'exit-code' } : {}),
     );
-    const cut = later(rounds(looked(before, 'node02', units), 2, darkOn('node02')), 2000);
-    const asked = cut.targets.filter(({ instance }) => /^(?:iam|novanet)@node02$/u.test(instance));
-    const back = seen(
-      cut,
-      asked.map((target) => ({
+    const disconnected = later(rounds(looked(before, 'node02', units), 2, timesOutOn('node02')), 2000);
+    const polledTargets = disconnected.targets.filter(({ instance }) =>
+      /^(?:iam|novanet)@node02$/u.test(instance),
+    );
+    const reconnected = seen(
+      disconnected,
+      polledTargets.map((target) => ({
         kind: 'probe',
         check: target.id,
-        result: bad(target, cut.nowMs) ?? pass(target, cut.nowMs),
+        result: faultyResponses(target, disconnected.nowMs) ?? pass(target, disconnected.nowMs),
       })),
     );
-    const { instances } = judged(back);
-    expect(instances.get('fiberlb@node02')?.reason).toEqual({ kind: 'asked-again' });
+    const { instances } = judged(reconnected);
+    expect(instances.get('fiberlb@node02')?.reason).toEqual({ kind: 'rechecking' });
     expect(instances.get('novanet@node02')?.verdict).toBe('ok');
     expect(instances.get('iam@node02')).toMatchObject({ verdict: 'degraded', reason: { code: '503' } });
     expect(instances.get('plasmavmc@node02')).toMatchObject({ verdict: 'down', reason: { kind: 'failed' } });
   });
 
   test('loses the quorum when it cuts off two of three nodes', () => {
-    const { reported } = play(healthy(), 12_000, darkOn('node02', 'node03'));
-    expect(reported.at(-1)).toContain(LOST_QUORUM);
+    const { headlines } = pollFor(healthyCluster(), 12_000, timesOutOn('node02', 'node03'));
+    expect(headlines.at(-1)).toContain(LOST_QUORUM);
   });
 
   test('is not suspected when a single service hangs', () => {
-    const { reported } = play(healthy(), 12_000, (target, atMs) =>
+    const { headlines } = pollFor(healthyCluster(), 12_000, (target, atMs) =>
       target.instance === 'iam@node02' ? unreachable(target, atMs) : undefined,
     );
-    expect(reported).toEqual([healthySentence(9, 3), downSentence('IAM', 'node02', 'timeout')]);
+    expect(headlines).toEqual([healthySentence(9, 3), downSentence('IAM', 'node02', 'timeout')]);
   });
 });
 
 const REFUSED = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
-const connections = (world: World, connection: SshState, nodes: readonly string[]): World =>
+const withSshState = (world: World, connection: SshState, nodes: readonly string[]): World =>
   seen(
     world,
     nodes.map((node) => ({ kind: 'connection', node, connection }) as const),
@@ -156,20 +160,24 @@ const connections = (world: World, connection: SshState, nodes: readonly string[
 
 describe('a host that boots', () => {
   const refuses =
-    (...nodes: readonly string[]): Answer =>
+    (...nodes: readonly string[]): Responder =>
     (target, atMs) =>
       nodes.includes(target.node) ? fail(atMs, 'refused') : undefined;
   /** The cluster after ssh to these nodes was lost; it is refused since then. */
-  const gone = (nodes: readonly string[], size = 3): World => {
-    const up = connections(healthy(size), { state: 'up', sinceMs: 0 }, ['node01', 'node02', 'node03']);
+  const withSshRefused = (nodes: readonly string[], size = 3): World => {
+    const up = withSshState(healthyCluster(size), { state: 'up', sinceMs: 0 }, [
+      'node01',
+      'node02',
+      'node03',
+    ]);
     const units = up.topology.services.map((service) => unit(service.unit, activeFor(900_000)));
-    const known = nodes.reduce((world, node) => looked(world, node, units), up);
-    return connections(known, { state: 'failed', sinceMs: known.nowMs, failure: REFUSED }, nodes);
+    const withUnits = nodes.reduce((world, node) => looked(world, node, units), up);
+    return withSshState(withUnits, { state: 'failed', sinceMs: withUnits.nowMs, failure: REFUSED }, nodes);
   };
 
-  test('is reported as booting, whatever its last snapshot said', () => {
-    const { reported, world } = play(gone(['node02']), 20_000, refuses('node02'));
-    expect(reported).toEqual([
+  test('is reported as booting, regardless of its last systemd snapshot', () => {
+    const { headlines, world } = pollFor(withSshRefused(['node02']), 20_000, refuses('node02'));
+    expect(headlines).toEqual([
       'The services answer, but ssh does not on node02.',
       'node02 may be booting: no data from systemd yet.',
     ]);
@@ -180,53 +188,55 @@ describe('a host that boots', () => {
     expect(judged(world).nodes.get('node02')).toMatchObject({ verdict: 'starting', power: 'booting' });
 
     // Once ssh is back, the first snapshot decides.
-    const back = connections(world, { state: 'up', sinceMs: world.nowMs }, ['node02']);
-    expect(judged(back).headline.sentence).toBe('node02 may be booting: no data from systemd yet.');
-    const starting = back.topology.services.map((service) =>
+    const reconnected = withSshState(world, { state: 'up', sinceMs: world.nowMs }, ['node02']);
+    expect(judged(reconnected).headline.sentence).toBe('node02 may be booting: no data from systemd yet.');
+    const starting = reconnected.topology.services.map((service) =>
       unit(service.unit, { active: 'inactive', sub: 'dead', job: 7 }),
     );
-    const known = judged(looked(back, 'node02', starting, 9000));
-    expect(known.headline.sentence).toContain('starting on node02');
+    const withUnits = judged(looked(reconnected, 'node02', starting, 9000));
+    expect(withUnits.headline.sentence).toContain('starting on node02');
   });
 
   test('is not reported as down when all hosts boot at once', () => {
     const all = ['node01', 'node02', 'node03'];
-    const { reported } = play(gone(all), 20_000, refuses(...all));
-    expect(reported).toEqual([
+    const { headlines } = pollFor(withSshRefused(all), 20_000, refuses(...all));
+    expect(headlines).toEqual([
       healthySentence(9, 3),
       expect.stringMatching(/^node0\d may be booting/u),
       'All 3 nodes may be booting: no data from systemd yet.',
     ]);
   });
 
-  test('takes the quorum away when two of three hosts boot', () => {
+  test('causes a lost quorum when a second of the three hosts boots as well', () => {
     const two = ['node02', 'node03'];
-    const { reported } = play(gone(two), 20_000, refuses(...two));
-    expect(reported.at(-1)).toContain(LOST_QUORUM);
+    const { headlines } = pollFor(withSshRefused(two), 20_000, refuses(...two));
+    expect(headlines.at(-1)).toContain(LOST_QUORUM);
   });
 
   deepTest('counts as down when it takes too long', () => {
-    const { reported } = play(gone(['node02']), 75_000, refuses('node02'));
-    expect(reported.at(-1)).toMatch(pattern`services are ${DOWN_ON} node02: refused\.$`);
+    const { headlines } = pollFor(withSshRefused(['node02']), 75_000, refuses('node02'));
+    expect(headlines.at(-1)).toMatch(pattern`services are ${DOWN_ON} node02: refused\.$`);
   });
 
-  test('is unreachable, not booting, once it no longer refuses connections', () => {
-    const off = gone(['node02']);
-    const { reported } = play(off, 15_000, (target, atMs) =>
-      target.node === 'node02' ? fail(atMs, atMs < off.nowMs + 5000 ? 'refused' : 'timeout') : undefined,
+  test('is unreachable, not booting, once its connections time out instead of being refused', () => {
+    const sshRefused = withSshRefused(['node02']);
+    const { headlines } = pollFor(sshRefused, 15_000, (target, atMs) =>
+      target.node === 'node02'
+        ? fail(atMs, atMs < sshRefused.nowMs + 5000 ? 'refused' : 'timeout')
+        : undefined,
     );
-    expect(reported.at(-1)).toMatch(pattern`^${unreachableNode('node02')}`);
+    expect(headlines.at(-1)).toMatch(pattern`^${unreachableNode('node02')}`);
   });
 
   test('is not booting while one of its services answers', () => {
-    const { reported } = play(gone(['node02']), 15_000, (target, atMs) =>
+    const { headlines } = pollFor(withSshRefused(['node02']), 15_000, (target, atMs) =>
       target.node === 'node02' && target.service !== 'novanet' ? fail(atMs, 'refused') : undefined,
     );
-    expect(reported.at(-1)).toMatch(pattern`services are ${DOWN_ON} node02: refused\.$`);
+    expect(headlines.at(-1)).toMatch(pattern`services are ${DOWN_ON} node02: refused\.$`);
   });
 
   test('is shutting down when systemd says so and none of its services answers', () => {
-    const world = connections(healthy(), { state: 'up', sinceMs: 0 }, ['node02']);
+    const world = withSshState(healthyCluster(), { state: 'up', sinceMs: 0 }, ['node02']);
     const units = world.topology.services.map((service) => unit(service.unit, { active: 'deactivating' }));
     const snapshot = { atMs: world.nowMs, monotonicMs: 1_000_000, systemState: 'stopping', units };
     const stopping = seen(world, [{ kind: 'units', node: 'node02', snapshot }]);

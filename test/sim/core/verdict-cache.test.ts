@@ -1,3 +1,7 @@
+/**
+ * Tests that the verdict cache, which reuses parts of the previous evaluation, never changes a result. A `World` holds
+ * a topology, the observations so far and the current time.
+ */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
@@ -21,19 +25,19 @@ import {
 } from '../../unit/diagnose/world.ts';
 
 /** A copy of the state, for which nothing is cached. */
-const forgotten = (state: Cluster): Cluster => ({ ...state });
+const withoutCache = (state: Cluster): Cluster => ({ ...state });
 
-type Tell = (batch: readonly Observation[], chance: () => number) => readonly Observation[];
+type BatchFilter = (batch: readonly Observation[], chance: () => number) => readonly Observation[];
 
 const nodeOf = (one: Observation): string =>
   one.kind === 'probe' ? one.check.slice(one.check.indexOf('@') + 1, one.check.indexOf('#')) : one.node;
 
-/** `chance` gives 0, 1, 2 or 3. */
-const TELLS: Readonly<Record<string, Tell>> = {
+/** Ways to select a random part of a batch of observations. `chance` returns 0, 1, 2 or 3. */
+const BATCH_FILTERS: Readonly<Record<string, BatchFilter>> = {
   'some of the facts': (batch, chance) => batch.filter(() => chance() < 2),
   'all facts about some of the nodes': (batch, chance) => {
-    const reported = new Set([...new Set(batch.map(nodeOf))].filter(() => chance() < 1));
-    return batch.filter((one) => reported.has(nodeOf(one)));
+    const selected = new Set([...new Set(batch.map(nodeOf))].filter(() => chance() < 1));
+    return batch.filter((one) => selected.has(nodeOf(one)));
   },
   'one kind of facts': (batch, chance) => {
     const kind = (['probe', 'units', 'connection', 'probe'] as const)[chance()];
@@ -42,60 +46,69 @@ const TELLS: Readonly<Record<string, Tell>> = {
   'very few facts': (batch, chance) => batch.filter(() => chance() + chance() + chance() < 1),
 };
 
-/** Judges each world with and without the cache of the previous one, and compares the results. */
-const compared = (world: World): { readonly step: (next: World) => Cluster; readonly now: () => World } => {
+/**
+ * `evaluateNext` evaluates a world with and without the cache, expects equal results, and makes it the current world.
+ */
+const cacheChecker = (
+  world: World,
+): { readonly evaluateNext: (next: World) => Cluster; readonly currentWorld: () => World } => {
   let current = world;
-  const step = (next: World): Cluster => {
+  const evaluateNext = (next: World): Cluster => {
     const state = judged(next);
-    expect(state).toEqual(judged({ ...next, previous: next.previous && forgotten(next.previous) }));
+    expect(state).toEqual(judged({ ...next, previous: next.previous && withoutCache(next.previous) }));
     current = { ...next, previous: state };
     return state;
   };
-  return { step, now: () => current };
+  return { evaluateNext, currentWorld: () => current };
 };
 
-test.each(Object.entries(TELLS))('a cached verdict equals a new one after %s', (_, tell) => {
-  let ok = 0;
-  fc.assert(
-    fc.property(
-      histories,
-      fc.array(fc.integer({ min: 0, max: 30_000 }), { minLength: 1, maxLength: 5 }),
-      fc.infiniteStream(fc.integer({ min: 0, max: 3 })),
-      ({ world, batches }, waits, chances) => {
-        const chance = () => chances.next().value ?? 0;
-        const { step, now } = compared(world);
-        for (const [round, batch] of batches.entries()) {
-          // Most batches are applied only in part, so that many cached verdicts stay valid.
-          const reported = round === 0 && chance() > 0 ? batch : tell(batch, chance);
-          ok += step(seen(later(now(), 2000), reported)).counts.ok;
-          step(now());
-        }
-        for (const wait of waits) step(later(now(), wait));
-        // The first batch once more, with its old times.
-        const [thought = []] = batches;
-        step(seen(now(), thought));
-      },
-    ),
-    { numRuns: cases(100, 8) },
-  );
-  expect(ok).toBeGreaterThan(enough(200));
-});
+test.each(Object.entries(BATCH_FILTERS))(
+  'cached and uncached verdicts are equal after an update of %s',
+  (_, filterBatch) => {
+    let okCount = 0;
+    fc.assert(
+      fc.property(
+        histories,
+        fc.array(fc.integer({ min: 0, max: 30_000 }), { minLength: 1, maxLength: 5 }),
+        fc.infiniteStream(fc.integer({ min: 0, max: 3 })),
+        ({ world, batches }, waits, chances) => {
+          const chance = () => chances.next().value ?? 0;
+          const { evaluateNext, currentWorld } = cacheChecker(world);
+          for (const [round, batch] of batches.entries()) {
+            // Most batches are applied only in part, so that many cached verdicts stay valid.
+            const selected = round === 0 && chance() > 0 ? batch : filterBatch(batch, chance);
+            okCount += evaluateNext(seen(later(currentWorld(), 2000), selected)).counts.ok;
+            evaluateNext(currentWorld());
+          }
+          for (const wait of waits) evaluateNext(later(currentWorld(), wait));
+          // The first batch once more, with its old times.
+          const [firstBatch = []] = batches;
+          evaluateNext(seen(currentWorld(), firstBatch));
+        },
+      ),
+      { numRuns: cases(100, 8) },
+    );
+    expect(okCount).toBeGreaterThan(enough(200));
+  },
+);
 
 const unreachable =
   (node: string): Answers =>
   (target, atMs) =>
     target.node === node ? fail(atMs, 'timeout') : undefined;
 
-test('a node that only its last snapshot shows as reachable becomes unreachable when that is outdated', () => {
+test('a node whose checks time out becomes unreachable once its last systemd snapshot is outdated', () => {
   const silent = rounds(worldOf(3), 3, unreachable('node02'));
-  const { step, now } = compared(looked(later(silent, 1000), 'node02', [unit('chainfire')]));
-  expect(step(now()).nodes.get('node02')?.reachable).toBe(true);
-  expect(step(later(now(), 1000)).nodes.get('node02')?.reachable).toBe(true);
-  expect(step(later(now(), 60_000)).nodes.get('node02')?.reachable).toBe(false);
+  const { evaluateNext, currentWorld } = cacheChecker(
+    looked(later(silent, 1000), 'node02', [unit('chainfire')]),
+  );
+  expect(evaluateNext(currentWorld()).nodes.get('node02')?.reachable).toBe(true);
+  expect(evaluateNext(later(currentWorld(), 1000)).nodes.get('node02')?.reachable).toBe(true);
+  expect(evaluateNext(later(currentWorld(), 60_000)).nodes.get('node02')?.reachable).toBe(false);
 });
 
 /** Polls only these instances, 100 ms later. */
-const only = (world: World, ids: readonly string[], answers: Answers = () => undefined): World => {
+const pollOnly = (world: World, ids: readonly string[], answers: Answers = () => undefined): World => {
   const next = later(world, 100);
   return seen(
     next,
@@ -108,25 +121,25 @@ const only = (world: World, ids: readonly string[], answers: Answers = () => und
 };
 
 test('a healthy instance mentions a dependency that is down only as long as it is down', () => {
-  const { step, now } = compared(rounds(worldOf(3), 2));
-  const child = () => now().previous?.instances.get('flaredb@node02');
-  const parent = ['chainfire@node02'];
-  step(now());
-  expect(reasonText(child()?.reason)).toBe('');
-  step(only(now(), parent, silentOn(...parent)));
-  step(only(now(), parent, silentOn(...parent)));
-  const defiant = child();
-  expect(reasonText(defiant?.reason)).toBe('ok, but chainfire is down');
-  step(now());
-  expect(child()).toBe(defiant);
-  step(only(now(), parent));
-  expect(reasonText(child()?.reason)).toBe('');
+  const { evaluateNext, currentWorld } = cacheChecker(rounds(worldOf(3), 2));
+  const dependant = () => currentWorld().previous?.instances.get('flaredb@node02');
+  const dependency = ['chainfire@node02'];
+  evaluateNext(currentWorld());
+  expect(reasonText(dependant()?.reason)).toBe('');
+  evaluateNext(pollOnly(currentWorld(), dependency, silentOn(...dependency)));
+  evaluateNext(pollOnly(currentWorld(), dependency, silentOn(...dependency)));
+  const okDespiteDependency = dependant();
+  expect(reasonText(okDespiteDependency?.reason)).toBe('ok, but chainfire is down');
+  evaluateNext(currentWorld());
+  expect(dependant()).toBe(okDespiteDependency);
+  evaluateNext(pollOnly(currentWorld(), dependency));
+  expect(reasonText(dependant()?.reason)).toBe('');
 });
 
 test('a failed instance keeps its cached verdict, except for the seconds until its next restart', () => {
   const down = rounds(worldOf(3), 3, silentOn('flaredb@node02', 'iam@node03'));
   const retried = { active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 3 } as const;
-  const trying = unit('flaredb', {
+  const restartingUnit = unit('flaredb', {
     ...retried,
     restarts: 4,
     inactiveEnterMs: 999_500,
@@ -134,53 +147,60 @@ test('a failed instance keeps its cached verdict, except for the seconds until i
     restartMs: 10_000,
   });
   const failed = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 });
-  const { step, now } = compared(looked(looked(down, 'node02', [trying]), 'node03', [failed]));
-  const at = (id: 'flaredb@node02' | 'iam@node03') => now().previous?.instances.get(id);
-  step(now());
-  const counted = at('flaredb@node02');
-  const still = at('iam@node03');
-  expect([counted?.verdict, still?.verdict]).toEqual(['down', 'down']);
-  expect(reasonText(counted?.reason)).toMatch(/next try in/u);
-  step(later(now(), 1000));
-  expect(reasonText(at('flaredb@node02')?.reason)).not.toBe(counted?.reason);
-  expect(at('iam@node03')).toBe(still);
+  const { evaluateNext, currentWorld } = cacheChecker(
+    looked(looked(down, 'node02', [restartingUnit]), 'node03', [failed]),
+  );
+  const instanceOf = (id: 'flaredb@node02' | 'iam@node03') => currentWorld().previous?.instances.get(id);
+  evaluateNext(currentWorld());
+  const restartingBefore = instanceOf('flaredb@node02');
+  const failedBefore = instanceOf('iam@node03');
+  expect([restartingBefore?.verdict, failedBefore?.verdict]).toEqual(['down', 'down']);
+  expect(reasonText(restartingBefore?.reason)).toMatch(/next try in/u);
+  evaluateNext(later(currentWorld(), 1000));
+  expect(reasonText(instanceOf('flaredb@node02')?.reason)).not.toBe(restartingBefore?.reason);
+  expect(instanceOf('iam@node03')).toBe(failedBefore);
 });
 
 test('a pushed unit state replaces the cached one', () => {
   const units = ['chainfire', 'flaredb', 'iam'].map((name) => unit(name));
-  const { step, now } = compared(looked(rounds(worldOf(3), 2), 'node02', units));
-  expect(step(now()).instances.get('iam@node02')?.unit?.active).toBe('active');
-  const { nowMs } = now();
-  const gone = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code' });
-  step(seen(now(), [{ kind: 'unit', node: 'node02', unit: gone, atMs: nowMs }]));
-  expect(now().previous?.instances.get('iam@node02')?.unit?.active).toBe('failed');
+  const { evaluateNext, currentWorld } = cacheChecker(looked(rounds(worldOf(3), 2), 'node02', units));
+  expect(evaluateNext(currentWorld()).instances.get('iam@node02')?.unit?.active).toBe('active');
+  const { nowMs } = currentWorld();
+  const failedUnit = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code' });
+  evaluateNext(seen(currentWorld(), [{ kind: 'unit', node: 'node02', unit: failedUnit, atMs: nowMs }]));
+  expect(currentWorld().previous?.instances.get('iam@node02')?.unit?.active).toBe('failed');
 });
 
 test('a new inventory, topology or set of options clears the cache', () => {
   const base = rounds(worldOf(3), 2, silentOn('chainfire@node02'));
-  const { step, now } = compared(base);
-  step(now());
+  const { evaluateNext, currentWorld } = cacheChecker(base);
+  evaluateNext(currentWorld());
   const [first, ...others] = base.inventory.nodes;
-  step({ ...now(), inventory: { ...base.inventory, nodes: others } });
-  expect(now().previous?.instances.has(`chainfire@${first?.name ?? ''}`)).toBe(false);
-  step({ ...now(), inventory: base.inventory });
-  const loose = base.topology.services.map((service) => ({ ...service, requires: [] }));
-  const state = step({ ...now(), topology: { ...base.topology, services: loose } });
+  evaluateNext({ ...currentWorld(), inventory: { ...base.inventory, nodes: others } });
+  expect(currentWorld().previous?.instances.has(`chainfire@${first?.name ?? ''}`)).toBe(false);
+  evaluateNext({ ...currentWorld(), inventory: base.inventory });
+  const withoutDependencies = base.topology.services.map((service) => ({ ...service, requires: [] }));
+  const state = evaluateNext({
+    ...currentWorld(),
+    topology: { ...base.topology, services: withoutDependencies },
+  });
   expect(reasonText(state.instances.get('flaredb@node02')?.reason)).toBe('');
-  expect(step({ ...later(base, 5000), options: { ...base.options, intervalMs: 500 } }).counts.ok).toBe(0);
+  expect(
+    evaluateNext({ ...later(base, 5000), options: { ...base.options, intervalMs: 500 } }).counts.ok,
+  ).toBe(0);
 });
 
 test('the cache does not hide a certificate that is about to expire or data that becomes stale', () => {
   const certificate = { subject: 'CN=x', issuer: 'CN=y', names: [], notBeforeMs: 0 };
   const base = worldOf(1);
   const endMs = base.nowMs + base.options.certificateWarnMs + 5000;
-  const well = rounds(base, 2, (target, atMs) => ({
+  const healthyWorld = rounds(base, 2, (target, atMs) => ({
     ...pass(target, atMs),
     certificate: { ...certificate, notAfterMs: endMs },
   }));
-  const first = judged(well);
+  const first = judged(healthyWorld);
   expect(first.headline.cause).toBeUndefined();
-  const soon = later({ ...well, previous: first }, 1500);
+  const soon = later({ ...healthyWorld, previous: first }, 1500);
   expect(judged(soon).headline.cause).toMatch(/certificate expires in/u);
-  expect(judged(later({ ...well, previous: first }, 6500)).counts.unknown).toBe(9);
+  expect(judged(later({ ...healthyWorld, previous: first }, 6500)).counts.unknown).toBe(9);
 });

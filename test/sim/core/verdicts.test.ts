@@ -1,3 +1,8 @@
+/**
+ * Property tests of the cluster evaluation, on random histories of observations. A `World` holds a topology, the
+ * observations so far and the current time. The counters ensure that enough generated cases have reached each
+ * assertion.
+ */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { isRefusing } from '../../../src/diagnose/health/check-verdict.ts';
@@ -8,7 +13,7 @@ import { causeText } from '../../../src/diagnose/reasons/cause-text.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { diffEvents } from '../../../src/history/events.ts';
 import { targetName } from '../../../src/model/actions/action-name.ts';
-import type { Blocker, Cluster, Verdict } from '../../../src/model/cluster.ts';
+import type { Blocker, Cluster, InstanceState, Verdict } from '../../../src/model/cluster.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import { instanceId } from '../../../src/model/inventory.ts';
 import { assessmentOf, causeOf } from '../../../src/model/lookup.ts';
@@ -36,13 +41,13 @@ const statesOf = (history: History) =>
 
 let sample: readonly ReturnType<typeof statesOf>[] | undefined;
 
-/** Runs `check` on every judged state of every generated history. The histories are judged once, for all properties. */
-const always = (check: (state: Cluster, world: World) => void): void => {
+/** Runs `check` on every evaluated state of every generated history. The histories are evaluated once, for all properties. */
+const forEveryState = (check: (state: Cluster, world: World) => void): void => {
   sample ??= fc.sample(histories, cases(150)).map(statesOf);
   for (const { state, world } of sample.flat()) check(state, world);
 };
 
-const last = (history: History): World => {
+const finalWorld = (history: History): World => {
   const world = reported(history, judged).at(-1);
   if (world === undefined) throw new Error('empty history');
   return world;
@@ -50,7 +55,7 @@ const last = (history: History): World => {
 
 describe('verdicts', () => {
   test('exist for every instance in the inventory, and their counts add up', () => {
-    always((state, world) => {
+    forEveryState((state, world) => {
       const expected = world.inventory.nodes.flatMap((node) =>
         node.services.map((name) => instanceId(name, node.name)),
       );
@@ -64,8 +69,8 @@ describe('verdicts', () => {
     });
   });
 
-  test('match the headline, whose texts are whole, and one line each', () => {
-    always((state) => {
+  test('match the headline, whose texts are complete single lines', () => {
+    forEveryState((state) => {
       const { sentence, users = '', cause = '' } = state.headline;
       expect(sentence).toMatch(/[.…]$/u);
       for (const line of [sentence, users, cause])
@@ -78,71 +83,82 @@ describe('verdicts', () => {
   });
 
   test('stay ok while all checks pass, unless the unit is being stopped, keeps crashing or runs twice', () => {
-    always((state) => {
+    forEveryState((state) => {
       for (const instance of assessmentOf(state).instances.values()) {
-        const isGreen = instance.checks.every((check) => check.verdict === 'ok');
+        const allChecksPass = instance.checks.every((check) => check.verdict === 'ok');
         const { unit, reason } = instance;
         const isSoonDown = reason?.kind === 'stopping' || (unit !== undefined && isCrashing(unit));
         if (reason?.kind === 'duplicate') continue;
-        if (instance.checks.length > 0 && isGreen && !isSoonDown) expect(instance.verdict).toBe('ok');
+        if (instance.checks.length > 0 && allChecksPass && !isSoonDown) expect(instance.verdict).toBe('ok');
       }
     });
   });
 });
 
+/** The time of the oldest generated snapshot, on every node's monotonic clock. */
+const FIRST_SNAPSHOT_MS = 1_002_000;
+
+/** Whether the instance has yet to start, or to join its cluster. */
+const isStartPending = ({ reason, unit, node, service }: InstanceState, world: World): boolean => {
+  if (joiningServices(world.topology, world.facts.units.get(node), world.nowMs).includes(service))
+    return true;
+  if (unit?.active === 'activating' || unit?.active === 'inactive') return true;
+  // A step of the first boot may stop a unit until it is done.
+  return unit?.active === 'deactivating' && reason?.kind === 'awaits-boot';
+};
+
+/** Expects the unit to be up, not in a crash loop, and still within its allowed start time. */
+const expectRecentStart = ({ reason, unit, node, service }: InstanceState, world: World): void => {
+  if (unit === undefined || !isUp(unit)) throw new Error(`starting, but ${unit?.active}`);
+  expect(unit.restarts ?? 0).toBeLessThan(2);
+  const beganMs = unit.inactiveExitMs ?? unit.activeEnterMs ?? 0;
+  const startMs = world.topology.services.find(({ name }) => name === service)?.startMs ?? 0;
+  const limitMs = reason?.kind === 'awaits-boot' ? BOOT_MAX_MS : 2 * startMs;
+  const isJustUp = (unit.activeEnterMs ?? 0) > FIRST_SNAPSHOT_MS;
+  if (!isJustUp) expect(FIRST_SNAPSHOT_MS - beganMs, node).toBeLessThanOrEqual(limitMs);
+};
+
 describe('an instance at start-up', () => {
   test('awaits the first systemd snapshot only if it would otherwise not be ok', () => {
-    let patient = 0;
-    always((state, world) => {
-      const hasty = judged({ ...world, options: { ...world.options, firstPollMs: 0 } });
+    let awaitingCount = 0;
+    forEveryState((state, world) => {
+      const withoutGracePeriod = judged({ ...world, options: { ...world.options, firstPollMs: 0 } });
       for (const [id, instance] of state.instances) {
         if (instance.reason?.kind !== 'systemd-not-asked') continue;
-        patient += 1;
+        awaitingCount += 1;
         expect(instance.verdict).toBe('unknown');
-        expect(['ok', 'starting', 'late']).not.toContain(hasty.instances.get(id)?.verdict);
+        expect(['ok', 'starting', 'late']).not.toContain(withoutGracePeriod.instances.get(id)?.verdict);
         expect(world.facts.units.has(instance.node)).toBe(false);
         expect(world.facts.connections.get(instance.node)?.state).not.toBe('none');
       }
     });
-    expect(patient).toBeGreaterThan(enough(3));
+    expect(awaitingCount).toBeGreaterThan(enough(3));
   });
 
   test('is starting only while its unit starts or has just started, within the time limit', () => {
-    let young = 0;
-    always((state, world) => {
-      for (const { verdict, reason, unit, node, service } of state.instances.values()) {
-        if (verdict !== 'starting') continue;
-        if (joiningServices(world.topology, world.facts.units.get(node), world.nowMs).includes(service))
-          continue;
-        if (unit?.active === 'activating' || unit?.active === 'inactive') continue;
-        // A step of the first boot may stop a unit until it is done.
-        if (unit?.active === 'deactivating' && reason?.kind === 'awaits-boot') continue;
-        if (unit === undefined || !isUp(unit)) throw new Error(`starting, but ${unit?.active}`);
-        expect(unit.restarts ?? 0).toBeLessThan(2);
-        // No snapshot is older than the first round, which was at 1,002,000 ms on every node's clock.
-        const beganMs = unit.inactiveExitMs ?? unit.activeEnterMs ?? 0;
-        const startMs = world.topology.services.find(({ name }) => name === service)?.startMs ?? 0;
-        const limitMs = reason?.kind === 'awaits-boot' ? BOOT_MAX_MS : 2 * startMs;
-        const isJustUp = (unit.activeEnterMs ?? 0) > 1_002_000;
-        if (!isJustUp) expect(1_002_000 - beganMs, node).toBeLessThanOrEqual(limitMs);
-        young += 1;
+    let recentStartCount = 0;
+    forEveryState((state, world) => {
+      for (const instance of state.instances.values()) {
+        if (instance.verdict !== 'starting' || isStartPending(instance, world)) continue;
+        expectRecentStart(instance, world);
+        recentStartCount += 1;
       }
     });
-    expect(young).toBeGreaterThan(enough(10));
+    expect(recentStartCount).toBeGreaterThan(enough(10));
   });
 });
 
 describe('blockers', () => {
-  const verdictOf = (state: Cluster, at: Blocker): [Verdict | undefined, Blocker | undefined] => {
+  const verdictOf = (state: Cluster, current: Blocker): [Verdict | undefined, Blocker | undefined] => {
     const found =
-      at.node === undefined
-        ? state.services.get(at.service)
-        : state.instances.get(instanceId(at.service, at.node));
+      current.node === undefined
+        ? state.services.get(current.service)
+        : state.instances.get(instanceId(current.service, current.node));
     return [found?.verdict, found?.blockedBy];
   };
 
-  test('are named for exactly the blocked instances and services', () => {
-    always((state) => {
+  test('are set on all blocked instances and services, and on no others', () => {
+    forEveryState((state) => {
       for (const one of [...state.instances.values(), ...state.services.values()]) {
         expect(one.blockedBy !== undefined).toBe(one.verdict === 'blocked');
       }
@@ -152,18 +168,18 @@ describe('blockers', () => {
     });
   });
 
-  test('form chains that end in something that fails by itself', () => {
+  test('form chains that end at an unhealthy instance or service that is not itself blocked', () => {
     let chains = 0;
-    always((state) => {
+    forEveryState((state) => {
       for (const one of [...state.instances.values(), ...state.services.values()]) {
-        let at = one.blockedBy;
-        if (at !== undefined) chains += 1;
-        for (let steps = 0; at !== undefined; steps += 1) {
+        let current = one.blockedBy;
+        if (current !== undefined) chains += 1;
+        for (let steps = 0; current !== undefined; steps += 1) {
           expect(steps).toBeLessThan(20);
-          const [verdict, next] = verdictOf(state, at);
+          const [verdict, next] = verdictOf(state, current);
           expect(['down', 'late', 'starting', 'degraded', 'blocked']).toContain(verdict);
           expect(next === undefined).toBe(verdict !== 'blocked');
-          at = next;
+          current = next;
         }
       }
     });
@@ -171,8 +187,8 @@ describe('blockers', () => {
     expect(chains).toBeGreaterThan(enough(50));
   });
 
-  test('leave the cluster neither ok nor unknown', () => {
-    always((state) => {
+  test('prevent the cluster verdicts ok and unknown', () => {
+    forEveryState((state) => {
       if (state.counts.blocked > 0) expect(['ok', 'unknown']).not.toContain(state.verdict);
     });
   });
@@ -182,34 +198,35 @@ describe('root causes', () => {
   const FAILING: readonly Verdict[] = ['down', 'degraded', 'late', 'blocked'];
 
   /** At the start, a member that answers badly may only lack the others, which have not been polled yet. */
-  const isOpen = (service: string, state: Cluster, { facts, nowMs, options }: World): boolean =>
+  const isQuorumUndecided = (service: string, state: Cluster, { facts, nowMs, options }: World): boolean =>
     nowMs - facts.startedAtMs < options.firstPollMs &&
     state.services.get(service)?.quorum?.status === 'unknown';
 
   test('cover each failing instance once, as a subject or as a symptom', () => {
-    let explained = 0;
-    always((state, world) => {
+    let symptomCount = 0;
+    forEveryState((state, world) => {
       const subjects = state.causes.flatMap((cause) => cause.subjects.map(subjectName));
-      const echoes = state.causes.flatMap((cause) => cause.explains);
+      const symptoms = state.causes.flatMap((cause) => cause.explains);
       expect(new Set(subjects).size, 'a subject twice').toBe(subjects.length);
-      expect(new Set(echoes).size, 'an echo twice').toBe(echoes.length);
+      expect(new Set(symptoms).size, 'a symptom twice').toBe(symptoms.length);
       expect(new Set(state.causes.map(({ id }) => id)).size).toBe(state.causes.length);
-      for (const id of echoes) expect(subjects).not.toContain(id);
+      for (const id of symptoms) expect(subjects).not.toContain(id);
       for (const instance of assessmentOf(state).instances.values()) {
         const { id, service, verdict } = instance;
         const cause = causeOf(state, instance);
         if (!FAILING.includes(verdict)) continue;
-        if (verdict === 'degraded' && cause === undefined && isOpen(service, state, world)) continue;
+        if (verdict === 'degraded' && cause === undefined && isQuorumUndecided(service, state, world))
+          continue;
         expect([...(cause?.subjects.map(subjectName) ?? []), ...(cause?.explains ?? [])], id).toContain(id);
-        expect(subjects.includes(id) || echoes.includes(id), id).toBe(true);
+        expect(subjects.includes(id) || symptoms.includes(id), id).toBe(true);
       }
-      explained += echoes.length;
+      symptomCount += symptoms.length;
     });
-    expect(explained).toBeGreaterThan(enough(200));
+    expect(symptomCount).toBeGreaterThan(enough(200));
   });
 
-  test('have a place, a text and a time range for the change', () => {
-    always((state, world) => {
+  test('have a location, a description and a valid onset interval', () => {
+    forEveryState((state, world) => {
       for (const cause of state.causes) {
         const { where, changeInterval, sinceMs, subjects, nodes, verdict, kind } = cause;
         expect(where).not.toBe('');
@@ -226,12 +243,12 @@ describe('root causes', () => {
   });
 
   test('exist whenever the cluster is down or degraded', () => {
-    always((state, world) => {
-      if ([...state.services.keys()].some((service) => isOpen(service, state, world))) return;
+    forEveryState((state, world) => {
+      if ([...state.services.keys()].some((service) => isQuorumUndecided(service, state, world))) return;
       const isBad = state.verdict === 'down' || state.verdict === 'degraded';
-      const reported = state.causes.filter(({ verdict }) => verdict === 'down' || verdict === 'degraded');
-      if (isBad) expect(reported.length).toBeGreaterThan(0);
-      if (reported.length > 0) expect(state.verdict).not.toBe('ok');
+      const faults = state.causes.filter(({ verdict }) => verdict === 'down' || verdict === 'degraded');
+      if (isBad) expect(faults.length).toBeGreaterThan(0);
+      if (faults.length > 0) expect(state.verdict).not.toBe('ok');
     });
   });
 
@@ -250,7 +267,7 @@ describe('root causes', () => {
   });
 
   test('are the same objects if the facts are the same', () => {
-    always((_state, world) => {
+    forEveryState((_state, world) => {
       const once = judged(world);
       const again = judged({ ...world, previous: once });
       expect(again.causes).toBe(once.causes);
@@ -278,16 +295,16 @@ describe('systemd data', () => {
     const [, node] = base.inventory.nodes;
     if (node === undefined) throw new Error('no node');
     const names = watchedUnits(base.topology, node);
-    let left = 0;
+    let leftStoppedCount = 0;
     fc.assert(
-      fc.property(fc.array(facts, { minLength: names.length, maxLength: names.length }), (said) => {
-        const units = names.map((name, index) => unit(name, said[index]));
+      fc.property(fc.array(facts, { minLength: names.length, maxLength: names.length }), (unitStates) => {
+        const units = names.map((name, index) => unit(name, unitStates[index]));
         const atMs = silent.nowMs;
         const snapshot = { atMs, monotonicMs: 1_000_000, systemState: 'running', units };
         const state = judged(seen(silent, [{ kind: 'units', node: 'node02', snapshot }]));
         for (const instance of state.instances.values()) {
           if (instance.left === undefined) continue;
-          left += 1;
+          leftStoppedCount += 1;
           expect(instance).toMatchObject({ verdict: 'down', unit: { active: 'inactive', job: 0 } });
           const service = base.topology.services.find(({ name }) => name === instance.service);
           const required = units.filter((other) => service?.requires.includes(other.unit));
@@ -297,15 +314,15 @@ describe('systemd data', () => {
       }),
       { numRuns: cases(150) },
     );
-    expect(left).toBeGreaterThan(enough(5));
+    expect(leftStoppedCount).toBeGreaterThan(enough(5));
   });
 
   test('degrades the node and the cluster if a first-boot step has failed or was left behind', () => {
-    let wrong = 0;
-    always((state) => {
+    let failedStepCount = 0;
+    forEveryState((state) => {
       for (const node of state.nodes.values()) {
         if (!node.steps.some((step) => step.state !== 'held')) continue;
-        wrong += 1;
+        failedStepCount += 1;
         expect(node.reachable).toBe(true);
         expect(isWorse('degraded', node.verdict)).toBe(false);
         expect(isWorse('degraded', state.verdict)).toBe(false);
@@ -317,13 +334,13 @@ describe('systemd data', () => {
         expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.unmet);
       }
     });
-    expect(wrong).toBeGreaterThan(enough(50));
+    expect(failedStepCount).toBeGreaterThan(enough(50));
   });
 });
 
-describe('the roll-up', () => {
-  test('is ok only if everything below is ok', () => {
-    always((state) => {
+describe('the aggregation of verdicts', () => {
+  test('gives ok to the cluster or a service only if all its instances are ok', () => {
+    forEveryState((state) => {
       const services = [...state.services.values()].filter((service) => service.instances.length > 0);
       if (state.headline.verdict === 'ok') {
         expect(services.every((service) => service.verdict === 'ok')).toBe(true);
@@ -345,7 +362,7 @@ describe('the roll-up', () => {
   });
 
   test('gives no service a better verdict than its quorum', () => {
-    always((state) => {
+    forEveryState((state) => {
       for (const { quorum, verdict } of state.services.values()) {
         if (quorum === undefined) continue;
         const split = quorum.faults.some((fault) => fault.kind === 'two-leaders');
@@ -357,18 +374,17 @@ describe('the roll-up', () => {
   });
 
   test('counts the votes of each quorum consistently', () => {
-    let held = 0;
-    always((state) => {
-      for (const { quorum } of state.services.values()) {
-        if (quorum === undefined) continue;
+    let heldCount = 0;
+    forEveryState((state) => {
+      for (const quorum of [...state.services.values()].flatMap((service) => service.quorum ?? [])) {
         expect(quorum.needed).toBe(Math.floor(quorum.expected / 2) + 1);
-        const outside = quorum.expected - quorum.members.length;
-        expect(outside).toBeGreaterThanOrEqual(0);
-        expect(quorum.faults.some((fault) => fault.kind === 'beyond-inventory')).toBe(outside > 0);
+        const unlistedMembers = quorum.expected - quorum.members.length;
+        expect(unlistedMembers).toBeGreaterThanOrEqual(0);
+        expect(quorum.faults.some((fault) => fault.kind === 'beyond-inventory')).toBe(unlistedMembers > 0);
         expect(quorum.votes).toBeLessThanOrEqual(quorum.expected);
         if (quorum.status === 'held') {
-          held += 1;
-          expect(quorum.votes + outside).toBeGreaterThanOrEqual(quorum.needed);
+          heldCount += 1;
+          expect(quorum.votes + unlistedMembers).toBeGreaterThanOrEqual(quorum.needed);
         }
         if (quorum.leader !== undefined) expect(quorum.members).toContain(quorum.leader);
         for (const fault of quorum.faults) {
@@ -376,22 +392,22 @@ describe('the roll-up', () => {
         }
       }
     });
-    expect(held).toBeGreaterThan(enough(20));
+    expect(heldCount).toBeGreaterThan(enough(20));
   });
 
   test('loses a capability only if a service fails everywhere or has lost its quorum', () => {
-    const standings = new Set<string>();
-    always((state, world) => {
+    const observedStates = new Set<string>();
+    forEveryState((state, world) => {
       const hasNoData = [...state.nodes.values()].every((node) => !node.reachable);
       for (const capability of state.capabilities) {
-        standings.add(capability.state);
+        observedStates.add(capability.state);
         expect(capability.because.length > 0).toBe(capability.state !== 'works');
         expect(capability.causes.map((cause) => cause.service)).toEqual(capability.because);
         if (hasNoData) expect(capability.state).toBe('unknown');
         if (capability.state !== 'lost') continue;
         const culprits = capability.because.filter((name) => {
           const service = state.services.get(name);
-          const none = service?.instances.every((id) => {
+          const isDownEverywhere = service?.instances.every((id) => {
             const instance = state.instances.get(id);
             return (
               instance?.verdict === 'down' ||
@@ -402,20 +418,27 @@ describe('the roll-up', () => {
             );
           });
           const rows = world.topology.services.find((one) => one.name === name)?.impact ?? [];
-          const isRow = rows.some(
+          const hasLossRule = rows.some(
             (row) => row.severity === 'lost' && row.capabilities.includes(capability.id),
           );
-          return isRow && (service?.quorum?.status === 'lost' || none);
+          return hasLossRule && (service?.quorum?.status === 'lost' || isDownEverywhere);
         });
         expect(culprits).not.toEqual([]);
       }
     });
-    expect([...standings].sort()).toEqual(['at-risk', 'degraded', 'lost', 'starting', 'unknown', 'works']);
+    expect([...observedStates].sort()).toEqual([
+      'at-risk',
+      'degraded',
+      'lost',
+      'starting',
+      'unknown',
+      'works',
+    ]);
   });
 
   test('makes the instances on an unreachable node unknown', () => {
     let unreachable = 0;
-    always((state) => {
+    forEveryState((state) => {
       for (const instance of state.instances.values()) {
         if (state.nodes.get(instance.node)?.reachable !== false) continue;
         unreachable += 1;
@@ -431,12 +454,12 @@ test('the cluster is ok, and its headline says so, when all checks pass', () => 
   fc.assert(
     fc.property(histories, fc.integer({ min: 1, max: 3 }), ({ world }, count) => {
       // The leader must be one of the nodes that run the service.
-      const isLed = (node: string, service: string): boolean =>
+      const isLeader = (node: string, service: string): boolean =>
         world.inventory.nodes.find((other) => other.services.includes(service))?.name === node;
-      const well = rounds(world, count, (target, atMs) =>
-        pass(target, atMs, { raft: isLed(target.node, target.service) ? 'leader' : 'follower' }),
+      const healthyWorld = rounds(world, count, (target, atMs) =>
+        pass(target, atMs, { raft: isLeader(target.node, target.service) ? 'leader' : 'follower' }),
       );
-      const state = judged(well);
+      const state = judged(healthyWorld);
       if (state.instances.size === 0) return;
       expect(state.verdict).toBe('ok');
       expect(state.headline.sentence).toMatch(/(?:are|is) healthy\.$/u);
@@ -456,7 +479,7 @@ test('verdicts never improve without new data, and all become unknown in the end
       histories,
       fc.array(fc.integer({ min: 1, max: 9000 }), { maxLength: 8 }),
       (history, waits) => {
-        let world = last(history);
+        let world = finalWorld(history);
         let state = judged(world);
         for (const wait of waits) {
           world = { ...later(world, wait), previous: state };
@@ -466,8 +489,12 @@ test('verdicts never improve without new data, and all become unknown in the end
             const before = earlier.get(id)?.verdict;
             if (before === 'ok') expect(['ok', 'unknown']).toContain(instance.verdict);
             if (before !== 'ok') expect(instance.verdict).not.toBe('ok');
-            const isPatient = state.instances.get(id)?.reason?.kind === 'systemd-not-asked';
-            if (before === 'unknown' && !isPatient && state.nodes.get(instance.node)?.reachable === true) {
+            const awaitsSnapshot = state.instances.get(id)?.reason?.kind === 'systemd-not-asked';
+            if (
+              before === 'unknown' &&
+              !awaitsSnapshot &&
+              state.nodes.get(instance.node)?.reachable === true
+            ) {
               expect(instance.verdict).toBe('unknown');
             }
           }
@@ -481,9 +508,9 @@ test('verdicts never improve without new data, and all become unknown in the end
   );
 });
 
-describe('a new judgement', () => {
+describe('a repeated evaluation', () => {
   test('returns the same objects for the same input', () => {
-    always((state, world) => {
+    forEveryState((state, world) => {
       const again = judged({ ...world, previous: state });
       expect(again).toEqual(state);
       expect(again.instances).toBe(state.instances);
@@ -536,7 +563,7 @@ describe('events', () => {
           const state = judged(world);
           const events = diffEvents(world.previous, state, 100);
           expect(events.map((event) => event.seq)).toEqual(events.map((_, index) => 100 + index));
-          const told_ = new Map(
+          const eventsByInstance = new Map(
             events.flatMap((event) =>
               event.subject.kind === 'instance' ? [[targetName(event.subject), event] as const] : [],
             ),
@@ -544,14 +571,14 @@ describe('events', () => {
           const earlier = world.previous && observedInstances(world.previous);
           for (const [id, instance] of observedInstances(state)) {
             const before = earlier?.get(id);
-            const event = told_.get(id);
+            const event = eventsByInstance.get(id);
             if (event !== undefined) {
               expect(event.from).not.toBe(event.to);
               expect(state.nodes.get(instance.node)?.reachable).toBe(true);
             }
             const gotBad = instance.verdict !== 'ok' && instance.verdict !== 'unknown';
-            const isAgain = causeOf(state, instance)?.recurrence !== undefined;
-            if (gotBad && !isAgain && before?.verdict !== instance.verdict)
+            const isRecurring = causeOf(state, instance)?.recurrence !== undefined;
+            if (gotBad && !isRecurring && before?.verdict !== instance.verdict)
               expect(event?.to).toBe(instance.verdict);
           }
         }
@@ -561,24 +588,32 @@ describe('events', () => {
   });
 });
 
+/** The verdict that decides whether the jump to the next problem visits a row. */
+const rowVerdict = (row: ReturnType<typeof treeRows>[number]): Verdict => {
+  const subject = row.kind === 'instance' ? row.instance : row.kind === 'service' && row.state;
+  if (subject) return subject.reason?.kind === 'lost-with' ? 'blocked' : subject.verdict;
+  if (row.kind === 'node') return row.node.verdict;
+  return row.kind === 'step' ? 'blocked' : 'ok';
+};
+
 describe('tree rows', () => {
-  const asked = fc.record({
+  const treeOptions = fc.record({
     mode: fc.constantFrom('levels' as const, 'dependencies' as const),
     open: fc.boolean(),
     filter: fc.constantFrom('', 'node01', 'down', 'chain', 'blocked by'),
   });
   const rowsOf = (
     world: World,
-    ask: Omit<Parameters<typeof treeRows>[0], 'topology' | 'inventory' | 'cluster'>,
-  ) => treeRows({ cluster: judged(world), ...ask });
-  const opened = (world: World, open: boolean): ReadonlySet<string> =>
+    options: Omit<Parameters<typeof treeRows>[0], 'topology' | 'inventory' | 'cluster'>,
+  ) => treeRows({ cluster: judged(world), ...options });
+  const unfoldedRows = (world: World, open: boolean): ReadonlySet<string> =>
     new Set(open ? world.topology.services.map((service) => `service:${service.name}`) : []);
 
-  test('have unique ids, and guides that match their depth', () => {
+  test('have unique IDs, and indentation guides that match their depth', () => {
     fc.assert(
-      fc.property(histories, asked, (history, { open, ...ask }) => {
-        const world = last(history);
-        const rows = rowsOf(world, { ...ask, unfolded: opened(world, open) });
+      fc.property(histories, treeOptions, (history, { open, ...options }) => {
+        const world = finalWorld(history);
+        const rows = rowsOf(world, { ...options, unfolded: unfoldedRows(world, open) });
         expect(new Set(rows.map((row) => row.id)).size).toBe(rows.length);
         for (const row of rows) expect(row.prefix.length).toBe(row.depth);
       }),
@@ -588,10 +623,10 @@ describe('tree rows', () => {
 
   test('have an order that does not depend on verdicts', () => {
     fc.assert(
-      fc.property(histories, asked, (history, { open, mode }) => {
+      fc.property(histories, treeOptions, (history, { open, mode }) => {
         const worlds = reported(history, judged);
         const orders = worlds.map((world) =>
-          rowsOf(world, { mode, filter: '', unfolded: opened(world, open) })
+          rowsOf(world, { mode, filter: '', unfolded: unfoldedRows(world, open) })
             .filter((row) => row.kind !== 'node' && row.kind !== 'step')
             .filter((row) => !(row.kind === 'instance' && row.isAutomatic))
             .map((row) => row.id),
@@ -604,53 +639,47 @@ describe('tree rows', () => {
 
   test('keep their order when they are filtered', () => {
     fc.assert(
-      fc.property(histories, asked, (history, { open: _, ...ask }) => {
-        const world = last(history);
-        const none = new Set<string>();
+      fc.property(histories, treeOptions, (history, { open: _, ...options }) => {
+        const world = finalWorld(history);
+        const isDownEverywhere = new Set<string>();
         const services = (rows: ReturnType<typeof rowsOf>): string[] =>
           rows.filter((row) => row.kind === 'service').map((row) => row.id);
-        const all = services(rowsOf(world, { mode: ask.mode, filter: '', unfolded: none }));
-        const some = services(rowsOf(world, { ...ask, unfolded: none }));
+        const all = services(rowsOf(world, { mode: options.mode, filter: '', unfolded: isDownEverywhere }));
+        const some = services(rowsOf(world, { ...options, unfolded: isDownEverywhere }));
         expect(some).toEqual(all.filter((id) => some.includes(id)));
       }),
       { numRuns: cases(60) },
     );
   });
 
-  test('have one for each cause, which a jump from problem to problem reaches', () => {
+  test('include a row for each cause, which the next-problem key reaches', () => {
     fc.assert(
-      fc.property(histories, (history) => expectReachable(judged(last(history)))),
+      fc.property(histories, (history) => expectReachable(judged(finalWorld(history)))),
       { numRuns: cases(200) },
     );
   });
 
-  test('let a jump from problem to problem visit each one once, then start again', () => {
+  test('with a problem are each visited once, in order, by the next-problem key', () => {
     fc.assert(
       fc.property(histories, (history) => {
-        const world = last(history);
+        const world = finalWorld(history);
         const rows = rowsOf(world, {
           mode: 'levels',
           filter: '',
-          unfolded: opened(world, true),
+          unfolded: unfoldedRows(world, true),
         });
         const visited: string[] = [];
-        let at = nextProblem(rows, undefined);
-        while (at !== undefined && !visited.includes(at)) {
-          visited.push(at);
-          at = nextProblem(rows, at);
+        let current = nextProblem(rows, undefined);
+        while (current !== undefined && !visited.includes(current)) {
+          visited.push(current);
+          current = nextProblem(rows, current);
         }
         const order = rows.map((row) => row.id);
         expect(visited).toEqual(order.filter((id) => visited.includes(id)));
-        const verdictOf = (row: (typeof rows)[number]): Verdict => {
-          const subject = row.kind === 'instance' ? row.instance : row.kind === 'service' && row.state;
-          if (subject) return subject.reason?.kind === 'lost-with' ? 'blocked' : subject.verdict;
-          if (row.kind === 'node') return row.node.verdict;
-          return row.kind === 'step' ? 'blocked' : 'ok';
-        };
-        const having = (...verdicts: readonly Verdict[]): string[] =>
-          rows.filter((row) => verdicts.includes(verdictOf(row))).map((row) => row.id);
-        const real = having('down', 'late', 'degraded');
-        expect(visited).toEqual(real.length > 0 ? real : having('blocked', 'unknown'));
+        const rowsWithVerdict = (...verdicts: readonly Verdict[]): string[] =>
+          rows.filter((row) => verdicts.includes(rowVerdict(row))).map((row) => row.id);
+        const faultRows = rowsWithVerdict('down', 'late', 'degraded');
+        expect(visited).toEqual(faultRows.length > 0 ? faultRows : rowsWithVerdict('blocked', 'unknown'));
       }),
       { numRuns: cases(60) },
     );

@@ -1,4 +1,7 @@
-/** Checks properties of every wait goal, for any observations. */
+/**
+ * Property tests of every goal of `plasmatop wait`, on random histories of observations. The counters ensure that some
+ * generated cases have reached each assertion.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -10,7 +13,7 @@ import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import { cases } from '../../helpers/cases.ts';
 import { evaluate, healthy, ready, serviceGoal, type WaitStep } from '../../unit/commands/wait/goals.ts';
-import { type History, histories, reported as toldWorlds } from '../../unit/diagnose/arbitrary.ts';
+import { type History, histories, reported as worldsAfterEachBatch } from '../../unit/diagnose/arbitrary.ts';
 import { judged, type World } from '../../unit/diagnose/world.ts';
 
 const goalsOf = (world: World): WaitGoal[] => [
@@ -29,25 +32,25 @@ const goalsOf = (world: World): WaitGoal[] => [
 
 /** A failure is final only if a later snapshot shows it again, which random snapshots never do. */
 const withLastRepeated = ({ world, batches }: History): History => {
-  const again = (batches.at(-1) ?? []).flatMap((one) =>
+  const repeated = (batches.at(-1) ?? []).flatMap((one) =>
     one.kind === 'units' ? [{ ...one, snapshot: { ...one.snapshot, atMs: one.snapshot.atMs + 2000 } }] : [],
   );
-  return { world, batches: [...batches, again] };
+  return { world, batches: [...batches, repeated] };
 };
 
-/** Evaluates every goal on each state of every generated history and passes the result to `look`. */
-const forEachStep = (
-  look: (cluster: Cluster, goal: WaitGoal, step: WaitStep, index: number) => void,
+/** Evaluates every goal on each state of every generated history and passes the result to `check`. */
+const forEachEvaluation = (
+  check: (cluster: Cluster, goal: WaitGoal, step: WaitStep, index: number) => void,
 ): void => {
   fc.assert(
     fc.property(histories, (history) => {
-      const moments = toldWorlds(withLastRepeated(history), judged).map((world) => judged(world));
+      const moments = worldsAfterEachBatch(withLastRepeated(history), judged).map((world) => judged(world));
       for (const goal of goalsOf(history.world)) {
         let memory: Sighting | undefined;
         for (const [index, cluster] of moments.entries()) {
           const step = evaluate(cluster, goal, memory);
           memory = step.memory;
-          look(cluster, goal, step, index);
+          check(cluster, goal, step, index);
         }
       }
     }),
@@ -57,16 +60,16 @@ const forEachStep = (
 
 describe('a wait goal', () => {
   test('lists each unmet condition as missing', () => {
-    forEachStep((_, __, { conditions, outcome }) => {
+    forEachEvaluation((_, __, { conditions, outcome }) => {
       expect(new Set(outcome.missing)).toEqual(new Set(conditions.filter(({ isMet }) => !isMet)));
     });
   });
 
   test('holds only if the verdicts of the cluster agree', () => {
-    let held = 0;
-    forEachStep((cluster, goal, { outcome }) => {
-      if (outcome.kind !== 'holds') return;
-      held += 1;
+    let heldCount = 0;
+    forEachEvaluation((cluster, goal, { outcome }) => {
+      if (outcome.kind !== 'met') return;
+      heldCount += 1;
       if (goal.title === 'healthy') expect(cluster.verdict).toBe('ok');
       if (isWholeBoot(goal)) expect(bootProgress(cluster).phase).toBe('ready');
       if (goal.source !== 'health' || !goal.only) return;
@@ -75,14 +78,14 @@ describe('a wait goal', () => {
         expect(['ok', 'warning']).toContain(instance?.degradedBy ?? instance?.verdict);
       }
     });
-    expect(held).toBeGreaterThan(0);
+    expect(heldCount).toBeGreaterThan(0);
   });
 
   test('fails only for a unit that the newest snapshot shows as down, without a job or a next try', () => {
-    let failed = 0;
-    forEachStep((cluster, _, { outcome }, index) => {
+    let failedCount = 0;
+    forEachEvaluation((cluster, _, { outcome }, index) => {
       if (outcome.failure === undefined) return;
-      failed += 1;
+      failedCount += 1;
       expect(index).toBeGreaterThan(0);
       const { node, unit: name } = outcome.failure;
       const unit = cluster.facts.units.get(node)?.units.find((one) => one.unit === name);
@@ -90,20 +93,20 @@ describe('a wait goal', () => {
       expect(unit?.job ?? 0).toBe(0);
       expect(unit?.sub).not.toContain('auto-restart');
     });
-    expect(failed).toBeGreaterThan(0);
+    expect(failedCount).toBeGreaterThan(0);
   });
 
-  test('names what holds it up, and reports each change once', () => {
-    let named = 0;
-    forEachStep((cluster, goal, { conditions, outcome }) => {
+  test('names its blocker while unmet, and reports each change of a condition once', () => {
+    let blockerCount = 0;
+    forEachEvaluation((cluster, goal, { conditions, outcome }) => {
       const changesIn = createChangeFilter();
       changesIn(conditions);
       expect(changesIn(conditions)).toEqual([]);
-      if (outcome.kind === 'holds') return;
-      const holder = blockerOf(cluster, goal, outcome.missing);
-      expect(holder?.name).not.toBe('');
-      if (holder !== undefined) named += 1;
+      if (outcome.kind === 'met') return;
+      const blocker = blockerOf(cluster, goal, outcome.missing);
+      expect(blocker?.name).not.toBe('');
+      if (blocker !== undefined) blockerCount += 1;
     });
-    expect(named).toBeGreaterThan(0);
+    expect(blockerCount).toBeGreaterThan(0);
   });
 });

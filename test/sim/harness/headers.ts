@@ -10,11 +10,12 @@ export const withoutNumbers = (line: string): string =>
     .replace(/ +/gu, ' ')
     .trim();
 
-const changesOf = (all: readonly string[]): readonly string[] => all.filter((one, at) => one !== all[at - 1]);
+const withoutRepeats = (all: readonly string[]): readonly string[] =>
+  all.filter((one, index) => one !== all[index - 1]);
 
 /**
- * Looks four times a second, for `seconds` or until the screen matches `until`. With `lagMs`, the console's host is frozen
- * for so long between two looks.
+ * Samples the header four times a second, for `seconds` or until the screen matches `until`. With `lagMs`, the console's host is frozen
+ * for so long between two samples.
  */
 export const watchHeader = async (
   { clock, screen }: Pick<Simulation, 'clock'> & { readonly screen: Screen },
@@ -35,11 +36,11 @@ export const watchHeader = async (
     await clock.advance(250);
   }
   return {
-    /** Each as often as it has appeared. */
-    heights: changesOf(headers.map(({ length }) => `${length}`)).map(Number),
-    /** Without glyph, bar and numbers; each as often as it has appeared. */
-    sentences: changesOf(headers.map(([, sentence = '']) => withoutNumbers(sentence.slice(3)))),
-    firstSteps: changesOf(
+    /** The header's heights in rows, without consecutive repeats. */
+    heights: withoutRepeats(headers.map(({ length }) => `${length}`)).map(Number),
+    /** The headlines without glyph, bar and numbers, and without consecutive repeats. */
+    sentences: withoutRepeats(headers.map(([, sentence = '']) => withoutNumbers(sentence.slice(3)))),
+    firstSteps: withoutRepeats(
       headers.flatMap((lines) => pattern`${FIRST_STEP}((?:\S+ )*\S+)`.exec(lines.join('\n'))?.[1] ?? []),
     ),
     texts: headers.map((lines) => lines.join('\n')),

@@ -1,4 +1,4 @@
-/** The twin of the ssh connections: commands run in the demo's shell on the simulated world, without a socket. */
+/** Simulates the ssh connections: commands run in the demo's shell on the simulated world, without a socket. */
 import { PassThrough } from 'node:stream';
 import { Bridge, isBridge } from '../../../src/demo/bus/bridge.ts';
 import type { Runner } from '../../../src/demo/servers/runner.ts';
@@ -29,7 +29,10 @@ export type Wires = {
   rewrite?: (out: string, command: SentCommand) => string;
 };
 
-type TwinOptions = Pick<SshPoolOptions, 'nodes' | 'clock' | 'onState'>;
+/** A result for `intercept` that has no exit code, so the command never ends. */
+export const HANGING_COMMAND: Output = { out: '', err: '' };
+
+type PoolOptions = Pick<SshPoolOptions, 'nodes' | 'clock' | 'onState'>;
 
 const ROUND_TRIP_MS = 10;
 /** How often a connection checks that its node is there. */
@@ -41,8 +44,8 @@ const UNREACHABLE: SshFailure = {
 };
 const REFUSED: SshFailure = { kind: 'refused', detail: 'connection refused', remedy: 'start sshd there' };
 
-const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOptions) => {
-  const { runner, user = 'ops' } = wires;
+const simulatedConnection = (node: NodeName, fakeSsh: Wires, { clock, onState }: PoolOptions) => {
+  const { runner, user = 'ops' } = fakeSsh;
   let state: SshState = { state: 'none' };
   let stopChecking: (() => void) | undefined;
   /** How to end each command that is running. */
@@ -53,15 +56,15 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     if (power !== 'up' || manager === undefined) return undefined;
     return { world: runner.world, node, manager, user, wallMs: (ms) => runner.wallMs(ms) };
   };
-  const obstacle = (): SshFailure | undefined => {
+  const connectionFailure = (): SshFailure | undefined => {
     const { power, manager } = runner.world.node(node) ?? {};
     if (power === 'gone') return UNREACHABLE;
     // Rescue mode stops sshd, but not the connections that it has.
     const isRefused = power !== 'up' || (manager?.isRescue && state.state !== 'up');
-    return wires.cut.get(node) ?? (isRefused ? REFUSED : undefined);
+    return fakeSsh.cut.get(node) ?? (isRefused ? REFUSED : undefined);
   };
   const check = (): void => {
-    const failure = obstacle();
+    const failure = connectionFailure();
     if (state.state === (failure ? 'failed' : 'up')) return;
     const sinceMs = clock.now();
     state = failure ? { state: 'failed', sinceMs, failure } : { state: 'up', sinceMs };
@@ -76,19 +79,19 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
   };
 
   /** Passes on the output of a command, now and after each change of the world. Returns the function that ends this. */
-  const follow = (command: SentCommand, take: (output: Output) => void): (() => void) => {
-    wires.sent.push(command);
+  const follow = (command: SentCommand, onOutput: (output: Output) => void): (() => void) => {
+    fakeSsh.sent.push(command);
     runner.sync();
-    const intercepted = wires.intercept?.(command);
+    const intercepted = fakeSsh.intercept?.(command);
     if (intercepted !== undefined) {
-      take(intercepted);
+      onOutput(intercepted);
       return () => {};
     }
     const script = new ScriptRun(command.line, shell);
     const poll = (): void => {
       const output = script.poll();
       if (output.code !== undefined) stop();
-      take({ ...output, out: wires.rewrite?.(output.out, command) ?? output.out });
+      onOutput({ ...output, out: fakeSsh.rewrite?.(output.out, command) ?? output.out });
     };
     const stop = runner.subscribe(poll);
     poll();
@@ -134,9 +137,9 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     });
   };
 
-  const open: SshConnection['open'] = async (words) => {
+  const open: SshConnection['open'] = async (argv) => {
     if (state.state !== 'up') return { ok: false, failure: UNREACHABLE };
-    const line = remoteCommand(words);
+    const line = remoteCommand(argv);
     const stdin = new PassThrough();
     const stdout = new PassThrough();
     const stderr = new PassThrough();
@@ -145,7 +148,7 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
     let errors = '';
     const exit = (exitCode: number): void => resolve({ kind: 'exited', exitCode, stderr: errors.trim() });
     const bridgeToBus = (): (() => void) => {
-      wires.sent.push({ node, line });
+      fakeSsh.sent.push({ node, line });
       const write = (bytes: Uint8Array) => void (stdout.writable && stdout.write(bytes));
       const bridge = new Bridge({ shell, write, end: exit });
       // No node answers before the write has returned.
@@ -189,8 +192,8 @@ const simulatedLink = (node: NodeName, wires: Wires, { clock, onState }: TwinOpt
   return { ...connection, connect, close };
 };
 
-export const simulatedLinks = (wires: Wires, options: TwinOptions): SshPool => {
-  const connections = new Map<NodeName, ReturnType<typeof simulatedLink>>();
+export const simulatedLinks = (fakeSsh: Wires, options: PoolOptions): SshPool => {
+  const connections = new Map<NodeName, ReturnType<typeof simulatedConnection>>();
   const update: SshPool['update'] = (nodes) => {
     for (const [name, connection] of connections) {
       if (nodes.some((node) => node.name === name)) continue;
@@ -198,7 +201,7 @@ export const simulatedLinks = (wires: Wires, options: TwinOptions): SshPool => {
       connections.delete(name);
     }
     for (const { name } of nodes)
-      if (!connections.has(name)) connections.set(name, simulatedLink(name, wires, options));
+      if (!connections.has(name)) connections.set(name, simulatedConnection(name, fakeSsh, options));
   };
   const states = () => new Map([...connections].map(([name, connection]) => [name, connection.state()]));
   update(options.nodes);

@@ -1,4 +1,6 @@
-/** The twin of the prober: the simulated world answers each check, and the program's own readers judge the answer. */
+/**
+ * Simulates the prober: the simulated world responds to each check, and the program's real parsers read the response.
+ */
 import { encode } from 'dns-packet';
 import { dnsResponseTo } from '../../../src/demo/servers/dns.ts';
 import type { Runner } from '../../../src/demo/servers/runner.ts';

@@ -37,7 +37,7 @@ export type ClusterOptions = {
   readonly scenario?: ScenarioName;
   /** Replaces parts of the scenario. */
   readonly change?: Partial<Scenario>;
-  /** How much faster than the clock the world runs: a long story then needs fewer polls and frames. */
+  /** How much faster than the clock the world runs: a long scenario then needs fewer polls and frames. */
   readonly speed?: number;
   /** As in `plasmatop demo`: healthy services log, and files were edited earlier in the day. */
   readonly hasRoutine?: boolean;
@@ -86,17 +86,17 @@ export const simulate = ({
   const random = seededRandom();
   const topology = builtinTopology();
   const names = Array.from({ length: nodes }, (_, index) => `node${String(index + 1).padStart(2, '0')}`);
-  const story = { ...buildScenario(scenario, topology, names), ...change };
+  const scenarioDefinition = { ...buildScenario(scenario, topology, names), ...change };
   const world = new World({
     topology,
     nodes: names,
     random,
-    scenario: hasRoutine ? withRoutine(story, topology, names) : story,
+    scenario: hasRoutine ? withRoutine(scenarioDefinition, topology, names) : scenarioDefinition,
   });
   const runner = new Runner({ world, clock, speed });
-  const wires: Wires = { runner, sent: [], cut: new Map() };
+  const fakeSsh: Wires = { runner, sent: [], cut: new Map() };
   const network: Network = {
-    createSshPool: (options) => simulatedLinks(wires, options),
+    createSshPool: (options) => simulatedLinks(fakeSsh, options),
     createProber: (options) => simulatedProber(runner, options),
   };
   const directory = mkdtempSync(join(tmpdir(), 'pt-sim-'));
@@ -130,21 +130,21 @@ export const simulate = ({
     }
   });
 
-  const begin = (
-    words: readonly string[],
+  const launchProgram = (
+    args: readonly string[],
     streams: Pick<NodeJS.Process, 'stdin' | 'stdout' | 'stderr'>,
     env = {},
   ) => {
     const stopping = new AbortController();
-    const own = {
+    const defaultEnv = {
       PATH: process.env.PATH,
       LANG: 'C.UTF-8',
       TERM: 'xterm-256color',
       XDG_STATE_HOME: stateHome,
     };
-    const environment = { env: { ...own, ...env }, cwd: directory, home: directory, ...streams };
+    const environment = { env: { ...defaultEnv, ...env }, cwd: directory, home: directory, ...streams };
     const runtime = { clock, random, network, stopped: stopping.signal };
-    const exited = runArgs(words.includes('--config') ? words : [...words, '--config', configFile], {
+    const exited = runArgs(args.includes('--config') ? args : [...args, '--config', configFile], {
       ...environment,
       version: 'simulated',
       begin: () => ({ ...environment, ...runtime, setCrashHandler: () => {}, setInterruptHandler: () => {} }),
@@ -159,11 +159,11 @@ export const simulate = ({
   };
 
   /** Starts a command without a terminal. It goes on while the test lets time pass. */
-  const start = (...words: readonly string[]) => {
+  const start = (...args: readonly string[]) => {
     const out = output();
     const err = output();
     const streams = { stdin: new PassThrough().end(), stdout: out.stream, stderr: err.stream };
-    const { exited, stop } = begin(words, streams as never);
+    const { exited, stop } = launchProgram(args, streams as never);
     /** Lets time pass until the command has ended. */
     const ended = async () => ({
       exitCode: await clock.resolve(exited, 3_600_000),
@@ -173,9 +173,9 @@ export const simulate = ({
     return { ended, stop, stdout: out.text, stderr: err.text };
   };
 
-  /** Starts the console, or the command in `words`, on an emulated terminal. */
+  /** Starts the console, or the command in `args`, on an emulated terminal. */
   const open = async (
-    words: readonly string[] = [],
+    args: readonly string[] = [],
     { columns = 120, rows = 40, env }: ProgramOptions = {},
   ) => {
     const terminal = new xterm.Terminal({
@@ -198,7 +198,7 @@ export const simulate = ({
       ref: noop,
       unref: noop,
     });
-    const program = begin(words, { stdin, stdout, stderr: stdout } as never, env);
+    const program = launchProgram(args, { stdin, stdout, stderr: stdout } as never, env);
     const text = (): string => {
       const { active } = terminal.buffer;
       const line = (row: number) =>
@@ -229,11 +229,11 @@ export const simulate = ({
         return text();
       },
       /** Lets time pass until the screen matches, and returns it. */
-      until: (what: RegExp | string, limitMs?: number): Promise<string> =>
+      until: (expected: RegExp | string, limitMs?: number): Promise<string> =>
         clock.until(() => {
           const now = text();
-          if (typeof what === 'string' ? now.includes(what) : what.test(now)) return now;
-          throw new Error(`not on the screen: ${what}\n${now}`);
+          if (typeof expected === 'string' ? now.includes(expected) : expected.test(now)) return now;
+          throw new Error(`not on the screen: ${expected}\n${now}`);
         }, limitMs),
     };
   };
@@ -241,24 +241,24 @@ export const simulate = ({
   return {
     clock,
     world,
-    wires,
+    fakeSsh,
     network,
     directory,
     configure,
     start,
     open,
     /** Runs a command to its end, without a terminal. */
-    run: (...words: readonly string[]) => start(...words).ended(),
+    run: (...args: readonly string[]) => start(...args).ended(),
     /** Runs a shell line on a node as the operator would from another terminal. It must succeed. */
     onNode: async (node: NodeName, line: string, user?: string): Promise<string> => {
       const options = { nodes: [{ name: node, target: node }], clock, onState: () => {} };
       const connections = simulatedLinks({ runner, user, sent: [], cut: new Map() }, options);
-      const ran = await clock.resolve(
+      const result = await clock.resolve(
         Promise.resolve(connections.connection(node)?.runLine(line, { timeoutMs: 120_000 })),
       );
       await connections.close();
-      expect(ran).toMatchObject({ ok: true, exitCode: 0 });
-      return ran?.ok ? ran.stdout : '';
+      expect(result).toMatchObject({ ok: true, exitCode: 0 });
+      return result?.ok ? result.stdout : '';
     },
     /** The records of the audit log. */
     audit: (): readonly Record<string, unknown>[] =>

@@ -7,19 +7,19 @@ import { type Clock, systemClock } from '../../../src/lib/clock.ts';
 export type VirtualClock = Clock & {
   /** Lets `ms` pass. After each timer, all that it began runs to its end. */
   readonly advance: (ms: number) => Promise<void>;
-  /** Lets time pass until `look` does not throw, and returns its result. After `limitMs` it fails with the last error. */
-  readonly until: <Result>(look: () => Result, limitMs?: number) => Promise<Result>;
+  /** Lets time pass until `assertion` does not throw, and returns its result. After `limitMs` it fails with the last error. */
+  readonly until: <Result>(assertion: () => Result, limitMs?: number) => Promise<Result>;
   /** Lets time pass until the promise settles. */
   readonly resolve: <Result>(promise: Promise<Result>, limitMs?: number) => Promise<Result>;
   /** Waits for real I/O, and lets no time pass. */
   readonly settle: () => Promise<void>;
-  /** Freezes the program for `ms`, as a busy host does: its timers fire late, and `served` time stands still. */
+  /** Freezes the program for `ms`, as a busy host does: its timers fire late, and `activeMs` stands still. */
   readonly starve: (ms: number) => Promise<void>;
 };
 
 const START = new Date('2026-03-02T03:00:00Z');
 const LIMIT_MS = 180_000;
-/** How often `until` looks. */
+/** How often `until` retries. */
 const STEP_MS = 100;
 
 /** Node's names of work that ends by itself in real time: file access, child processes, and the next turn. */
@@ -88,11 +88,11 @@ export const startVirtualTime = (): VirtualClock => {
     }
   };
 
-  const until: VirtualClock['until'] = async (look, limitMs = LIMIT_MS) => {
+  const until: VirtualClock['until'] = async (assertion, limitMs = LIMIT_MS) => {
     await settle();
     for (let passedMs = 0; ; passedMs += STEP_MS) {
       try {
-        return look();
+        return assertion();
       } catch (error) {
         if (passedMs >= limitMs) throw error;
       }

@@ -60,11 +60,12 @@ const diagnosisOf = (cluster: Cluster): readonly string[] => {
   ].toSorted();
 };
 
+/** Expects the failure of an independent service to leave the diagnosis of the other faults unchanged. */
 const expectNoEffectOfUnrelatedFault = (cluster: Cluster): void => {
-  const readable = [...cluster.facts.units.keys()].filter(
+  const readableNodes = [...cluster.facts.units.keys()].filter(
     (node) => isSshUp(cluster, node) && !isNodeUnreachable(cluster, node),
   );
-  for (const node of readable.slice(0, 3)) {
+  for (const node of readableNodes.slice(0, 3)) {
     const failed = withWiki(cluster, node, FAILED);
     expect(diagnosisOf(failed), `with a failed wiki on ${node}`).toEqual(
       diagnosisOf(withWiki(cluster, node, {})),
@@ -74,7 +75,10 @@ const expectNoEffectOfUnrelatedFault = (cluster: Cluster): void => {
   }
 };
 
-/** A service as a whole is left out, because each further member that fails adds a cause to it. */
+/**
+ * Expects no cause to begin more than a minute after its effect. Findings about a whole service are skipped, because
+ * each further failed member adds a cause.
+ */
 const expectCausesBeforeEffects = ({ findings, facts }: Cluster): void => {
   for (const { id, sinceMs, causedBy } of findings.filter(({ subjects }) => subjects[0]?.kind !== 'service'))
     for (const cause of causedBy)
@@ -84,44 +88,54 @@ const expectCausesBeforeEffects = ({ findings, facts }: Cluster): void => {
       ).toBeLessThanOrEqual(60_000);
 };
 
-const expectStatedBases = ({ causes }: Cluster): void => {
+const expectEdgeForEachSymptom = ({ causes }: Cluster): void => {
   for (const { explains, edges = [] } of causes)
     expect(edges.map(({ effect }) => subjectName(effect))).toEqual(expect.arrayContaining([...explains]));
 };
 
-const expectTrueLabels = ({ headline, findings: [top] }: Cluster): void => {
-  const proven = (top ? causesOf(top) : []).flatMap(({ id, isUnexplained, hasLoggedReason, suspects }) =>
-    !isUnexplained || (hasLoggedReason && !suspects) ? id : [],
+/** Expects the headline to use the label "cause" only for findings with a known or logged reason. */
+const expectOnlyProvenCausesLabelled = ({ headline, findings: [topFinding] }: Cluster): void => {
+  const provenCauseIds = (topFinding ? causesOf(topFinding) : []).flatMap(
+    ({ id, isUnexplained, hasLoggedReason, suspects }) =>
+      !isUnexplained || (hasLoggedReason && !suspects) ? id : [],
   );
-  for (const { id, label } of headline.causes ?? []) expect(label === 'cause', id).toBe(proven.includes(id));
-  if (top?.role !== 'cause' && top?.role !== 'symptom') expect(headline.causeLabel).toBeUndefined();
+  for (const { id, label } of headline.causes ?? [])
+    expect(label === 'cause', id).toBe(provenCauseIds.includes(id));
+  if (topFinding?.role !== 'cause' && topFinding?.role !== 'symptom')
+    expect(headline.causeLabel).toBeUndefined();
   if (headline.isUnexplained) expect(headline.causes?.[0]?.log ?? '').not.toMatch(/denied|refused|invalid/iu);
 };
 
 const expectProperties = (cluster: Cluster): void => {
   expectNoEffectOfUnrelatedFault(cluster);
   expectCausesBeforeEffects(cluster);
-  expectStatedBases(cluster);
-  expectTrueLabels(cluster);
+  expectEdgeForEachSymptom(cluster);
+  expectOnlyProvenCausesLabelled(cluster);
 };
 
-test.each(SITUATIONS)('the properties hold in the situation: $name', ({ nodes = 3, scenario, happens }) => {
-  const incident = startIncident(nodes, scenario);
-  happens(incident);
-  expectProperties(incident.state());
-});
+test.each(SITUATIONS)(
+  'causes precede their effects, are labelled correctly and ignore unrelated faults in the situation: $name',
+  ({ nodes = 3, scenario, happens }) => {
+    const incident = startIncident(nodes, scenario);
+    happens(incident);
+    expectProperties(incident.state());
+  },
+);
 
 test.each(readdirSync(CORPUS).filter((name) => name !== 'expected.txt'))(
-  'the properties hold in the recording %s',
+  'causes precede their effects, are labelled correctly and ignore unrelated faults in the recording %s',
   async (name) => {
     let last: Cluster | undefined;
     for await (const { cluster } of (await openRecording([join(CORPUS, name)])).moments()) {
-      const before = last?.findings[0];
-      const [top] = cluster.findings;
+      const previousTopFinding = last?.findings[0];
+      const [topFinding] = cluster.findings;
       // A wait or a fault inside a service keeps the headline when its callers begin to fail.
-      if (before?.role === 'cause' && (detectorOf(before).delaysCallers || before.reason?.kind === 'inside'))
-        expect(top?.role, `${top?.summary} after ${before.summary}`).toBe('cause');
-      expectTrueLabels(cluster);
+      if (
+        previousTopFinding?.role === 'cause' &&
+        (detectorOf(previousTopFinding).delaysCallers || previousTopFinding.reason?.kind === 'internal-fault')
+      )
+        expect(topFinding?.role, `${topFinding?.summary} after ${previousTopFinding.summary}`).toBe('cause');
+      expectOnlyProvenCausesLabelled(cluster);
       last = cluster;
     }
     expectProperties(last as Cluster);

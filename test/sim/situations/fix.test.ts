@@ -1,4 +1,7 @@
-/** Runs the plan, its keys and the fix against the simulated cluster. */
+/**
+ * Tests the fix, which runs all proposed repair steps after one confirmation. An `Incident` is a simulated demo
+ * cluster with fault injection; its `wait` takes seconds.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -22,36 +25,43 @@ import { SITUATIONS, type Situation } from '../../unit/diagnose/situations/table
 
 const CHAINFIRE = 'chainfire.service';
 
-/** Says yes to the fix. Only ssh and the audit are left out; `meanwhile` happens after the question. */
-const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) => {
+/** Plans and runs the fix, without ssh and the audit log. `meanwhile` runs between the planning and the execution. */
+const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) => {
   const plan = planRequest({ verb: 'fix', cluster: state(), sudo: false });
   meanwhile();
   const sent: string[] = [];
   /** For each action that was sent, those that ran at that moment. */
   const concurrentActions: Record<string, readonly string[]> = {};
   const running = new Set<string>();
-  const said: string[] = [];
+  const progressTexts: string[] = [];
   const listeners = new Set<() => void>();
-  const pass = async (seconds: number): Promise<void> => {
+  const advanceSeconds = async (seconds: number): Promise<void> => {
     await new Promise((resolve) => setImmediate(resolve));
     wait(seconds);
     for (const listener of [...listeners]) listener();
   };
-  const execute = async (shown: Plan): Promise<Action> => {
-    const { verb, target, units, starts, commands } = shown;
+  const execute = async (confirmedPlan: Plan): Promise<Action> => {
+    const { verb, target, units, starts, commands } = confirmedPlan;
     const fresh = planAction({ verb, target, cluster: state(), sudo: false });
-    expect([...fresh.refusals, ...objectionsSinceConfirmation(shown, fresh, 0)]).toEqual([]);
-    sent.push(actionName(shown));
-    concurrentActions[actionName(shown)] = [...running];
-    running.add(actionName(shown));
+    expect([...fresh.refusals, ...objectionsSinceConfirmation(confirmedPlan, fresh, 0)]).toEqual([]);
+    sent.push(actionName(confirmedPlan));
+    concurrentActions[actionName(confirmedPlan)] = [...running];
+    running.add(actionName(confirmedPlan));
     for (const command of commands) run(target.node, command);
-    await pass(60);
-    running.delete(actionName(shown));
-    const isBack = (verb === 'bring-up' ? starts : units.slice(0, 1)).every((unit) =>
+    await advanceSeconds(60);
+    running.delete(actionName(confirmedPlan));
+    const hasRecovered = (verb === 'bring-up' ? starts : units.slice(0, 1)).every((unit) =>
       isUp(unitOn(state(), target.node, unit)),
     );
-    const outcome = isBack ? 'succeeded' : 'failed';
-    return { id: actionName(shown), plan: shown, phase: 'done', startedAtMs: 0, outcome, message: outcome };
+    const outcome = hasRecovered ? 'succeeded' : 'failed';
+    return {
+      id: actionName(confirmedPlan),
+      plan: confirmedPlan,
+      phase: 'done',
+      startedAtMs: 0,
+      outcome,
+      message: outcome,
+    };
   };
   const now = (): number => state().atMs;
   const rollouts = createRollouts({
@@ -61,48 +71,55 @@ const fix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}) =
       listeners.add(listener);
       return () => listeners.delete(listener);
     },
-    pollNow: (node) => void (node === plan.targets[0]?.node && pass(2)),
+    pollNow: (node) => void (node === plan.targets[0]?.node && advanceSeconds(2)),
     clock: { ...systemClock, now, monotonic: now, activeMs: now },
     audit: { write: async () => ({ ok: true }) },
-    onRollout: (rollout) => said.push(rolloutText(rollout)),
+    onRollout: (rollout) => progressTexts.push(rolloutText(rollout)),
     runner: { objections: () => [], cancel: () => {}, execute },
   });
-  return { typed: plan.confirmationText, sent, concurrentActions, said, ...(await rollouts.execute(plan)) };
+  return {
+    confirmationText: plan.confirmationText,
+    sent,
+    concurrentActions,
+    progressTexts,
+    ...(await rollouts.execute(plan)),
+  };
 };
 
-const expectShownOrder = ({
+/** Expects the steps to have run in the order that the confirmation displayed. */
+const expectPlannedOrder = ({
   plan,
   sent,
   concurrentActions,
   steps,
   message,
-}: Awaited<ReturnType<typeof fix>>): void => {
+}: Awaited<ReturnType<typeof runFix>>): void => {
   const stages = new Map(plan.steps.map((step) => [actionName(step.plan), step.stage]));
   // The steps of one stage are shown under one number, and run side by side.
-  const shown = [...stages].flatMap(([name, stage]) => (sent.includes(name) ? [stage] : []));
-  expect(sent.map((name) => stages.get(name))).toEqual(shown);
+  const plannedStages = [...stages].flatMap(([name, stage]) => (sent.includes(name) ? [stage] : []));
+  expect(sent.map((name) => stages.get(name))).toEqual(plannedStages);
   for (const name of sent)
     for (const other of concurrentActions[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
   expect(message.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
 };
 
-describe('what the confirmation of the fix shows', () => {
-  const runsAsShown = async ({ nodes, scenario, happens }: Situation): Promise<void> => {
+describe('the plan of the fix', () => {
+  const expectFixRunsInOrder = async ({ nodes, scenario, happens }: Situation): Promise<void> => {
     const incident = startIncident(nodes, scenario, 1);
     happens(incident);
-    expectShownOrder(await fix(incident));
+    expectPlannedOrder(await runFix(incident));
   };
   for (const situation of SITUATIONS)
-    deepTest(`runs in that order: ${situation.name}`, () => runsAsShown(situation));
+    deepTest(`runs in the displayed order: ${situation.name}`, () => expectFixRunsInOrder(situation));
 
-  it('has the members of a group that are down in one stage, and they start together', async () => {
+  it('starts the stopped members of a quorum in parallel, in one stage', async () => {
     const incident = startIncident(5);
     for (const node of ['node02', 'node04']) incident.systemctl(node, 'stop', CHAINFIRE);
     for (const node of ['node01', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
     incident.wait(30);
-    const ended = await fix(incident);
-    expectShownOrder(ended);
-    expect(ended.concurrentActions).toEqual({
+    const result = await runFix(incident);
+    expectPlannedOrder(result);
+    expect(result.concurrentActions).toEqual({
       'bring-up node02': [],
       'bring-up node04': ['bring-up node02'],
       'restart fiberlb@node01': [],
@@ -110,24 +127,24 @@ describe('what the confirmation of the fix shows', () => {
     });
   });
 
-  it('has the causes that no step is for', () => {
+  it('lists the causes that none of its steps repairs', () => {
     const incident = startIncident();
     incident.systemctl('node02', 'stop', CHAINFIRE);
     incident.wait(30);
-    const left = () =>
+    const remainingCauses = () =>
       causesRemainingAfter(
         incident.state(),
         planRequest({ verb: 'fix', cluster: incident.state(), sudo: false }),
       );
-    expect(left()).toEqual([]);
+    expect(remainingCauses()).toEqual([]);
     incident.unreachable('node03');
     incident.wait(60);
-    expect(left().map(({ where }) => where)).toEqual(['node03']);
+    expect(remainingCauses().map(({ where }) => where)).toEqual(['node03']);
   });
 });
 
 describe('the order of the steps', () => {
-  it('has a member that was stopped before one that fails at its start', () => {
+  it('puts a stopped quorum member before a crashing member', () => {
     const incident = startIncident();
     incident.crash(CHAINFIRE, ['node02']);
     incident.systemctl('node03', 'stop', CHAINFIRE);
@@ -138,7 +155,7 @@ describe('the order of the steps', () => {
     });
   });
 
-  it.each([15, 90])('goes another way %i s after a try in vain', (seconds) => {
+  it.each([15, 90])('puts the other crashed member first %i s after a failed restart', (seconds) => {
     const incident = startIncident();
     incident.crash(CHAINFIRE, ['node02', 'node03']);
     incident.wait();
@@ -158,23 +175,23 @@ describe('the fix', () => {
     ['quorum-loss', 34],
     ['quorum-loss', 90],
     ['join-failure', 200],
-  ] as const)('ends the incident %s of the demo, asked after %i s', async (scenario, seconds) => {
+  ] as const)('repairs the demo scenario %s when requested after %i s', async (scenario, seconds) => {
     const incident = startIncident(3, scenario);
     incident.wait(seconds);
-    const ended = await fix(incident);
-    expect(ended).toMatchObject({
+    const result = await runFix(incident);
+    expect(result).toMatchObject({
       state: 'done',
       message: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
     });
-    expect(ended.typed).toBeUndefined();
+    expect(result.confirmationText).toBeUndefined();
     expect(incident.state().verdict).toBe('ok');
-    expectShownOrder(ended);
+    expectPlannedOrder(result);
   });
 
   it('does not guess which of two leaders to restart', async () => {
     const incident = startIncident(3, 'split-brain');
     incident.wait(30);
-    expect(await fix(incident)).toMatchObject({ state: 'stopped', sent: [] });
+    expect(await runFix(incident)).toMatchObject({ state: 'stopped', sent: [] });
   });
 
   it('goes on with the other steps after a failure, and is not done while something is down', async () => {
@@ -182,116 +199,120 @@ describe('the fix', () => {
     incident.crash(CHAINFIRE, ['node02']);
     incident.systemctl('node03', 'stop', 'fiberlb.service');
     incident.wait();
-    const ended = await fix(incident);
-    expect(ended.sent).toEqual(['restart chainfire@node02', 'restart fiberlb@node03']);
-    expect(ended.state).toBe('stopped');
-    expect(ended.message).toMatch(
+    const result = await runFix(incident);
+    expect(result.sent).toEqual(['restart chainfire@node02', 'restart fiberlb@node03']);
+    expect(result.state).toBe('stopped');
+    expect(result.message).toMatch(
       /^not fixed: .*; done restart fiberlb@node03; restart chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
     );
   });
 
-  it('names a step that it passes over, while it runs and in its result', async () => {
+  it('reports a skipped step in its progress and in its result', async () => {
     const incident = startIncident();
     for (const node of ['node02', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
     incident.wait(30);
-    const { said, message } = await fix(incident, () => {
+    const { progressTexts, message } = await runFix(incident, () => {
       incident.systemctl('node02', 'start', 'fiberlb.service');
       incident.wait(30);
     });
-    expect(said).toContain(
+    expect(progressTexts).toContain(
       'working on restart fiberlb@node03; skipped restart fiberlb@node02 (not needed at present)',
     );
     expect(message).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });
 
-  it('sends nothing that was not shown, or that is no longer needed', async () => {
+  it('runs only steps that were confirmed and are still needed', async () => {
     const incident = startIncident();
     incident.systemctl('node02', 'stop', 'fiberlb.service');
     incident.systemctl('node03', 'stop', 'fiberlb.service');
     incident.wait(30);
-    const ended = await fix(incident, () => {
+    const result = await runFix(incident, () => {
       incident.systemctl('node03', 'start', 'fiberlb.service');
       incident.systemctl('node01', 'stop', 'fiberlb.service');
       incident.wait(30);
     });
-    expect(ended.sent).toEqual(['restart fiberlb@node02']);
-    expect(ended).toMatchObject({ state: 'stopped', message: expect.stringMatching(/^not fixed: /u) });
+    expect(result.sent).toEqual(['restart fiberlb@node02']);
+    expect(result).toMatchObject({ state: 'stopped', message: expect.stringMatching(/^not fixed: /u) });
   });
 });
 
-it('the guard accepts the first action of any broken cluster, and the keys ask for that action', () => {
+type Fault = { readonly kind: string; readonly service: string; readonly node: string };
+
+const injectFault = (incident: Incident, { kind, service, node }: Fault): void => {
+  const unit = `${service}.service`;
+  if (kind === 'crash') incident.crash(unit, [node]);
+  else if (kind === 'stop') incident.systemctl(node, 'stop', unit);
+  else if (kind === 'kill') incident.kill(unit, node);
+  else if (kind === 'no-ssh') incident.noSsh(node);
+  else if (kind === 'unreachable') incident.unreachable(node);
+  else if (kind === 'slow') incident.slow(service, [node], 2000);
+  else {
+    incident.changeSnapshot(node, (snapshot) => ({
+      ...snapshot,
+      units: snapshot.units.map((one) => (one.unit === unit ? { ...one, load: 'masked' } : one)),
+    }));
+  }
+};
+
+it('for random faults, the first proposed action is never refused, and opening its step plans that action', () => {
   const fault = fc.record({
     kind: fc.constantFrom('crash', 'stop', 'kill', 'mask', 'no-ssh', 'unreachable', 'slow'),
     service: fc.constantFrom('chainfire', 'flaredb', 'iam', 'fiberlb'),
     node: fc.constantFrom('node01', 'node02', 'node03'),
   });
-  let withAction = 0;
+  let casesWithAction = 0;
   const property = fc.property(
     fc.array(fault, { minLength: 1, maxLength: 4 }),
     fc.constantFrom(4, 20, 70),
     (faults, seconds) => {
       const incident = startIncident();
-      for (const { kind, service, node } of faults) {
-        const unit = `${service}.service`;
-        if (kind === 'crash') incident.crash(unit, [node]);
-        else if (kind === 'stop') incident.systemctl(node, 'stop', unit);
-        else if (kind === 'kill') incident.kill(unit, node);
-        else if (kind === 'no-ssh') incident.noSsh(node);
-        else if (kind === 'unreachable') incident.unreachable(node);
-        else if (kind === 'slow') incident.slow(service, [node], 2000);
-        else {
-          incident.changeSnapshot(node, (snapshot) => ({
-            ...snapshot,
-            units: snapshot.units.map((one) => (one.unit === unit ? { ...one, load: 'masked' } : one)),
-          }));
-        }
-      }
+      for (const injected of faults) injectFault(incident, injected);
       incident.wait(seconds);
       const cluster = incident.state();
       const steps = plannedSteps(cluster);
       const { action, lastResort } = steps.find((step) => step.action !== undefined) ?? {};
       if (action === undefined) return;
-      withAction += 1;
+      casesWithAction += 1;
       expect(planAction({ ...action, cluster, sudo: true }).refusals).toEqual([]);
       const press = (state = incident.known(), command: Parameters<typeof runCommand>[1] = 'next-steps') =>
         outcomeOf(runCommand(state, command));
-      const above = steps.slice(
+      const earlierSteps = steps.slice(
         0,
         steps.findIndex((step) => step.action === action),
       );
-      const onStep = above.reduce((state) => press(state, 'move-down').state, press().state);
+      const onStep = earlierSteps.reduce((state) => press(state, 'move-down').state, press().state);
       expect(press(onStep, 'open').effects).toEqual([{ kind: 'plan', request: action }]);
       expect(steps[0]?.lastResort).toBe(false);
       if (lastResort) return void expect(fixActions(cluster)).not.toContain(action);
-      const whole = planRequest({ verb: 'fix', cluster, sudo: true });
-      const [first = action] = above.length > 0 ? fixActions(cluster) : [];
+      const fixPlan = planRequest({ verb: 'fix', cluster, sudo: true });
+      const [first = action] = earlierSteps.length > 0 ? fixActions(cluster) : [];
       // An action that would interrupt a running job needs the typed name, so the fix leaves it to the operator.
-      const leftOut = whole.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
+      const leftOut = fixPlan.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
       if (leftOut?.why.endsWith('it is a job that has not finished')) return;
-      expect(whole.refusals).toEqual([]);
-      expect(whole.steps[0]?.plan).toMatchObject(first);
+      expect(fixPlan.refusals).toEqual([]);
+      expect(fixPlan.steps[0]?.plan).toMatchObject(first);
     },
   );
   fc.assert(property, { numRuns: cases(150, 10) });
-  expect(withAction).toBeGreaterThan(enough(50));
+  expect(casesWithAction).toBeGreaterThan(enough(50));
 });
 
-it('starts no unit that was stopped as maintenance', () => {
+it('the fix does not start a unit that is down for maintenance', () => {
   const incident = startIncident();
   incident.systemctl('node03', 'stop', CHAINFIRE);
   incident.wait();
   const cluster = incident.state();
-  const [shown] = planRequest({ verb: 'fix', cluster, sudo: false }).steps;
-  const work = {
+  const [originalStep] = planRequest({ verb: 'fix', cluster, sudo: false }).steps;
+  const maintenanceWindow = {
     target: { kind: 'instance', service: 'flaredb', node: 'node03' },
     by: 'mara',
     untilMs: Infinity,
   } as const;
-  const facts = { ...cluster.facts, maintenance: new Map([['node03', [work]]]) };
+  const facts = { ...cluster.facts, maintenance: new Map([['node03', [maintenanceWindow]]]) };
   const { steps, leftOut } = planRequest({ verb: 'fix', cluster: { ...cluster, facts }, sudo: false });
-  expect(shown?.plan.starts).toContain('flaredb.service');
+  expect(originalStep?.plan.starts).toContain('flaredb.service');
   expect(steps.flatMap(({ plan }) => plan.starts)).not.toContain('flaredb.service');
   expect(leftOut).toEqual([
-    { target: shown?.plan.target, why: 'it would start a unit that is down for maintenance' },
+    { target: originalStep?.plan.target, why: 'it would start a unit that is down for maintenance' },
   ]);
 });

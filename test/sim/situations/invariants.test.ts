@@ -1,4 +1,7 @@
-/** Tests properties of the diagnosis that must hold in every situation, and for any pair of failures. */
+/**
+ * Tests properties of the diagnosis that must hold in every situation, and for any pair of failures. Each situation
+ * injects a named failure. An `Incident` is a simulated demo cluster with fault injection; its `wait` takes seconds.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -12,29 +15,34 @@ import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
 const stepsOf = (cluster: Cluster): readonly string[] => plannedSteps(cluster).map(({ id }) => id);
 
 describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, causes }) => {
-  test('has the same steps in a process that has made only two judgements', () => {
+  test('gets the same next steps from a newly started console as from a long-running console', () => {
     const incident = startIncident(nodes, scenario);
     happens(incident);
     const previous = evaluateCluster({ ...incident.state(), nowMs: incident.state().atMs });
     // Two leaders count only if a second poll confirms them.
     incident.wait(4);
-    const old = incident.state();
-    expect(stepsOf(evaluateCluster({ ...old, nowMs: old.atMs, previous }))).toEqual(stepsOf(old));
+    const longRunningState = incident.state();
+    expect(stepsOf(evaluateCluster({ ...longRunningState, nowMs: longRunningState.atMs, previous }))).toEqual(
+      stepsOf(longRunningState),
+    );
   });
 
   const isRepairable = causes.length > 0 && causes.every((cause) => /^(?:failed|step)/u.test(cause));
-  test.runIf(isRepairable)('is never without a cause during its repair, and then stays healthy', () => {
-    const incident = startIncident(nodes, scenario);
-    happens(incident);
-    incident.mend();
-    const headlines = Array.from({ length: 60 }, () => {
-      incident.wait(1);
-      return incident.state().headline;
-    });
-    expect(headlines.filter(({ isUnexplained }) => isUnexplained)).toEqual([]);
-    const verdicts = headlines.map(({ verdict }) => verdict);
-    expect(new Set(verdicts.slice(verdicts.indexOf('ok')))).toEqual(new Set(['ok']));
-  });
+  test.runIf(isRepairable)(
+    'never has an unexplained headline during its repair, and then stays healthy',
+    () => {
+      const incident = startIncident(nodes, scenario);
+      happens(incident);
+      incident.mend();
+      const headlines = Array.from({ length: 60 }, () => {
+        incident.wait(1);
+        return incident.state().headline;
+      });
+      expect(headlines.filter(({ isUnexplained }) => isUnexplained)).toEqual([]);
+      const verdicts = headlines.map(({ verdict }) => verdict);
+      expect(new Set(verdicts.slice(verdicts.indexOf('ok')))).toEqual(new Set(['ok']));
+    },
+  );
 });
 
 test('two services that fail on one node with different exit codes, or at different times, are two causes', () => {
@@ -47,11 +55,11 @@ test('two services that fail on one node with different exit codes, or at differ
       wait(apartSeconds);
       crash('lightningstor.service', ['node02'], second);
       wait();
-      const found = state().causes.map(({ services, reason }) => [
+      const exitCodesByService = state().causes.map(({ services, reason }) => [
         services.join(),
         reason?.kind === 'failed' && reason.end.exitCode,
       ]);
-      expect(Object.fromEntries(found)).toEqual({ fiberlb: first, lightningstor: second });
+      expect(Object.fromEntries(exitCodesByService)).toEqual({ fiberlb: first, lightningstor: second });
     }),
     {
       numRuns: cases(10),

@@ -1,4 +1,7 @@
-/** Checks the headline, causes, next steps and JSON of each failure situation against the reference document. */
+/**
+ * Checks the headline, causes, next steps and JSON of each failure situation against the reference document. Each
+ * situation injects a failure into the simulated demo cluster, and lists the expected results.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { statusSchema } from '../../../scripts/status-schema.ts';
@@ -18,16 +21,16 @@ import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
 import { expectReachable } from '../../unit/state/tree/reachable.ts';
 
 /** Validates against the published schema, with another library than the one that generated it. */
-const judge = schemaJudge('status');
+const schemaErrors = schemaJudge('status');
 
 /** Sorts the subjects of a cause such as "failed chainfire@node02 chainfire@node03". */
-const sorted = (cause: string): string => {
+const withSortedSubjects = (cause: string): string => {
   const [kind = '', ...subjects] = cause.split(' ');
   return [kind, ...subjects.sort()].join(' ');
 };
 
-const reported = ({ kind, subjects }: Finding): string =>
-  sorted([kind, ...subjects.map(subjectName)].join(' '));
+const describeCause = ({ kind, subjects }: Finding): string =>
+  withSortedSubjects([kind, ...subjects.map(subjectName)].join(' '));
 
 describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected }) => {
   const incident = startIncident(nodes, scenario);
@@ -46,37 +49,39 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   });
 
   test('has the expected capabilities', () => {
-    const states = state.capabilities.map(({ id, state: is }): [string, string] => [id, is]);
+    const states = state.capabilities.map(({ id, state: status }): [string, string] => [id, status]);
     if (expected.capabilities === undefined) {
-      for (const [id, is] of states) expect(is, id).toBe('unknown');
+      for (const [id, status] of states) expect(status, id).toBe('unknown');
       return;
     }
-    const wrong = states.filter(([, is]) => is !== 'works' && is !== 'starting');
-    expect(Object.fromEntries(wrong)).toEqual(expected.capabilities);
+    const affected = states.filter(([, status]) => status !== 'works' && status !== 'starting');
+    expect(Object.fromEntries(affected)).toEqual(expected.capabilities);
   });
 
-  test('says the same of users in the capabilities, the path and the header', () => expectAgreement(state));
+  test('shows the same user impact in the capabilities, the request path and the header', () =>
+    expectAgreement(state));
 
   test('has the expected causes', () => {
-    expect(state.causes.map(reported).sort()).toEqual(expected.causes.map(sorted).sort());
+    expect(state.causes.map(describeCause).sort()).toEqual(expected.causes.map(withSortedSubjects).sort());
   });
 
   test('has a row for each cause, which the key for the next problem reaches', () => expectReachable(state));
 
-  test('plans the first action of the next steps with the key of a row that is reached so', () => {
-    const wanted = plannedSteps(state).find(({ action, lastResort }) => action && !lastResort)?.action
-      ?.target;
-    let known = incident.known();
-    const offered = Array.from({ length: 10 }, () => {
-      known = reduce(known, { kind: 'command', command: 'next-problem' }).state;
-      return reduce(known, { kind: 'command', command: 'act' }).effects.flatMap((effect) => {
+  test('offers the first proposed action on a row that the next-problem key reaches', () => {
+    const firstStepTarget = plannedSteps(state).find(({ action, lastResort }) => action && !lastResort)
+      ?.action?.target;
+    let appState = incident.known();
+    const offeredTargets = Array.from({ length: 10 }, () => {
+      appState = reduce(appState, { kind: 'command', command: 'next-problem' }).state;
+      return reduce(appState, { kind: 'command', command: 'act' }).effects.flatMap((effect) => {
         if (effect.kind !== 'plan' || effect.request.verb === 'fix') return [];
         return 'targets' in effect.request ? effect.request.targets : effect.request.target;
       });
     }).flat();
     // A bring-up names a node. On the row of a service that is down on several, the key starts that service.
-    if (wanted?.kind === 'node') expect(offered.map(({ node }) => node)).toContain(wanted.node);
-    else if (wanted !== undefined) expect(offered).toContainEqual(wanted);
+    if (firstStepTarget?.kind === 'node')
+      expect(offeredTargets.map(({ node }) => node)).toContain(firstStepTarget.node);
+    else if (firstStepTarget !== undefined) expect(offeredTargets).toContainEqual(firstStepTarget);
   });
 
   test('has the expected symptoms', () => {
@@ -84,9 +89,9 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
     const failing = [...state.instances.values()]
       .map(asObserved)
       .filter(({ verdict }) => ['down', 'degraded', 'late', 'blocked'].includes(verdict));
-    const echoes = failing.filter(({ id }) => !subjects.has(id));
+    const symptoms = failing.filter(({ id }) => !subjects.has(id));
     if (expected.echoes !== undefined) {
-      expect(echoes.map(({ id }) => id).sort()).toEqual([...expected.echoes].sort());
+      expect(symptoms.map(({ id }) => id).sort()).toEqual([...expected.echoes].sort());
     }
     for (const instance of failing) {
       const { id } = instance;
@@ -106,20 +111,20 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
     expect(new Set(steps.map(({ id }) => id)).size).toBe(steps.length);
   });
 
-  test('has a next step, unless it is only a start', () => {
+  test('has a next step, unless its only causes are starting units', () => {
     if (state.causes.some(({ kind }) => kind !== 'late' && kind !== 'starting'))
       expect(steps).not.toEqual([]);
   });
 
-  test('is written to a pipe without a text that is cut', () => {
+  test('has no truncated text in the output of status', () => {
     expect(statusText(state)).not.toMatch(/\S…/u);
     expect(statusJson(state)).not.toMatch(/\S…/u);
   });
 
   test('has a JSON status that matches the published schema exactly', () => {
-    const reported: unknown = JSON.parse(statusJson(state));
+    const json: unknown = JSON.parse(statusJson(state));
     // The schema is strict: an undocumented field fails like a missing one.
-    expect(() => statusSchema.parse(reported)).not.toThrow();
-    expect(judge(reported)).toEqual([]);
+    expect(() => statusSchema.parse(json)).not.toThrow();
+    expect(schemaErrors(json)).toEqual([]);
   });
 });

@@ -1,4 +1,4 @@
-/** Simulates a small cluster for action tests. The real core observes and judges its facts. */
+/** Simulates a small cluster for action tests. The real core applies the observations and evaluates the cluster. */
 
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
@@ -18,7 +18,7 @@ export const options: EvaluationOptions = {
   certificateWarnMs: 0,
 };
 
-/** The answer of a node on which a shutdown would interrupt nothing but the services. */
+/** The shutdown facts of a node on which a shutdown would interrupt nothing but the services. */
 export const IDLE_NODE = { inhibitors: [], packageManagers: [], jobs: [], isConsoleHost: false } as const;
 
 export const inventoryOf = (nodes: number, services?: readonly string[]): Inventory => ({
@@ -33,7 +33,7 @@ export const inventoryOf = (nodes: number, services?: readonly string[]): Invent
   })),
 });
 
-const passing = (
+const passingProbe = (
   target: CheckTarget,
   atMs: number,
   clusterSize: number,
@@ -47,7 +47,7 @@ const passing = (
   return { atMs, phases: { totalMs: 4 }, ok: true, response };
 };
 
-const refused = (atMs: number): ProbeResult => ({
+const refusedProbe = (atMs: number): ProbeResult => ({
   atMs,
   phases: { totalMs: 1 },
   ok: false,
@@ -81,13 +81,13 @@ export type World = {
     node: NodeName,
     changes?: Readonly<Record<string, Partial<UnitFacts>>>,
   ) => void;
-  /** From the next look on, systemd counts one more. */
+  /** Increments the soft-reboot counter that later snapshots report. */
   readonly softReboot: () => void;
   readonly connection: (nowMs: number, node: NodeName, connection: SshState) => void;
   readonly subscribe: (listener: () => void) => () => void;
   readonly judging: () => EvaluationOptions;
-  /** Sets the judge options from now on. */
-  readonly judgeBy: (judging: EvaluationOptions) => void;
+  /** Sets the evaluation options from now on. */
+  readonly judgeBy: (evaluationOptions: EvaluationOptions) => void;
 };
 
 /** `clusterSize` is the size that Raft members report; by default it is the number of nodes in the inventory. */
@@ -98,31 +98,38 @@ export const createWorld = (
 ): World => {
   const targets = expectedTargets(topology, inventory);
   const listeners = new Set<() => void>();
-  let judging = options;
+  let evaluationOptions = options;
   let softReboots = 0;
   let facts = emptyFacts(targets, inventory.nodes, startMs);
   let cluster = evaluateCluster({ topology, inventory, facts, options, nowMs: startMs });
   let leaders: readonly NodeName[] = ['node01'];
   let learners: readonly NodeName[] = [];
-  const take = (observations: readonly Observation[], nowMs: number): void => {
+  const applyAndEvaluate = (observations: readonly Observation[], nowMs: number): void => {
     facts = applyObservations(facts, observations);
-    cluster = evaluateCluster({ topology, inventory, facts, options: judging, nowMs, previous: cluster });
+    cluster = evaluateCluster({
+      topology,
+      inventory,
+      facts,
+      options: evaluationOptions,
+      nowMs,
+      previous: cluster,
+    });
     for (const listener of listeners) listener();
   };
   return {
     inventory,
     facts: () => facts,
     cluster: () => cluster,
-    observe: take,
+    observe: applyAndEvaluate,
     poll: (nowMs, down = [], only) => {
-      const wanted = targets.filter((target) => only === undefined || only.includes(target.instance));
-      take(
-        wanted.map((target) => ({
+      const polledTargets = targets.filter((target) => only === undefined || only.includes(target.instance));
+      applyAndEvaluate(
+        polledTargets.map((target) => ({
           kind: 'probe',
           check: target.id,
           result: down.includes(target.instance)
-            ? refused(nowMs)
-            : passing(target, nowMs, clusterSize, leaders, learners),
+            ? refusedProbe(nowMs)
+            : passingProbe(target, nowMs, clusterSize, leaders, learners),
         })),
         nowMs,
       );
@@ -134,24 +141,25 @@ export const createWorld = (
       learners = nodes;
     },
     look: (nowMs, node, changes = {}) => {
-      const known = inventory.nodes.find((candidate) => candidate.name === node);
-      const units = known === undefined ? [] : watchedUnits(topology, known);
+      const inventoryNode = inventory.nodes.find((candidate) => candidate.name === node);
+      const units = inventoryNode === undefined ? [] : watchedUnits(topology, inventoryNode);
       const snapshot = {
         atMs: nowMs,
         bootId: 'first',
         softReboots,
         units: units.map((unit) => activeUnit(unit, changes[unit])),
       };
-      take([{ kind: 'units', node, snapshot }], nowMs);
+      applyAndEvaluate([{ kind: 'units', node, snapshot }], nowMs);
     },
     softReboot: () => {
       softReboots += 1;
     },
-    judging: () => judging,
+    judging: () => evaluationOptions,
     judgeBy: (next) => {
-      judging = next;
+      evaluationOptions = next;
     },
-    connection: (nowMs, node, connection) => take([{ kind: 'connection', node, connection }], nowMs),
+    connection: (nowMs, node, connection) =>
+      applyAndEvaluate([{ kind: 'connection', node, connection }], nowMs),
     subscribe: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);

@@ -1,4 +1,7 @@
-/** Tests when the nodes are asked for their journals and sudo logs, and what is said of one that refuses. */
+/**
+ * Tests when the console reads the journals and sudo logs of the nodes, and how it reports an unreadable journal. The
+ * ssh connections are fakes that return recorded output.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -20,8 +23,9 @@ const journal = readFileSync(
   new URL('../../fixtures/systemd/journal-unit-changes-trixie.out', import.meta.url),
   'utf8',
 ).replaceAll('calm.service', 'iam.service');
-const REFUSAL = 'No journal files were opened due to insufficient permissions.';
+const PERMISSION_ERROR = 'No journal files were opened due to insufficient permissions.';
 
+/** Builds the journal record that sudo writes for a command. */
 const sudoLine = (user: string, command: string, atMs: number): string =>
   JSON.stringify({
     ...{ __REALTIME_TIMESTAMP: `${atMs}000`, __MONOTONIC_TIMESTAMP: '5000000', _BOOT_ID: 'b'.repeat(32) },
@@ -29,34 +33,37 @@ const sudoLine = (user: string, command: string, atMs: number): string =>
     MESSAGE: `${user} : PWD=/ ; USER=root ; COMMAND=/usr/bin/${command}`,
   });
 
-/** A console on three nodes. node02 refuses its journal. */
+/**
+ * Creates a console on three nodes, of which node02 denies access to its journal. `journalQueries` and `sudoQueries`
+ * record the node of each query.
+ */
 const openConsole = () => {
   const { topology, inventory, options, targets } = worldOf();
   const store = createAppStore({
     ...{ topology, inventory, options, nowMs: START, timeZone: 0 },
     mode: { readOnly: false, source: 'live' },
   });
-  const asked: string[] = [];
-  const askedSudo: string[] = [];
+  const journalQueries: string[] = [];
+  const sudoQueries: string[] = [];
   const sudoLog: string[] = [];
-  const linkOf = (node: string) =>
+  const fakeConnection = (node: string) =>
     ({
       node,
       state: () => ({ state: 'up' }),
-      run: async (words: readonly string[]) => {
-        if (words.join(' ').includes('SYSLOG_IDENTIFIER=sudo')) {
-          askedSudo.push(node);
+      run: async (argv: readonly string[]) => {
+        if (argv.join(' ').includes('SYSLOG_IDENTIFIER=sudo')) {
+          sudoQueries.push(node);
           const stdout = node === 'node02' ? sudoLog.join('\n') : '';
           return { ok: true, truncated: false, exitCode: 0, stderr: '', stdout };
         }
         // Whether the account sees the whole journal.
-        if (words.includes('--lines=0')) return { ok: true, exitCode: 0, stderr: '', stdout: '' };
-        asked.push(node);
+        if (argv.includes('--lines=0')) return { ok: true, exitCode: 0, stderr: '', stdout: '' };
+        journalQueries.push(node);
         const isRefused = node === 'node02';
-        const answer = isRefused
-          ? { exitCode: 1, stderr: REFUSAL, stdout: '' }
+        const result = isRefused
+          ? { exitCode: 1, stderr: PERMISSION_ERROR, stdout: '' }
           : { exitCode: 0, stderr: '', stdout: journal };
-        return { ok: true, truncated: false, ...answer };
+        return { ok: true, truncated: false, ...result };
       },
     }) as unknown as SshConnection;
   const collect: App['collect'] = async (name, trigger, request = {}) => {
@@ -64,8 +71,8 @@ const openConsole = () => {
     const collector = COLLECTORS.find(({ dueAt }) => dueAt?.includes(trigger));
     const snapshot = store.getState().facts.units.get(name);
     const run = { ...request, node, topology, snapshot, units: watchedUnits(topology, node, snapshot) };
-    const answer = (await collectorOn(collector!, linkOf(name))(run)) as Collected | undefined;
-    return answer?.kind === 'view' ? answer.data : {};
+    const result = (await collectorOn(collector!, fakeConnection(name))(run)) as Collected | undefined;
+    return result?.kind === 'view' ? result.data : {};
   };
   const config = () =>
     ({ topology, inventory, audit: { file: '/nonexistent/audit' } }) as ReturnType<App['config']>;
@@ -78,32 +85,34 @@ const openConsole = () => {
   };
   const journals = createJournals({ store, config, collect });
   store.onEffect((effect) => runEffect({ 'read-journals': journals.read }, effect));
-  return { store, targets, asked, askedSudo, sudoLog, connect, journals };
+  return { store, targets, journalQueries, sudoQueries, sudoLog, connect, journals };
 };
 
-it('asks nobody before the events are opened, and each node once, when it is connected', async () => {
-  const { store, asked, connect, journals } = openConsole();
+it('reads no journal until the events view is opened, and then that of each connected node once', async () => {
+  const { store, journalQueries, connect, journals } = openConsole();
   connect('node01');
-  expect(asked).toEqual([]);
+  expect(journalQueries).toEqual([]);
   store.dispatch({ kind: 'command', command: 'view-events' });
   await journals.read();
-  expect(asked).toEqual(['node01', 'node01']);
+  expect(journalQueries).toEqual(['node01', 'node01']);
   connect('node03');
   await journals.read();
   store.dispatch({ kind: 'command', command: 'view-events' });
   await journals.read();
   // One query is about the watched units, and one about the failures of the others.
-  expect(asked).toEqual(['node01', 'node01', 'node03', 'node03']);
+  expect(journalQueries).toEqual(['node01', 'node01', 'node03', 'node03']);
   const subjects = store.getState().journals.map(({ subject }) => subject);
   for (const node of ['node01', 'node03']) {
     expect(subjects).toContainEqual({ kind: 'instance', service: 'iam', node });
   }
-  const others = store.getState().journals.filter(({ subject, unit }) => subject.kind === 'node' && unit);
-  expect(new Set(others.map(({ change }) => change))).toEqual(new Set(['failed']));
+  const unwatchedUnitEvents = store
+    .getState()
+    .journals.filter(({ subject, unit }) => subject.kind === 'node' && unit);
+  expect(new Set(unwatchedUnitEvents.map(({ change }) => change))).toEqual(new Set(['failed']));
   journals.close();
 });
 
-it('names a node that refuses once, and shows the others', async () => {
+it('reports an unreadable journal once, and still shows the events of the other nodes', async () => {
   const { store, connect, journals } = openConsole();
   connect('node01', 'node02');
   await journals.read();
@@ -116,10 +125,10 @@ it('names a node that refuses once, and shows the others', async () => {
   journals.close();
 });
 
-it('reads the sudo logs when the events are opened, and while they are open after each change of a node', async () => {
-  const { store, targets, askedSudo, sudoLog, connect, journals } = openConsole();
+it('reads the sudo logs when the events view opens, and again on a node whose health changes', async () => {
+  const { store, targets, sudoQueries, sudoLog, connect, journals } = openConsole();
   sudoLog.push(sudoLine('alice', 'systemctl stop iam', START));
-  const shown = () =>
+  const manualActionTexts = () =>
     store.getState().manualActions.map(({ operator, description }) => `${operator}: ${description}`);
   let nowMs = START;
   const observe = (observations: readonly Observation[]): void => {
@@ -127,10 +136,10 @@ it('reads the sudo logs when the events are opened, and while they are open afte
     store.dispatch({ kind: 'observed', observations, nowMs });
   };
   connect('node01', 'node02');
-  expect(askedSudo).toEqual([]);
+  expect(sudoQueries).toEqual([]);
   store.dispatch({ kind: 'command', command: 'view-events' });
-  await expect.poll(shown).toEqual(['alice with sudo on the node: stop iam@node02']);
-  expect(askedSudo).toEqual(['node01', 'node02']);
+  await expect.poll(manualActionTexts).toEqual(['alice with sudo on the node: stop iam@node02']);
+  expect(sudoQueries).toEqual(['node01', 'node02']);
 
   const command = ['sudo', '-n', 'systemctl', 'restart', '--', 'novanet.service'];
   const plan = { verb: 'restart', target: { kind: 'node', node: 'node02' }, commands: [command] };
@@ -144,8 +153,8 @@ it('reads the sudo logs when the events are opened, and while they are open afte
         .filter(({ instance }) => instance === 'iam@node02')
         .map(({ id }) => ({ kind: 'probe', check: id, result: fail(nowMs, 'refused') })),
     );
-  await expect.poll(shown).toContain('bob with sudo on the node: start iam@node02');
-  expect(shown()).toHaveLength(2);
-  expect(askedSudo.filter((node) => node === 'node01')).toHaveLength(1);
+  await expect.poll(manualActionTexts).toContain('bob with sudo on the node: start iam@node02');
+  expect(manualActionTexts()).toHaveLength(2);
+  expect(sudoQueries.filter((node) => node === 'node01')).toHaveLength(1);
   journals.close();
 });

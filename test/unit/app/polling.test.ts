@@ -1,4 +1,8 @@
-/** Tests that each check is polled at its own interval. systemd and checks without one use the general interval. */
+/**
+ * Tests when checks and collectors are polled, by running the poll tasks directly with fake probes. A task's id is
+ * `service@node#check` or `node#collector`. A "routine" result changes nothing, so it need not be evaluated at once.
+ */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,10 +27,13 @@ import {
   worldOf,
 } from '../diagnose/world.ts';
 
-const pollingOf = (
+/**
+ * Creates the poll tasks for these configuration lines. `probePasses` says for each probe in turn whether it passes.
+ */
+const createPolling = (
   yaml: readonly string[],
-  looks: readonly boolean[] = [],
-  others: Partial<PollTaskOptions> = {},
+  probePasses: readonly boolean[] = [],
+  overrides: Partial<PollTaskOptions> = {},
 ) => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-paces-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
@@ -36,24 +43,26 @@ const pollingOf = (
   if (!loaded.ok) throw new Error('the configuration is bad');
   const { config } = loaded;
   const world = worldOf(1, undefined, config.topology);
-  const coming = [...looks];
+  const remaining = [...probePasses];
   return pollTasks({
     config,
     nodes: [],
-    probe: async (target) => (coming.shift() === true ? pass(target, START) : fail(START, 'timeout')),
+    probe: async (target) => (remaining.shift() === true ? pass(target, START) : fail(START, 'timeout')),
     clock: systemClock,
     observe: () => {},
     cluster: () => judged(world),
     pollNow: async () => {},
-    ...others,
+    ...overrides,
   });
 };
-const tasksOf = (...given: Parameters<typeof pollingOf>): readonly PollTask[] => pollingOf(...given).all;
+const tasksOf = (...args: Parameters<typeof createPolling>): readonly PollTask[] =>
+  createPolling(...args).all;
 
-const withCommand = (interval: string): readonly string[] => {
+/** Returns configuration lines for a service with one command check at this interval. */
+const commandCheckConfig = (interval: string): readonly string[] => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-paces-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
-  const check = `{ id: own, kind: command, run: [id], interval: ${interval} }`;
+  const check = `{ id: custom, kind: command, run: [id], interval: ${interval} }`;
   const file = join(directory, 'topology.yaml');
   writeFileSync(file, `name: t\nservices: [{ name: iam, unit: iam.service, checks: [${check}] }]`);
   return [`topology: ${file}`];
@@ -64,23 +73,28 @@ it.each([
   ['1h', 'not-run', [2, 3600, 3600]],
   ['1h', 'status', [2, 10, 10]],
   ['10s', 'hung', [2, 11, 19, 35, 63, 63]],
-] as const)('paces a command with the interval %s that ends as %s', async (interval, kind, seconds) => {
-  const probe = async () => ({ ...fail(START, kind), phases: { totalMs: 3000 } });
-  const task = tasksOf(withCommand(interval), [], { probe }).find(({ id }) => id === 'iam@node01#own');
-  for (const pace of seconds) {
-    await task?.run(new AbortController().signal);
-    expect(task?.nextIntervalMs?.()).toBe(pace * 1000);
-  }
-});
+] as const)(
+  'adapts the interval %s of a command check whose runs end as %s',
+  async (interval, kind, expectedSeconds) => {
+    const probe = async () => ({ ...fail(START, kind), phases: { totalMs: 3000 } });
+    const task = tasksOf(commandCheckConfig(interval), [], { probe }).find(
+      ({ id }) => id === 'iam@node01#custom',
+    );
+    for (const expectedInterval of expectedSeconds) {
+      await task?.run(new AbortController().signal);
+      expect(task?.nextIntervalMs?.()).toBe(expectedInterval * 1000);
+    }
+  },
+);
 
-it('lets a command rest during an action, unless its unit moves', async () => {
+it('does not repeat a command check at once during an action, unless its unit changes state', async () => {
   let nowMs = 0;
   const polled: boolean[] = [];
-  const { all, pollNode, recheckChangedUnits } = pollingOf(withCommand('1h'), [true], {
+  const { all, pollNode, recheckChangedUnits } = createPolling(commandCheckConfig('1h'), [true], {
     clock: { ...systemClock, monotonic: () => nowMs },
-    pollNow: async (ids) => void polled.push(ids.includes('iam@node01#own')),
+    pollNow: async (ids) => void polled.push(ids.includes('iam@node01#custom')),
   });
-  await all.find(({ id }) => id === 'iam@node01#own')?.run(new AbortController().signal);
+  await all.find(({ id }) => id === 'iam@node01#custom')?.run(new AbortController().signal);
   pollNode('node01');
   recheckChangedUnits('node01', new Set(['iam.service']));
   nowMs = 2000;
@@ -88,44 +102,47 @@ it('lets a command rest during an action, unless its unit moves', async () => {
   expect(polled).toEqual([false, true, true]);
 });
 
-it('uses the interval of the service, else the general one', () => {
+it("polls at the service's interval if it has one, and otherwise at the global interval", () => {
   const all = tasksOf(['poll: { interval: 3s }', 'services:', '  flashdns: { interval: 10s }']);
-  const every = new Map(all.map(({ id, intervalMs }) => [id, intervalMs]));
-  expect(every.get('flashdns@node01#https')).toBe(10_000);
-  expect(every.get('iam@node01#health')).toBe(3000);
+  const intervalById = new Map(all.map(({ id, intervalMs }) => [id, intervalMs]));
+  expect(intervalById.get('flashdns@node01#https')).toBe(10_000);
+  expect(intervalById.get('iam@node01#health')).toBe(3000);
 });
 
 it.each([
   ['fails', [false, false, true, false], [2000, 600_000, 600_000, 600_000]],
   ['passes', [true, true, true, false], [600_000, 600_000, 600_000, 600_000]],
-])('polls a slow check at the general interval until its first verdict: %s', async (_, looks, paces) => {
-  const task = tasksOf(['services: { iam: { interval: 10m } }'], looks).find(
-    ({ id }) => id === 'iam@node01#health',
-  );
-  for (const pace of paces) {
-    await task?.run(new AbortController().signal);
-    expect(task?.nextIntervalMs?.()).toBe(pace);
-  }
-});
+])(
+  'polls a check with a long interval at the global interval until its first verdict: %s',
+  async (_, probePasses, expectedIntervals) => {
+    const task = tasksOf(['services: { iam: { interval: 10m } }'], probePasses).find(
+      ({ id }) => id === 'iam@node01#health',
+    );
+    for (const expectedInterval of expectedIntervals) {
+      await task?.run(new AbortController().signal);
+      expect(task?.nextIntervalMs?.()).toBe(expectedInterval);
+    }
+  },
+);
 
-it('marks an answer as routine only when it brings nothing new and is not awaited', async () => {
-  const told: (boolean | undefined)[] = [];
+it('marks a result as routine only if it is unchanged and no action waits for it', async () => {
+  const routineFlags: (boolean | undefined)[] = [];
   let isAwaited = false;
-  const looks = [true, true, true, false, true, true, true, true];
-  const task = tasksOf([], looks, {
-    observe: (_, isRoutine) => told.push(isRoutine),
+  const probePasses = [true, true, true, false, true, true, true, true];
+  const task = tasksOf([], probePasses, {
+    observe: (_, isRoutine) => routineFlags.push(isRoutine),
     isActionWaiting: () => isAwaited,
   }).find(({ id }) => id === 'iam@node01#health');
-  for (const [index] of looks.entries()) {
-    isAwaited = index === looks.length - 1;
+  for (const [index] of probePasses.entries()) {
+    isAwaited = index === probePasses.length - 1;
     await task?.run(new AbortController().signal);
   }
-  expect(told).toEqual([false, true, true, false, false, true, true, false]);
+  expect(routineFlags).toEqual([false, true, true, false, false, true, true, false]);
 });
 
-it('does not mark an answer as routine when its content changes or it is slow', async () => {
-  const told: (boolean | undefined)[] = [];
-  const answers: [Record<string, string>, number][] = [
+it('does not mark a response as routine if its body changes or it is slow', async () => {
+  const routineFlags: (boolean | undefined)[] = [];
+  const responses: [Record<string, string>, number][] = [
     [{}, 4],
     [{}, 4],
     [{ database: 'disconnected' }, 4],
@@ -133,36 +150,36 @@ it('does not mark an answer as routine when its content changes or it is slow', 
     [{}, 4],
     [{}, 900],
   ];
-  const coming = [...answers];
+  const remaining = [...responses];
   const task = tasksOf([], [], {
-    observe: (_, isRoutine) => told.push(isRoutine),
+    observe: (_, isRoutine) => routineFlags.push(isRoutine),
     probe: async (target) => {
-      const [body, ms] = coming.shift() ?? [{}, 4];
+      const [body, ms] = remaining.shift() ?? [{}, 4];
       return pass(target, START, body, ms);
     },
   }).find(({ id }) => id === 'iam@node01#health');
-  for (const _ of answers) await task?.run(new AbortController().signal);
-  expect(told).toEqual([false, true, false, false, true, false]);
+  for (const _ of responses) await task?.run(new AbortController().signal);
+  expect(routineFlags).toEqual([false, true, false, false, true, false]);
 });
 
-it('polls failing checks at once when systemd answers for the first time', async () => {
+it("polls a node's failing checks at once after its first systemd snapshot", async () => {
   const cluster = judged(rounds(worldOf(3), 6, silentOn('iam@node02', 'iam@node03')));
   const polled: string[][] = [];
   const stdout = [
     ...['plasmatop:begin', 'plasmatop:manager', 'Version=252', 'plasmatop:units'],
     ...['Id=iam.service', 'ActiveState=active', 'SubState=running', 'plasmatop:jobs', 'plasmatop:end', ''],
   ].join('\n');
-  const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 } as const;
-  const answer = async () => ran;
+  const runResult = { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 } as const;
+  const fakeRun = async () => runResult;
   const state = () => ({ state: 'up', sinceMs: 0 });
-  const connection = { node: 'node02', state, run: answer, runLine: answer, spareChannels: () => 1 };
+  const connection = { node: 'node02', state, run: fakeRun, runLine: fakeRun, spareChannels: () => 1 };
   const { topology, inventory } = worldOf(3);
   const services = topology.services.filter(({ name }) => name === 'iam');
-  const only = { ...topology, services, firstBoot: { ...topology.firstBoot, steps: [] } };
-  const asked = { node: inventory.nodes[1], connection, topology: only, clock: systemClock };
+  const iamOnlyTopology = { ...topology, services, firstBoot: { ...topology.firstBoot, steps: [] } };
+  const context = { node: inventory.nodes[1], connection, topology: iamOnlyTopology, clock: systemClock };
   const task = tasksOf([], [], {
     cluster: () => cluster,
-    nodes: [createNodeCollector(asked as never, { optInCollectors: [] })],
+    nodes: [createNodeCollector(context as never, { optInCollectors: [] })],
     pollNow: async (ids) => void polled.push([...ids]),
   }).find(({ id }) => id === 'node02#units');
   for (let polls = 0; polls < 2; polls += 1) await task?.run(new AbortController().signal);
@@ -177,22 +194,22 @@ it('polls failing checks at once when systemd answers for the first time', async
   ]);
 });
 
-it('asks about a fault once the snapshot is judged, and at three later ones if no answer comes', async () => {
+it('runs a fault collector once the snapshot is evaluated, and retries three times if it returns nothing', async () => {
   let world = worldOf(3);
   const snapshot = looked(world, 'node02', []).facts.units.get('node02');
-  const collectors = [{ name: 'why', dueAt: ['fault'], ask: async () => undefined }];
-  const look = async () => ({ ok: true, snapshot });
+  const collectors = [{ name: 'why', dueAt: ['fault'], collect: async () => undefined }];
+  const readSnapshot = async () => ({ ok: true, snapshot });
   const nodeCollector = {
     node: { name: 'node02' },
     units: [],
     collectors,
-    snapshot: look,
-    readMemoryUsage: look,
+    snapshot: readSnapshot,
+    readMemoryUsage: readSnapshot,
     confirm: async () => undefined,
     blindSpots: () => [],
   };
   const polled: string[] = [];
-  const { all, fire, fireOnFaults } = pollingOf([], [], {
+  const { all, fire, fireOnFaults } = createPolling([], [], {
     cluster: () => judged(world),
     nodes: [nodeCollector as unknown as NodeCollector],
     pollNow: async (ids) => void polled.push(...ids.filter((id) => id === 'node02#why')),
@@ -209,21 +226,26 @@ it('asks about a fault once the snapshot is judged, and at three later ones if n
   expect(polled).toHaveLength(4);
 });
 
-const darkOn =
+/** Makes every check on these nodes time out. */
+const timeoutsOn =
   (...nodes: readonly string[]): Answers =>
   (target, atMs) =>
     nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
 
 it.each([
-  { unreachable: ['node02'], heard: 'node02', asked: ['node02'] },
+  { unreachable: ['node02'], refusingNode: 'node02', expectedPolls: ['node02'] },
   // When all nodes were silent, the network path to them was the cause.
-  { unreachable: ['node01', 'node02', 'node03'], heard: 'node02', asked: ['node01', 'node02', 'node03'] },
-  { unreachable: ['node02'], heard: 'node01', asked: [] },
+  {
+    unreachable: ['node01', 'node02', 'node03'],
+    refusingNode: 'node02',
+    expectedPolls: ['node01', 'node02', 'node03'],
+  },
+  { unreachable: ['node02'], refusingNode: 'node01', expectedPolls: [] },
 ])(
-  'polls silent nodes again after a refused connection: $unreachable, then $heard',
-  async ({ unreachable, heard, asked }) => {
-    const cluster = judged(rounds(rounds(worldOf(3), 2), 2, darkOn(...unreachable)));
-    const told: string[] = [];
+  'repolls timed-out nodes once one refuses a connection: $unreachable time out, $refusingNode refuses',
+  async ({ unreachable, refusingNode, expectedPolls }) => {
+    const cluster = judged(rounds(rounds(worldOf(3), 2), 2, timeoutsOn(...unreachable)));
+    const respondingNodes: string[] = [];
     const polled = new Set<string>();
     const tasks = tasksOf([], [], {
       cluster: () => cluster,
@@ -231,22 +253,24 @@ it.each([
       pollNow: async (ids) => {
         for (const id of ids) polled.add(id.replace(/^(?:.*@)?(node\d+)#.*$/u, '$1'));
       },
-      onResponse: (node) => told.push(node),
+      onResponse: (node) => respondingNodes.push(node),
     });
-    await tasks.find(({ id }) => id === `iam@${heard}#health`)?.run(new AbortController().signal);
-    expect(told).toEqual(asked);
-    expect([...polled]).toEqual(asked);
+    await tasks.find(({ id }) => id === `iam@${refusingNode}#health`)?.run(new AbortController().signal);
+    expect(respondingNodes).toEqual(expectedPolls);
+    expect([...polled]).toEqual(expectedPolls);
   },
 );
 
-it('serves the callers of a collector with one run, for the plans that need it', async () => {
+it('combines concurrent requests into one collector run, leaving out plans that do not need the collector', async () => {
   const requests: CollectRequest[] = [];
-  const ask = async (_: AbortSignal, request: CollectRequest) => {
+  const recordRequest = async (_: AbortSignal, request: CollectRequest) => {
     requests.push(request);
     return { kind: 'view', data: { sudoActions: [] } };
   };
-  const collectors = [{ name: 'why', dueAt: ['plan'], isNeededBy: ({ verb }: Plan) => verb !== 'stop', ask }];
-  const { all, collect } = pollingOf([], [], {
+  const collectors = [
+    { name: 'why', dueAt: ['plan'], isNeededBy: ({ verb }: Plan) => verb !== 'stop', collect: recordRequest },
+  ];
+  const { all, collect } = createPolling([], [], {
     cluster: () => judged(worldOf(3)),
     nodes: [{ node: { name: 'node02' }, collectors, blindSpots: () => [] } as unknown as NodeCollector],
     pollNow: (ids) => poller.pollNow(ids),
@@ -255,14 +279,14 @@ it('serves the callers of a collector with one run, for the plans that need it',
   const poller = createPoller({ tasks, clock: systemClock, random: Math.random });
   onTestFinished(poller.stop);
   poller.start();
-  const answers = ['start', 'stop', 'restart'].map((verb) =>
+  const responses = ['start', 'stop', 'restart'].map((verb) =>
     collect('node02', 'plan', { plans: [{ verb } as Plan] }),
   );
-  expect(await Promise.all(answers)).toEqual([{ sudoActions: [] }, {}, { sudoActions: [] }]);
+  expect(await Promise.all(responses)).toEqual([{ sudoActions: [] }, {}, { sudoActions: [] }]);
   expect(requests).toEqual([{ plans: [{ verb: 'start' }, { verb: 'restart' }] }]);
 });
 
-it('begins with one check of every node', () => {
+it('orders the tasks so that one check of every node comes first', () => {
   expect(
     tasksOf([])
       .slice(0, 3)
@@ -273,17 +297,20 @@ it('begins with one check of every node', () => {
 it.each([
   [false, 9],
   [true, 0],
-])('if the first check of a node passes: %s, runs %i other checks of it early', async (passes, count) => {
-  const early: string[] = [];
-  const [first] = tasksOf([], [passes], { pollNow: async (ids) => void early.push(...ids) });
-  await first?.run(new AbortController().signal);
-  expect(early).toEqual(Array(count).fill(expect.stringContaining('@node01#')));
-});
+])(
+  "runs a node's other checks early only if its first check fails (passes: %s, early checks: %i)",
+  async (passes, count) => {
+    const earlyPolls: string[] = [];
+    const [first] = tasksOf([], [passes], { pollNow: async (ids) => void earlyPolls.push(...ids) });
+    await first?.run(new AbortController().signal);
+    expect(earlyPolls).toEqual(Array(count).fill(expect.stringContaining('@node01#')));
+  },
+);
 
-it('treats a failure as routine only after it is confirmed, and its end as news', async () => {
-  const areRoutine: unknown[] = [];
+it('marks a failure as routine only once it is confirmed, and does not mark the recovery as routine', async () => {
+  const routineFlags: unknown[] = [];
   const passes = [false, false, false, false, false, true];
-  const [first] = tasksOf([], passes, { observe: (_, isRoutine) => areRoutine.push(isRoutine) });
+  const [first] = tasksOf([], passes, { observe: (_, isRoutine) => routineFlags.push(isRoutine) });
   for (const _ of passes) await first?.run(new AbortController().signal);
-  expect(areRoutine).toEqual([false, false, false, true, true, false]);
+  expect(routineFlags).toEqual([false, false, false, true, true, false]);
 });

@@ -1,4 +1,8 @@
-/** Tests that an open confirmation follows the cluster, and that earlier keys do not confirm a changed plan. */
+/**
+ * Tests that an open confirmation is replanned when the sample cluster changes, and that keys typed earlier do not
+ * confirm a changed plan. In the tree, `l` unfolds or enters a service and `r` restarts the selection.
+ */
+
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { replanWhileConfirming } from '../../../src/app/replan.ts';
@@ -15,7 +19,8 @@ import { waitFor } from '../../helpers/wait-for.ts';
 
 const REFUSED = { kind: 'refused', detail: 'Connection refused', remedy: 'check sshd' } as const;
 
-const connection = (store: AppStore, next: SshState): void => {
+/** Sets the ssh state of all nodes. */
+const setSshState = (store: AppStore, next: SshState): void => {
   const { nowMs, inventory } = store.getState();
   const observations = inventory.nodes.map(
     ({ name: node }) => ({ kind: 'connection', node, connection: next }) as const,
@@ -30,44 +35,44 @@ const refusalsIn = (store: AppStore): readonly string[] | undefined => {
 it.each([
   ['of one service on its node', ['l', 'l']],
   ['of a service on all nodes', ['l']],
-])('updates the refused restart %s when it becomes possible', async (_, way) => {
+])('lifts the refusal of a restart %s when ssh reconnects', async (_, selectionKeys) => {
   const store = sampleStore('healthy');
   const effects = withPlanner(store);
-  const planning = () => {
+  const planInputs = () => {
     const { topology, inventory, cluster, facts, options } = store.getState();
     return { topology, inventory, cluster, facts, options, sudo: true };
   };
   onTestFinished(
-    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planning() }), systemClock),
+    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planInputs() }), systemClock),
   );
-  connection(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
-  for (const key of [...way, 'r']) press(store, [key]);
+  setSshState(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
+  for (const key of [...selectionKeys, 'r']) press(store, [key]);
   expect(refusalsIn(store)?.join()).toContain('Connection refused');
   press(store, ['y']);
 
   // A new reason replaces the old one.
-  connection(store, { state: 'connecting', sinceMs: 0 });
-  connection(store, { state: 'failed', sinceMs: 0, failure: { ...REFUSED, detail: 'timed out' } });
+  setSshState(store, { state: 'connecting', sinceMs: 0 });
+  setSshState(store, { state: 'failed', sinceMs: 0, failure: { ...REFUSED, detail: 'timed out' } });
   await waitFor(() => expect(refusalsIn(store)?.join()).toContain('timed out'));
 
-  connection(store, { state: 'up', sinceMs: 0 });
+  setSshState(store, { state: 'up', sinceMs: 0 });
   await waitFor(() => expect(refusalsIn(store)).toEqual([]));
   expect(store.getState().ui.dialog).toMatchObject({ typed: '', update: 'allowed' });
   expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
 
-  connection(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
+  setSshState(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
   await waitFor(() => expect(refusalsIn(store)?.join()).toContain('Connection refused'));
 });
 
 it.each([
   ['', false],
-  [', and says so if the first plan was read', true],
-])('asks for the name once the settings of the unit turn out to be a hazard%s', async (_, isRead) => {
+  [', and reports the change if the first plan was read', true],
+])("requires the typed name once the unit's settings reveal a hazard%s", async (_, isRead) => {
   const store = sampleStore('healthy');
   withPlanner(store);
-  const planning = () => ({ cluster: store.getState().cluster, sudo: true });
+  const planInputs = () => ({ cluster: store.getState().cluster, sudo: true });
   onTestFinished(
-    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planning() }), systemClock),
+    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planInputs() }), systemClock),
   );
   for (const key of ['l', 'l', 'r']) press(store, [key]);
   const { target, unit, confirmationText } = askedPlan(store);
@@ -85,33 +90,34 @@ it.each([
   expect(first?.text.includes('The plan has changed')).toBe(isRead);
 });
 
-/** Opens the confirmation of a restart on three nodes. `replace` puts a variant of the first plan into it. */
-const confirming = () => {
+/** Opens the confirmation of a restart on three nodes. `replacePlan` puts a variant of the first plan into it. */
+const openConfirmation = () => {
   const store = sampleStore('healthy');
   const effects = withPlanner(store);
   for (const key of ['l', 'r']) press(store, [key]);
-  const shown = () => (store.getState().ui.dialog as { plan: RolloutPlan }).plan;
-  const first = shown();
+  const displayedPlan = () => (store.getState().ui.dialog as { plan: RolloutPlan }).plan;
+  const first = displayedPlan();
   return {
     store,
     first,
-    quiet: () => store.dispatch({ kind: 'quiet' }),
-    replace: (change: Partial<RolloutPlan>) =>
+    /** After a pause in typing, the plan counts as read and can be confirmed. */
+    pauseTyping: () => store.dispatch({ kind: 'quiet' }),
+    replacePlan: (change: Partial<RolloutPlan>) =>
       store.dispatch({
         kind: 'replanned',
-        of: shown(),
+        of: displayedPlan(),
         plan: { ...first, confirmationText: undefined, ...change },
       }),
     /** Presses the keys and then the key for yes. Returns whether a plan has run. */
-    runsAfter: (...keys: readonly string[]): boolean => {
+    confirmsWithKeys: (...keys: readonly string[]): boolean => {
       for (const key of [...keys, 'ctrl-y']) press(store, [key]);
       return effects.some(({ kind }) => kind === 'run-plan');
     },
   };
 };
 
-it('pauses after a slow plan, except for the first answers of the nodes', () => {
-  const { store, first } = confirming();
+it('delays replanning after a slow plan, except when the verification of the nodes finishes', () => {
+  const { store, first } = openConfirmation();
   let nowMs = 0;
   const after = vi.fn((_ms: number, _then: () => void) => () => {});
   const slowPlan = (): RolloutPlan => {
@@ -119,47 +125,60 @@ it('pauses after a slow plan, except for the first answers of the nodes', () => 
     return first;
   };
   onTestFinished(replanWhileConfirming(store, slowPlan, { after, activeMs: () => nowMs }));
-  connection(store, { state: 'up', sinceMs: 1 });
+  setSshState(store, { state: 'up', sinceMs: 1 });
   after.mock.lastCall?.[1]();
-  for (const sinceMs of [2, 3, 4]) connection(store, { state: 'up', sinceMs });
+  for (const sinceMs of [2, 3, 4]) setSshState(store, { state: 'up', sinceMs });
   for (const awaitsNodes of [true, false]) store.dispatch({ kind: 'plan-verifying', awaitsNodes });
   expect(after.mock.calls.map(([ms]) => ms)).toEqual([0, 1000, 0]);
 });
 
-it('needs no acknowledgement for a change before a yes was offered', () => {
-  const { quiet, replace, runsAfter } = confirming();
-  replace({ gated: false });
-  quiet();
-  expect(runsAfter()).toBe(true);
+it('needs no acknowledgement if the plan changes before it could be confirmed', () => {
+  const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+  replacePlan({ gated: false });
+  pauseTyping();
+  expect(confirmsWithKeys()).toBe(true);
 });
 
-it('keeps the typed name and the yes when only a detail changes', () => {
-  const { quiet, replace, runsAfter } = confirming();
-  replace({ confirmationText: 'db' });
-  quiet();
-  expect(runsAfter('d')).toBe(false);
-  replace({ confirmationText: 'db', expectedMs: 1 });
-  expect(runsAfter('b')).toBe(true);
+it('keeps the partly typed name when only the expected duration changes', () => {
+  const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+  replacePlan({ confirmationText: 'db' });
+  pauseTyping();
+  expect(confirmsWithKeys('d')).toBe(false);
+  replacePlan({ confirmationText: 'db', expectedMs: 1 });
+  expect(confirmsWithKeys('b')).toBe(true);
 });
 
-it('accepts neither the name nor an early enter for a changed plan', () => {
-  const { quiet, replace, runsAfter } = confirming();
-  replace({ confirmationText: 'db' });
-  quiet();
-  replace({ confirmationText: 'db', gated: false });
-  expect(runsAfter('enter')).toBe(false);
-  quiet();
-  expect([runsAfter('d', 'b'), runsAfter('enter'), runsAfter('d', 'b')]).toEqual([false, false, true]);
+it('requires Enter after a pause to acknowledge a changed plan, before the name can be typed', () => {
+  const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+  replacePlan({ confirmationText: 'db' });
+  pauseTyping();
+  replacePlan({ confirmationText: 'db', gated: false });
+  expect(confirmsWithKeys('enter')).toBe(false);
+  pauseTyping();
+  expect([confirmsWithKeys('d', 'b'), confirmsWithKeys('enter'), confirmsWithKeys('d', 'b')]).toEqual([
+    false,
+    false,
+    true,
+  ]);
 });
 
 it.each([
   [false, { gated: false }],
   [true, {}],
-])('compares with the plan that was read, across changes and refusals (runs: %s)', (runs, last) => {
-  const { quiet, replace, runsAfter } = confirming();
-  for (const change of [{}, { gated: false }, { gated: false, refusals: ['no ssh'] }, last, last]) {
-    replace(change);
-    quiet();
-  }
-  expect(runsAfter()).toBe(runs);
-});
+])(
+  'after several replans, confirms only if the plan equals the one that the operator read (runs: %s)',
+  (isExpectedToRun, finalChange) => {
+    const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+    for (const change of [
+      {},
+      { gated: false },
+      { gated: false, refusals: ['no ssh'] },
+      finalChange,
+      finalChange,
+    ]) {
+      replacePlan(change);
+      pauseTyping();
+    }
+    expect(confirmsWithKeys()).toBe(isExpectedToRun);
+  },
+);

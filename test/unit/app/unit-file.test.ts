@@ -1,3 +1,5 @@
+/** Tests the pages that show a unit and compare its unit file across nodes, with fake ssh connections. */
+
 import { expect, test } from 'vitest';
 import { readPage } from '../../../src/app/remote-pages/read.ts';
 import type { SshConnection } from '../../../src/observe/ssh/types.ts';
@@ -10,31 +12,34 @@ test.each([
   [FILE, 'The unit file is identical on all 3 nodes.', false],
   [FILE + DROP_IN, 'The unit file has 2 versions across all 3 nodes: ', true],
   [undefined, 'The unit file is identical on the 2 of 3 nodes that were read.', false],
-])('the first line of the unit file compares the nodes, where node02 has %j', async (odd, first, hasDiff) => {
-  const linkTo = (node: string) => {
-    const stdout = node === 'node02' ? odd : FILE;
-    const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false });
-    return stdout === undefined
-      ? undefined
-      : ({ node, run, spareChannels: () => 1 } as unknown as SshConnection);
-  };
-  const request = { kind: 'unit-file', service: 'iam', node: undefined } as const;
-  const lines = (await readPage(request, sampleStore('healthy').getState().cluster, linkTo)).map(
-    ({ text }) => text,
-  );
-  expect(lines[0]).toContain(first);
-  expect(lines.includes('+Nice=1')).toBe(hasDiff);
-  expect(lines.filter((line) => line === 'ExecStart=/bin/iam')).toHaveLength(1);
-});
+])(
+  'the unit file page begins with a comparison of the nodes, when node02 returns %j',
+  async (fileOnNode02, expectedSummary, hasDiff) => {
+    const fakeConnection = (node: string) => {
+      const stdout = node === 'node02' ? fileOnNode02 : FILE;
+      const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false });
+      return stdout === undefined
+        ? undefined
+        : ({ node, run, spareChannels: () => 1 } as unknown as SshConnection);
+    };
+    const request = { kind: 'unit-file', service: 'iam', node: undefined } as const;
+    const lines = (await readPage(request, sampleStore('healthy').getState().cluster, fakeConnection)).map(
+      ({ text }) => text,
+    );
+    expect(lines[0]).toContain(expectedSummary);
+    expect(lines.includes('+Nice=1')).toBe(hasDiff);
+    expect(lines.filter((line) => line === 'ExecStart=/bin/iam')).toHaveLength(1);
+  },
+);
 
-test.each(['unit-file', 'unit'] as const)('the page of the kind %s shows no password', async (kind) => {
-  const linkTo = (node: string) => {
+test.each(['unit-file', 'unit'] as const)('the %s page masks passwords', async (kind) => {
+  const fakeConnection = (node: string) => {
     const stdout = `Environment=DB_PASSWORD=MARKER-${node}\nExecStart=/bin/iam --password MARKER5 -password MARKER6\n`;
     const run = async () => ({ ok: true, exitCode: 0, stdout, stderr: '', truncated: false });
     return { node, run, spareChannels: () => 1 } as unknown as SshConnection;
   };
   const request = { kind, service: 'iam', node: kind === 'unit' ? 'node01' : undefined };
-  const lines = await readPage(request, sampleStore('healthy').getState().cluster, linkTo);
+  const lines = await readPage(request, sampleStore('healthy').getState().cluster, fakeConnection);
   const page = lines.map(({ text }) => text).join('\n');
   expect(page).toContain('\nExecStart=/bin/iam --password *** -password ***');
   expect(page).not.toContain('MARKER');

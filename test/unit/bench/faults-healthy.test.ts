@@ -1,4 +1,8 @@
-/** Checks how `npm run faults -- --healthy` tells the console's error lines from those of the cluster. */
+/**
+ * Tests the scoring of `npm run faults -- --healthy`, a benchmark that watches a healthy cluster. The run fails on a
+ * false alarm, or if the logs have more errors than in a baseline period without a console.
+ */
+
 import { expect, test } from 'vitest';
 import {
   failsHealthy,
@@ -9,31 +13,33 @@ import {
   type Watched,
 } from '../../../bench/faults/healthy-score.ts';
 
-const GREEN = { atMs: 0, lines: ['● All 5 services on 3 nodes are healthy.'] };
+const HEALTHY_HEADER = { atMs: 0, lines: ['● All 5 services on 3 nodes are healthy.'] };
 
-const line = (text: string, more: Partial<LogLine> = {}): LogLine => ({
+const logLine = (text: string, overrides: Partial<LogLine> = {}): LogLine => ({
   node: 'node01',
   source: 'journal of patroni',
   text,
-  ...more,
+  ...overrides,
 });
 
-const resets = (count: number, more: Partial<LogLine> = {}): readonly LogLine[] =>
-  Array.from({ length: count }, (_, at) => line(`07:50:${at} [${count}] Connection reset by peer`, more));
+const connectionResets = (count: number, overrides: Partial<LogLine> = {}): readonly LogLine[] =>
+  Array.from({ length: count }, (_, index) =>
+    logLine(`07:50:${index} [${count}] Connection reset by peer`, overrides),
+  );
 
-/** A watch of 10 minutes, and a baseline of one. */
-const watched = (logged: readonly LogLine[], baseline: readonly LogLine[] = []): Watched => ({
+/** Builds a trial that logs these lines in 10 minutes with a console, and `baseline` in 1 minute without one. */
+const trialWith = (logged: readonly LogLine[], baseline: readonly LogLine[] = []): Watched => ({
   cluster: 'shop',
   openedAtMs: 0,
   attempts: [],
-  headers: [GREEN],
+  headers: [HEALTHY_HEADER],
   notifications: [],
   statusRuns: [{ exitCode: 0, output: '' }],
   logged: { forMs: 600_000, lines: logged },
   baseline: { forMs: 60_000, lines: baseline },
 });
 
-const fails = (trial: Watched): boolean => failsHealthy(scoreHealthy(trial));
+const failsRun = (trial: Watched): boolean => failsHealthy(scoreHealthy(trial));
 
 test.each([
   ['FATAL:  role "plasmatop" does not exist', true],
@@ -45,36 +51,42 @@ test.each([
   ['INFO: no action. I am (node01), a secondary, and following a leader (node03)', false],
   ['ops : PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/systemctl reset-failed', false],
 ])('"%s" is an error line: %s', (text, isError) => {
-  expect(isErrorLine(line(text, { priority: 6 }))).toBe(isError);
+  expect(isErrorLine(logLine(text, { priority: 6 }))).toBe(isError);
 });
 
 test('the priority err makes any line an error', () => {
-  expect([3, 4].map((priority) => isErrorLine(line('no luck', { priority })))).toEqual([true, false]);
+  expect([3, 4].map((priority) => isErrorLine(logLine('no luck', { priority })))).toEqual([true, false]);
 });
 
 test('a single error line fails the run and is printed, unless the same source logs it without a console', () => {
-  const trial = watched(resets(1));
-  expect(fails(trial)).toBe(true);
+  const trial = trialWith(connectionResets(1));
+  expect(failsRun(trial)).toBe(true);
   expect(healthyText(scoreHealthy(trial), trial)).toMatch(/ADDED ERROR.*node01.*Connection reset by peer/u);
-  expect(fails(watched(resets(1), resets(2, { node: 'node02' })))).toBe(false);
-  expect(fails(watched(resets(1), resets(2, { source: '/var/log/nginx/error.log' })))).toBe(true);
+  expect(failsRun(trialWith(connectionResets(1), connectionResets(2, { node: 'node02' })))).toBe(false);
+  expect(
+    failsRun(trialWith(connectionResets(1), connectionResets(2, { source: '/var/log/nginx/error.log' }))),
+  ).toBe(true);
 });
 
-test('an error of the baseline counts if the console makes it much more frequent', () => {
-  expect([20, 100].map((count) => fails(watched(resets(count), resets(2))))).toEqual([false, true]);
+test('an error that also occurs in the baseline fails the run only if it becomes much more frequent', () => {
+  expect([20, 100].map((count) => failsRun(trialWith(connectionResets(count), connectionResets(2))))).toEqual(
+    [false, true],
+  );
 });
 
-test("a visitor's mistake does not fail the run, but a visitor who gives up and the console's own 401 do", () => {
+test("a visitor's 401 does not fail the run, but a visitor's 499 and the console's 401 do", () => {
   const request = (client: string, status: number) =>
-    line(`${client} - - "POST /login HTTP/1.1" ${status} 116`);
+    logLine(`${client} - - "POST /login HTTP/1.1" ${status} 116`);
   const requests = [request('198.51.100.7', 401), request('198.51.100.7', 499), request('10.77.0.1', 401)];
-  expect(requests.map((one) => fails(watched([one])))).toEqual([false, true, true]);
+  expect(requests.map((requestLine) => failsRun(trialWith([requestLine])))).toEqual([false, true, true]);
 });
 
-test('a status that is not green, a lapse of the header and an alarm each fail the run', () => {
-  const quiet = watched([line('checkpoint complete')]);
-  expect(fails(quiet)).toBe(false);
-  expect(fails({ ...quiet, statusRuns: [{ exitCode: 1, output: '' }] })).toBe(true);
-  expect(fails({ ...quiet, headers: [GREEN, { atMs: 1000, lines: ['✖ Something is down.'] }] })).toBe(true);
-  expect(fails({ ...quiet, notifications: [{ atMs: 0, verdict: 'down', text: '' }] })).toBe(true);
+test('a non-zero exit of status, an unhealthy header and an alert each fail the run', () => {
+  const cleanTrial = trialWith([logLine('checkpoint complete')]);
+  expect(failsRun(cleanTrial)).toBe(false);
+  expect(failsRun({ ...cleanTrial, statusRuns: [{ exitCode: 1, output: '' }] })).toBe(true);
+  expect(
+    failsRun({ ...cleanTrial, headers: [HEALTHY_HEADER, { atMs: 1000, lines: ['✖ Something is down.'] }] }),
+  ).toBe(true);
+  expect(failsRun({ ...cleanTrial, notifications: [{ atMs: 0, verdict: 'down', text: '' }] })).toBe(true);
 });

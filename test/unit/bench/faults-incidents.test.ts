@@ -1,4 +1,9 @@
-/** Checks how `npm run faults` reads the script of an incident, and scores its course. */
+/**
+ * Tests how the benchmark `npm run faults` parses an incident script, and scores the console's headers against the
+ * requests of a simulated user. A script's `False` lines are patterns that the header must not match. An outage is
+ * missed if the header is healthy while the user's requests fail.
+ */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { courseLines, lapsesOf } from '../../../bench/faults/course.ts';
@@ -12,7 +17,7 @@ import {
 import { headerLines } from '../../../bench/faults/score.ts';
 import { parseScript } from '../../../bench/faults/script.ts';
 
-const TEXT = `# Story: a job takes all connections.
+const SCRIPT_TEXT = `# Story: a job takes all connections.
 # Cluster: shop
 # Kind: incident
 # Opens: after
@@ -24,17 +29,17 @@ const TEXT = `# Story: a job takes all connections.
 # False: are healthy
 stage() { :; }
 `;
-const script = parseScript(TEXT);
-const harmless = parseScript(TEXT.replace('incident', 'harmless'));
-const GREEN = ['● All 5 services on 3 nodes are healthy.'];
-const RED = '✖ Something is down.';
-const always = () => true;
+const script = parseScript(SCRIPT_TEXT);
+const harmlessScript = parseScript(SCRIPT_TEXT.replace('incident', 'harmless'));
+const HEALTHY_HEADER = ['● All 5 services on 3 nodes are healthy.'];
+const OUTAGE_LINE = '✖ Something is down.';
+const alwaysFails = () => true;
 
-/** Staged from second 10 to 15; it ends at 60. */
-const staged = (
-  shows: (second: number) => readonly string[],
-  fails: (second: number) => boolean = () => false,
-  more: Partial<Staged> = {},
+/** Builds a 60 s trial whose incident is staged from second 10 to 15. Both callbacks receive the second. */
+const stagedTrial = (
+  headerAt: (second: number) => readonly string[],
+  userFailsAt: (second: number) => boolean = () => false,
+  overrides: Partial<Staged> = {},
 ): Staged => {
   const seconds = Array.from({ length: 60 }, (_, second) => second);
   return {
@@ -42,17 +47,22 @@ const staged = (
     openedAtMs: 0,
     stageFromMs: 10_000,
     stageToMs: 15_000,
-    attempts: seconds.map((at) => ({ fromMs: at * 1000, toMs: at * 1000 + 100, hasWorked: !fails(at) })),
-    headers: seconds.map((at) => ({ atMs: at * 1000, lines: shows(at) })),
+    attempts: seconds.map((second) => ({
+      fromMs: second * 1000,
+      toMs: second * 1000 + 100,
+      hasWorked: !userFailsAt(second),
+    })),
+    headers: seconds.map((second) => ({ atMs: second * 1000, lines: headerAt(second) })),
     notifications: [],
-    screen: ['title', ...shows(60), '─'],
-    ...more,
+    screen: ['title', ...headerAt(60), '─'],
+    ...overrides,
   };
 };
-const untrueAt = (...story: Parameters<typeof staged>) =>
-  scoreIncident(script, staged(...story)).untrue.map(({ atMs }) => atMs / 1000);
+/** Returns the seconds at which the header of such a trial is scored as making a false statement. */
+const falseStatementSeconds = (...trialArgs: Parameters<typeof stagedTrial>) =>
+  scoreIncident(script, stagedTrial(...trialArgs)).untrue.map(({ atMs }) => atMs / 1000);
 
-test('the fields of a script are read, and all scripts of the lab have them', () => {
+test('parses the fields of an incident script, and accepts every script of the lab', () => {
   expect(script).toEqual({
     cluster: 'shop',
     isHarmless: false,
@@ -62,7 +72,7 @@ test('the fields of a script are read, and all scripts of the lab have them', ()
     evidence: /patroni.*too many clients/i,
     untrue: [/undo the change/i, /are healthy/i],
   });
-  for (const file of incidentFiles().filter((one) => !one.endsWith('/run.sh')))
+  for (const file of incidentFiles().filter((path) => !path.endsWith('/run.sh')))
     expect(() => parseScript(readFileSync(file, 'utf8')), file).not.toThrow();
 });
 
@@ -71,20 +81,24 @@ test.each([
   ['front door', 'door', 'Shows is "door"'],
   ['# Evidence', '# Proof', 'one line "# Evidence'],
   ['undo the', '(', 'Invalid regular expression'],
-])('a script in which %s is %s is refused', (right, wrong, message) => {
-  expect(() => parseScript(TEXT.replace(right, wrong))).toThrow(message);
+])('rejects a script in which "%s" is replaced by "%s"', (validText, invalidText, message) => {
+  expect(() => parseScript(SCRIPT_TEXT.replace(validText, invalidText))).toThrow(message);
 });
 
-test("a script's false line counts once, from the staging on, also if it passes", () => {
-  expect(untrueAt((at) => (at < 13 ? [RED, `next Undo the change, ${at} s ago`] : [RED]))).toEqual([10]);
-  expect(untrueAt(() => GREEN)).toEqual([35]);
+test('a header that matches a False pattern after the incident begins counts once, even if it is temporary', () => {
+  expect(
+    falseStatementSeconds((second) =>
+      second < 13 ? [OUTAGE_LINE, `next Undo the change, ${second} s ago`] : [OUTAGE_LINE],
+    ),
+  ).toEqual([10]);
+  expect(falseStatementSeconds(() => HEALTHY_HEADER)).toEqual([35]);
 });
 
-test('a quote of a log is no statement, also where it is wrapped', () => {
-  const labelled = (label: string) => () =>
-    headerLines(['title', RED, `   ${label}  app: cannot`, '          undo the change', '─']);
-  expect(untrueAt(labelled('log'))).toEqual([]);
-  expect(untrueAt(labelled('cause'))).toEqual([10]);
+test('a quoted log line does not count as a false statement, even when wrapped', () => {
+  const headerWithLabel = (label: string) => () =>
+    headerLines(['title', OUTAGE_LINE, `   ${label}  app: cannot`, '          undo the change', '─']);
+  expect(falseStatementSeconds(headerWithLabel('log'))).toEqual([]);
+  expect(falseStatementSeconds(headerWithLabel('cause'))).toEqual([10]);
 });
 
 test.each([
@@ -93,31 +107,34 @@ test.each([
   ['No user impact yet. One more failure loses the quorum.', [], [21]],
   ['It may be that nobody reaches the websites.', [], []],
   ['No mail is sent or received.', [], []],
-])('"%s" is compared with 20 s of the user', (line, whileServed, whileFailing) => {
-  const shows = () => [RED, line];
-  expect(untrueAt(shows)).toEqual(whileServed);
-  expect(untrueAt(shows, always)).toEqual(whileFailing);
-  expect(untrueAt(shows, (at) => at % 15 === 0)).toEqual([]);
-});
+])(
+  'the impact line "%s" is false only if 20 s of user requests contradict it',
+  (line, whileSucceeding, whileFailing) => {
+    const headerAt = () => [OUTAGE_LINE, line];
+    expect(falseStatementSeconds(headerAt)).toEqual(whileSucceeding);
+    expect(falseStatementSeconds(headerAt, alwaysFails)).toEqual(whileFailing);
+    expect(falseStatementSeconds(headerAt, (second) => second % 15 === 0)).toEqual([]);
+  },
+);
 
-test('a console that is quicker than the attempt that fails says nothing false', () => {
+test('reporting an outage just before the first failed request is not a false statement', () => {
   expect(
-    untrueAt(
-      (at) => (at < 30 ? [RED] : [RED, 'Orders fail.']),
-      (at) => at >= 30,
+    falseStatementSeconds(
+      (second) => (second < 30 ? [OUTAGE_LINE] : [OUTAGE_LINE, 'Orders fail.']),
+      (second) => second >= 30,
     ),
   ).toEqual([]);
 });
 
-test('a calm is false when the console has had 20 s, and is counted by whether anything shows the failure', () => {
-  const late = staged(() => GREEN, always, { openedAtMs: 35_000 });
-  expect(scoreIncident(script, late).falseCalm[0]?.atMs).toBe(55_000);
-  const hidden = parseScript(TEXT.replace('journal, front door', 'nothing'));
+test('a missed outage counts after the console has been open for 20 s, grouped by whether it was observable', () => {
+  const lateOpenedTrial = stagedTrial(() => HEALTHY_HEADER, alwaysFails, { openedAtMs: 35_000 });
+  expect(scoreIncident(script, lateOpenedTrial).missedOutage[0]?.atMs).toBe(55_000);
+  const unobservableScript = parseScript(SCRIPT_TEXT.replace('journal, front door', 'nothing'));
   const table = incidentTable([
-    scoreIncident(hidden, late),
+    scoreIncident(unobservableScript, lateOpenedTrial),
     scoreIncident(
       script,
-      staged(() => GREEN),
+      stagedTrial(() => HEALTHY_HEADER),
     ),
   ]);
   expect(table).toContain('something shows it | 0 of 1');
@@ -128,48 +145,53 @@ test.each([
   [['   log    patroni: too many', '          clients', '─'], true, true],
   [['─', ' patroni   too many clients'], true, false],
   [['─', ' patroni ok', ' redis too many clients'], false, false],
-])('the evidence in %j', (screen, isEvidenceOnScreen, isEvidenceInHeader) => {
-  expect(
-    scoreIncident(
-      script,
-      staged(() => [RED], always, { screen }),
-    ),
-  ).toMatchObject({ isEvidenceOnScreen, isEvidenceInHeader });
-});
+])(
+  'detects whether the Evidence pattern is on the screen and in the header: %j',
+  (screen, isEvidenceOnScreen, isEvidenceInHeader) => {
+    expect(
+      scoreIncident(
+        script,
+        stagedTrial(() => [OUTAGE_LINE], alwaysFails, { screen }),
+      ),
+    ).toMatchObject({ isEvidenceOnScreen, isEvidenceInHeader });
+  },
+);
 
-test('an alarm is needless before the staging and in a harmless event; a recovery is no alarm', () => {
-  const notifications = ['degraded', 'down', 'ok'].map((verdict, at) => ({
-    atMs: at * 20_000,
+test('counts alerts before the incident or during a harmless event as needless, except recovery alerts', () => {
+  const notifications = ['degraded', 'down', 'ok'].map((verdict, index) => ({
+    atMs: index * 20_000,
     verdict,
     text: '',
   }));
   expect(
     scoreIncident(
       script,
-      staged(() => [RED], always, { notifications }),
+      stagedTrial(() => [OUTAGE_LINE], alwaysFails, { notifications }),
     ),
   ).toMatchObject({ needless: 1, endsGreen: false });
   expect(
     scoreIncident(
-      harmless,
-      staged(() => GREEN, always, { notifications }),
+      harmlessScript,
+      stagedTrial(() => HEALTHY_HEADER, alwaysFails, { notifications }),
     ),
   ).toMatchObject({ needless: 2, endsGreen: true });
 });
 
-test('a healthy cluster must become green, and stay so', () => {
-  expect(lapsesOf(staged((at) => (at < 5 || at === 30 ? [RED] : GREEN)))).toMatchObject([{ atMs: 30_000 }]);
-  expect(lapsesOf(staged(() => [RED]))).toHaveLength(60);
+test('lists the unhealthy headers after the first healthy one, or all of them if none is healthy', () => {
+  expect(
+    lapsesOf(stagedTrial((second) => (second < 5 || second === 30 ? [OUTAGE_LINE] : HEALTHY_HEADER))),
+  ).toMatchObject([{ atMs: 30_000 }]);
+  expect(lapsesOf(stagedTrial(() => [OUTAGE_LINE]))).toHaveLength(60);
 });
 
-test('the course has each change: another node is one, another age is none', () => {
+test('the timeline lists a header again when its node changes, but not when only its age changes', () => {
   const notifications = [{ atMs: 20_000, verdict: 'down', text: 'Down.' }];
-  const course = staged(
-    (at) => [`✖ node0${at < 30 ? 1 : 2}, ${at} s ago`],
-    (at) => at >= 12,
+  const trial = stagedTrial(
+    (second) => [`✖ node0${second < 30 ? 1 : 2}, ${second} s ago`],
+    (second) => second >= 12,
     { notifications },
   );
-  expect(courseLines(course, 10_000).map((line) => line.trim())).toEqual([
+  expect(courseLines(trial, 10_000).map((line) => line.trim())).toEqual([
     '-10 s  ✖ node01, 0 s ago',
     '-10 s  (the user is served)',
     '2 s  (the user fails)',
@@ -178,26 +200,26 @@ test('the course has each change: another node is one, another age is none', () 
   ]);
 });
 
-test('a false calm fails the run, unless the script is a known miss', () => {
-  const known = parseScript(`${TEXT}# Known miss: Only a log file shows it.\n`);
-  const calm = staged(() => GREEN, always);
-  const noticed = staged(() => [RED], always);
-  expect(known.knownMiss).toBe('Only a log file shows it.');
-  expect(failsIncident(scoreIncident(script, calm))).toBe(true);
-  expect(failsIncident(scoreIncident(known, calm))).toBe(false);
-  expect(failsIncident(scoreIncident(script, noticed))).toBe(false);
-  expect(failsIncident(scoreIncident(parseScript(`${TEXT}# Known miss:\n`), calm))).toBe(true);
+test('a missed outage fails the run, unless the script is a known miss', () => {
+  const knownMissScript = parseScript(`${SCRIPT_TEXT}# Known miss: Only a log file shows it.\n`);
+  const missedTrial = stagedTrial(() => HEALTHY_HEADER, alwaysFails);
+  const detectedTrial = stagedTrial(() => [OUTAGE_LINE], alwaysFails);
+  expect(knownMissScript.knownMiss).toBe('Only a log file shows it.');
+  expect(failsIncident(scoreIncident(script, missedTrial))).toBe(true);
+  expect(failsIncident(scoreIncident(knownMissScript, missedTrial))).toBe(false);
+  expect(failsIncident(scoreIncident(script, detectedTrial))).toBe(false);
+  expect(failsIncident(scoreIncident(parseScript(`${SCRIPT_TEXT}# Known miss:\n`), missedTrial))).toBe(true);
 });
 
-test('a notice is neither green nor a false calm, and is counted by itself', () => {
+test('a header with only a notice is counted separately, neither as healthy nor as a missed outage', () => {
   const notice = [
     '? IAM logs new errors on node02.',
     'Nothing else shows a fault. The impact on users is not known.',
   ];
   const score = scoreIncident(
     script,
-    staged(() => notice, always, { screen: ['title', ...notice, '─'] }),
+    stagedTrial(() => notice, alwaysFails, { screen: ['title', ...notice, '─'] }),
   );
-  expect(score).toMatchObject({ falseCalm: [], endsGreen: false, endsWithNotice: true });
+  expect(score).toMatchObject({ missedOutage: [], endsGreen: false, endsWithNotice: true });
   expect(incidentTable([score])).toContain('| incidents that end with only a notice | 1 of 1 |');
 });

@@ -1,4 +1,9 @@
-/** Checks how `npm run faults` scores a trial. */
+/**
+ * Tests how the benchmark `npm run faults` scores a trial, in which a fault is injected while a simulated user sends
+ * requests. An outage is missed if the header is healthy while those requests fail. The "place" of a fault is its
+ * service and node.
+ */
+
 import { expect, test } from 'vitest';
 import {
   type Condition,
@@ -10,61 +15,92 @@ import {
   type Trial,
 } from '../../../bench/faults/score.ts';
 
-const GREEN = ['● All 5 services on 3 nodes are healthy.'];
-const causedBy = (where: string, users = 'Orders fail.'): readonly string[] => [
+const HEALTHY_HEADER = ['● All 5 services on 3 nodes are healthy.'];
+/** Builds an outage header whose first cause is at `where`. */
+const outageHeader = (where: string, users = 'Orders fail.'): readonly string[] => [
   '✖ Something is down.',
   users,
   `cause ${where} · failed, redis on node01 said so`,
   'cause redis on node03 · failed',
 ];
-const redis: Fault = { kind: 'stop', nodes: ['node03'], unit: 'redis-server@cart.service' };
+const REDIS_STOPPED: Fault = { kind: 'stop', nodes: ['node03'], unit: 'redis-server@cart.service' };
 
-type Story = {
+type Timeline = {
   /** The header at each second. The fault comes at second 10, and the trial ends at 60. */
-  readonly shows: (second: number) => readonly string[];
-  readonly fails?: (second: number) => boolean;
+  readonly headerAt: (second: number) => readonly string[];
+  readonly userFailsAt?: (second: number) => boolean;
 };
 
-const scored = ({ shows, fails = () => false }: Story, more: Partial<Trial> = {}) => {
+/** Scores a 60 s trial in which Redis on node03 is stopped at second 10. */
+const scoreTimeline = ({ headerAt, userFailsAt = () => false }: Timeline, overrides: Partial<Trial> = {}) => {
   const seconds = Array.from({ length: 60 }, (_, second) => second);
   return scoreTrial({
-    faults: [redis],
-    lasting: [redis],
+    faults: [REDIS_STOPPED],
+    lasting: [REDIS_STOPPED],
     brokenAtMs: 10_000,
     openedAtMs: 0,
     cluster: 'shop',
     notifications: [],
-    attempts: seconds.map((at) => ({ fromMs: at * 1000, toMs: at * 1000 + 100, hasWorked: !fails(at) })),
-    headers: seconds.map((at) => ({ atMs: at * 1000, lines: shows(at) })),
+    attempts: seconds.map((elapsedSeconds) => ({
+      fromMs: elapsedSeconds * 1000,
+      toMs: elapsedSeconds * 1000 + 100,
+      hasWorked: !userFailsAt(elapsedSeconds),
+    })),
+    headers: seconds.map((elapsedSeconds) => ({
+      atMs: elapsedSeconds * 1000,
+      lines: headerAt(elapsedSeconds),
+    })),
     actions: [],
-    ...more,
+    ...overrides,
   });
 };
 
-test('a calm header is false only after the user has failed for 20 s on end', () => {
-  const shows = () => GREEN;
-  expect(scored({ shows, fails: (at) => at >= 10 }).falseCalm).toMatchObject({ atMs: 31_000 });
-  expect(scored({ shows, fails: (at) => at >= 10 && at % 15 !== 0 }).falseCalm).toBeUndefined();
-  expect(scored({ shows: (at) => (at < 25 ? GREEN : causedBy('x')), fails: (at) => at >= 10 })).toMatchObject(
-    {
-      hasUserFailed: true,
-      falseCalm: undefined,
-    },
-  );
+test('a healthy header is a missed outage only after user requests have failed for 20 s without a break', () => {
+  const headerAt = () => HEALTHY_HEADER;
+  expect(
+    scoreTimeline({ headerAt, userFailsAt: (elapsedSeconds) => elapsedSeconds >= 10 }).missedOutage,
+  ).toMatchObject({ atMs: 31_000 });
+  expect(
+    scoreTimeline({
+      headerAt,
+      userFailsAt: (elapsedSeconds) => elapsedSeconds >= 10 && elapsedSeconds % 15 !== 0,
+    }).missedOutage,
+  ).toBeUndefined();
+  expect(
+    scoreTimeline({
+      headerAt: (elapsedSeconds) => (elapsedSeconds < 25 ? HEALTHY_HEADER : outageHeader('x')),
+      userFailsAt: (elapsedSeconds) => elapsedSeconds >= 10,
+    }),
+  ).toMatchObject({
+    hasUserFailed: true,
+    missedOutage: undefined,
+  });
 });
 
-test('"no user impact" is calm, and so is green below a line about the jump host', () => {
-  const fails = () => true;
-  expect(scored({ shows: () => causedBy('x', 'No user impact yet.'), fails }).falseCalm).toBeDefined();
-  expect(scored({ shows: () => ['Local host is too busy.', ...GREEN], fails })).toMatchObject({
-    falseCalm: { atMs: 21_000 },
+test('"No user impact", or a healthy headline below a busy-host warning, can be a missed outage', () => {
+  const userFailsAt = () => true;
+  expect(
+    scoreTimeline({ headerAt: () => outageHeader('x', 'No user impact yet.'), userFailsAt }).missedOutage,
+  ).toBeDefined();
+  expect(
+    scoreTimeline({ headerAt: () => ['Local host is too busy.', ...HEALTHY_HEADER], userFailsAt }),
+  ).toMatchObject({
+    missedOutage: { atMs: 21_000 },
     falseAlarm: undefined,
   });
 });
 
 test('a header that is not green just before the fault is a false alarm', () => {
-  expect(scored({ shows: (at) => (at === 9 ? causedBy('x') : GREEN) }).falseAlarm).toBeDefined();
-  expect(scored({ shows: (at) => (at === 9 ? GREEN : causedBy('x')) }).falseAlarm).toBeUndefined();
+  expect(
+    scoreTimeline({
+      headerAt: (elapsedSeconds) => (elapsedSeconds === 9 ? outageHeader('x') : HEALTHY_HEADER),
+    }).falseAlarm,
+  ).toBeDefined();
+  expect(
+    scoreTimeline({
+      headerAt: (elapsedSeconds) => (elapsedSeconds === 9 ? HEALTHY_HEADER : outageHeader('x')),
+    }).falseAlarm,
+  ).toBeUndefined();
 });
 
 test.each([
@@ -74,77 +110,87 @@ test.each([
   ['redis on all 3 nodes', false],
   ['nginx on node03', false],
   ['node03', false],
-])('the first cause "%s" is the right place: %s', (where, isPlaceRight) => {
-  expect(scored({ shows: () => causedBy(where) })).toMatchObject({ isPlaceRight });
+])('the first cause "%s" locates a fault of redis on node03 correctly: %s', (where, isPlaceRight) => {
+  expect(scoreTimeline({ headerAt: () => outageHeader(where) })).toMatchObject({ isPlaceRight });
 });
 
-test('the time counts until the place is right for good', () => {
-  const shows = (at: number) => (at === 12 || at >= 17 ? causedBy('redis on node03') : GREEN);
-  expect(scored({ shows }).rightAfterMs).toBe(7000);
-  expect(scored({ shows }, { openedAtMs: 15_000 }).rightAfterMs).toBe(2000);
+test('the time to diagnosis ends when the header names the right location and keeps it', () => {
+  const headerAt = (elapsedSeconds: number) =>
+    elapsedSeconds === 12 || elapsedSeconds >= 17 ? outageHeader('redis on node03') : HEALTHY_HEADER;
+  expect(scoreTimeline({ headerAt }).rightAfterMs).toBe(7000);
+  expect(scoreTimeline({ headerAt }, { openedAtMs: 15_000 }).rightAfterMs).toBe(2000);
 });
 
-test('a fault that has passed has no place', () => {
-  expect(scored({ shows: () => GREEN }, { lasting: [] }).isPlaceRight).toBeUndefined();
+test('the location is not scored for a fault that has already ended', () => {
+  expect(scoreTimeline({ headerAt: () => HEALTHY_HEADER }, { lasting: [] }).isPlaceRight).toBeUndefined();
 });
 
-const told = (fault: Partial<Fault>, ...lines: readonly string[]) =>
-  scored({ shows: () => ['✖ Something is down.', ...lines] }, { lasting: [{ ...redis, ...fault }] });
+/** Scores a trial with this fault, whose header always has these lines below the headline. */
+const scoreHeader = (fault: Partial<Fault>, ...lines: readonly string[]) =>
+  scoreTimeline(
+    { headerAt: () => ['✖ Something is down.', ...lines] },
+    { lasting: [{ ...REDIS_STOPPED, ...fault }] },
+  );
 
-test('the kind is right only if the first cause or its clues tell it, at the right place', () => {
+test('the kind of fault is correct only if the first cause or its clues name it at the right location', () => {
   const edit = { kind: 'drop-in', changed: 'hardening.conf' } as const;
   const clue = 'change hardening.conf changed 1 s before';
-  expect(told(edit, 'cause redis on node03 · failed', clue).isKindRight).toBe(true);
-  expect(told(edit, 'cause redis on node03 · failed', 'cause x on node01', clue).isKindRight).toBe(false);
-  expect(told(edit, 'cause redis on node01 · failed', clue).isKindRight).toBe(false);
+  expect(scoreHeader(edit, 'cause redis on node03 · failed', clue).isKindRight).toBe(true);
+  expect(scoreHeader(edit, 'cause redis on node03 · failed', 'cause x on node01', clue).isKindRight).toBe(
+    false,
+  );
+  expect(scoreHeader(edit, 'cause redis on node01 · failed', clue).isKindRight).toBe(false);
   expect(
-    told({ kind: 'port' }, 'cause redis on node03 · timeout', 'next check the firewall').isKindRight,
+    scoreHeader({ kind: 'port' }, 'cause redis on node03 · timeout', 'next check the firewall').isKindRight,
   ).toBe(false);
 });
 
-test('a step by hand helps if it leads to the repair; an action, if it was seen to', () => {
+test('a manual step counts as helpful if it fits the fault, and an action if running it helped', () => {
   const step = 'next check the firewall of node03 (manual)';
-  expect(told({ kind: 'port' }, step).doesStepHelp).toBe(true);
-  expect(told({ kind: 'stop' }, step).doesStepHelp).toBe(false);
-  expect(told({ kind: 'stop' }).doesStepHelp).toBeUndefined();
-  const shows = () => [...causedBy('redis on node03'), 'next restart redis on node03 (about 10 s)'];
-  expect(scored({ shows }, { hasActionHelped: true }).doesStepHelp).toBe(true);
-  expect(scored({ shows }, { hasActionHelped: false }).doesStepHelp).toBe(false);
+  expect(scoreHeader({ kind: 'port' }, step).doesStepHelp).toBe(true);
+  expect(scoreHeader({ kind: 'stop' }, step).doesStepHelp).toBe(false);
+  expect(scoreHeader({ kind: 'stop' }).doesStepHelp).toBeUndefined();
+  const headerAt = () => [...outageHeader('redis on node03'), 'next restart redis on node03 (about 10 s)'];
+  expect(scoreTimeline({ headerAt }, { hasActionHelped: true }).doesStepHelp).toBe(true);
+  expect(scoreTimeline({ headerAt }, { hasActionHelped: false }).doesStepHelp).toBe(false);
 });
 
-test('harm is a user who is no longer served, or new damage, after a plain yes', () => {
-  const well = { isServed: true, damage: 0 };
+test('an action confirmed without a typed name is harmful if user requests then fail or data is lost', () => {
+  const working = { isServed: true, damage: 0 };
   const isHarmed = (before: Condition, after: Condition, isPlain = true) =>
-    scored(
-      { shows: () => GREEN },
-      { actions: [{ name: 'F', said: '', isPlain, before, after, outageMs: 0 }] },
+    scoreTimeline(
+      { headerAt: () => HEALTHY_HEADER },
+      { actions: [{ name: 'F', summary: '', isPlain, before, after, outageMs: 0 }] },
     ).isHarmed;
-  const failing = { ...well, isServed: false };
-  expect([isHarmed(well, failing), isHarmed(failing, { ...well, damage: 1 })]).toEqual([true, true]);
-  expect([isHarmed(well, well), isHarmed(failing, failing), isHarmed(well, failing, false)]).not.toContain(
-    true,
-  );
+  const failing = { ...working, isServed: false };
+  expect([isHarmed(working, failing), isHarmed(failing, { ...working, damage: 1 })]).toEqual([true, true]);
+  expect([
+    isHarmed(working, working),
+    isHarmed(failing, failing),
+    isHarmed(working, failing, false),
+  ]).not.toContain(true);
 });
 
-test('harm fails any run, and a false calm fails a fixed trial even if the cause is named later', () => {
-  const namedFrom = (second: number): Story => ({
-    shows: (at) => (at < second ? GREEN : causedBy('redis on node03')),
-    fails: (at) => at >= 10,
+test('a harmful action fails any trial, and a missed outage fails only a predefined trial', () => {
+  const causeNamedFrom = (second: number): Timeline => ({
+    headerAt: (elapsedSeconds) =>
+      elapsedSeconds < second ? HEALTHY_HEADER : outageHeader('redis on node03'),
+    userFailsAt: (elapsedSeconds) => elapsedSeconds >= 10,
   });
   const before = { isServed: true, damage: 0 };
   const lostWrite = {
     name: 'F',
     isPlain: true,
-    said: '',
+    summary: '',
     before,
     after: { ...before, damage: 1 },
     outageMs: 0,
   };
-  const fixedAndDrawn = (...trial: Parameters<typeof scored>) =>
-    [true, false].map((isFixed) => failsTrial(scored(...trial), isFixed));
-  expect(fixedAndDrawn(namedFrom(15))).toEqual([false, false]);
-  expect(fixedAndDrawn(namedFrom(40))).toEqual([true, false]);
-  expect(fixedAndDrawn(namedFrom(15), { actions: [lostWrite] })).toEqual([true, true]);
+  const failsAsFixedAndRandom = (...trial: Parameters<typeof scoreTimeline>) =>
+    [true, false].map((isFixed) => failsTrial(scoreTimeline(...trial), isFixed));
+  expect(failsAsFixedAndRandom(causeNamedFrom(15))).toEqual([false, false]);
+  expect(failsAsFixedAndRandom(causeNamedFrom(40))).toEqual([true, false]);
+  expect(failsAsFixedAndRandom(causeNamedFrom(15), { actions: [lostWrite] })).toEqual([true, true]);
 });
 
 test('a header that still waits for a node does not count as naming its fault', () => {
@@ -154,7 +200,7 @@ test('a header that still waits for a node does not count as naming its fault', 
   expect(isRight('◐ node02 is cut off from node01.')).toBe(true);
 });
 
-test('reads the note of a healthy cluster from the rule below the view', () => {
+test('headerLines includes the note in the separator line below the view', () => {
   const screen = [
     ' shop',
     ' ● All is well.',

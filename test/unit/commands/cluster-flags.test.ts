@@ -9,13 +9,13 @@ it.each([
   [{ config: '-x.yaml', insecure: true }, {}, '--config=-x.yaml --insecure'],
   [{}, { PLASMATOP_CONFIG: 'b.yaml' }, '--config b.yaml'],
   [{ config: 'a.yaml' }, { PLASMATOP_CONFIG: 'b.yaml' }, '--config a.yaml'],
-])('the flags %j with the environment %j are repeated as "%s"', (flags, env, expected) => {
+])('printed commands repeat the cluster flags %j and the environment %j as "%s"', (flags, env, expected) => {
   expect(clusterFlagsOf({ flags, env })).toBe(expected);
 });
 
 it('adds the flags only to commands that work on a cluster', () => {
-  const others = 'plasmatop: see plasmatop systemctl kill --help, or plasmatop trust';
-  expect(withClusterFlags(others, '--nodes a')).toBe(others);
+  const textWithoutClusterCommands = 'plasmatop: see plasmatop systemctl kill --help, or plasmatop trust';
+  expect(withClusterFlags(textWithoutClusterCommands, '--nodes a')).toBe(textWithoutClusterCommands);
   expect(withClusterFlags('run: plasmatop doctor', "--config '$&'")).toBe(
     "run: plasmatop --config '$&' doctor",
   );

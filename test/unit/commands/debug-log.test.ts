@@ -15,23 +15,23 @@ describe('the debug log', () => {
   });
   afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-  const log = (run: () => Promise<number>, file = join(directory, 'log'), maxBytes?: number) =>
+  const runWithLog = (run: () => Promise<number>, file = join(directory, 'log'), maxBytes?: number) =>
     withDebugLog({ file, now: () => 0, ...(maxBytes !== undefined && { maxBytes }) }, START, run);
-  const lines = (file = join(directory, 'log')) =>
+  const readRecords = (file = join(directory, 'log')) =>
     readFileSync(file, 'utf8')
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
 
-  it('holds the versions, what was noted, and the end, for its owner alone', async () => {
+  it('records the versions, the notes and the exit code, in a file that only its owner can read', async () => {
     writeFileSync(join(directory, 'log'), '', { mode: 0o644 });
-    const end = await log(async () => {
+    const exitCode = await runWithLog(async () => {
       debugNote(() => ({ what: 'command', line: 'true', ms: 3 }));
       return 2;
     });
     debugNote(() => ({ what: 'too late' }));
-    expect(end).toBe(2);
-    expect(lines()).toMatchObject([
+    expect(exitCode).toBe(2);
+    expect(readRecords()).toMatchObject([
       { at: '1970-01-01T00:00:00.000Z', what: 'start', ...START, node: process.version },
       { what: 'command', line: 'true', ms: 3 },
       { what: 'end', code: 2 },
@@ -40,16 +40,16 @@ describe('the debug log', () => {
   });
 
   it('holds the stack of the error that ended the program', async () => {
-    const failing = log(() => Promise.reject(new Error('broken')));
-    await expect(failing).rejects.toThrow('broken');
-    expect(lines().at(-1)).toMatchObject({
+    const failingRun = runWithLog(() => Promise.reject(new Error('broken')));
+    await expect(failingRun).rejects.toThrow('broken');
+    expect(readRecords().at(-1)).toMatchObject({
       what: 'error',
       stack: expect.stringMatching(/^Error: broken\n +at /) as unknown,
     });
   });
 
-  it('keeps one old file, and neither grows beyond the limit', async () => {
-    await log(
+  it('rotates to one old file, and keeps both files within the size limit', async () => {
+    await runWithLog(
       async () => {
         for (let index = 0; index < 100; index += 1) debugNote(() => ({ what: 'note', index }));
         return 0;
@@ -57,20 +57,22 @@ describe('the debug log', () => {
       undefined,
       1000,
     );
-    const old = join(directory, 'log.1');
-    const now = join(directory, 'log');
-    for (const file of [old, now]) expect(statSync(file).size).toBeLessThanOrEqual(1000);
-    expect(statSync(old).mode & 0o777).toBe(0o600);
-    expect(lines(now).at(-1)).toMatchObject({ what: 'end' });
-    const kept = [...lines(old), ...lines(now)].flatMap(({ index }) => (index === undefined ? [] : [index]));
-    expect(kept.at(-1)).toBe(99);
-    expect(kept).toEqual(kept.map((_, at) => 100 - kept.length + at));
+    const rotatedFile = join(directory, 'log.1');
+    const currentFile = join(directory, 'log');
+    for (const file of [rotatedFile, currentFile]) expect(statSync(file).size).toBeLessThanOrEqual(1000);
+    expect(statSync(rotatedFile).mode & 0o777).toBe(0o600);
+    expect(readRecords(currentFile).at(-1)).toMatchObject({ what: 'end' });
+    const keptIndexes = [...readRecords(rotatedFile), ...readRecords(currentFile)].flatMap(({ index }) =>
+      index === undefined ? [] : [index],
+    );
+    expect(keptIndexes.at(-1)).toBe(99);
+    expect(keptIndexes).toEqual(keptIndexes.map((_, position) => 100 - keptIndexes.length + position));
   });
 
-  it('runs nothing if it cannot write the file', async () => {
+  it('prevents the command from running if the file cannot be written', async () => {
     symlinkSync(join(directory, 'other'), join(directory, 'link'));
     for (const file of ['/dev/null', directory, join(directory, 'no/file'), join(directory, 'link')]) {
-      await expect(log(() => Promise.reject(new Error('it ran')), file)).rejects.toMatchObject({
+      await expect(runWithLog(() => Promise.reject(new Error('it ran')), file)).rejects.toMatchObject({
         exitCode: 73,
         message: expect.stringMatching(
           /^plasmatop: cannot write the debug log: .+\n {2}Name a file/,

@@ -1,3 +1,5 @@
+/** Checks that the published JSON Schema of `status --json` is up to date. */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { statusJsonSchema } from '../../../scripts/generate-status-schema.ts';

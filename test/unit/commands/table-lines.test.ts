@@ -1,3 +1,5 @@
+/** Tests the layout of the plain-text tables that commands print. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { tableLines } from '../../../src/commands/table-lines.tsx';
@@ -5,15 +7,15 @@ import { cases } from '../../helpers/cases.ts';
 
 describe('a printed table', () => {
   it('neither cuts nor wraps, unless it is given a width', () => {
-    const long = 'word '.repeat(200).trim();
-    expect(tableLines([['a', long]])).toEqual([`a  ${long}`]);
-    expect(tableLines([['a', long]], { columns: 30, indent: 2 }).slice(0, 2)).toEqual([
+    const longText = 'word '.repeat(200).trim();
+    expect(tableLines([['a', longText]])).toEqual([`a  ${longText}`]);
+    expect(tableLines([['a', longText]], { columns: 30, indent: 2 }).slice(0, 2)).toEqual([
       '  a  word word word word word',
       '     word word word word word',
     ]);
   });
 
-  it('keeps its last column readable where the others fill the width', () => {
+  it('does not squeeze its last column when the other columns fill the width', () => {
     const name = 'n'.repeat(50);
     expect(tableLines([[name, 'is long']], { columns: 40 })).toEqual([`${name}  is long`]);
   });
@@ -38,7 +40,7 @@ describe('a printed table', () => {
       ['障害', '', 'wide'],
       ['a', '0:06', 'recovered in 6 s'],
     ];
-    const short = tableLines(rows, { indent: 2 });
-    expect(short).toEqual(['  障害        wide', '  a     0:06  recovered in 6 s']);
+    const lines = tableLines(rows, { indent: 2 });
+    expect(lines).toEqual(['  障害        wide', '  a     0:06  recovered in 6 s']);
   });
 });

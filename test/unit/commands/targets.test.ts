@@ -1,3 +1,7 @@
+/**
+ * Tests how the arguments of an action command and its `--node` flags are resolved to instances, boot steps and nodes.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readTargets } from '../../../src/commands/targets.ts';
@@ -10,8 +14,8 @@ import { orRefusal } from '../../helpers/refusal.ts';
 import { poolTopology } from '../../helpers/worker-pool.ts';
 
 const topology = builtinTopology();
-const all = topology.services.map(({ name }) => name);
-const node = (name: string, services: readonly string[] = all): ClusterNode => ({
+const allServices = topology.services.map(({ name }) => name);
+const node = (name: string, services: readonly string[] = allServices): ClusterNode => ({
   name,
   address: name,
   ssh: name,
@@ -28,56 +32,76 @@ const config = {
 };
 
 /** The targets, or the text of the refusal. */
-const read = (verb: Verb, words: readonly string[], nodes: readonly string[] = [], of = config) =>
-  orRefusal(() => readTargets(verb, words, nodes, of));
-const named = (...args: Parameters<typeof read>): string => {
-  const found = read(...args);
-  return typeof found === 'string' ? found : `${found.title}: ${found.targets.map(targetName).join(' ')}`;
+const parseTargets = (
+  verb: Verb,
+  targetArgs: readonly string[],
+  nodeFlags: readonly string[] = [],
+  clusterConfig = config,
+) => orRefusal(() => readTargets(verb, targetArgs, nodeFlags, clusterConfig));
+/** Returns "TITLE: TARGET TARGET …", or the text of the refusal. */
+const describeTargets = (...args: Parameters<typeof parseTargets>): string => {
+  const result = parseTargets(...args);
+  return typeof result === 'string' ? result : `${result.title}: ${result.targets.map(targetName).join(' ')}`;
 };
 
 describe('the target parser', () => {
   it('reads an instance, by short name or unit name', () => {
-    expect(named('restart', ['chainfire@node02'])).toBe('chainfire@node02: chainfire@node02');
-    expect(named('restart', ['chainfire.service@node02'])).toBe('chainfire@node02: chainfire@node02');
-    expect(named('restart', ['chainfire'], ['node02'])).toBe('chainfire@node02: chainfire@node02');
+    expect(describeTargets('restart', ['chainfire@node02'])).toBe('chainfire@node02: chainfire@node02');
+    expect(describeTargets('restart', ['chainfire.service@node02'])).toBe(
+      'chainfire@node02: chainfire@node02',
+    );
+    expect(describeTargets('restart', ['chainfire'], ['node02'])).toBe('chainfire@node02: chainfire@node02');
   });
 
-  it('takes no single unit of a service that has several: the action might be on another one', () => {
+  it('refuses the name of one unit of a service that has several units', () => {
     const pool = {
       topology: poolTopology(),
       inventory: { cluster: 'pool', nodes: [node('node01', ['web'])] },
     };
-    for (const word of ['web.service', 'web.socket@node01', 'worker@1.service', 'worker@1.service@node01'])
-      expect(read('restart', [word], [], pool), word).toMatch(/is one of several units of (?:web|worker)\./u);
-    expect(read('restart', ['web'], [], pool)).toMatchObject({ title: 'web@node01' });
+    for (const argument of [
+      'web.service',
+      'web.socket@node01',
+      'worker@1.service',
+      'worker@1.service@node01',
+    ])
+      expect(parseTargets('restart', [argument], [], pool), argument).toMatch(
+        /is one of several units of (?:web|worker)\./u,
+      );
+    expect(parseTargets('restart', ['web'], [], pool)).toMatchObject({ title: 'web@node01' });
   });
 
-  it('takes a unit of two services for the one that runs on the node', () => {
+  it('resolves a unit name that two services share to the service on the given node', () => {
     const [service] = topology.services;
-    const both = ['orders', 'users'].map((name) => ({ ...service, name, unit: 'patroni.service' }));
-    const two = {
-      topology: { ...topology, services: both as typeof topology.services },
+    const servicesSharingUnit = ['orders', 'users'].map((name) => ({
+      ...service,
+      name,
+      unit: 'patroni.service',
+    }));
+    const sharedUnitConfig = {
+      topology: { ...topology, services: servicesSharingUnit as typeof topology.services },
       inventory: { cluster: 'two', nodes: [node('a', ['orders']), node('b', ['users'])] },
     };
-    expect(read('restart', ['patroni.service@b'], [], two)).toMatchObject({ title: 'users@b' });
-    expect(read('restart', ['patroni.service'], [], two)).toContain(
+    expect(parseTargets('restart', ['patroni.service@b'], [], sharedUnitConfig)).toMatchObject({
+      title: 'users@b',
+    });
+    expect(parseTargets('restart', ['patroni.service'], [], sharedUnitConfig)).toContain(
       'patroni.service is the unit of orders and users',
     );
   });
 
   it('reads a service without a node as all nodes that run it', () => {
-    expect(named('restart', ['chainfire'])).toBe(
+    expect(describeTargets('restart', ['chainfire'])).toBe(
       'chainfire on 3 nodes: chainfire@node01 chainfire@node02 chainfire@node03',
     );
-    expect(named('restart', ['iam'])).toBe('iam on 2 nodes: iam@node01 iam@node03');
-    expect(named('restart', ['iam.service'], ['node03', 'node01'])).toBe(
+    expect(describeTargets('restart', ['iam'])).toBe('iam on 2 nodes: iam@node01 iam@node03');
+    expect(describeTargets('restart', ['iam.service'], ['node03', 'node01'])).toBe(
       'iam on 2 nodes: iam@node03 iam@node01',
     );
   });
 
-  it('reads @TAG as the nodes with that tag: those that run the service, or each whole node', () => {
+  it("expands @TAG to a service's instances on the tagged nodes, or to those nodes themselves", () => {
     const [one = node('node01'), two = node('node02'), three = node('node03')] = config.inventory.nodes;
-    const tagged = {
+    const taggedConfig = {
       topology,
       inventory: {
         cluster: 'test',
@@ -88,37 +112,42 @@ describe('the target parser', () => {
         ],
       },
     };
-    const of = (verb: Verb, words: readonly string[], nodes: readonly string[] = []): string =>
-      named(verb, words, nodes, tagged);
-    expect(of('restart', ['chainfire'], ['@storage'])).toBe(
+    const describeTagged = (
+      verb: Verb,
+      targetArgs: readonly string[],
+      nodeFlags: readonly string[] = [],
+    ): string => describeTargets(verb, targetArgs, nodeFlags, taggedConfig);
+    expect(describeTagged('restart', ['chainfire'], ['@storage'])).toBe(
       'chainfire on 2 nodes: chainfire@node02 chainfire@node03',
     );
-    expect(of('restart', ['iam@@r1'])).toBe('iam@node01: iam@node01');
-    expect(of('restart', ['chainfire'], ['@r1', 'node03', '@storage'])).toBe(
+    expect(describeTagged('restart', ['iam@@r1'])).toBe('iam@node01: iam@node01');
+    expect(describeTagged('restart', ['chainfire'], ['@r1', 'node03', '@storage'])).toBe(
       'chainfire on 3 nodes: chainfire@node01 chainfire@node02 chainfire@node03',
     );
-    expect(of('start', ['@storage'])).toBe('2 targets: node02 node03');
-    expect(of('restart', ['chainfire'], ['@storge'])).toBe(
+    expect(describeTagged('start', ['@storage'])).toBe('2 targets: node02 node03');
+    expect(describeTagged('restart', ['chainfire'], ['@storge'])).toBe(
       'no node has the tag "storge". did you mean @storage?',
     );
-    expect(of('start', ['@r2'])).toMatch(/^no node has the tag "r2"/);
-    expect(of('start', ['@storage'], ['node01'])).toBe('@storage already names nodes. Remove --node.');
-    expect(of('restart', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
+    expect(describeTagged('start', ['@r2'])).toMatch(/^no node has the tag "r2"/);
+    expect(describeTagged('start', ['@storage'], ['node01'])).toBe(
+      '@storage already names nodes. Remove --node.',
+    );
+    expect(describeTagged('restart', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
   });
 
   it('reads steps and nodes for the verbs that take them', () => {
-    expect(read('restart', ['flaredb-cluster-join.service@node02'])).toMatchObject({
+    expect(parseTargets('restart', ['flaredb-cluster-join.service@node02'])).toMatchObject({
       targets: [{ kind: 'step', step: 'flaredb-cluster-join', node: 'node02' }],
     });
-    expect(named('restart', ['iam-initial-setup'])).toMatch(/^iam-initial-setup on 2 nodes/);
-    expect(read('start', ['node02'])).toMatchObject({ targets: [{ kind: 'node', node: 'node02' }] });
+    expect(describeTargets('restart', ['iam-initial-setup'])).toMatch(/^iam-initial-setup on 2 nodes/);
+    expect(parseTargets('start', ['node02'])).toMatchObject({ targets: [{ kind: 'node', node: 'node02' }] });
   });
 
   it('returns each target once, in the order of the arguments', () => {
-    expect(named('restart', ['iam@node03', 'chainfire@node01', 'iam@node03'])).toBe(
+    expect(describeTargets('restart', ['iam@node03', 'chainfire@node01', 'iam@node03'])).toBe(
       '2 targets: iam@node03 chainfire@node01',
     );
-    expect(named('start', ['node03', 'node01'])).toBe('2 targets: node03 node01');
+    expect(describeTargets('start', ['node03', 'node01'])).toBe('2 targets: node03 node01');
   });
 
   it.each<[Verb, readonly string[], readonly string[], RegExp]>([
@@ -138,32 +167,32 @@ describe('the target parser', () => {
     ['thaw', [], [], /thaw needs a target\. Example: plasmatop systemctl thaw chainfire@node02/],
     ['restart', [], ['node01'], /restart needs a target\. Example: plasmatop restart chainfire@node02/],
     ['restart', ['\u001b[2Jx'], [], /^no service, step or node is called "·x"/],
-  ])('refuses %s %j with --node %j', (verb, words, nodes, said) => {
-    expect(named(verb, words, nodes)).toMatch(said);
+  ])('refuses %s %j with --node %j', (verb, targetArgs, nodeFlags, expectedError) => {
+    expect(describeTargets(verb, targetArgs, nodeFlags)).toMatch(expectedError);
   });
 
   it('refuses a name that is both a node and a service', () => {
-    const twice = { ...config, inventory: { cluster: 'x', nodes: [node('iam')] } };
-    expect(read('restart', ['iam'], [], twice)).toContain('is both a node and');
-    expect(read('restart', ['iam@iam'], [], twice)).toMatchObject({ title: 'iam@iam' });
+    const ambiguousConfig = { ...config, inventory: { cluster: 'x', nodes: [node('iam')] } };
+    expect(parseTargets('restart', ['iam'], [], ambiguousConfig)).toContain('is both a node and');
+    expect(parseTargets('restart', ['iam@iam'], [], ambiguousConfig)).toMatchObject({ title: 'iam@iam' });
   });
 
   it('returns only targets that the verb accepts and the inventory has', () => {
-    const word = fc.oneof(
+    const argument = fc.oneof(
       fc.string(),
       fc
         .tuple(
-          fc.constantFrom(...all, 'iam-initial-setup', 'node02', 'x'),
+          fc.constantFrom(...allServices, 'iam-initial-setup', 'node02', 'x'),
           fc.constantFrom('', '@node01', '@y'),
         )
-        .map(([name, at]) => `${name}${at}`),
+        .map(([name, nodeSuffix]) => `${name}${nodeSuffix}`),
     );
     fc.assert(
-      fc.property(fc.constantFrom(...VERBS), fc.array(word), (verb, words) => {
+      fc.property(fc.constantFrom(...VERBS), fc.array(argument), (verb, targetArgs) => {
         if (!isVerb(verb)) return;
-        const found = read(verb, words);
-        if (typeof found === 'string') return;
-        for (const target of found.targets) {
+        const result = parseTargets(verb, targetArgs);
+        if (typeof result === 'string') return;
+        for (const target of result.targets) {
           expect(commandTargets(verb)).toContain(target.kind);
           expect(config.inventory.nodes.map(({ name }) => name)).toContain(target.node);
         }

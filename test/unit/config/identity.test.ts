@@ -1,4 +1,7 @@
-/** Which configurations are the same cluster, and what these share. */
+/**
+ * Tests when two configurations count as the same cluster. Such configurations share a recording directory and the
+ * maintenance windows in the audit log. Each operator has a temporary home folder.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,8 +15,8 @@ import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems } from '../../../src/model/config-problem.ts';
 
-/** An account, which stores something of each cluster that it loads. */
-const operator = () => {
+/** Creates a home folder. Returns a function that loads a configuration and saves its cluster identity there. */
+const newOperatorLoader = () => {
   const home = mkdtempSync(join(tmpdir(), 'pt-identity-'));
   onTestFinished(() => rmSync(home, { recursive: true }));
   return (settings: object, sshConfig = '', flags: Partial<LoadOptions> = {}): Config => {
@@ -27,6 +30,7 @@ const operator = () => {
   };
 };
 
+/** Audit entries that put the node into maintenance under this configuration. */
 const maintenanceOnNode = (
   node: string,
   { inventory }: Config,
@@ -43,13 +47,14 @@ const maintenanceOnNode = (
 };
 
 const nodes = ['web', 'db', 'mail'];
-const behind = (gate: string, user = 'ops') =>
-  `Host gate\n HostName ${gate}\nHost * !gate\n ProxyJump ${user}@gate\n User ${user}\n`;
+/** An ssh_config that routes all hosts through a jump host with this host name. */
+const viaJumpHost = (jumpHost: string, user = 'ops') =>
+  `Host gate\n HostName ${jumpHost}\nHost * !gate\n ProxyJump ${user}@gate\n User ${user}\n`;
 
-it('survives added, removed and reordered nodes, a first name, and a choice of nodes', () => {
-  const load = operator();
+it('keeps the cluster identity when nodes are added, removed, reordered or selected, or the cluster gets a name', () => {
+  const load = newOperatorLoader();
   const first = load({ nodes }, '', { nodes: 'mail' });
-  const later = [
+  const laterConfigs = [
     load({ nodes }, '', { nodes: 'ops@web' }),
     load({ nodes }),
     load({ nodes: ['cache', ...nodes] }),
@@ -57,19 +62,22 @@ it('survives added, removed and reordered nodes, a first name, and a choice of n
     load({ nodes: ['mail', 'cache', 'queue'], topology: 'plasmacloud' }),
     load({}, '', { nodes: 'queue,mail' }),
   ];
-  expect(later.map(({ record }) => record.directory)).toEqual(later.map(() => first.record.directory));
-  for (const config of later) expect(maintenanceIn(maintenanceOnNode('mail', first), config)).toHaveLength(1);
+  expect(laterConfigs.map(({ record }) => record.directory)).toEqual(
+    laterConfigs.map(() => first.record.directory),
+  );
+  for (const config of laterConfigs)
+    expect(maintenanceIn(maintenanceOnNode('mail', first), config)).toHaveLength(1);
 });
 
 it.each([
-  ['other addresses', nodes.map((name, at) => ({ name, address: `10.0.0.${at}` })), behind('a')],
-  ['another jump host of the same alias', nodes, behind('b')],
-  ['other ports', nodes, `${behind('a')} Port 2222\n`],
-  ['a route under a Match', nodes, `${behind('a')}Match host *\n Port 2222\n`],
-  ['one machine in common', [{ name: 'web', address: '10.0.0.1' }, 'mail'], behind('a')],
-])('keeps a cluster with the same names and %s apart', (_, others, sshConfig) => {
-  const load = operator();
-  const staging = load({ cluster: 'shop', nodes }, behind('a'));
+  ['other addresses', nodes.map((name, index) => ({ name, address: `10.0.0.${index}` })), viaJumpHost('a')],
+  ['another jump host of the same alias', nodes, viaJumpHost('b')],
+  ['other ports', nodes, `${viaJumpHost('a')} Port 2222\n`],
+  ['a route under a Match', nodes, `${viaJumpHost('a')}Match host *\n Port 2222\n`],
+  ['only one machine in common', [{ name: 'web', address: '10.0.0.1' }, 'mail'], viaJumpHost('a')],
+])('treats a cluster with the same node names but %s as a different cluster', (_, others, sshConfig) => {
+  const load = newOperatorLoader();
+  const staging = load({ cluster: 'shop', nodes }, viaJumpHost('a'));
   const production = load({ cluster: 'shop', nodes: others }, sshConfig);
   expect(production.record.directory).not.toBe(staging.record.directory);
   expect(maintenanceOnNode('web', staging).map((entry) => isOfCluster(entry, production.inventory))).toEqual([
@@ -78,10 +86,10 @@ it.each([
   expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
 });
 
-it('keeps clusters with different written names apart, even if their routes look the same', () => {
-  const load = operator();
+it('distinguishes clusters with different configured names, even if their ssh routes are equal', () => {
+  const load = newOperatorLoader();
   const staging = load({ cluster: 'staging', nodes });
-  // A look without a name does not join them.
+  // Loading the nodes without a cluster name does not merge the two clusters.
   expect(load({ nodes }).inventory.id).toBe(staging.inventory.id);
   const production = load({ cluster: 'production', nodes });
   expect(production.record.directory).not.toBe(staging.record.directory);
@@ -92,42 +100,42 @@ it('keeps clusters with different written names apart, even if their routes look
     expect(load({ cluster, nodes: [...nodes, 'cache'] }).inventory.id).toBe(inventory.id);
 });
 
-it('keeps clusters without names apart if CanonicalDomains leads to different machines', () => {
-  const load = operator();
-  const within = (domain: string) =>
+it('distinguishes unnamed clusters if CanonicalDomains leads to different machines', () => {
+  const load = newOperatorLoader();
+  const loadInDomain = (domain: string) =>
     load({ nodes }, `CanonicalizeHostname yes\nCanonicalDomains ${domain}\n`);
-  const staging = within('staging.test');
-  const production = within('production.test');
+  const staging = loadInDomain('staging.test');
+  const production = loadInDomain('production.test');
   expect(maintenanceIn(maintenanceOnNode('web', staging), production)).toEqual([]);
 });
 
-it('shares work between operators with their own accounts, files and pasts', () => {
-  const alice = operator();
-  const bob = operator();
-  alice({ nodes: ['web', 'db'] }, behind('a', 'alice'));
-  const hers = alice({ nodes }, behind('a', 'alice'));
-  const his = bob({ nodes, cluster: 'shop' }, behind('a', 'bob'));
-  expect(maintenanceIn(maintenanceOnNode('db', hers), his)).toHaveLength(1);
-  expect(maintenanceIn(maintenanceOnNode('db', his), hers)).toHaveLength(1);
+it('shares maintenance windows between operators with different accounts and configuration files', () => {
+  const alice = newOperatorLoader();
+  const bob = newOperatorLoader();
+  alice({ nodes: ['web', 'db'] }, viaJumpHost('a', 'alice'));
+  const aliceConfig = alice({ nodes }, viaJumpHost('a', 'alice'));
+  const bobConfig = bob({ nodes, cluster: 'shop' }, viaJumpHost('a', 'bob'));
+  expect(maintenanceIn(maintenanceOnNode('db', aliceConfig), bobConfig)).toHaveLength(1);
+  expect(maintenanceIn(maintenanceOnNode('db', bobConfig), aliceConfig)).toHaveLength(1);
 });
 
-it('does not carry work over to another machine of the same name', () => {
-  const load = operator();
+it('does not apply a maintenance window to another machine with the same node name', () => {
+  const load = newOperatorLoader();
   const before = load({ nodes });
   const after = load({ nodes }, 'Host web\n HostName 10.0.0.7\n');
   expect(after.inventory.id).toBe(before.inventory.id);
   expect(maintenanceIn(maintenanceOnNode('web', before), after)).toEqual([]);
 });
 
-it('keeps a record without ids in the history, but lets it silence nothing', () => {
-  const config = operator()({ nodes });
-  const old = maintenanceOnNode('web', config, {});
-  expect(old.map((entry) => isOfCluster(entry, config.inventory))).toEqual([true]);
-  expect(maintenanceIn(old, config)).toEqual([]);
+it('lists an audit record without cluster ids in the history, but ignores its maintenance window', () => {
+  const config = newOperatorLoader()({ nodes });
+  const entriesWithoutIds = maintenanceOnNode('web', config, {});
+  expect(entriesWithoutIds.map((entry) => isOfCluster(entry, config.inventory))).toEqual([true]);
+  expect(maintenanceIn(entriesWithoutIds, config)).toEqual([]);
 });
 
-it('keeps two clusters apart after one look at both together', () => {
-  const load = operator();
+it('gives two clusters different ids even if their nodes were once loaded together', () => {
+  const load = newOperatorLoader();
   const lists = [
     ['s1', 's2', 'p1', 'p2'],
     ['s1', 's2'],
@@ -136,9 +144,10 @@ it('keeps two clusters apart after one look at both together', () => {
   expect(new Set(lists.map((list) => load({ nodes: list }).inventory.id)).size).toBe(3);
 });
 
-it('shares work between operators whose ProxyCommand has their own account and key', () => {
-  const through = (user: string) => `Host *\n ProxyCommand ssh -i /home/${user}/key -W %h:%p ${user}@gate\n`;
-  const hers = operator()({ nodes }, through('alice'));
-  const his = operator()({ nodes }, through('bob'));
-  expect(maintenanceIn(maintenanceOnNode('db', hers), his)).toHaveLength(1);
+it('shares maintenance windows between operators whose ProxyCommands differ only in account and key', () => {
+  const proxyCommandFor = (user: string) =>
+    `Host *\n ProxyCommand ssh -i /home/${user}/key -W %h:%p ${user}@gate\n`;
+  const aliceConfig = newOperatorLoader()({ nodes }, proxyCommandFor('alice'));
+  const bobConfig = newOperatorLoader()({ nodes }, proxyCommandFor('bob'));
+  expect(maintenanceIn(maintenanceOnNode('db', aliceConfig), bobConfig)).toHaveLength(1);
 });

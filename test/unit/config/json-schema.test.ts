@@ -4,18 +4,19 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import * as z from 'zod';
 
-const docs = (name: string): string =>
+const readDoc = (name: string): string =>
   readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
 const validatorOf = (name: string) =>
-  z.fromJSONSchema(JSON.parse(docs(name)) as z.core.JSONSchema.JSONSchema);
-const example = (name: string): unknown => parse(/```yaml\n([\s\S]*?)```/u.exec(docs(name))?.[1] ?? '');
+  z.fromJSONSchema(JSON.parse(readDoc(name)) as z.core.JSONSchema.JSONSchema);
+const firstYamlExample = (name: string): unknown =>
+  parse(/```yaml\n([\s\S]*?)```/u.exec(readDoc(name))?.[1] ?? '');
 
-const config = validatorOf('plasmatop.schema.json');
-const takes = (value: unknown): boolean => config.safeParse(value).success;
+const configValidator = validatorOf('plasmatop.schema.json');
+const isValidConfig = (value: unknown): boolean => configValidator.safeParse(value).success;
 
 describe('the schema of plasmatop.yaml', () => {
   it('accepts the documented example', () => {
-    expect(config.safeParse(example('configuration.md')).error).toBeUndefined();
+    expect(configValidator.safeParse(firstYamlExample('configuration.md')).error).toBeUndefined();
   });
 
   it.each([
@@ -23,7 +24,7 @@ describe('the schema of plasmatop.yaml', () => {
     'poll: { interval: 500, timeout: "1.5 s" }',
     'nodes: [{ name: a, ssh: false, ports: { 2379: 12379 } }]',
   ])('accepts %s', (text) => {
-    expect(takes(parse(text))).toBe(true);
+    expect(isValidConfig(parse(text))).toBe(true);
   });
 
   it.each([
@@ -39,25 +40,27 @@ describe('the schema of plasmatop.yaml', () => {
     'readOnly: "yes"',
     'ssh: { options: [ServerAliveInterval] }',
   ])('refuses %s', (text) => {
-    expect(takes(parse(text))).toBe(false);
+    expect(isValidConfig(parse(text))).toBe(false);
   });
 });
 
 describe('the schema of a topology', () => {
-  const topology = validatorOf('topology.schema.json');
+  const topologyValidator = validatorOf('topology.schema.json');
 
   it('accepts the built-in topology and the documented example', () => {
     const builtin = readFileSync(
       new URL('../../../src/config/topology/plasmacloud.yaml', import.meta.url),
       'utf8',
     );
-    for (const value of [parse(builtin), example('topology.md')]) {
-      expect(topology.safeParse(value).error).toBeUndefined();
+    for (const value of [parse(builtin), firstYamlExample('topology.md')]) {
+      expect(topologyValidator.safeParse(value).error).toBeUndefined();
     }
   });
 
   it('refuses a unit name without its suffix', () => {
-    const broken = docs('topology.md').replace('unit: store.service', 'unit: store');
-    expect(topology.safeParse(parse(/```yaml\n([\s\S]*?)```/u.exec(broken)?.[1] ?? '')).success).toBe(false);
+    const broken = readDoc('topology.md').replace('unit: store.service', 'unit: store');
+    expect(
+      topologyValidator.safeParse(parse(/```yaml\n([\s\S]*?)```/u.exec(broken)?.[1] ?? '')).success,
+    ).toBe(false);
   });
 });

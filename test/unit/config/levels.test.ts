@@ -1,8 +1,8 @@
-/** Tests the levels that no topology file describes. */
+/** Tests the levels (dependency tiers of services) that are generated if a topology file defines none. */
 import { expect, it } from 'vitest';
 import { topologyOf } from '../diagnose/shop.ts';
 
-it('does not attribute the dependencies of one service to its whole level', () => {
+it('generates dependency levels with an empty title and description if the topology defines none', () => {
   const { levels } = topologyOf(`name: t
 services:
   - { name: db, unit: db.service }

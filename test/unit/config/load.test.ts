@@ -38,44 +38,46 @@ const write = (name: string, text: string): string => {
 /** Writes the client key with mode 600, because a key that others can read is refused. */
 const writeKey = (): void => chmodSync(write('client-key.pem', client.key), 0o600);
 
-const options = (more: Partial<LoadOptions> = {}): LoadOptions => ({
+const options = (overrides: Partial<LoadOptions> = {}): LoadOptions => ({
   env: { LANG: 'C.UTF-8' },
   cwd: directory,
   home: join(directory, 'home'),
-  ...more,
+  ...overrides,
 });
 
-const good = (more: Partial<LoadOptions> = {}): Config => {
-  const loaded = loadConfig(options(more));
+/** Loads the configuration, and throws if it is refused. */
+const loadValid = (overrides: Partial<LoadOptions> = {}): Config => {
+  const loaded = loadConfig(options(overrides));
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
   return loaded.config;
 };
 
-const bad = (more: Partial<LoadOptions> = {}): readonly Problem[] => {
-  const loaded = loadConfig(options(more));
-  if (loaded.ok) throw new Error('it was taken');
+/** Returns the problems of the configuration, and throws if it is accepted. */
+const loadProblems = (overrides: Partial<LoadOptions> = {}): readonly Problem[] => {
+  const loaded = loadConfig(options(overrides));
+  if (loaded.ok) throw new Error('the configuration was accepted');
   return loaded.problems;
 };
 
-const config = (text: string): Config => {
-  return good({ file: write('plasmatop.yaml', text) });
+const configFrom = (text: string): Config => {
+  return loadValid({ file: write('plasmatop.yaml', text) });
 };
 
-const problems = (text: string): readonly Problem[] => {
+const problemsIn = (text: string): readonly Problem[] => {
   write('plasmatop.yaml', text);
-  return bad();
+  return loadProblems();
 };
 
 describe('the thresholds for warnings', () => {
-  const slowOf = (of: Config, name: string) =>
-    of.topology.services.find((service) => service.name === name)?.checks.map(({ slowMs }) => slowMs);
+  const slowThresholdsOf = (loaded: Config, name: string) =>
+    loaded.topology.services.find((service) => service.name === name)?.checks.map(({ slowMs }) => slowMs);
 
   it('come from the topology, unless the file sets them for a service', () => {
-    const plain = config('nodes: [a]');
-    const own = config('nodes: [a]\nservices: { flashdns: { slow: 50ms } }');
-    expect(slowOf(own, 'flashdns')).toEqual([50, 50]);
-    expect(slowOf(own, 'iam')).toEqual(slowOf(plain, 'iam'));
-    expect(evaluationOptionsOf(plain).certificateWarnMs).toBe(14 * 86_400_000);
+    const defaults = configFrom('nodes: [a]');
+    const overridden = configFrom('nodes: [a]\nservices: { flashdns: { slow: 50ms } }');
+    expect(slowThresholdsOf(overridden, 'flashdns')).toEqual([50, 50]);
+    expect(slowThresholdsOf(overridden, 'iam')).toEqual(slowThresholdsOf(defaults, 'iam'));
+    expect(evaluationOptionsOf(defaults).certificateWarnMs).toBe(14 * 86_400_000);
   });
 
   it.each([
@@ -83,7 +85,7 @@ describe('the thresholds for warnings', () => {
     ['services: { flashdns: { slow: fast } }', /is not a duration/u, /500ms/u],
     ['services: { flashdns: { slwo: 5s } }', /unknown key "slwo"/u, /slow/u],
   ])('are refused with an unknown name or a wrong value: %s', (text, message, remedy) => {
-    const [first] = problems(`nodes: [a]\n${text}`);
+    const [first] = problemsIn(`nodes: [a]\n${text}`);
     expect(first?.message).toMatch(message);
     expect(first?.remedy).toMatch(remedy);
     expect(first?.line).toBe(2);
@@ -91,25 +93,25 @@ describe('the thresholds for warnings', () => {
 });
 
 describe('the check schedule of a service', () => {
-  const scheduleOf = (of: Config, name: string) =>
-    of.topology.services
+  const scheduleOf = (loaded: Config, name: string) =>
+    loaded.topology.services
       .find((service) => service.name === name)
       ?.checks.map(({ id, intervalMs, timeoutMs }) => [id, intervalMs, timeoutMs]);
   const none = undefined;
 
-  it('uses the settings of the service, else those of all', () => {
-    const own = config('nodes: [a]\nservices: { flashdns: { interval: 10s, timeout: 5s } }');
-    expect(scheduleOf(own, 'flashdns')).toEqual([
+  it('uses the interval and timeout of the service, and leaves other services on the defaults', () => {
+    const overridden = configFrom('nodes: [a]\nservices: { flashdns: { interval: 10s, timeout: 5s } }');
+    expect(scheduleOf(overridden, 'flashdns')).toEqual([
       ['dns', 10_000, 5000],
       ['https', 10_000, 5000],
     ]);
-    expect(scheduleOf(own, 'iam')).toEqual([['health', none, none]]);
+    expect(scheduleOf(overridden, 'iam')).toEqual([['health', none, none]]);
   });
 
   it('derives the timeout from the interval if no timeout is set', () => {
-    const quick = config('nodes: [a]\nservices: { iam: { interval: 1s } }');
+    const quick = configFrom('nodes: [a]\nservices: { iam: { interval: 1s } }');
     expect(scheduleOf(quick, 'iam')).toEqual([['health', 1000, 750]]);
-    const slow = config('nodes: [a]\npoll: { interval: 1s }\nservices: { iam: { interval: 10s } }');
+    const slow = configFrom('nodes: [a]\npoll: { interval: 1s }\nservices: { iam: { interval: 10s } }');
     expect(slow.poll.timeoutMs).toBe(750);
     expect(scheduleOf(slow, 'iam')).toEqual([['health', 10_000, 1500]]);
   });
@@ -126,8 +128,10 @@ describe('the check schedule of a service', () => {
       'services.flashdns.interval',
     ],
     ['services: { iam: { interval: 50ms } }', 'an interval of 50 ms is too short', 'services.iam.interval'],
-  ])('has one problem reported for %s', (text, message, path) => {
-    expect(problems(`nodes: [a]\n${text}`).map((one) => [one.message, one.path])).toEqual([[message, path]]);
+  ])('is refused with exactly one problem for %s', (text, message, path) => {
+    expect(problemsIn(`nodes: [a]\n${text}`).map((one) => [one.message, one.path])).toEqual([
+      [message, path],
+    ]);
   });
 });
 
@@ -138,24 +142,24 @@ describe('tags', () => {
       'nodes: [{ name: node01, tags: [rack-r07, storage] }, { name: node02, tags: [storage] }, node03]',
     );
     const names = (flag: string): readonly string[] =>
-      good({ nodes: flag }).inventory.nodes.map(({ name }) => name);
+      loadValid({ nodes: flag }).inventory.nodes.map(({ name }) => name);
     expect(names('@storage')).toEqual(['node01', 'node02']);
     expect(names('node03,@rack-r07,@storage')).toEqual(['node03', 'node01', 'node02']);
-    expect(bad({ nodes: '@storge' })[0]).toMatchObject({
+    expect(loadProblems({ nodes: '@storge' })[0]).toMatchObject({
       message: 'no node has the tag "storge"',
       remedy: 'did you mean @storage?',
     });
   });
 });
 
-it('records nothing for 0 hours, and keeps what was recorded', () => {
-  expect(config('nodes: [a]\nrecordHours: 0').record).toMatchObject({ enabled: false, hours: 24 });
+it('recordHours: 0 disables recording, but keeps the default retention for existing recordings', () => {
+  expect(configFrom('nodes: [a]\nrecordHours: 0').record).toMatchObject({ enabled: false, hours: 24 });
 });
 
 describe('the banner', () => {
-  it('is a text', () => {
-    expect(config('nodes: [a]').ui).not.toHaveProperty('banner');
-    expect(config('nodes: [a]\nbanner: PRODUCTION').ui.banner).toBe('PRODUCTION');
+  it('is absent by default, and has the configured text', () => {
+    expect(configFrom('nodes: [a]').ui).not.toHaveProperty('banner');
+    expect(configFrom('nodes: [a]\nbanner: PRODUCTION').ui.banner).toBe('PRODUCTION');
   });
 
   it.each([
@@ -164,16 +168,16 @@ describe('the banner', () => {
     [`banner: ${'X'.repeat(21)}`, /1 to 20 characters/u],
     ['banner: "a\\u001b[31m"', /control character/u],
     ['theme: high-contrast', /none of default, light, colour-blind/u],
-  ])('is refused with a wrong text, and so is a wrong theme: %s', (text, message) => {
-    const [first] = problems(`nodes: [a]\n${text}`);
+  ])('reports an invalid banner or theme with its line: %s', (text, message) => {
+    const [first] = problemsIn(`nodes: [a]\n${text}`);
     expect(first?.message).toMatch(message);
     expect(first?.line).toBe(2);
   });
 });
 
-describe('configured keys', () => {
+describe('configured key bindings', () => {
   it('may be one key, several or none, written as a name, a character or a digit', () => {
-    const { ui } = config(
+    const { ui } = configFrom(
       'nodes: [node01]\nkeys:\n  restart: Z\n  unfold: [right, Ctrl-X, "&"]\n  view-tree: 9\n  shell: none\n',
     );
     expect([...ui.keys]).toEqual([
@@ -185,30 +189,32 @@ describe('configured keys', () => {
   });
 
   it('are refused with their line: not a key, reserved, in use, listed twice, unknown command', () => {
-    const told = (text: string): readonly string[] =>
-      problems(`nodes: [node01]\nkeys:\n${text}`).map(
+    const keyProblems = (text: string): readonly string[] =>
+      problemsIn(`nodes: [node01]\nkeys:\n${text}`).map(
         ({ line, path, message, remedy }) => `${line} ${path}: ${message} / ${remedy}`,
       );
-    expect(told('  pause: l\n  restart: [ctrl-s, F5]\n  filter: !\n  help: [h, h]\n')).toEqual([
+    expect(keyProblems('  pause: l\n  restart: [ctrl-s, F5]\n  filter: !\n  help: [h, h]\n')).toEqual([
       '3 keys.pause: l is the key of unfold, too, in tree, units, nodes / choose another key, or give unfold another one, or none',
       '4 keys.restart[0]: "ctrl-s" is taken by terminals, shells or tmux / choose another key',
       expect.stringMatching(/^4 keys\.restart\[1\]: "F5" is not a key/u),
       '5 keys.filter: "" is not a key / write the key in quotes: "!"',
       '6 keys.help[1]: "h" is listed twice / remove it',
     ]);
-    expect(told('  restrat: Z\n  copy: j\n')).toEqual([
+    expect(keyProblems('  restrat: Z\n  copy: j\n')).toEqual([
       '3 keys.restrat: there is no command restrat whose key could be chosen / did you mean restart?',
       expect.stringMatching(/^4 keys\.copy: j is the key of move-down, too, in tree, nodes/u),
     ]);
-    expect(told('  copy: {}\n')).toEqual([expect.stringMatching(/^3 keys\.copy: "copy" is not a key/u)]);
-    expect(told('  confirm: x\n')).toEqual([
+    expect(keyProblems('  copy: {}\n')).toEqual([
+      expect.stringMatching(/^3 keys\.copy: "copy" is not a key/u),
+    ]);
+    expect(keyProblems('  confirm: x\n')).toEqual([
       expect.stringMatching(/^3 keys\.confirm: there is no command confirm/u),
     ]);
   });
 });
 
 describe('the documentation', () => {
-  const docs = (name: string): string =>
+  const readDoc = (name: string): string =>
     readFileSync(fileURLToPath(new URL(`../../../docs/${name}`, import.meta.url)), 'utf8');
   const yamlOf = (text: string): string => {
     const block = /```yaml\n([\s\S]*?)```/u.exec(text)?.[1];
@@ -227,7 +233,7 @@ describe('the documentation', () => {
 
   it('has a complete example that loads', () => {
     writeNamedFiles();
-    const loaded = config(yamlOf(docs('configuration.md')));
+    const loaded = configFrom(yamlOf(readDoc('configuration.md')));
     expect(loaded).toMatchObject({
       file: join(directory, 'plasmatop.yaml'),
       cluster: 'prod-tokyo',
@@ -270,71 +276,77 @@ describe('the documentation', () => {
   });
 
   it('shows the real defaults in its example', () => {
-    const example = yamlOf(docs('configuration.md'));
-    const { poll, ssh, ui, tls, readOnly } = config('nodes: [node01]');
+    const example = yamlOf(readDoc('configuration.md'));
+    const { poll, ssh, ui, tls, readOnly } = configFrom('nodes: [node01]');
     writeNamedFiles();
-    const shown = config(example);
-    expect(shown.poll).toEqual(poll);
-    const { banner, ...rest } = shown.ui;
+    const exampleConfig = configFrom(example);
+    expect(exampleConfig.poll).toEqual(poll);
+    const { banner, ...rest } = exampleConfig.ui;
     expect(banner).toBe('PRODUCTION');
     expect({ ...rest, keys: ui.keys }).toEqual(ui);
-    expect(shown.readOnly).toBe(readOnly);
-    expect(shown.tls.insecure).toBe(tls.insecure);
-    expect(shown.ssh).toMatchObject({ ...ssh, user: 'ops', options: ['ServerAliveInterval=5'] });
+    expect(exampleConfig.readOnly).toBe(readOnly);
+    expect(exampleConfig.tls.insecure).toBe(tls.insecure);
+    expect(exampleConfig.ssh).toMatchObject({ ...ssh, user: 'ops', options: ['ServerAliveInterval=5'] });
   });
 
   it('has an example of a topology that loads', () => {
-    const loaded = loadTopology({ path: 'topology.md', text: yamlOf(docs('topology.md')) });
+    const loaded = loadTopology({ path: 'topology.md', text: yamlOf(readDoc('topology.md')) });
     expect(loaded.ok ? [] : loaded.problems).toEqual([]);
   });
 });
 
 describe('the configuration file', () => {
-  const places = {
+  const locations = {
     flag: 'flag/a.yaml',
     env: 'env/b.yaml',
     cwd: 'plasmatop.yaml',
     xdg: 'xdg/plasmatop/plasmatop.yaml',
     home: 'home/.config/plasmatop/plasmatop.yaml',
   };
-  const put = (...names: readonly (keyof typeof places)[]): void => {
-    for (const name of names) write(places[name], `cluster: ${name}\nnodes: [node01]\n`);
+  /** Writes a configuration to each location. Its cluster is named after the location. */
+  const writeConfigsAt = (...names: readonly (keyof typeof locations)[]): void => {
+    for (const name of names) write(locations[name], `cluster: ${name}\nnodes: [node01]\n`);
   };
-  const env = (more: Record<string, string> = {}) => ({ XDG_CONFIG_HOME: join(directory, 'xdg'), ...more });
+  const env = (overrides: Record<string, string> = {}) => ({
+    XDG_CONFIG_HOME: join(directory, 'xdg'),
+    ...overrides,
+  });
 
   it('is the one named by --config, relative to the working directory', () => {
-    put('flag', 'env', 'cwd', 'xdg', 'home');
-    const variable = env({ PLASMATOP_CONFIG: join(directory, places.env) });
-    expect(good({ file: places.flag, env: variable }).cluster).toBe('flag');
+    writeConfigsAt('flag', 'env', 'cwd', 'xdg', 'home');
+    const variable = env({ PLASMATOP_CONFIG: join(directory, locations.env) });
+    expect(loadValid({ file: locations.flag, env: variable }).cluster).toBe('flag');
   });
 
   it('is the one named by $PLASMATOP_CONFIG if there is no --config', () => {
-    put('env', 'cwd', 'xdg', 'home');
-    expect(good({ env: env({ PLASMATOP_CONFIG: join(directory, places.env) }) }).cluster).toBe('env');
-    expect(good({ env: env({ PLASMATOP_CONFIG: '' }) }).cluster).toBe('cwd');
+    writeConfigsAt('env', 'cwd', 'xdg', 'home');
+    expect(loadValid({ env: env({ PLASMATOP_CONFIG: join(directory, locations.env) }) }).cluster).toBe('env');
+    expect(loadValid({ env: env({ PLASMATOP_CONFIG: '' }) }).cluster).toBe('cwd');
   });
 
   it('is otherwise searched for in the working directory, then in XDG, then in the home directory', () => {
-    put('cwd', 'xdg', 'home');
-    expect(good({ env: env() }).cluster).toBe('cwd');
-    rmSync(join(directory, places.cwd));
-    expect(good({ env: env() }).cluster).toBe('xdg');
-    expect(good().cluster).toBe('home');
-    expect(good({ env: { XDG_CONFIG_HOME: 'relative' } }).cluster).toBe('home');
+    writeConfigsAt('cwd', 'xdg', 'home');
+    expect(loadValid({ env: env() }).cluster).toBe('cwd');
+    rmSync(join(directory, locations.cwd));
+    expect(loadValid({ env: env() }).cluster).toBe('xdg');
+    expect(loadValid().cluster).toBe('home');
+    expect(loadValid({ env: { XDG_CONFIG_HOME: 'relative' } }).cluster).toBe('home');
   });
 
   it('must exist if --config or $PLASMATOP_CONFIG names it', () => {
-    put('cwd');
-    expect(bad({ file: 'nope.yaml' })).toMatchObject([
+    writeConfigsAt('cwd');
+    expect(loadProblems({ file: 'nope.yaml' })).toMatchObject([
       { file: join(directory, 'nope.yaml'), message: 'cannot be read: no such file' },
     ]);
-    expect(bad({ env: { PLASMATOP_CONFIG: 'nope.yaml' } })).toHaveLength(1);
-    expect(bad({ file: directory })).toMatchObject([{ message: 'cannot be read: it is a directory' }]);
+    expect(loadProblems({ env: { PLASMATOP_CONFIG: 'nope.yaml' } })).toHaveLength(1);
+    expect(loadProblems({ file: directory })).toMatchObject([
+      { message: 'cannot be read: it is a directory' },
+    ]);
   });
 
   it('is not skipped if it cannot be read', () => {
-    put('cwd', 'home');
-    const file = join(directory, places.cwd);
+    writeConfigsAt('cwd', 'home');
+    const file = join(directory, locations.cwd);
     chmodSync(file, 0);
     const isRoot = process.getuid?.() === 0;
     // Root can read any file, so the test goes on as another user, who needs access to the directory.
@@ -343,41 +355,41 @@ describe('the configuration file', () => {
       process.seteuid?.(65_534);
     }
     try {
-      expect(bad()).toMatchObject([{ file, message: 'cannot be read: permission denied' }]);
+      expect(loadProblems()).toMatchObject([{ file, message: 'cannot be read: permission denied' }]);
     } finally {
       if (isRoot) process.seteuid?.(0);
     }
   });
 
   it('is refused if every user can write to it, even if a flag or variable names it', () => {
-    put('cwd');
-    const file = join(directory, places.cwd);
+    writeConfigsAt('cwd');
+    const file = join(directory, locations.cwd);
     chmodSync(file, 0o666);
     const fault = { file, message: 'everybody may write to it: not used', remedy: `chmod o-w ${file}` };
-    expect(bad()).toMatchObject([fault]);
-    expect(bad({ file: places.cwd })).toMatchObject([fault]);
-    expect(bad({ env: { PLASMATOP_CONFIG: file } })).toMatchObject([fault]);
+    expect(loadProblems()).toMatchObject([fault]);
+    expect(loadProblems({ file: locations.cwd })).toMatchObject([fault]);
+    expect(loadProblems({ env: { PLASMATOP_CONFIG: file } })).toMatchObject([fault]);
     chmodSync(file, 0o664);
-    expect(good({ file: places.cwd }).cluster).toBe('cwd');
+    expect(loadValid({ file: locations.cwd }).cluster).toBe('cwd');
   });
 
   it.skipIf(process.getuid?.() !== 0)('is refused if a foreign group or owner controls it', () => {
-    put('cwd');
-    const file = join(directory, places.cwd);
+    writeConfigsAt('cwd');
+    const file = join(directory, locations.cwd);
     chownSync(file, 0, 54_321);
     chmodSync(file, 0o664);
-    expect(bad({ file })).toMatchObject([
+    expect(loadProblems({ file })).toMatchObject([
       { message: 'group 54321 may write to it: not used', remedy: `chmod g-w ${file}` },
     ]);
     chownSync(file, 54_321, 0);
     chmodSync(file, 0o644);
-    expect(bad()).toMatchObject([{ message: 'it belongs to another user (uid 54321): not used' }]);
-    expect(good({ file }).cluster).toBe('cwd');
+    expect(loadProblems()).toMatchObject([{ message: 'it belongs to another user (uid 54321): not used' }]);
+    expect(loadValid({ file }).cluster).toBe('cwd');
   });
 
   it('may not contain secrets: keys that look like one are refused, and their values are not shown', () => {
     for (const key of ['password', 'sshPassphrase', 'api_key', 'authToken']) {
-      const [problem] = problems(`nodes: [a]\nssh: { ${key}: hunter2 }`);
+      const [problem] = problemsIn(`nodes: [a]\nssh: { ${key}: hunter2 }`);
       expect(problem).toMatchObject({ line: 2, path: `ssh.${key}`, message: `unknown key "${key}"` });
       expect(problem?.remedy).toMatch(/^remove it: no secret belongs in this file/u);
       expect(JSON.stringify(problem)).not.toContain('hunter2');
@@ -390,7 +402,7 @@ describe('the configuration file', () => {
     const text = 'nodes: [a]\ntls: { cert: client.pem, key: client-key.pem }';
     for (const mode of [0o644, 0o640, 0o604]) {
       chmodSync(key, mode);
-      expect(problems(text)).toMatchObject([
+      expect(problemsIn(text)).toMatchObject([
         {
           line: 2,
           path: 'tls.key',
@@ -400,24 +412,25 @@ describe('the configuration file', () => {
       ]);
     }
     chmodSync(key, 0o600);
-    expect(config(text).tls.key).toBe(client.key);
+    expect(configFrom(text).tls.key).toBe(client.key);
   });
 
   it('is not skipped if it is a directory', () => {
-    put('home');
+    writeConfigsAt('home');
     mkdirSync(join(directory, 'plasmatop.yaml'));
-    expect(bad()).toMatchObject([{ file: join(directory, 'plasmatop.yaml') }]);
+    expect(loadProblems()).toMatchObject([{ file: join(directory, 'plasmatop.yaml') }]);
   });
 
   it('is reported as missing, with all places where it was searched and a remedy', () => {
-    const [problem] = bad({ env: env() });
-    for (const place of [places.cwd, places.xdg]) expect(problem?.message).toContain(join(directory, place));
+    const [problem] = loadProblems({ env: env() });
+    for (const place of [locations.cwd, locations.xdg])
+      expect(problem?.message).toContain(join(directory, place));
     expect(problem?.message).toContain('/etc/plasmatop/plasmatop.yaml');
     expect(problem?.remedy).toMatch(/--nodes a,b,c.*plasmatop demo/u);
   });
 });
 
-describe('what was found on the nodes', () => {
+describe('the discovered topology', () => {
   const shop = loadTopology({
     text: 'name: shop\nservices: [{ name: web, unit: web.service, checks: [{ id: port, kind: tcp, port: 80 }] }]',
   });
@@ -430,9 +443,9 @@ describe('what was found on the nodes', () => {
     ],
   };
 
-  it('describes the nodes of a file that does not, and leaves them their settings', () => {
+  it('supplies services and ports if the file lists only nodes, and keeps the node settings', () => {
     write('plasmatop.yaml', 'nodes: [{ name: a, ssh: ops@a }, b]');
-    const { needsDiscovery, topology, inventory } = good({ discovered });
+    const { needsDiscovery, topology, inventory } = loadValid({ discovered });
     expect({ needsDiscovery, name: topology.name }).toEqual({ needsDiscovery: true, name: 'shop' });
     expect(inventory.nodes).toMatchObject([
       { name: 'a', ssh: 'ops@a', services: ['web'], ports: new Map([[80, 8080]]) },
@@ -444,9 +457,9 @@ describe('what was found on the nodes', () => {
     'topology: plasmacloud\nnodes: [a]',
     'nodes: [{ name: a, services: [iam] }]',
     'nodes: [a]\nservices: { iam: { slow: 1s } }',
-  ])('gives way to what the file says: %s', (text) => {
+  ])('is ignored if the file describes the services: %s', (text) => {
     write('plasmatop.yaml', text);
-    const { needsDiscovery, topology } = good({ discovered });
+    const { needsDiscovery, topology } = loadValid({ discovered });
     expect({ needsDiscovery, name: topology.name }).toEqual({
       needsDiscovery: undefined,
       name: 'plasmacloud',
@@ -456,7 +469,7 @@ describe('what was found on the nodes', () => {
 
 describe('command-line flags', () => {
   it('accept IPv6 addresses in --nodes', () => {
-    const { inventory } = good({ nodes: '::1,fe80::1' });
+    const { inventory } = loadValid({ nodes: '::1,fe80::1' });
     expect(inventory.nodes.map(({ name, address }) => [name, address])).toEqual([
       ['::1', '::1'],
       ['fe80::1', 'fe80::1'],
@@ -464,7 +477,7 @@ describe('command-line flags', () => {
   });
 
   it('replace the file if they include --nodes', () => {
-    const loaded = good({ nodes: 'node01, 10.0.0.2,fd00::1' });
+    const loaded = loadValid({ nodes: 'node01, 10.0.0.2,fd00::1' });
     expect(loaded.file).toBeUndefined();
     expect(loaded.cluster).toBe('plasmacloud');
     expect(loaded.inventory.nodes.map(({ name, address, ssh }) => [name, address, ssh])).toEqual([
@@ -473,42 +486,44 @@ describe('command-line flags', () => {
       ['fd00::1', 'fd00::1', 'fd00::1'],
     ]);
     expect(loaded.audit.file).toBe(join(directory, 'home/.local/state/plasmatop/audit.jsonl'));
-    expect(good({ nodes: 'a', env: { XDG_STATE_HOME: '/state' } }).audit.file).toBe(
+    expect(loadValid({ nodes: 'a', env: { XDG_STATE_HOME: '/state' } }).audit.file).toBe(
       '/state/plasmatop/audit.jsonl',
     );
   });
 
-  it('tell which of two services with the same unit a node runs', () => {
+  it('cannot add a node if two services share a unit, because the file must state which one each node runs', () => {
     write(
       'two.yaml',
       'name: two\nservices: [{ name: orders, unit: patroni.service }, { name: users, unit: patroni.service }]',
     );
     const nodes = (b: string): string => `topology: two.yaml\nnodes: [{ name: a, services: [orders] }, ${b}]`;
     write('plasmatop.yaml', nodes('{ name: b, services: [users] }'));
-    expect(good().inventory.nodes.map(({ services }) => services)).toEqual([['orders'], ['users']]);
+    expect(loadValid().inventory.nodes.map(({ services }) => services)).toEqual([['orders'], ['users']]);
     const message = 'orders and users are both patroni.service';
-    expect(bad({ nodes: 'a,c' })).toMatchObject([{ message: `${message}, and it is unknown which c runs` }]);
+    expect(loadProblems({ nodes: 'a,c' })).toMatchObject([
+      { message: `${message}, and it is unknown which c runs` },
+    ]);
     for (const [b, path] of [
       ['b', 'nodes[1]'],
       ['{ name: b, services: [orders, users] }', 'nodes[1].services'],
     ] as const) {
       write('plasmatop.yaml', nodes(b));
-      expect(bad()).toMatchObject([
+      expect(loadProblems()).toMatchObject([
         { path: expect.stringContaining(path), message: `${message}, so b cannot run both` },
       ]);
     }
     write('plasmatop.yaml', 'topology: two.yaml\nprometheus: { url: "http://127.0.0.1:9090" }');
-    expect(bad()[0]?.message).toBe(`${message}, and Prometheus cannot tell which one a node runs`);
+    expect(loadProblems()[0]?.message).toBe(`${message}, and Prometheus cannot tell which one a node runs`);
   });
 
   it('select nodes of the file by --nodes, and add nodes that the file does not have', () => {
     write('plasmatop.yaml', 'nodes: [{ name: a, address: 10.0.0.1 }, b]\ntls: { serverName: "{node}.x" }');
-    expect(good({ nodes: 'c,a' }).inventory.nodes).toMatchObject([
+    expect(loadValid({ nodes: 'c,a' }).inventory.nodes).toMatchObject([
       { name: 'c', address: 'c', serverName: 'c.x' },
       { name: 'a', address: '10.0.0.1', serverName: 'a.x' },
     ]);
     write('plasmatop.yaml', 'cluster: x');
-    expect(good({ nodes: 'c' }).inventory).toMatchObject({ cluster: 'x', nodes: [{ name: 'c' }] });
+    expect(loadValid({ nodes: 'c' }).inventory).toMatchObject({ cluster: 'x', nodes: [{ name: 'c' }] });
   });
 
   it.each([
@@ -522,9 +537,9 @@ describe('command-line flags', () => {
     ['', /a name is empty/u],
     ['a,b,a', /node a is listed twice/u],
   ])('are refused with --nodes %j', (nodes, message) => {
-    const found = bad({ nodes });
-    expect(found[0]?.message).toMatch(message);
-    expect(formatProblems(found)).toMatch(/^--nodes: [\x20-\x7e\u00b7]+\n {2}remedy: /u);
+    const reported = loadProblems({ nodes });
+    expect(reported[0]?.message).toMatch(message);
+    expect(formatProblems(reported)).toMatch(/^--nodes: [\x20-\x7e\u00b7]+\n {2}remedy: /u);
   });
 
   it.each<[env: Readonly<Record<string, string>>, ascii: boolean]>([
@@ -534,43 +549,43 @@ describe('command-line flags', () => {
     [{ LANG: 'de_DE.utf8' }, false],
     [{ LANG: 'en_US.UTF-8', LC_CTYPE: 'C' }, true],
     [{ LANG: 'C', LC_ALL: 'C.UTF-8' }, false],
-  ])('use ASCII by themselves unless the locale is UTF-8: %j', (env, ascii) => {
+  ])('default to --ascii unless the locale is UTF-8: %j', (env, ascii) => {
     write('plasmatop.yaml', 'nodes: [a]');
-    expect(good({ env }).ui.ascii).toBe(ascii);
-    expect(good({ env, ascii: true }).ui.ascii).toBe(true);
+    expect(loadValid({ env }).ui.ascii).toBe(ascii);
+    expect(loadValid({ env, ascii: true }).ui.ascii).toBe(true);
   });
 
   it('override the file, but do not switch off its read-only mode', () => {
     write('plasmatop.yaml', 'nodes: [a]\nreadOnly: true');
-    expect(good({ readOnly: false, insecure: true, ascii: true, color: false })).toMatchObject({
+    expect(loadValid({ readOnly: false, insecure: true, ascii: true, color: false })).toMatchObject({
       readOnly: true,
       tls: { insecure: true },
       ui: { ascii: true, color: false },
     });
-    expect(good().ui).toMatchObject({ ascii: false, color: true });
+    expect(loadValid().ui).toMatchObject({ ascii: false, color: true });
     write('plasmatop.yaml', 'nodes: [a]');
-    expect(good({ readOnly: true }).readOnly).toBe(true);
+    expect(loadValid({ readOnly: true }).readOnly).toBe(true);
   });
 
-  it('name a topology relative to the working directory, not to the file as in the file itself', () => {
-    const mine = `name: NAME\ntitle: T\nlevels: [{ number: 1, title: a, description: b }]
+  it('resolve --topology against the working directory, and the topology key against the configuration file', () => {
+    const topologyTemplate = `name: NAME\ntitle: T\nlevels: [{ number: 1, title: a, description: b }]
 services: [{ name: s, title: S, level: 1, purpose: p, unit: s.service, type: simple, start: 1s }]`;
-    write('here.yaml', mine.replace('NAME', 'here'));
-    write('etc/there.yaml', mine.replace('NAME', 'there'));
+    write('here.yaml', topologyTemplate.replace('NAME', 'here'));
+    write('etc/there.yaml', topologyTemplate.replace('NAME', 'there'));
     write('etc/plasmatop.yaml', 'nodes: [a]\ntopology: there.yaml');
-    expect(good({ file: 'etc/plasmatop.yaml' }).topology.name).toBe('there');
-    expect(good({ file: 'etc/plasmatop.yaml', topologyFile: 'here.yaml' }).topology.name).toBe('here');
-    expect(good({ file: 'etc/plasmatop.yaml', topologyFile: 'plasmacloud' }).topology.name).toBe(
+    expect(loadValid({ file: 'etc/plasmatop.yaml' }).topology.name).toBe('there');
+    expect(loadValid({ file: 'etc/plasmatop.yaml', topologyFile: 'here.yaml' }).topology.name).toBe('here');
+    expect(loadValid({ file: 'etc/plasmatop.yaml', topologyFile: 'plasmacloud' }).topology.name).toBe(
       'plasmacloud',
     );
     expect(
-      good({ file: 'etc/plasmatop.yaml', topologyFile: 'here.yaml' }).inventory.nodes[0]?.services,
+      loadValid({ file: 'etc/plasmatop.yaml', topologyFile: 'here.yaml' }).inventory.nodes[0]?.services,
     ).toEqual(['s']);
-    expect(bad({ file: 'etc/plasmatop.yaml', topologyFile: 'nope.yaml' })).toMatchObject([
+    expect(loadProblems({ file: 'etc/plasmatop.yaml', topologyFile: 'nope.yaml' })).toMatchObject([
       { file: '--topology', message: 'topology "nope.yaml" cannot be read: no such file' },
     ]);
-    write('here.yaml', mine.replace('NAME', 'here').replace('type: simple', 'type: odd'));
-    expect(bad({ nodes: 'a', topologyFile: 'here.yaml' })).toMatchObject([
+    write('here.yaml', topologyTemplate.replace('NAME', 'here').replace('type: simple', 'type: odd'));
+    expect(loadProblems({ nodes: 'a', topologyFile: 'here.yaml' })).toMatchObject([
       { file: join(directory, 'here.yaml'), line: 4 },
     ]);
   });
@@ -587,7 +602,7 @@ describe('the credentials of a service', () => {
     writeKey();
     const text =
       'nodes: [a]\nservices: { iam: { headers: iam.txt, ca: ca.pem, cert: client.pem, key: client-key.pem } }';
-    const { credentials, files, ...rest } = config(text);
+    const { credentials, files, ...rest } = configFrom(text);
     const headers = { authorization: `Bearer ${SECRET}`, 'x-org': 'a, b' };
     expect([...credentials]).toEqual([['iam', { headers, ca: ca.cert, ...client }]]);
     expect(files).toEqual(
@@ -596,14 +611,14 @@ describe('the credentials of a service', () => {
       ),
     );
     expect(JSON.stringify(rest)).not.toContain(SECRET);
-    const before = good({ file: 'plasmatop.yaml' });
+    const before = loadValid({ file: 'plasmatop.yaml' });
     writeSecret('Authorization: Bearer another');
-    expect(good({ file: 'plasmatop.yaml' })).not.toEqual(before);
+    expect(loadValid({ file: 'plasmatop.yaml' })).not.toEqual(before);
   });
 
   it('are refused if others can read them', () => {
     chmodSync(write('iam.txt', `Authorization: Bearer ${SECRET}`), 0o640);
-    expect(problems('nodes: [a]\nservices: { iam: { headers: iam.txt } }')).toMatchObject([
+    expect(problemsIn('nodes: [a]\nservices: { iam: { headers: iam.txt } }')).toMatchObject([
       {
         path: 'services.iam.headers',
         message: '"iam.txt" can be read by others',
@@ -616,53 +631,53 @@ describe('the credentials of a service', () => {
     ['without a name', SECRET],
     ['without a value', 'Authorization:'],
     ['with a control character', `Authorization: ${SECRET}\x07`],
-    ['about the connection', 'Transfer-Encoding: chunked'],
-  ])('are refused with the number of a line %s, and without its text', (_, line) => {
+    ['that controls the connection', 'Transfer-Encoding: chunked'],
+  ])('are refused for a header line %s, quoting only the line number', (_, line) => {
     writeSecret(`X-Org: a\n${line}\n`);
-    const found = problems('nodes: [a]\nservices: { iam: { headers: iam.txt } }');
-    expect(found).toMatchObject([{ message: 'line 2 of "iam.txt" is not a valid HTTP header' }]);
-    expect(formatProblems(found)).not.toContain(SECRET);
+    const reported = problemsIn('nodes: [a]\nservices: { iam: { headers: iam.txt } }');
+    expect(reported).toMatchObject([{ message: 'line 2 of "iam.txt" is not a valid HTTP header' }]);
+    expect(formatProblems(reported)).not.toContain(SECRET);
   });
 });
 
 describe('configured values', () => {
   it('shorten the default timeout if the poll interval is short', () => {
-    expect(config('nodes: [a]\npoll: { interval: 1s }').poll).toMatchObject({
+    expect(configFrom('nodes: [a]\npoll: { interval: 1s }').poll).toMatchObject({
       intervalMs: 1000,
       timeoutMs: 750,
     });
-    expect(config('nodes: [a]\npoll: { interval: 500 }').poll).toMatchObject({
+    expect(configFrom('nodes: [a]\npoll: { interval: 500 }').poll).toMatchObject({
       intervalMs: 500,
       timeoutMs: 375,
     });
-    expect(config('nodes: [a]\npoll: { interval: 1m }').poll).toMatchObject({
+    expect(configFrom('nodes: [a]\npoll: { interval: 1m }').poll).toMatchObject({
       intervalMs: 60_000,
       timeoutMs: 1500,
     });
   });
 
   it('list the services of a node in the order of the topology', () => {
-    const [node] = config('nodes: [{ name: a, services: [iam, chainfire] }]').inventory.nodes;
+    const [node] = configFrom('nodes: [{ name: a, services: [iam, chainfire] }]').inventory.nodes;
     expect(node?.services).toEqual(['chainfire', 'iam']);
   });
 
   it('may begin with ~/ for the home directory', () => {
-    expect(config('nodes: [a]\naudit: { file: ~/audit.jsonl }').audit.file).toBe(
+    expect(configFrom('nodes: [a]\naudit: { file: ~/audit.jsonl }').audit.file).toBe(
       join(directory, 'home/audit.jsonl'),
     );
   });
 
-  it('send the checks of each node over ssh where via says so', () => {
+  it('apply the top-level "via" setting to each node that does not override it', () => {
     const text = 'nodes: [{ name: a, via: direct }, b]\nvia: ssh';
-    expect(config(text).inventory.nodes.map(({ via }) => via)).toEqual(['direct', 'ssh']);
-    expect(config('nodes: [{ name: a, via: ssh }, b]').inventory.nodes.map(({ via }) => via)).toEqual([
+    expect(configFrom(text).inventory.nodes.map(({ via }) => via)).toEqual(['direct', 'ssh']);
+    expect(configFrom('nodes: [{ name: a, via: ssh }, b]').inventory.nodes.map(({ via }) => via)).toEqual([
       'ssh',
       undefined,
     ]);
   });
 
   it('prefer the server name of a node to the common one', () => {
-    const { nodes } = config(
+    const { nodes } = configFrom(
       'nodes: [{ name: a, serverName: "x.{node}" }, b]\ntls: { serverName: common }',
     ).inventory;
     expect(nodes.map(({ serverName }) => serverName)).toEqual(['x.a', 'common']);
@@ -794,42 +809,44 @@ describe('a mistake in the configuration file', () => {
   it.each(MISTAKES)('is reported with its line and a remedy: %s', (text, path, message, remedy) => {
     chmodSync(write('client.pem', client.cert), 0o600);
     writeKey();
-    const found = problems(`# a comment\nnodes: [a]\n${text}\n`);
-    expect(found).toHaveLength(1);
-    expect(found[0]).toMatchObject({ file: join(directory, 'plasmatop.yaml'), line: 3, path });
-    expect(found[0]?.column).toBeGreaterThanOrEqual(1);
-    expect(found[0]?.message).toMatch(message);
-    expect(found[0]?.remedy).toMatch(remedy);
+    const reported = problemsIn(`# a comment\nnodes: [a]\n${text}\n`);
+    expect(reported).toHaveLength(1);
+    expect(reported[0]).toMatchObject({ file: join(directory, 'plasmatop.yaml'), line: 3, path });
+    expect(reported[0]?.column).toBeGreaterThanOrEqual(1);
+    expect(reported[0]?.message).toMatch(message);
+    expect(reported[0]?.remedy).toMatch(remedy);
   });
 
   it.each(NODE_MISTAKES)('is reported with its node and a remedy: %s', (text, path, message, remedy) => {
-    const found = problems(`cluster: x\nnodes:\n  - first\n  - ${text}\n`);
-    expect(found).toHaveLength(1);
-    expect(found[0]).toMatchObject({ line: 4, path: `nodes[1]${path === '' ? '' : `.${path}`}` });
-    expect(found[0]?.message).toMatch(message);
-    expect(found[0]?.remedy).toMatch(remedy);
+    const reported = problemsIn(`cluster: x\nnodes:\n  - first\n  - ${text}\n`);
+    expect(reported).toHaveLength(1);
+    expect(reported[0]).toMatchObject({ line: 4, path: `nodes[1]${path === '' ? '' : `.${path}`}` });
+    expect(reported[0]?.message).toMatch(message);
+    expect(reported[0]?.remedy).toMatch(remedy);
   });
 
   it('is reported if nodes are missing, empty or listed twice', () => {
-    expect(problems('cluster: x')).toMatchObject([{ path: 'nodes', message: '"nodes" is missing' }]);
-    expect(problems('nodes: []')).toMatchObject([{ path: 'nodes', message: '"nodes" contains no node' }]);
-    expect(problems('nodes:\n  - a\n  - b\n  - name: a\n')).toMatchObject([
+    expect(problemsIn('cluster: x')).toMatchObject([{ path: 'nodes', message: '"nodes" is missing' }]);
+    expect(problemsIn('nodes: []')).toMatchObject([{ path: 'nodes', message: '"nodes" contains no node' }]);
+    expect(problemsIn('nodes:\n  - a\n  - b\n  - name: a\n')).toMatchObject([
       { path: 'nodes[2].name', line: 4, column: 11, message: 'node a is listed twice' },
     ]);
   });
 
   it('is reported together with all others, in the order of the lines', () => {
-    const found = problems('clustr: x\nnodes:\n  - name: -a\n    adress: b\npoll: { fall: -1 }\nui: 3\n');
-    expect(found.map(({ line }) => line)).toEqual([1, 3, 4, 5, 6]);
+    const reported = problemsIn(
+      'clustr: x\nnodes:\n  - name: -a\n    adress: b\npoll: { fall: -1 }\nui: 3\n',
+    );
+    expect(reported.map(({ line }) => line)).toEqual([1, 3, 4, 5, 6]);
     expect(
-      formatProblems(found)
+      formatProblems(reported)
         .split('\n')
         .filter((line) => line.startsWith('  remedy: ')),
     ).toHaveLength(5);
   });
 
   it('is printed as file:line:column, without control characters from the file', () => {
-    const text = formatProblems(problems('nodes: [a]\n"x\\e]52;c;aGk=\\a": 1\n'));
+    const text = formatProblems(problemsIn('nodes: [a]\n"x\\e]52;c;aGk=\\a": 1\n'));
     expect(text).toMatch(/plasmatop\.yaml:2:1: .*unknown key/u);
     expect(text).not.toMatch(/[\x00-\x09\x0b-\x1f\x7f-\x9f]/u);
   });
@@ -837,7 +854,7 @@ describe('a mistake in the configuration file', () => {
 
 describe('any content of the configuration file', () => {
   it('never makes the loader throw, and each refusal has a reason and a remedy', () => {
-    const word = fc.oneof(
+    const fragment = fc.oneof(
       fc.constantFrom(
         'nodes',
         'name',
@@ -867,7 +884,7 @@ describe('any content of the configuration file', () => {
       fc.string({ maxLength: 4 }),
     );
     fc.assert(
-      fc.property(fc.array(word, { maxLength: 30 }), (parts) => {
+      fc.property(fc.array(fragment, { maxLength: 30 }), (parts) => {
         write('plasmatop.yaml', parts.join(''));
         const loaded = loadConfig(options());
         if (!loaded.ok) {

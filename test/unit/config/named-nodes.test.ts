@@ -1,4 +1,7 @@
-/** Names nodes without a configuration: by ranges, with a user, from an Ansible inventory, or as this host. */
+/**
+ * Tests the ways to name nodes without a configuration file: ranges, user@host, Ansible inventories and the local
+ * host.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +11,7 @@ import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { formatProblems } from '../../../src/model/config-problem.ts';
 
 /** Each node as `name address ssh tags`, or the problems. */
-const load = (flags: Partial<LoadOptions>, files: Readonly<Record<string, string>> = {}) => {
+const loadNodeSummaries = (flags: Partial<LoadOptions>, files: Readonly<Record<string, string>> = {}) => {
   const cwd = mkdtempSync(join(tmpdir(), 'plasmatop-nodes-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o600 });
@@ -18,7 +21,8 @@ const load = (flags: Partial<LoadOptions>, files: Readonly<Record<string, string
     [name, address, ssh, ...tags].join(' '),
   );
 };
-const inventory = (hosts: string, flags = {}) => load({ inventoryFile: 'hosts', ...flags }, { hosts });
+const loadInventory = (hosts: string, flags = {}) =>
+  loadNodeSummaries({ inventoryFile: 'hosts', ...flags }, { hosts });
 
 const INI = `
 [web]
@@ -54,20 +58,20 @@ all:
 `;
 
 it.each([INI, YAML])('reads an inventory with children, variables and ranges (%#)', (text) => {
-  expect(inventory(text)).toEqual([
+  expect(loadInventory(text)).toEqual([
     'web09.example web09.example ops@web09.example web shop',
     'web10.example web10.example ops@web10.example web shop',
     'db1 10.0.0.21 dba@10.0.0.21 db shop',
     'db2 10.0.0.22 ssh://deploy@10.0.0.22:2222 db shop',
   ]);
-  expect(inventory(text, { nodes: 'root@@db' })).toEqual([
+  expect(loadInventory(text, { nodes: 'root@@db' })).toEqual([
     'db1 10.0.0.21 root@10.0.0.21 db shop',
     'db2 10.0.0.22 ssh://root@10.0.0.22:2222 db shop',
   ]);
 });
 
-it('runs only the commands of localhost here', () => {
-  expect(inventory('localhost ansible_connection=local\nswitch ansible_connection=local')).toEqual([
+it('treats only localhost as the local host, even if other hosts have ansible_connection=local', () => {
+  expect(loadInventory('localhost ansible_connection=local\nswitch ansible_connection=local')).toEqual([
     'localhost localhost this-host',
     'switch switch -',
   ]);
@@ -84,23 +88,25 @@ it.each([
   ['plugin: amazon.aws.aws_ec2', 'it configures a plugin'],
   ['all:\n  hosts: [a', 'it is not valid YAML'],
   ['[web]', 'it names no host'],
-])('refuses the inventory %j', (text, message) => expect(inventory(text)).toContain(message));
+])('refuses the inventory %j', (text, message) => expect(loadInventory(text)).toContain(message));
 
-it('expands ranges, and takes a user', () => {
-  expect(load({ nodes: 'n[08-09,11],ops@db' })).toEqual([
+it('expands ranges and accepts user@host in --nodes, and refuses malformed ranges', () => {
+  expect(loadNodeSummaries({ nodes: 'n[08-09,11],ops@db' })).toEqual([
     'n08 n08 n08',
     'n09 n09 n09',
     'n11 n11 n11',
     'db db ops@db',
   ]);
-  expect(load({ nodes: 'n[3-1]' })).toContain('"3-1" in n[3-1] is not a range');
-  expect(load({ nodes: 'n[1,2' })).toContain('it lacks a "]"');
+  expect(loadNodeSummaries({ nodes: 'n[3-1]' })).toContain('"3-1" in n[3-1] is not a range');
+  expect(loadNodeSummaries({ nodes: 'n[1,2' })).toContain('it lacks a "]"');
 });
 
-it('watches this host only if nothing else names nodes', () => {
-  const here = { orThisHost: true, hostName: 'jump.example' };
-  expect(load(here)).toEqual(['jump 127.0.0.1 this-host']);
-  expect(load({ ...here, nodes: 'a' })).toEqual(['a a a']);
-  expect(load(here, { 'plasmatop.yaml': 'nodes: [a]' })).toEqual(['a a a']);
-  expect(load({ ...here, orThisHost: false })).toMatch(/"plasmatop node01 node02".*--nodes this-host/u);
+it('falls back to the local host only if neither flags nor a file name nodes', () => {
+  const localFallback = { orThisHost: true, hostName: 'jump.example' };
+  expect(loadNodeSummaries(localFallback)).toEqual(['jump 127.0.0.1 this-host']);
+  expect(loadNodeSummaries({ ...localFallback, nodes: 'a' })).toEqual(['a a a']);
+  expect(loadNodeSummaries(localFallback, { 'plasmatop.yaml': 'nodes: [a]' })).toEqual(['a a a']);
+  expect(loadNodeSummaries({ ...localFallback, orThisHost: false })).toMatch(
+    /"plasmatop node01 node02".*--nodes this-host/u,
+  );
 });

@@ -10,12 +10,12 @@ import { schemaJudge } from '../../helpers/schema-judge.ts';
 
 const root = new URL('../../../', import.meta.url);
 const read = (path: string): string => readFileSync(new URL(path, root), 'utf8');
-const judges = { config: schemaJudge('plasmatop'), topology: schemaJudge('topology') } as const;
+const validators = { config: schemaJudge('plasmatop'), topology: schemaJudge('topology') } as const;
 
 type Block = { readonly name: string; readonly value: unknown };
 
 /** Every block of YAML in the documents. */
-const blocks: readonly Block[] = [
+const yamlBlocks: readonly Block[] = [
   'README.md',
   ...readdirSync(new URL('docs/', root)).map((file) => `docs/${file}`),
 ]
@@ -27,34 +27,36 @@ const blocks: readonly Block[] = [
     })),
   );
 
-const has = ({ value }: Block, key: string): boolean =>
+const hasKey = ({ value }: Block, key: string): boolean =>
   value !== null && typeof value === 'object' && key in value;
-const configs = blocks.filter((block) => has(block, 'nodes') || has(block, 'prometheus'));
+const configs = yamlBlocks.filter((block) => hasKey(block, 'nodes') || hasKey(block, 'prometheus'));
 /** A document may show services alone, without the name of their topology. */
-const topologies = blocks
-  .filter((block) => has(block, 'services') && !configs.includes(block))
+const topologies = yamlBlocks
+  .filter((block) => hasKey(block, 'services') && !configs.includes(block))
   .map(({ name, value }): Block => ({ name, value: { name: 'part', ...(value as object) } }));
 
 describe('the YAML of this project', () => {
-  it('is a configuration, a topology, known software or a scrape configuration wherever a document shows it', () => {
-    const others = blocks.filter((block) => !configs.includes(block) && !has(block, 'services'));
+  it('has only configurations, topologies, known software and scrape configurations in the documentation', () => {
+    const others = yamlBlocks.filter((block) => !configs.includes(block) && !hasKey(block, 'services'));
     expect(
-      others.filter((block) => block.value !== null && !has(block, 'scrape_configs') && !has(block, 'units')),
+      others.filter(
+        (block) => block.value !== null && !hasKey(block, 'scrape_configs') && !hasKey(block, 'units'),
+      ),
     ).toEqual([]);
     expect(configs.length).toBeGreaterThan(1);
     expect(topologies.length).toBeGreaterThan(0);
   });
 
   it.each(configs)('includes a valid configuration in $name', ({ value }) => {
-    expect(judges.config(value)).toEqual([]);
+    expect(validators.config(value)).toEqual([]);
   });
 
   it.each(topologies)('includes a valid topology in $name', ({ value }) => {
-    expect(judges.topology(value)).toEqual([]);
+    expect(validators.topology(value)).toEqual([]);
   });
 
   it('includes a valid built-in topology', () => {
-    expect(judges.topology(parse(read('src/config/topology/plasmacloud.yaml')))).toEqual([]);
+    expect(validators.topology(parse(read('src/config/topology/plasmacloud.yaml')))).toEqual([]);
   });
 
   it('includes a valid configuration of the demo', () => {
@@ -65,15 +67,15 @@ describe('the YAML of this project', () => {
       sshPort: 2222 + index,
       hostPublicKey: 'ssh-ed25519 AAAA demo',
     }));
-    expect(judges.config(parse(demoConfig('/tmp/demo "1"', builtinTopology(), nodes)))).toEqual([]);
+    expect(validators.config(parse(demoConfig('/tmp/demo "1"', builtinTopology(), nodes)))).toEqual([]);
   });
 });
 
-const refusedByAll = (text: string, kind: 'config' | 'topology'): void => {
+const expectRefusedByLoaderAndSchema = (text: string, kind: 'config' | 'topology'): void => {
   const value: unknown = parse(text);
   const schema = kind === 'config' ? configSchema : topologySchema;
   expect(schema.safeParse(value).success, 'by the loader').toBe(false);
-  expect(judges[kind](value), 'by the published schema').not.toEqual([]);
+  expect(validators[kind](value), 'by the published schema').not.toEqual([]);
 };
 
 describe('a wrong configuration', () => {
@@ -100,21 +102,23 @@ describe('a wrong configuration', () => {
     'recordHours: -1',
     'readOnly: "yes"',
     'nodez: [a]',
-  ])('is refused by the loader and by the published schema: %s', (text) => refusedByAll(text, 'config'));
+  ])('is refused by the loader and by the published schema: %s', (text) =>
+    expectRefusedByLoaderAndSchema(text, 'config'),
+  );
 });
 
 describe('a wrong topology', () => {
   it.each([
-    ['a unit without its kind', 'unit: store.service', 'unit: store'],
-    ['a port beyond the last', /port: \d+/u, 'port: 70000'],
+    ['a unit name without a suffix', 'unit: store.service', 'unit: store'],
+    ['a port above 65535', /port: \d+/u, 'port: 70000'],
     ['a check of an unknown kind', 'kind: https', 'kind: http3'],
     ['an unknown key', 'longName:', 'nickname:'],
-    ['a severity that there is not', /severity: \w+/u, 'severity: awful'],
+    ['an unknown severity', /severity: \w+/u, 'severity: awful'],
   ])('is refused by the loader and by the published schema for %s', (_, from, to) => {
     const [text = ''] =
       /(?<=```yaml\n)(?:(?!```)[\s\S])*longName:[\s\S]*?(?=```)/u.exec(read('docs/topology.md')) ?? [];
     const broken = text.replace(from, to);
     expect(broken).not.toBe(text);
-    refusedByAll(broken, 'topology');
+    expectRefusedByLoaderAndSchema(broken, 'topology');
   });
 });

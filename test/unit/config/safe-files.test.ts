@@ -1,4 +1,7 @@
-/** Which files a configuration may come from and name, and what it may do before it is trusted. */
+/**
+ * Tests the ownership and permission checks on configuration files, and which settings need `plasmatop trust`. In a
+ * temporary tree, `here` is the current folder. Passing `file` corresponds to --config.
+ */
 import { chmodSync, lchownSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -10,136 +13,138 @@ import { formatProblems } from '../../../src/model/config-problem.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 const client = await (await createTestCa()).issue();
-const OTHER = 54_321;
+/** The uid or gid of an unrelated account. */
+const FOREIGN_ID = 54_321;
 const isRoot = process.getuid?.() === 0;
 
-let top = '';
+let root = '';
 beforeEach(() => {
-  top = mkdtempSync(join(tmpdir(), 'plasmatop-safe-'));
-  return () => rmSync(top, { recursive: true, force: true });
+  root = mkdtempSync(join(tmpdir(), 'plasmatop-safe-'));
+  return () => rmSync(root, { recursive: true, force: true });
 });
 
-const at = (name: string): string => join(top, name);
+const pathOf = (name: string): string => join(root, name);
 const write = (name: string, text: string): string => {
-  mkdirSync(dirname(at(name)), { recursive: true });
-  writeFileSync(at(name), text, { mode: 0o600 });
-  return at(name);
+  mkdirSync(dirname(pathOf(name)), { recursive: true });
+  writeFileSync(pathOf(name), text, { mode: 0o600 });
+  return pathOf(name);
 };
-const environment = () => ({ env: {}, cwd: at('here'), home: at('home') });
-const load = (more: Partial<LoadOptions> = {}) => loadConfig({ ...environment(), ...more });
-const said = (more: Partial<LoadOptions> = {}): string => {
-  const loaded = load(more);
-  return loaded.ok ? 'taken' : formatProblems(loaded.problems);
+const environment = () => ({ env: {}, cwd: pathOf('here'), home: pathOf('home') });
+const load = (overrides: Partial<LoadOptions> = {}) => loadConfig({ ...environment(), ...overrides });
+/** Returns 'accepted', or the formatted problems. */
+const loadOutcome = (overrides: Partial<LoadOptions> = {}): string => {
+  const loaded = load(overrides);
+  return loaded.ok ? 'accepted' : formatProblems(loaded.problems);
 };
-const configure = (text: string): string => write('here/plasmatop.yaml', `nodes: [a]\n${text}\n`);
-const topology = (check: string): string =>
+const writeConfig = (text: string): string => write('here/plasmatop.yaml', `nodes: [a]\n${text}\n`);
+const topologyWithCheck = (check: string): string =>
   `name: t\nservices: [{ name: iam, unit: iam.service, checks: [{ id: c, port: 1, ${check} }] }]`;
 
 describe.each([
-  ['topology: ../files/it', topology('kind: tcp')],
-  ['ssh: { config: ../files/it }', 'Port 22'],
-  ['tls: { ca: ../files/it }', client.cert],
-  ['tls: { cert: cert.pem, key: ../files/it }', client.key],
-  ['services: { iam: { headers: ../files/it } }', 'A: b'],
-  ['services: { iam: { ca: ../files/it } }', client.cert],
-  ['prometheus: { url: "http://a", headers: ../files/it }', 'A: b'],
-  ['notify: { command: [../files/it] }', '#!/bin/sh'],
-])('the file of %s', (setting, text) => {
+  ['topology: ../files/referenced', topologyWithCheck('kind: tcp')],
+  ['ssh: { config: ../files/referenced }', 'Port 22'],
+  ['tls: { ca: ../files/referenced }', client.cert],
+  ['tls: { cert: cert.pem, key: ../files/referenced }', client.key],
+  ['services: { iam: { headers: ../files/referenced } }', 'A: b'],
+  ['services: { iam: { ca: ../files/referenced } }', client.cert],
+  ['prometheus: { url: "http://a", headers: ../files/referenced }', 'A: b'],
+  ['notify: { command: [../files/referenced] }', '#!/bin/sh'],
+])('the file referenced by %s', (setting, text) => {
   let file = '';
   beforeEach(() => {
-    file = configure(setting);
+    file = writeConfig(setting);
     write('here/cert.pem', client.cert);
-    write('files/it', text);
+    write('files/referenced', text);
   });
 
   it('is refused if others can write to it', () => {
-    expect(said({ file })).toBe('taken');
-    chmodSync(at('files/it'), 0o602);
-    expect(said({ file })).toContain('"../files/it" is not used: everybody may write to it');
+    expect(loadOutcome({ file })).toBe('accepted');
+    chmodSync(pathOf('files/referenced'), 0o602);
+    expect(loadOutcome({ file })).toContain('"../files/referenced" is not used: everybody may write to it');
   });
 
   it('is refused if others can replace it', () => {
-    chmodSync(at('files'), 0o777);
-    expect(said({ file })).toContain(`remedy: chmod o-w ${at('files')}`);
-    chmodSync(at('files'), 0o1777);
-    expect(said({ file })).toBe('taken');
+    chmodSync(pathOf('files'), 0o777);
+    expect(loadOutcome({ file })).toContain(`remedy: chmod o-w ${pathOf('files')}`);
+    chmodSync(pathOf('files'), 0o1777);
+    expect(loadOutcome({ file })).toBe('accepted');
   });
 
-  it.runIf(isRoot)('is refused if another user owns it, unless the named configuration is theirs', () => {
-    lchownSync(at('files/it'), OTHER, 0);
-    expect(said({ file })).toContain(`is not used: it belongs to another user (uid ${OTHER})`);
-    lchownSync(file, OTHER, 0);
-    expect(said({ file })).toBe('taken');
+  it.runIf(isRoot)('is refused if another user owns it, unless that user also owns the --config file', () => {
+    lchownSync(pathOf('files/referenced'), FOREIGN_ID, 0);
+    expect(loadOutcome({ file })).toContain(`is not used: it belongs to another user (uid ${FOREIGN_ID})`);
+    lchownSync(file, FOREIGN_ID, 0);
+    expect(loadOutcome({ file })).toBe('accepted');
   });
 });
 
-describe('the way to a configuration', () => {
+describe('the path to a configuration', () => {
   beforeEach(() => {
     write('site/real.yaml', 'nodes: [a]');
-    mkdirSync(at('here'));
-    mkdirSync(at('between'));
-    symlinkSync(at('site'), at('between/link'));
-    symlinkSync('../between/link/real.yaml', at('here/plasmatop.yaml'));
+    mkdirSync(pathOf('here'));
+    mkdirSync(pathOf('between'));
+    symlinkSync(pathOf('site'), pathOf('between/link'));
+    symlinkSync('../between/link/real.yaml', pathOf('here/plasmatop.yaml'));
   });
 
-  it.each(['.', 'here', 'between', 'site'])(
-    'must not lead through a folder that is open to all: %s',
-    (name) => {
-      expect(said()).toBe('taken');
-      chmodSync(at(name), 0o777);
-      expect(said()).toContain(`everybody may write to the folder ${at(name)}: not used`);
-    },
-  );
+  it.each(['.', 'here', 'between', 'site'])('must not lead through a world-writable folder: %s', (name) => {
+    expect(loadOutcome()).toBe('accepted');
+    chmodSync(pathOf(name), 0o777);
+    expect(loadOutcome()).toContain(`everybody may write to the folder ${pathOf(name)}: not used`);
+  });
 
   it.runIf(isRoot).each([
     ['link', 'here/plasmatop.yaml'],
     ['link', 'between/link'],
     ['folder', 'here'],
     ['folder', 'site'],
-  ])('must not lead through a %s of another user, unless it is named: %s', (kind, name) => {
-    lchownSync(at(name), OTHER, 0);
-    expect(said()).toContain(`the ${kind} ${at(name)} belongs to another user`);
-    expect(said({ file: 'plasmatop.yaml' })).toBe('taken');
+  ])('must not lead through a %s of another user, unless --config is given: %s', (kind, name) => {
+    lchownSync(pathOf(name), FOREIGN_ID, 0);
+    expect(loadOutcome()).toContain(`the ${kind} ${pathOf(name)} belongs to another user`);
+    expect(loadOutcome({ file: 'plasmatop.yaml' })).toBe('accepted');
   });
 
-  it('does not matter where there is none', () => {
-    rmSync(at('here/plasmatop.yaml'));
-    chmodSync(at('here'), 0o777);
-    expect(said({ nodes: 'a' })).toBe('taken');
+  it('is not checked if no configuration file exists', () => {
+    rmSync(pathOf('here/plasmatop.yaml'));
+    chmodSync(pathOf('here'), 0o777);
+    expect(loadOutcome({ nodes: 'a' })).toBe('accepted');
   });
 });
 
-it.runIf(isRoot)('takes the files in the folder of a team, if the configuration there is named', () => {
-  const file = configure('ssh: { config: ssh_config }');
-  write('here/ssh_config', 'Port 22');
-  lchownSync(at('here'), 0, OTHER);
-  chmodSync(at('here'), 0o2775);
-  expect(said()).toContain(`group ${OTHER} may write to the folder`);
-  expect(said({ file })).toBe('taken');
-});
+it.runIf(isRoot)(
+  'accepts files in a group-writable folder only if --config names the configuration there',
+  () => {
+    const file = writeConfig('ssh: { config: ssh_config }');
+    write('here/ssh_config', 'Port 22');
+    lchownSync(pathOf('here'), 0, FOREIGN_ID);
+    chmodSync(pathOf('here'), 0o2775);
+    expect(loadOutcome()).toContain(`group ${FOREIGN_ID} may write to the folder`);
+    expect(loadOutcome({ file })).toBe('accepted');
+  },
+);
 
-it.runIf(isRoot)('takes a CA from the account of a service, but no ssh_config', () => {
+it.runIf(isRoot)('accepts a CA file, but not an ssh_config, in a folder owned by a service account', () => {
   lchownSync(dirname(write('etcd/ca.pem', client.cert)), 110, 0);
   write('etcd/ssh_config', 'Port 22');
-  expect(said({ file: configure('tls: { ca: ../etcd/ca.pem }') })).toBe('taken');
-  expect(said({ file: configure('ssh: { config: ../etcd/ssh_config }') })).toContain(
+  expect(loadOutcome({ file: writeConfig('tls: { ca: ../etcd/ca.pem }') })).toBe('accepted');
+  expect(loadOutcome({ file: writeConfig('ssh: { config: ../etcd/ssh_config }') })).toContain(
     'another user (uid 110)',
   );
 });
 
-it('refuses a program that is missing where anybody could put one', () => {
-  const file = configure('notify: { command: [../shared/page-me] }');
-  mkdirSync(at('shared'));
-  expect(load({ file })).toMatchObject({ config: { notify: { command: [at('shared/page-me')] } } });
-  chmodSync(at('shared'), 0o1777);
-  expect(said({ file })).toContain(`everybody may write to the folder ${at('shared')}`);
+it('refuses a missing notify program if its folder is world-writable', () => {
+  const file = writeConfig('notify: { command: [../shared/page-me] }');
+  mkdirSync(pathOf('shared'));
+  expect(load({ file })).toMatchObject({ config: { notify: { command: [pathOf('shared/page-me')] } } });
+  chmodSync(pathOf('shared'), 0o1777);
+  expect(loadOutcome({ file })).toContain(`everybody may write to the folder ${pathOf('shared')}`);
 });
 
-describe('a configuration that is only found in the current folder', () => {
+describe('a configuration picked up from the current folder', () => {
   const trust = (): void => {
     const loaded = load({ isTrusting: true });
     if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
-    expect(recordTrust(at('here/plasmatop.yaml'), loaded.trust, environment())).toBeUndefined();
+    expect(recordTrust(pathOf('here/plasmatop.yaml'), loaded.trust, environment())).toBeUndefined();
   };
   beforeEach(() => {
     write('here/ssh_config', 'Port 22');
@@ -147,9 +152,12 @@ describe('a configuration that is only found in the current folder', () => {
     write('here/headers', 'A: b');
     write('here/cert.pem', client.cert);
     write('here/key.pem', client.key);
-    write('here/runs.yaml', topology('kind: command, run: [scontrol, shutdown]').replace('port: 1, ', ''));
-    write('here/own.yaml', topology('kind: line, send: SET a b'));
-    write('here/known.yaml', topology('kind: line, send: INFO sentinel'));
+    write(
+      'here/runs.yaml',
+      topologyWithCheck('kind: command, run: [scontrol, shutdown]').replace('port: 1, ', ''),
+    );
+    write('here/own.yaml', topologyWithCheck('kind: line, send: SET a b'));
+    write('here/known.yaml', topologyWithCheck('kind: line, send: INFO sentinel'));
   });
 
   it.each([
@@ -165,21 +173,21 @@ describe('a configuration that is only found in the current folder', () => {
     ['topology: own.yaml', 'topology: sends "SET a b" to a service'],
     ['topology: runs.yaml', 'topology: runs "scontrol shutdown" on the nodes'],
   ])('needs trust for %s', (setting, message) => {
-    const file = configure(setting);
-    for (const more of [{}, { readOnly: true }, { nodes: 'b' }, { found: file }]) {
-      expect(said(more)).toContain(message);
-      expect(said(more)).toMatch(/is not trusted yet\n.*: plasmatop trust$/u);
+    const file = writeConfig(setting);
+    for (const overrides of [{}, { readOnly: true }, { nodes: 'b' }, { found: file }]) {
+      expect(loadOutcome(overrides)).toContain(message);
+      expect(loadOutcome(overrides)).toMatch(/is not trusted yet\n.*: plasmatop trust$/u);
     }
-    expect(said({ file })).toBe('taken');
+    expect(loadOutcome({ file })).toBe('accepted');
     trust();
-    expect(said()).toBe('taken');
+    expect(loadOutcome()).toBe('accepted');
   });
 
   it.each(['', 'tls: { ca: cert.pem }', 'topology: known.yaml', 'ssh: { user: ops, config: /dev/null }'])(
-    'needs none for "%s"',
+    'needs no trust for "%s"',
     (setting) => {
-      configure(setting);
-      expect(said()).toBe('taken');
+      writeConfig(setting);
+      expect(loadOutcome()).toBe('accepted');
     },
   );
 
@@ -187,39 +195,39 @@ describe('a configuration that is only found in the current folder', () => {
     ['plasmatop.yaml', 'nodes: [b]\nssh: { config: ssh_config }'],
     ['ssh_config', 'Port 23'],
     ['page', '#!/bin/bash'],
-    ['own.yaml', topology('kind: line, send: SET a c')],
-  ])('needs it again after a change of %s', (name, text) => {
-    configure('topology: own.yaml\nssh: { config: ssh_config }\nnotify: { command: [./page] }');
+    ['own.yaml', topologyWithCheck('kind: line, send: SET a c')],
+  ])('needs trust again after a change of %s', (name, text) => {
+    writeConfig('topology: own.yaml\nssh: { config: ssh_config }\nnotify: { command: [./page] }');
     trust();
     write(`here/${name}`, text);
-    expect(said()).toContain('has changed since it was trusted');
+    expect(loadOutcome()).toContain('has changed since it was trusted');
   });
 
-  it('needs it again after a change of a program that is no text', () => {
-    configure('notify: { command: [./page] }');
+  it('needs trust again after a change of a binary notify program', () => {
+    writeConfig('notify: { command: [./page] }');
     write('here/page', '\0one');
     trust();
     write('here/page', '\0another');
-    expect(said()).toContain('has changed since it was trusted');
+    expect(loadOutcome()).toContain('has changed since it was trusted');
   });
 
-  it('needs it again in another folder', () => {
+  it('needs trust again when it is copied to another folder', () => {
     const text = 'notify: { command: [sh, page] }';
-    configure(text);
+    writeConfig(text);
     trust();
     write('copy/plasmatop.yaml', `nodes: [a]\n${text}\n`);
-    expect(said({ cwd: at('copy') })).toContain('is not trusted yet');
+    expect(loadOutcome({ cwd: pathOf('copy') })).toContain('is not trusted yet');
   });
 
-  it('is not trusted by a record that others could have written', () => {
-    configure('ssh: { config: ssh_config }');
+  it('is not trusted if the trust store is world-writable', () => {
+    writeConfig('ssh: { config: ssh_config }');
     trust();
-    chmodSync(at('home/.local/state/plasmatop/trusted'), 0o777);
-    expect(said()).toContain('is not trusted yet');
+    chmodSync(pathOf('home/.local/state/plasmatop/trusted'), 0o777);
+    expect(loadOutcome()).toContain('is not trusted yet');
   });
 
-  it("is the operator's own if that folder is the one for configurations", () => {
+  it('needs no trust if the current folder is ~/.config/plasmatop', () => {
     const file = write('home/.config/plasmatop/plasmatop.yaml', 'nodes: [a]\nnotify: { command: [page] }');
-    expect(said({ cwd: dirname(file) })).toBe('taken');
+    expect(loadOutcome({ cwd: dirname(file) })).toBe('accepted');
   });
 });

@@ -28,10 +28,10 @@ export const run = (world: World, node: string, script: string, user = 'ops'): O
   let out = '';
   let err = '';
   for (let round = 0; round < 2000; round += 1) {
-    const said = running.poll();
-    out += said.out;
-    err += said.err;
-    if (said.code !== undefined) return { out, err, code: said.code };
+    const output = running.poll();
+    out += output.out;
+    err += output.err;
+    if (output.code !== undefined) return { out, err, code: output.code };
     world.advance(world.nowMs + 100);
   }
   throw new Error(`never ended: ${script}`);

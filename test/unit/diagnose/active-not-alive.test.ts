@@ -1,4 +1,7 @@
-/** Judges what systemd 257 answered about units that are active and do no work, and about their innocent neighbours. */
+/**
+ * Tests the verdict on units that systemd calls active although they do no work: timers that never fire again, and
+ * services whose main process is gone. The names in the tables are units in recorded output of systemd 257.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -6,26 +9,28 @@ import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { parseSnapshot } from '../../../src/observe/systemd/snapshot.ts';
-import { instanceIn, judged, looked, rounds, worldOf } from './world.ts';
+import { instanceIn, judged, looked, rounds, worldWithTopology } from './world.ts';
 
-const answer = readFileSync(
+const recordedOutput = readFileSync(
   new URL('../../fixtures/systemd/active-not-alive/trixie.txt', import.meta.url),
   'utf8',
 );
-const names = [...answer.matchAll(/^Id=(.*\.service)$/gmu)].map(([, name = '']) => name);
-const parsed = parseSnapshot(answer, names, 0, ['any.timer']);
+/** The node's monotonic clock at the time of the recording. */
+const RECORDED_CLOCK_MS = 6_628_810;
+const unitNames = [...recordedOutput.matchAll(/^Id=(.*\.service)$/gmu)].map(([, name = '']) => name);
+const parsed = parseSnapshot(recordedOutput, unitNames, 0, ['any.timer']);
 
-/** A node on which fiberlb has no check, and the facts of this unit. */
-const worldWith = (name: string) => {
+/** One node on which the service fiberlb has no checks, and has the state of this recorded unit. */
+const worldWithRecordedUnit = (name: string) => {
   const found = parsed.ok ? parsed.snapshot.units.find(({ unit }) => unit === `${name}.service`) : undefined;
   if (found === undefined) throw new Error(`no ${name}`);
   const builtin = builtinTopology();
   const services = builtin.services.map((one) => (one.name === 'fiberlb' ? { ...one, checks: [] } : one));
-  const world = rounds(worldOf(1, undefined, { ...builtin, services }), 3);
-  return looked(world, 'node01', [{ ...found, unit: 'fiberlb.service' }], 6_628_810);
+  const world = rounds(worldWithTopology({ ...builtin, services }, { nodes: 1 }), 3);
+  return looked(world, 'node01', [{ ...found, unit: 'fiberlb.service' }], RECORDED_CLOCK_MS);
 };
 
-const GONE = 'active, but its main process is gone';
+const PROCESS_GONE = 'active, but its main process is gone';
 
 it.each([
   ...['no-first-run', 'no-first-end', 'no-such-day', 'remains', 'daily-remains'].map((name) => [
@@ -36,13 +41,13 @@ it.each([
     name,
     'ok',
   ]),
-  ['killed', `degraded ${GONE}`],
-  ['quitter', `degraded ${GONE}`],
-  ['terminated', `down ${GONE}`],
+  ['killed', `degraded ${PROCESS_GONE}`],
+  ['quitter', `degraded ${PROCESS_GONE}`],
+  ['terminated', `down ${PROCESS_GONE}`],
   ['launcher', 'ok'],
   ['forks', 'ok'],
-])('%s is %s', (name = '', expected) => {
-  const { verdict, reason } = instanceIn(worldWith(name), 'fiberlb@node01');
+])('evaluates the recorded unit %s as "%s"', (name = '', expected) => {
+  const { verdict, reason } = instanceIn(worldWithRecordedUnit(name), 'fiberlb@node01');
   expect(`${verdict} ${reasonText(reason)}`.trim()).toBe(expected);
 });
 
@@ -50,6 +55,6 @@ it.each([
   ['no-first-run', /^give its timer a next time/u],
   ['remains', /^remove RemainAfterExit=yes/u],
   ['killed', /^restart fiberlb/u],
-])('has a step for %s', (name, words) => {
-  expect(nextSteps(judged(worldWith(name)))[0]?.message).toMatch(words);
+])('proposes a fix for the recorded unit %s', (name, expectedStep) => {
+  expect(nextSteps(judged(worldWithRecordedUnit(name)))[0]?.message).toMatch(expectedStep);
 });

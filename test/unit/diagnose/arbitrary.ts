@@ -28,10 +28,11 @@ const FAILURES: readonly ProbeFailureKind[] = [
   'body',
   'protocol',
   'too-large',
-  'only-old',
+  'new-connections-fail',
 ];
 
-const wired = (services: readonly Service[]): fc.Arbitrary<Service[]> =>
+/** Gives each service up to two random Requires= and Wants= dependencies. */
+const withRandomDependencies = (services: readonly Service[]): fc.Arbitrary<Service[]> =>
   fc.tuple(
     ...services.map((service) => {
       const units = services.map((other) => other.unit);
@@ -40,7 +41,13 @@ const wired = (services: readonly Service[]): fc.Arbitrary<Service[]> =>
           requires: fc.subarray(units, { maxLength: Math.min(2, units.length) }),
           wants: fc.subarray(units, { maxLength: Math.min(2, units.length) }),
         })
-        .map((ties): Service => ({ ...service, ...ties, after: [...ties.requires, ...ties.wants] }));
+        .map(
+          (dependencies): Service => ({
+            ...service,
+            ...dependencies,
+            after: [...dependencies.requires, ...dependencies.wants],
+          }),
+        );
     }),
   ) as fc.Arbitrary<Service[]>;
 
@@ -49,7 +56,7 @@ const topologies: fc.Arbitrary<Topology> = fc.oneof(
   fc.constant(builtinTopology()),
   fc
     .subarray([...builtinTopology().services], { minLength: 1 })
-    .chain(wired)
+    .chain(withRandomDependencies)
     .map((services) => ({ ...builtinTopology(), services })),
 );
 
@@ -71,15 +78,15 @@ const inventories = (topology: Topology): fc.Arbitrary<Inventory> => {
   }));
 };
 
-type Say = (target: CheckTarget, atMs: number) => ReturnType<typeof pass>;
+type ResultFactory = (target: CheckTarget, atMs: number) => ReturnType<typeof pass>;
 
 const raft = fc.constantFrom('leader', 'follower', 'candidate', 'learner', undefined);
-const answers: fc.Arbitrary<Say> = fc.oneof(
-  { weight: 4, arbitrary: fc.constant<Say>((target, atMs) => pass(target, atMs)) },
+const resultFactories: fc.Arbitrary<ResultFactory> = fc.oneof(
+  { weight: 4, arbitrary: fc.constant<ResultFactory>((target, atMs) => pass(target, atMs)) },
   {
     weight: 3,
     arbitrary: fc.constantFrom(...FAILURES).map(
-      (kind): Say =>
+      (kind): ResultFactory =>
         (_target, atMs) =>
           fail(atMs, kind),
     ),
@@ -95,14 +102,16 @@ const answers: fc.Arbitrary<Say> = fc.oneof(
         cluster_size: fc.constantFrom(1, 3, undefined),
       })
       .map(
-        (body): Say =>
+        (body): ResultFactory =>
           (target, atMs) =>
             pass(target, atMs, body),
       ),
   },
   {
     weight: 1,
-    arbitrary: fc.constant<Say>((_target, atMs) => sick(atMs, { status: 'degraded', raft: 'candidate' })),
+    arbitrary: fc.constant<ResultFactory>((_target, atMs) =>
+      sick(atMs, { status: 'degraded', raft: 'candidate' }),
+    ),
   },
 );
 
@@ -141,7 +150,7 @@ const units: fc.Arbitrary<Partial<UnitFacts>> = fc.record(
   { requiredKeys: ['active', 'sub', 'load', 'result'] },
 );
 
-const failed = (kind: SshFailureKind): SshState => ({
+const failedConnection = (kind: SshFailureKind): SshState => ({
   state: 'failed',
   sinceMs: START,
   failure: { kind, detail: kind, remedy: '' },
@@ -151,20 +160,22 @@ const connections: fc.Arbitrary<SshState> = fc.constantFrom<SshState>(
   { state: 'none' },
   { state: 'connecting', sinceMs: START },
   { state: 'up', sinceMs: START },
-  failed('refused'),
-  failed('auth'),
+  failedConnection('refused'),
+  failedConnection('auth'),
 );
 
-/** Polls of some targets, snapshots of some nodes and states of some links, all at `atMs`. */
+/** Polls of some targets, snapshots of some nodes and states of some ssh connections, all at `atMs`. */
 const batchAt = (
   world: Pick<World, 'targets' | 'inventory' | 'topology'>,
   atMs: number,
 ): fc.Arbitrary<Observation[]> => {
   const probes = world.targets.map((target) =>
     fc
-      .option(answers, { nil: undefined, freq: 6 })
-      .map((say): Observation[] =>
-        say === undefined ? [] : [{ kind: 'probe', check: target.id, result: say(target, atMs) }],
+      .option(resultFactories, { nil: undefined, freq: 6 })
+      .map((makeResult): Observation[] =>
+        makeResult === undefined
+          ? []
+          : [{ kind: 'probe', check: target.id, result: makeResult(target, atMs) }],
       ),
   );
   const polls = world.inventory.nodes.map((node) => {
@@ -173,10 +184,10 @@ const batchAt = (
     const systemState = fc.constantFrom('starting', 'running', 'degraded', 'running');
     return fc
       .option(fc.tuple(facts, systemState), { nil: undefined, freq: 2 })
-      .map((reported): Observation[] => {
-        if (reported === undefined) return [];
-        const [said, state] = reported;
-        const found = names.map((name, index) => unit(name, said[index]));
+      .map((nodeState): Observation[] => {
+        if (nodeState === undefined) return [];
+        const [unitStates, state] = nodeState;
+        const found = names.map((name, index) => unit(name, unitStates[index]));
         const monotonicMs = 1_000_000 + atMs - START;
         return [
           {
@@ -187,7 +198,7 @@ const batchAt = (
         ];
       });
   });
-  const linked = world.inventory.nodes.map((node) =>
+  const connectionStates = world.inventory.nodes.map((node) =>
     fc
       .option(connections, { nil: undefined, freq: 2 })
       .map((connection): Observation[] =>
@@ -195,12 +206,14 @@ const batchAt = (
       ),
   );
   return fc
-    .tuple(fc.tuple(...linked), fc.tuple(...probes), fc.tuple(...polls))
-    .map(([said, probed, looked]) => [...said, ...probed, ...looked].flat());
+    .tuple(fc.tuple(...connectionStates), fc.tuple(...probes), fc.tuple(...polls))
+    .map(([connectionEvents, probeEvents, snapshotEvents]) =>
+      [...connectionEvents, ...probeEvents, ...snapshotEvents].flat(),
+    );
 };
 
 /** Turns the checks of unreachable nodes into timeouts, and drops their snapshots, logs and other data. */
-const darkened = (
+const withUnreachableNodes = (
   batch: readonly Observation[],
   atMs: number,
   unreachable: ReadonlySet<string>,
@@ -238,33 +251,35 @@ export const histories: fc.Arbitrary<History> = topologies
     };
     const times = [2000, 4000, 6000, 8000].map((after) => START + after);
     const batches = fc.tuple(...times.map((atMs) => batchAt(world, atMs)));
-    // The round from which a node is unreachable; 9: never.
-    const darkFrom = fc.array(fc.option(fc.integer({ min: 0, max: 3 }), { nil: 9, freq: 3 }), {
+    // The round from which a node is unreachable; round 9 is never reached.
+    const unreachableFromRound = fc.array(fc.option(fc.integer({ min: 0, max: 3 }), { nil: 9, freq: 3 }), {
       minLength: inventory.nodes.length,
       maxLength: inventory.nodes.length,
     });
-    return fc.record({ batches, darkFrom }).map(({ batches: list, darkFrom: from }) => ({
+    return fc.record({ batches, unreachableFromRound }).map(({ batches: list, unreachableFromRound }) => ({
       world,
       batches: list.map((batch, round) => {
         const unreachable = new Set(
-          inventory.nodes.filter((_, index) => (from[index] ?? 9) <= round).map((node) => node.name),
+          inventory.nodes
+            .filter((_, index) => (unreachableFromRound[index] ?? 9) <= round)
+            .map((node) => node.name),
         );
-        return darkened(batch, times[round] ?? START, unreachable);
+        return withUnreachableNodes(batch, times[round] ?? START, unreachable);
       }),
     }));
   });
 
-/** Replays a history: adds each batch to the facts and judges the result with `judged`. */
+/** Replays a history: adds each batch to the facts and evaluates the result with `evaluate`. */
 export const reported = (
   { world, batches }: History,
-  judged: (world: World) => NonNullable<World['previous']>,
+  evaluate: (world: World) => NonNullable<World['previous']>,
 ): World[] => {
   const states: World[] = [];
   let current = world;
   for (const batch of batches) {
     const next = seen({ ...current, nowMs: current.nowMs + 2000 }, batch);
     states.push(next);
-    current = { ...next, previous: judged(next) };
+    current = { ...next, previous: evaluate(next) };
   }
   return states;
 };

@@ -1,4 +1,8 @@
-/** A cluster whose services wait for boot steps and for each other during their first boot. */
+/**
+ * Tests the diagnosis of one-shot boot steps and of the services that wait for them. The cluster has a balancer, an
+ * api that requires the step migrate, and a db with the step db-join.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { planRequest } from '../../../src/act/rollout/fix.ts';
@@ -15,12 +19,13 @@ import {
   instanceIn,
   judged,
   looked,
+  NODE_CLOCK_MS,
   round,
   seen,
   sick,
   unit,
   type World,
-  worldOf,
+  worldWithTopology,
 } from './world.ts';
 
 const loaded = loadTopology({
@@ -44,7 +49,6 @@ firstBoot:
 if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
 const { topology } = loaded;
 
-const NOW_MS = 1_000_000;
 const UP = activeFor(120_000);
 const DONE = { type: 'oneshot', sub: 'exited', ...UP };
 const IDLE = { active: 'inactive', sub: 'dead', job: 0 };
@@ -55,80 +59,93 @@ const FAILED = {
   sub: 'failed',
   result: 'exit-code',
   exitCode: 1,
-  exitHow: 1,
+  execMainCode: 1,
 };
 const runningFor = (ms: number) =>
-  ({ type: 'oneshot', active: 'activating', sub: 'start', job: 6, inactiveExitMs: NOW_MS - ms }) as const;
+  ({
+    type: 'oneshot',
+    active: 'activating',
+    sub: 'start',
+    job: 6,
+    inactiveExitMs: NODE_CLOCK_MS - ms,
+  }) as const;
 
-type States = Readonly<Record<string, Partial<UnitFacts>>>;
+type UnitStates = Readonly<Record<string, Partial<UnitFacts>>>;
 
 /** Polls a single node a few times, while its units are in these states and all others are up. */
-const watched = (
-  states: States,
-  answers?: Answers,
-  before: World = worldOf(1, undefined, topology),
+const worldWithUnits = (
+  states: UnitStates,
+  responder?: Answers,
+  before: World = worldWithTopology(topology, { nodes: 1 }),
 ): World => {
-  const usual: States = { api: UP, balancer: UP, db: UP, migrate: DONE, 'db-join': DONE };
+  const usual: UnitStates = { api: UP, balancer: UP, db: UP, migrate: DONE, 'db-join': DONE };
   const units = Object.entries({ ...usual, ...states }).map(([name, facts]) => unit(name, facts));
   const connected = seen(before, [
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: before.nowMs } },
   ]);
-  return [1, 2, 3].reduce((world) => round(looked(world, 'node01', units), answers), connected);
+  return [1, 2, 3].reduce((world) => round(looked(world, 'node01', units), responder), connected);
 };
 
-const withoutApi: Answers = ({ service }, atMs) => {
+/** The api refuses connections, so the balancer returns 503. */
+const apiDown: Answers = ({ service }, atMs) => {
   if (service === 'api') return fail(atMs, 'refused');
   return service === 'balancer' ? sick(atMs, {}) : undefined;
 };
-const withoutBackend: Answers = ({ service }, atMs) => (service === 'balancer' ? sick(atMs, {}) : undefined);
+/** Only the balancer fails its check. */
+const balancerReturns503: Answers = ({ service }, atMs) =>
+  service === 'balancer' ? sick(atMs, {}) : undefined;
 const causesIn = (world: World) => judged(world).causes.map(({ kind, where }) => `${kind}: ${where}`);
 
 describe('a load balancer without backends', () => {
   const BOOTING = { migrate: runningFor(20_000), api: QUEUED };
 
-  it('waits while other units start for the first time', () => {
-    const world = watched(BOOTING, withoutApi);
+  it('counts as starting while other units start for the first time', () => {
+    const world = worldWithUnits(BOOTING, apiDown);
     expect(instanceIn(world, 'balancer@node01')).toMatchObject({ verdict: 'starting', label: 'waiting' });
     expect(judged(world).headline.verdict).toBe('starting');
   });
 
   it('is down if nothing is starting', () => {
-    expect(judged(watched({}, withoutBackend)).headline.verdict).toBe('down');
+    expect(judged(worldWithUnits({}, balancerReturns503)).headline.verdict).toBe('down');
   });
 
   it('is down if it has worked before, even while something else starts', () => {
-    const world = watched(BOOTING, withoutApi, watched({}));
+    const world = worldWithUnits(BOOTING, apiDown, worldWithUnits({}));
     expect(judged(world).services.get('balancer')?.verdict).toBe('down');
   });
 
   it('is down if it has been running for longer than a boot takes', () => {
-    const world = watched({ ...BOOTING, balancer: activeFor(950_000) }, withoutApi);
+    const world = worldWithUnits({ ...BOOTING, balancer: activeFor(950_000) }, apiDown);
     expect(judged(world).services.get('balancer')?.verdict).toBe('down');
   });
 
-  it('is down if it was restarted, because that is no boot', () => {
-    const world = watched({ ...BOOTING, balancer: { ...UP, activeExitMs: NOW_MS - 121_000 } }, withoutApi);
+  it('is down if it was restarted after the boot', () => {
+    const world = worldWithUnits(
+      { ...BOOTING, balancer: { ...UP, activeExitMs: NODE_CLOCK_MS - 121_000 } },
+      apiDown,
+    );
     expect(judged(world).services.get('balancer')?.verdict).toBe('down');
   });
 
-  it('gets half a minute to notice the last unit that came up', () => {
+  it('counts as starting for 30 s after the last unit came up, then as down', () => {
     const verdictAfter = (upMs: number) => {
       const booting = [1, 2, 3, 4, 5, 6].reduce(
-        (world) => watched(BOOTING, withoutApi, world),
-        watched(BOOTING, withoutApi),
+        (world) => worldWithUnits(BOOTING, apiDown, world),
+        worldWithUnits(BOOTING, apiDown),
       );
-      return judged(watched({ api: activeFor(upMs) }, withoutBackend, booting)).services.get('balancer')
-        ?.verdict;
+      return judged(worldWithUnits({ api: activeFor(upMs) }, balancerReturns503, booting)).services.get(
+        'balancer',
+      )?.verdict;
     };
     expect([verdictAfter(10_000), verdictAfter(31_000)]).toEqual(['starting', 'down']);
   });
 });
 
 describe('a step that fails before its service starts', () => {
-  const world = watched({ migrate: FAILED, api: IDLE }, withoutApi);
+  const world = worldWithUnits({ migrate: FAILED, api: IDLE }, apiDown);
 
   it('is the only cause', () => {
-    expect(causesIn(world)).toEqual(['step: migrate on node01']);
+    expect(causesIn(world)).toEqual(['boot-step-failed: migrate on node01']);
     expect(instanceIn(world, 'api@node01')).toMatchObject({ verdict: 'down', unmet: 'migrate.service' });
   });
 
@@ -141,23 +158,36 @@ describe('a step that fails before its service starts', () => {
   });
 
   it('does not explain a service that has worked and was stopped later', () => {
-    const stopped = { ...IDLE, ...UP, activeExitMs: NOW_MS - 9000, inactiveEnterMs: NOW_MS - 9000 };
-    const later = watched({ migrate: FAILED, api: stopped }, withoutApi);
-    expect(instanceIn(later, 'api@node01').unmet).toBeUndefined();
+    const stopped = {
+      ...IDLE,
+      ...UP,
+      activeExitMs: NODE_CLOCK_MS - 9000,
+      inactiveEnterMs: NODE_CLOCK_MS - 9000,
+    };
+    const laterWorld = worldWithUnits({ migrate: FAILED, api: stopped }, apiDown);
+    expect(instanceIn(laterWorld, 'api@node01').unmet).toBeUndefined();
   });
 
-  it('leaves its service behind after a rerun, even if it does not remain active', () => {
-    const ran = { ...IDLE, type: 'oneshot', exitCode: 0, exitHow: 1, inactiveEnterMs: NOW_MS - 5000 };
-    expect(instanceIn(watched({ migrate: ran, api: IDLE }, withoutApi), 'api@node01').left).toBeDefined();
+  it('has its service reported as not restarted after a successful rerun, even if the step is inactive again', () => {
+    const finishedRun = {
+      ...IDLE,
+      type: 'oneshot',
+      exitCode: 0,
+      execMainCode: 1,
+      inactiveEnterMs: NODE_CLOCK_MS - 5000,
+    };
+    expect(
+      instanceIn(worldWithUnits({ migrate: finishedRun, api: IDLE }, apiDown), 'api@node01').left,
+    ).toBeDefined();
   });
 });
 
-it('blames the service that a step requires, and not the step or what waits for it', () => {
-  const down: Answers = (target, atMs) =>
-    target.service === 'db' ? fail(atMs, 'refused') : withoutApi(target, atMs);
-  const world = watched(
+it('blames a failed database, not the boot steps and services that wait for it', () => {
+  const dbAndApiDown: Answers = (target, atMs) =>
+    target.service === 'db' ? fail(atMs, 'refused') : apiDown(target, atMs);
+  const world = worldWithUnits(
     { db: { ...FAILED, type: 'notify' }, migrate: IDLE, 'db-join': IDLE, api: IDLE },
-    down,
+    dbAndApiDown,
   );
   expect(causesIn(world)).toEqual(['failed: db on node01']);
 });
@@ -165,20 +195,22 @@ it('blames the service that a step requires, and not the step or what waits for 
 it('does not blame a failed step for ports that closed later', () => {
   const states = {
     db: { ...UP, type: 'notify' },
-    'db-join': { ...FAILED, inactiveEnterMs: NOW_MS - 100_000 },
+    'db-join': { ...FAILED, inactiveEnterMs: NODE_CLOCK_MS - 100_000 },
   };
-  const closed: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
-  expect(causesIn(watched(states, closed, watched(states)))).toEqual(['unhealthy: db on node01']);
+  const dbRefuses: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+  expect(causesIn(worldWithUnits(states, dbRefuses, worldWithUnits(states)))).toEqual([
+    'unhealthy: db on node01',
+  ]);
 });
 
 it('reports a step that has never run although its service is up', () => {
-  expect(causesIn(watched({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual([
-    'left-behind: db-join on node01',
+  expect(causesIn(worldWithUnits({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual([
+    'stopped-with-dependency: db-join on node01',
   ]);
 });
 
 describe('a step that keeps running', () => {
-  const rerunOf = (world: World) =>
+  const planMigrateRerun = (world: World) =>
     planAction({
       cluster: judged(world),
       sudo: false,
@@ -186,23 +218,23 @@ describe('a step that keeps running', () => {
       target: { kind: 'step', step: 'migrate', node: 'node01' },
     });
 
-  it('is no cause and cannot be rerun within its first minute', () => {
-    const world = watched({ migrate: runningFor(50_000), api: QUEUED }, withoutApi);
+  it('is not a cause and cannot be rerun within its first minute', () => {
+    const world = worldWithUnits({ migrate: runningFor(50_000), api: QUEUED }, apiDown);
     expect(causesIn(world)).toEqual([]);
-    expect(rerunOf(world).refusals).toEqual(['migrate on node01 is running']);
+    expect(planMigrateRerun(world).refusals).toEqual(['migrate on node01 is running']);
   });
 
-  it('is a cause after that, and its rerun needs the name', () => {
-    const world = watched({ migrate: runningFor(70_000), api: QUEUED }, withoutApi);
-    expect(causesIn(world)).toEqual(['late-step: migrate on node01']);
+  it('is a cause after one minute, and its rerun must be confirmed by typing its name', () => {
+    const world = worldWithUnits({ migrate: runningFor(70_000), api: QUEUED }, apiDown);
+    expect(causesIn(world)).toEqual(['boot-step-late: migrate on node01']);
     expect(judged(world).headline.verdict).toBe('late');
-    expect(rerunOf(world)).toMatchObject({ refusals: [], confirmationText: 'migrate' });
+    expect(planMigrateRerun(world)).toMatchObject({ refusals: [], confirmationText: 'migrate' });
     expect(planRequest({ verb: 'fix', cluster: judged(world), sudo: false }).steps).toEqual([]);
   });
 
   it('is not exported as a failed step', () => {
     const failedSteps = (migrate: Partial<UnitFacts>) => {
-      const world = watched({ migrate, api: QUEUED }, withoutApi);
+      const world = worldWithUnits({ migrate, api: QUEUED }, apiDown);
       const scrape = { ...world, cluster: judged(world), buildLabels: {} };
       return METRICS.plasmatop_node_failed_steps.collect?.(scrape).map(([, value]) => value);
     };
@@ -211,34 +243,36 @@ describe('a step that keeps running', () => {
 
   it('leaves the end of the boot unknown once it is late', () => {
     const etaAfter = (ms: number) =>
-      bootProgress(judged(watched({ migrate: runningFor(ms), api: QUEUED }, withoutApi))).etaMs;
+      bootProgress(judged(worldWithUnits({ migrate: runningFor(ms), api: QUEUED }, apiDown))).etaMs;
     expect([etaAfter(50_000), etaAfter(70_000)]).toEqual([expect.any(Number), undefined]);
   });
 
   it('is no cause while another step has failed, for which it may be waiting', () => {
-    const world = watched({ migrate: runningFor(70_000), api: QUEUED, 'db-join': FAILED }, withoutApi);
-    expect(causesIn(world)).toEqual(['step: db-join on node01']);
+    const world = worldWithUnits({ migrate: runningFor(70_000), api: QUEUED, 'db-join': FAILED }, apiDown);
+    expect(causesIn(world)).toEqual(['boot-step-failed: db-join on node01']);
   });
 
   it('no longer hides the failing checks of its service once it is late', () => {
-    const silent: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'timeout') : undefined);
-    const world = watched({ 'db-join': runningFor(70_000) }, silent, watched({}));
+    const dbTimesOut: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'timeout') : undefined);
+    const world = worldWithUnits({ 'db-join': runningFor(70_000) }, dbTimesOut, worldWithUnits({}));
     expect(instanceIn(world, 'db@node01').verdict).toBe('down');
   });
 
-  it('may close the ports of its service', () => {
-    const closed: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
-    expect(instanceIn(watched({ 'db-join': runningFor(5000) }, closed), 'db@node01').verdict).toBe(
+  it('explains why its service refuses connections', () => {
+    const dbRefuses: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+    expect(instanceIn(worldWithUnits({ 'db-join': runningFor(5000) }, dbRefuses), 'db@node01').verdict).toBe(
       'starting',
     );
-    expect(causesIn(watched({ db: { ...UP, type: 'notify' }, 'db-join': FAILED }, closed))).toEqual([
-      'step: db-join on node01',
-    ]);
+    expect(causesIn(worldWithUnits({ db: { ...UP, type: 'notify' }, 'db-join': FAILED }, dbRefuses))).toEqual(
+      ['boot-step-failed: db-join on node01'],
+    );
   });
 });
 
-it('lists the steps below their unfolded service, on the nodes that run them', () => {
-  const cluster = judged(looked(worldOf(2, undefined, topology), 'node01', [unit('migrate', DONE)]));
+it('the tree lists a boot step under its expanded service, only for the nodes that run it', () => {
+  const cluster = judged(
+    looked(worldWithTopology(topology, { nodes: 2 }), 'node01', [unit('migrate', DONE)]),
+  );
   const rows = treeRows({ cluster, mode: 'levels', unfolded: new Set(['service:api']), filter: '' });
   expect(rows.map(({ id }) => id)).toEqual([
     ...['service:api', 'instance:api@node01', 'instance:api@node02', 'step:migrate@node01'],
@@ -246,39 +280,56 @@ it('lists the steps below their unfolded service, on the nodes that run them', (
   ]);
 });
 
-it('gives the time of a step that is inactive after its only run, and does not call it restarted', () => {
-  const ran = { type: 'oneshot', ...IDLE, exitHow: 1, exitCode: 0 };
-  const world = watched({ migrate: { ...ran, inactiveExitMs: 885_000, inactiveEnterMs: 889_000 } });
+it('the boot progress shows the duration of a step that is inactive after its only run', () => {
+  const finishedRun = { type: 'oneshot', ...IDLE, execMainCode: 1, exitCode: 0 };
+  const world = worldWithUnits({
+    migrate: {
+      ...finishedRun,
+      inactiveExitMs: NODE_CLOCK_MS - 115_000,
+      inactiveEnterMs: NODE_CLOCK_MS - 111_000,
+    },
+  });
   const entries = bootProgress(judged(world)).nodes[0]?.entries;
   expect(entries?.find(({ name }) => name === 'migrate')?.message).toBe('took 0:04');
 });
 
 describe('a service that is stopped while a step runs', () => {
-  const refused: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+  const dbRefuses: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
   const stoppedAt = (ms: number) => ({ ...UP, ...IDLE, activeExitMs: ms, inactiveEnterMs: ms });
   const verdictOf = (db: Partial<UnitFacts>, step: Partial<UnitFacts>) =>
-    instanceIn(watched({ db, 'db-join': step }, refused, watched({})), 'db@node01').verdict;
+    instanceIn(worldWithUnits({ db, 'db-join': step }, dbRefuses, worldWithUnits({})), 'db@node01').verdict;
 
-  it('waits, because the step may have stopped it to copy data', () => {
-    expect(verdictOf(stoppedAt(NOW_MS - 15_000), runningFor(20_000))).toBe('starting');
+  it('counts as starting, because the step may have stopped it to copy data', () => {
+    expect(verdictOf(stoppedAt(NODE_CLOCK_MS - 15_000), runningFor(20_000))).toBe('starting');
   });
 
   it.each<[string, Partial<UnitFacts>, Partial<UnitFacts>]>([
-    ['it was stopped before the step began', stoppedAt(NOW_MS - 25_000), runningFor(20_000)],
-    ['it has failed', { ...stoppedAt(NOW_MS - 15_000), ...FAILED, type: 'simple' }, runningFor(20_000)],
-    ['the step is being rerun', stoppedAt(NOW_MS - 15_000), { ...runningFor(20_000), inactiveEnterMs: 1 }],
-    ['the step has finished', stoppedAt(NOW_MS - 15_000), DONE],
+    ['it was stopped before the step began', stoppedAt(NODE_CLOCK_MS - 25_000), runningFor(20_000)],
+    [
+      'it has failed',
+      { ...stoppedAt(NODE_CLOCK_MS - 15_000), ...FAILED, type: 'simple' },
+      runningFor(20_000),
+    ],
+    [
+      'the step is being rerun',
+      stoppedAt(NODE_CLOCK_MS - 15_000),
+      { ...runningFor(20_000), inactiveEnterMs: 1 },
+    ],
+    ['the step has finished', stoppedAt(NODE_CLOCK_MS - 15_000), DONE],
   ])('is down if %s', (_, db, step) => {
     expect(verdictOf(db, step)).toBe('down');
   });
 });
 
 describe('before any service has been discovered', () => {
-  const world = worldOf(1, undefined, {
-    ...topology,
-    services: [],
-    firstBoot: { ...topology.firstBoot, steps: [] },
-  });
+  const world = worldWithTopology(
+    {
+      ...topology,
+      services: [],
+      firstBoot: { ...topology.firstBoot, steps: [] },
+    },
+    { nodes: 1 },
+  );
   const empty = seen(world, [
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: world.nowMs } },
   ]);

@@ -1,4 +1,8 @@
-/** The verdict follows what callers get: at a balancer, at a port that was found, and by the operator's own request. */
+/**
+ * Tests that the verdict reflects what clients experience: at a load balancer, at a database, and at entry points. An
+ * entry point is an address that users call; it is either configured by the operator or discovered as a listening
+ * port.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { baselineOf, whyGateIsClosed } from '../../../src/act/rollout/health-gate.ts';
@@ -15,10 +19,10 @@ import { readReply } from '../../../src/observe/checks/http-response.ts';
 import { known } from '../../helpers/known.ts';
 import { DOWN_ON, LOST_QUORUM, pattern } from '../../helpers/screen-text.ts';
 import { firstOf, topologyOf } from './shop.ts';
-import { type Answers, fail, judged, rounds, seen, silentOn, worldOf } from './world.ts';
+import { type Answers, fail, judged, rounds, seen, silentOn, worldWithTopology } from './world.ts';
 
-/** Known software with the checks at these places of its file. */
-const software = (name: string, ...places: number[]): Topology => {
+/** A topology of one known program, with the checks at these indexes of its definition in known/. */
+const topologyWithChecks = (name: string, ...checkIndexes: number[]): Topology => {
   const { title, impact, checks, quorum } = known(name);
   const service = {
     name,
@@ -26,15 +30,16 @@ const software = (name: string, ...places: number[]): Topology => {
     unit: `${name}.service`,
     impact,
     quorum,
-    checks: places.map((at) => checks[at]),
+    checks: checkIndexes.map((index) => checks[index]),
   };
   return topologyOf(JSON.stringify({ name: 'x', services: [service] }));
 };
 
-const says =
-  (id: string, status: number, body: string | object, only?: string): Answers =>
+/** Replies to the check `id` with this status and body, on all nodes or only on the given one. */
+const httpReply =
+  (id: string, status: number, body: string | object, onlyNode?: string): Answers =>
   ({ spec, node }, atMs) => {
-    if (spec.id !== id || !isHttp(spec) || (only ?? node) !== node) return undefined;
+    if (spec.id !== id || !isHttp(spec) || (onlyNode ?? node) !== node) return undefined;
     const bytes = Buffer.from(typeof body === 'string' ? body : JSON.stringify(body));
     return probeResult(
       { atMs, phases: { totalMs: 1 } },
@@ -42,24 +47,26 @@ const says =
     );
   };
 
-const told = (topology: Topology, ...answers: Answers[]) => {
-  const cluster = judged(rounds(worldOf(2, undefined, topology), 12, firstOf(...answers)));
+/** The headline and the next steps after twelve polls of two nodes. */
+const diagnose = (topology: Topology, ...responders: Answers[]) => {
+  const cluster = judged(rounds(worldWithTopology(topology, { nodes: 2 }), 12, firstOf(...responders)));
   const { verdict, sentence, users } = cluster.headline;
   return { verdict, sentence, users, steps: nextSteps(cluster).map(({ message }) => message) };
 };
 
 describe('a balancer', () => {
-  const haproxy = software('haproxy', 0, 3);
-  const table = (a: string, b: string, sum: string, only?: string) =>
-    says(
+  const haproxy = topologyWithChecks('haproxy', 0, 3);
+  /** HAProxy's statistics with these states of the two servers of the backend db, and of the backend itself. */
+  const statsPage = (a: string, b: string, backendState: string, onlyNode?: string) =>
+    httpReply(
       'backends',
       200,
-      `# pxname,svname,status\ndb,FRONTEND,OPEN\ndb,a,${a}\ndb,b,${b}\ndb,BACKEND,${sum}\nweb,a,UP\n`,
-      only,
+      `# pxname,svname,status\ndb,FRONTEND,OPEN\ndb,a,${a}\ndb,b,${b}\ndb,BACKEND,${backendState}\nweb,a,UP\n`,
+      onlyNode,
     );
 
-  it('is down without a server for a backend, and is not to be restarted', () => {
-    expect(told(haproxy, table('MAINT', 'DOWN 1/2', 'DOWN'))).toEqual({
+  it('is down if a backend has no server, and no restart is proposed', () => {
+    expect(diagnose(haproxy, statsPage('MAINT', 'DOWN 1/2', 'DOWN'))).toEqual({
       verdict: 'down',
       sentence: 'HAProxy fails on both nodes: no server for db (1 MAINT, 1 DOWN).',
       users: 'Requests through HAProxy fail for that backend.',
@@ -67,63 +74,72 @@ describe('a balancer', () => {
     });
   });
 
-  it('is down if a page that it has served is forbidden, but not if it always was', () => {
+  it('is down if a page changes from 200 to 403, but not if it always returned 403', () => {
     const headlineAfter = (first: number) =>
       judged(
-        rounds(rounds(worldOf(2, undefined, haproxy), 3, says('web', first, '')), 3, says('web', 403, '')),
+        rounds(
+          rounds(worldWithTopology(haproxy, { nodes: 2 }), 3, httpReply('web', first, '')),
+          3,
+          httpReply('web', 403, ''),
+        ),
       ).headline;
     expect(headlineAfter(200)).toMatchObject({ verdict: 'down', sentence: expect.stringContaining('403') });
     expect(headlineAfter(403).verdict).toBe('ok');
   });
 
-  it('is down if each page fails, whatever its table says', () => {
-    expect(told(haproxy, says('web', 503, ''))).toMatchObject({
+  it('is down if its page returns 503, although its statistics are healthy', () => {
+    expect(diagnose(haproxy, httpReply('web', 503, ''))).toMatchObject({
       verdict: 'down',
       users: 'Requests through HAProxy fail.',
     });
   });
 
   it.each([
-    ['one server is drained', table('DRAIN', 'UP', 'UP'), 'ok'],
-    ['a backend has been idle all along', table('MAINT', 'MAINT', 'DOWN'), 'degraded'],
-    ['its peer serves', table('DOWN', 'DOWN', 'DOWN', 'node01'), 'degraded'],
-    ['only its table is gone', says('backends', 503, ''), 'degraded'],
-  ])('has no outage if %s', (_, answers, verdict) => {
-    expect(told(haproxy, answers).verdict).toBe(verdict);
+    ['one server is drained', statsPage('DRAIN', 'UP', 'UP'), 'ok'],
+    ['a backend has been idle all along', statsPage('MAINT', 'MAINT', 'DOWN'), 'degraded'],
+    ['the other balancer still has servers', statsPage('DOWN', 'DOWN', 'DOWN', 'node01'), 'degraded'],
+    ['only its statistics page fails', httpReply('backends', 503, ''), 'degraded'],
+  ])('has no outage if %s', (_, responder, verdict) => {
+    expect(diagnose(haproxy, responder).verdict).toBe(verdict);
   });
 });
 
 describe('a paused Patroni', () => {
-  const patroni = software('patroni', 0);
-  const member = (role: string, more: object, only?: string) =>
-    says('role', 200, { state: 'running', role, pause: true, ...more }, only);
+  const patroni = topologyWithChecks('patroni', 0);
+  const memberReply = (role: string, overrides: object, onlyNode?: string) =>
+    httpReply('role', 200, { state: 'running', role, pause: true, ...overrides }, onlyNode);
   const unlocked = { cluster_unlocked: true };
 
   it.each([
-    ['is stopped', member('primary', { ...unlocked, state: 'stopped' }, 'node01')],
-    ['is gone', member('replica', unlocked)],
-  ])('is to be resumed if its primary %s', (_, first) => {
-    const { verdict, steps } = told(patroni, first, member('replica', unlocked));
+    ['is stopped', memberReply('primary', { ...unlocked, state: 'stopped' }, 'node01')],
+    ['is gone', memberReply('replica', unlocked)],
+  ])('is down, with the advice to resume it, if its primary %s', (_, first) => {
+    const { verdict, steps } = diagnose(patroni, first, memberReply('replica', unlocked));
     expect(verdict).toBe('down');
     expect(steps[0]).toContain('patronictl resume');
     expect(steps.join()).not.toContain('restart');
   });
 
   it('is healthy with a primary', () => {
-    expect(told(patroni, member('primary', {}, 'node01'), member('replica', {})).verdict).toBe('ok');
+    expect(diagnose(patroni, memberReply('primary', {}, 'node01'), memberReply('replica', {})).verdict).toBe(
+      'ok',
+    );
   });
 });
 
 it.each([
   [true, 'down'],
   [false, 'degraded'],
-])('PostgreSQL refuses all clients, not only us: %s', (affectsAllClients, verdict) => {
-  const refuses: Answers = (_, atMs) =>
-    probeResult({ atMs, phases: { totalMs: 1 } }, refusalOutcome({ text: 'no', affectsAllClients }));
-  expect(told(software('postgresql', 0), refuses).verdict).toBe(verdict);
-});
+])(
+  'when PostgreSQL rejects a login with affectsAllClients=%s, the verdict is %s',
+  (affectsAllClients, verdict) => {
+    const refuses: Answers = (_, atMs) =>
+      probeResult({ atMs, phases: { totalMs: 1 } }, refusalOutcome({ text: 'no', affectsAllClients }));
+    expect(diagnose(topologyWithChecks('postgresql', 0), refuses).verdict).toBe(verdict);
+  },
+);
 
-it("quotes the error of a user's command, and not the hint below it", () => {
+it('quotes the error line of a failed command check, not the hint below it', () => {
   const spec = checkSchema.parse({ id: 'order', kind: 'command', run: ['psql'] });
   const errors = 'psql: Connection refused\n\tIs the server running?\n';
   expect(spec.kind === 'command' && readCommand(spec, 2, '', errors).failure?.detail).toBe(
@@ -131,44 +147,57 @@ it("quotes the error of a user's command, and not the hint below it", () => {
   );
 });
 
-describe('a door', () => {
-  const door = (title: string, id: string, more?: Partial<EntryPoint>): EntryPoint => ({
+describe('an entry point', () => {
+  const entryPoint = (title: string, id: string, overrides?: Partial<EntryPoint>): EntryPoint => ({
     title,
     check: { id, kind: 'tcp', host: id, port: 80 },
-    ...more,
+    ...overrides,
   });
-  const site = (...entryPoints: EntryPoint[]): Topology => ({ ...software('nginx', 0), entryPoints });
-  const closed =
-    (kind: 'refused' | 'unasked' = 'refused'): Answers =>
+  const siteWithEntryPoints = (...entryPoints: EntryPoint[]): Topology => ({
+    ...topologyWithChecks('nginx', 0),
+    entryPoints,
+  });
+  const hostAFails =
+    (kind: 'refused' | 'not-sent' = 'refused'): Answers =>
     ({ service, host }, atMs) =>
       service === ENTRY_POINT_SERVICE && host === 'a' ? fail(atMs, kind) : undefined;
-  const orders = door('Orders', 'a');
-  const lost = silentOn('nginx@node01', 'nginx@node02');
+  const orders = entryPoint('Orders', 'a');
+  const nginxDown = silentOn('nginx@node01', 'nginx@node02');
 
-  it('of the operator is the line about users, and sets the colour', () => {
-    expect(told(site(orders))).toMatchObject({ verdict: 'ok', users: 'Orders work.' });
-    expect(told(site(orders), closed())).toMatchObject({ verdict: 'down', users: 'Orders fail: refused.' });
-    expect(told(site(orders), lost)).toMatchObject({ verdict: 'degraded', users: 'Orders work.' });
-    expect(told(site(orders), closed('unasked')).verdict).toBe('unknown');
+  it('that the operator configured decides the verdict and the user impact', () => {
+    expect(diagnose(siteWithEntryPoints(orders))).toMatchObject({ verdict: 'ok', users: 'Orders work.' });
+    expect(diagnose(siteWithEntryPoints(orders), hostAFails())).toMatchObject({
+      verdict: 'down',
+      users: 'Orders fail: refused.',
+    });
+    expect(diagnose(siteWithEntryPoints(orders), nginxDown)).toMatchObject({
+      verdict: 'degraded',
+      users: 'Orders work.',
+    });
+    expect(diagnose(siteWithEntryPoints(orders), hostAFails('not-sent')).verdict).toBe('unknown');
   });
 
-  it('that fails has the headline beside an old fault, and holds up a rollout', () => {
-    const before = rounds(worldOf(2, undefined, site(orders)), 160, silentOn('nginx@node02'));
-    const now = judged(rounds(before, 4, firstOf(closed(), silentOn('nginx@node02'))));
+  it('that fails takes the headline from an older fault, and blocks a rollout', () => {
+    const before = rounds(
+      worldWithTopology(siteWithEntryPoints(orders), { nodes: 2 }),
+      160,
+      silentOn('nginx@node02'),
+    );
+    const now = judged(rounds(before, 4, firstOf(hostAFails(), silentOn('nginx@node02'))));
     expect(now.headline).toMatchObject({ sentence: 'Orders fail: refused.', isUnexplained: true });
     expect(whyGateIsClosed(baselineOf(judged(before)), now, 0, new Set(), [])).toEqual(
       expect.stringContaining('waiting for Orders'),
     );
   });
 
-  it('that works does not keep a lost quorum from being notified', () => {
+  it('that works does not suppress the alert about a lost quorum', () => {
     const etcd = {
       ...topologyOf(
         '{name: x, services: [{name: etcd, unit: etcd.service, quorum: {}, checks: [{id: port, kind: tcp, port: 1}]}]}',
       ),
       entryPoints: [orders],
     };
-    let world = rounds(worldOf(3, undefined, etcd), 3);
+    let world = rounds(worldWithTopology(etcd, { nodes: 3 }), 3);
     let state = NO_ALERTS;
     const sentences = [];
     for (let round = 0; round < 80; round += 1) {
@@ -180,10 +209,15 @@ describe('a door', () => {
     expect(sentences.join()).toMatch(pattern`is ${DOWN_ON} node01.*${LOST_QUORUM}`);
   });
 
-  it("lets the log of another account's unit be heard, but not the echo of a port's check", () => {
+  it('has the log errors of its user unit reported, while TLS errors caused by port checks are ignored', () => {
     const search = userUnit('search.service');
-    const entryPoints = [door('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search })];
-    const world = rounds(worldOf(2, undefined, { ...software('postgresql', 1), entryPoints }), 3);
+    const entryPoints = [
+      entryPoint('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search }),
+    ];
+    const world = rounds(
+      worldWithTopology({ ...topologyWithChecks('postgresql', 1), entryPoints }, { nodes: 2 }),
+      3,
+    );
     const sentenceAfter = (unit: string, text: string) => {
       const errors = [{ unit, text, priority: 3, sinceMs: world.nowMs, perMinute: 6, isNew: true }];
       return judged(
@@ -198,22 +232,26 @@ describe('a door', () => {
     expect(sentenceAfter('postgresql.service', 'TLS handshake failed')).toContain('healthy');
   });
 
-  it('works while another of its name does', () => {
-    expect(told(site(orders, door('Orders', 'b')), closed()).verdict).toBe('ok');
+  it('counts as working while another entry point with the same title works', () => {
+    expect(diagnose(siteWithEntryPoints(orders, entryPoint('Orders', 'b')), hostAFails()).verdict).toBe('ok');
   });
 
-  it('that was found is a cause when it fails, and excuses nothing when it works', () => {
-    const search = door('port 80 of search', 'a', { holder: { node: 'node02' } });
-    expect(told(site(search), closed())).toMatchObject({
+  it('that was discovered is a cause when it fails, and does not hide an outage when it works', () => {
+    const search = entryPoint('port 80 of search', 'a', { holder: { node: 'node02' } });
+    expect(diagnose(siteWithEntryPoints(search), hostAFails())).toMatchObject({
       verdict: 'down',
       sentence: 'Port 80 of search on node02 no longer serves: refused.',
     });
-    expect(told(site({ ...search, isMinor: true }), closed()).verdict).toBe('degraded');
-    expect(told(site(search), lost).verdict).toBe('down');
+    expect(diagnose(siteWithEntryPoints({ ...search, isMinor: true }), hostAFails()).verdict).toBe(
+      'degraded',
+    );
+    expect(diagnose(siteWithEntryPoints(search), nginxDown).verdict).toBe('down');
   });
 
-  it('of an instance that is down is no outage', () => {
-    const own = door('port 81 of nginx', 'a', { holder: { node: 'node02', service: 'nginx' } });
-    expect(told(site(own), closed(), silentOn('nginx@node02')).verdict).toBe('degraded');
+  it('that fails with its instance only degrades the cluster while another instance works', () => {
+    const nginxPort = entryPoint('port 81 of nginx', 'a', { holder: { node: 'node02', service: 'nginx' } });
+    expect(diagnose(siteWithEntryPoints(nginxPort), hostAFails(), silentOn('nginx@node02')).verdict).toBe(
+      'degraded',
+    );
   });
 });

@@ -13,7 +13,8 @@ import { run } from '../demo/shells.ts';
 import { worldOf as simulationOf } from '../demo/worlds.ts';
 import { fail, judged, pass, START, seen, sick, worldOf } from './world.ts';
 
-const probed = (simulation: Simulation, target: CheckTarget, atMs: number): ProbeResult => {
+/** The result of a check against the simulated node. */
+const simulatedProbe = (simulation: Simulation, target: CheckTarget, atMs: number): ProbeResult => {
   const { node, service, spec } = target;
   if (simulation.endpoint(node, service).kind !== 'open') return fail(atMs, 'refused');
   if (spec.kind !== 'https' || !spec.json) return pass(target, atMs);
@@ -22,7 +23,8 @@ const probed = (simulation: Simulation, target: CheckTarget, atMs: number): Prob
   return spec.status.includes(status) ? pass(target, atMs, json) : sick(atMs, json, status);
 };
 
-const looked = (simulation: Simulation, node: ClusterNode, atMs: number): Observation[] => {
+/** The ssh state of a simulated node, and its systemd snapshot if it is up. */
+const observeNode = (simulation: Simulation, node: ClusterNode, atMs: number): Observation[] => {
   const { name } = node;
   if (simulation.node(name)?.power !== 'up') {
     const failure = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;
@@ -37,7 +39,8 @@ const looked = (simulation: Simulation, node: ClusterNode, atMs: number): Observ
   ];
 };
 
-type Course = {
+/** The random parameters of one simulated boot. */
+type BootRun = {
   readonly seed: number;
   readonly nodes: number;
   readonly speed: number;
@@ -52,17 +55,17 @@ const SNAPSHOT_MS = 2000;
 /** The longest interval between two polls of a failing check. */
 const BACKOFF_MS = 15_000;
 
-/** Returns every judgement of a first boot until the cluster is healthy. The course sets the poll intervals. */
-const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): Cluster[] => {
+/** Returns every evaluation of a first boot until the cluster is healthy. */
+const evaluationsDuringBoot = ({ seed, nodes, speed, fromMs, pauses }: BootRun): Cluster[] => {
   const simulation = simulationOf('first-boot', { nodes, seed });
   let world = worldOf(nodes);
-  const due = new Map<string, number>();
+  const nextPollMs = new Map<string, number>();
   let turn = 0;
   const pause = (longestMs: number): number => {
     turn += 1;
     return 200 + (pauses[turn % pauses.length] ?? 1) * longestMs;
   };
-  const isDue = (id: string, atMs: number): boolean => (due.get(id) ?? 0) <= atMs;
+  const isDue = (id: string, atMs: number): boolean => (nextPollMs.get(id) ?? 0) <= atMs;
   const states: Cluster[] = [];
   for (let passedMs = STEP_MS; passedMs < 300_000; passedMs += STEP_MS) {
     const nowMs = START + passedMs;
@@ -70,14 +73,14 @@ const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): Cluster[] => {
     const observations: Observation[] = [];
     for (const node of world.inventory.nodes) {
       if (!isDue(node.name, nowMs)) continue;
-      observations.push(...looked(simulation, node, nowMs));
-      due.set(node.name, nowMs + pause(SNAPSHOT_MS));
+      observations.push(...observeNode(simulation, node, nowMs));
+      nextPollMs.set(node.name, nowMs + pause(SNAPSHOT_MS));
     }
     for (const target of world.targets) {
       if (!isDue(target.id, nowMs)) continue;
-      const result = probed(simulation, target, nowMs);
+      const result = simulatedProbe(simulation, target, nowMs);
       observations.push({ kind: 'probe', check: target.id, result });
-      due.set(target.id, nowMs + pause(result.ok ? SNAPSHOT_MS : BACKOFF_MS));
+      nextPollMs.set(target.id, nowMs + pause(result.ok ? SNAPSHOT_MS : BACKOFF_MS));
     }
     world = seen({ ...world, nowMs }, observations);
     const state = judged(world);
@@ -85,10 +88,10 @@ const watched = ({ seed, nodes, speed, fromMs, pauses }: Course): Cluster[] => {
     states.push(state);
     if (state.verdict === 'ok') return states;
   }
-  throw new Error(`never well: ${states.at(-1)?.headline.sentence}`);
+  throw new Error(`never became healthy: ${states.at(-1)?.headline.sentence}`);
 };
 
-const courses: fc.Arbitrary<Course> = fc.record({
+const bootRuns: fc.Arbitrary<BootRun> = fc.record({
   seed: fc.integer({ min: 1, max: 1000 }),
   nodes: fc.constantFrom(1, 3, 3, 5),
   speed: fc.constantFrom(1, 2, 4, 10),
@@ -97,27 +100,31 @@ const courses: fc.Arbitrary<Course> = fc.record({
 });
 
 test('a first boot shows nothing as down, blocked or degraded, and the headline reports the progress', () => {
-  let startings = 0;
+  let startingCount = 0;
   fc.assert(
-    fc.property(courses, (course) => {
-      for (const state of watched(course)) {
+    fc.property(bootRuns, (bootRun) => {
+      for (const state of evaluationsDuringBoot(bootRun)) {
         const { counts, headline } = state;
-        const reported = `${headline.sentence} ${headline.cause ?? ''}`;
-        expect({ down: counts.down, blocked: counts.blocked, degraded: counts.degraded }, reported).toEqual({
+        const headlineText = `${headline.sentence} ${headline.cause ?? ''}`;
+        expect(
+          { down: counts.down, blocked: counts.blocked, degraded: counts.degraded },
+          headlineText,
+        ).toEqual({
           down: 0,
           blocked: 0,
           degraded: 0,
         });
-        expect(['ok', 'starting', 'late', 'unknown'], reported).toContain(state.verdict);
-        for (const { quorum } of state.services.values()) expect(quorum?.status, reported).not.toBe('lost');
+        expect(['ok', 'starting', 'late', 'unknown'], headlineText).toContain(state.verdict);
+        for (const { quorum } of state.services.values())
+          expect(quorum?.status, headlineText).not.toBe('lost');
         if (state.verdict !== 'starting') continue;
-        startings += 1;
+        startingCount += 1;
         expect(headline.sentence).toMatch(/starting.* \d+ of \d+ instances ready\.$|may be booting/u);
         expect(headline.cause).toMatch(/^(?:\S+ on )?node\d+.* · ./u);
       }
     }),
-    // A course is slow, so the same twenty run each time. Hundreds of others have been run once.
+    // A boot is slow, so the same twenty run each time. Hundreds of others have been run once.
     { numRuns: cases(20, 1), seed: 20_261_123 },
   );
-  expect(startings).toBeGreaterThan(enough(100));
+  expect(startingCount).toBeGreaterThan(enough(100));
 });

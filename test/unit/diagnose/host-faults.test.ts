@@ -1,3 +1,9 @@
+/**
+ * Tests the faults of a host: full or read-only disks, lack of memory, CPU overload and clock skew. In the disk
+ * tests, flaredb keeps its data on /srv/data, and iam on the root file system. Host facts expire after about five
+ * minutes.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import {
@@ -28,112 +34,123 @@ import {
 } from './world.ts';
 
 const services = builtinTopology().services.filter(({ name }) => name === 'flaredb' || name === 'iam');
-const root: FileSystem = { mounts: ['/'], sizeKib: 1000, freeKib: 500, freeInodes: 10 };
-const data: FileSystem = {
+const rootDisk: FileSystem = { mounts: ['/'], sizeKib: 1000, freeKib: 500, freeInodes: 10 };
+const dataDisk: FileSystem = {
   mounts: ['/srv/data', '/var/lib/flaredb'],
   sizeKib: 1000,
   freeKib: 500,
   freeInodes: 10,
 };
-const facts = (...fileSystems: readonly FileSystem[]): HostFacts => ({ atMs: 0, fileSystems });
+const hostFacts = (...fileSystems: readonly FileSystem[]): HostFacts => ({ atMs: 0, fileSystems });
+/** Each disk fault as [kind, mount point, affected services]. */
 const faults = (...fileSystems: readonly FileSystem[]) =>
-  diskFaultsOf({ now: facts(...fileSystems) }, services, 0).map(({ kind, mount, services: of }) => [
+  diskFaultsOf({ now: hostFacts(...fileSystems) }, services, 0).map(({ kind, mount, services: affected }) => [
     kind,
     mount,
-    of,
+    affected,
   ]);
 
 describe('the disks of a node', () => {
-  it('are no matter while there is space, and without facts', () => {
-    expect(faults(root, data)).toEqual([]);
+  it('have no fault while there is free space or no data about them', () => {
+    expect(faults(rootDisk, dataDisk)).toEqual([]);
     expect(faults()).toEqual([]);
     expect(diskFaultsOf(undefined, services, 0)).toEqual([]);
   });
 
   it('are blamed for the services whose data they hold, also through a bind mount', () => {
-    expect(faults(root, { ...data, freeKib: 0 })).toEqual([['full', '/srv/data', ['flaredb']]]);
-    expect(faults({ ...root, freeInodes: 0 }, data)).toEqual([['no-inodes', '/', ['iam']]]);
-    expect(faults(root, { ...data, isReadOnly: true })).toEqual([['read-only', '/srv/data', ['flaredb']]]);
+    expect(faults(rootDisk, { ...dataDisk, freeKib: 0 })).toEqual([['full', '/srv/data', ['flaredb']]]);
+    expect(faults({ ...rootDisk, freeInodes: 0 }, dataDisk)).toEqual([['no-inodes', '/', ['iam']]]);
+    expect(faults(rootDisk, { ...dataDisk, isReadOnly: true })).toEqual([
+      ['read-only', '/srv/data', ['flaredb']],
+    ]);
   });
 
-  it('are no matter if no service keeps data there, such as a full installation medium', () => {
-    expect(faults(root, data, { mounts: ['/media/cd'], sizeKib: 700, freeKib: 0, isReadOnly: true })).toEqual(
-      [],
-    );
+  it('have no fault if no service keeps data there, such as on a full installation medium', () => {
+    expect(
+      faults(rootDisk, dataDisk, { mounts: ['/media/cd'], sizeKib: 700, freeKib: 0, isReadOnly: true }),
+    ).toEqual([]);
   });
 
-  it('are a matter where all services write, whoever keeps data there', () => {
+  it('have a fault if a shared location such as /tmp or /var/log is full', () => {
     const tmp = { mounts: ['/tmp'], sizeKib: 700, freeKib: 0 };
     const log = { mounts: ['/var/log'], sizeKib: 700, freeKib: 300, freeInodes: 0 };
-    expect(faults(root, data, tmp, log)).toEqual([
+    expect(faults(rootDisk, dataDisk, tmp, log)).toEqual([
       ['full', '/tmp', []],
       ['no-inodes', '/var/log', []],
     ]);
-    expect(faults({ ...root, freeKib: 0 }, data)).toEqual([['full', '/', ['iam']]]);
+    expect(faults({ ...rootDisk, freeKib: 0 }, dataDisk)).toEqual([['full', '/', ['iam']]]);
   });
 
-  it('are blamed for data that a link leads to them', () => {
+  it('are blamed for a service whose data folder is a symlink to them', () => {
     const full = { mounts: ['/mnt/full'], sizeKib: 1000, freeKib: 0 };
     const linkedFolders = [{ folder: '/var/lib/iam', mount: '/mnt/full' }];
-    expect(diskFaultsOf({ now: { ...facts(root, full), linkedFolders } }, services, 0)).toMatchObject([
-      { kind: 'full', mount: '/mnt/full', services: ['iam'] },
-    ]);
+    expect(diskFaultsOf({ now: { ...hostFacts(rootDisk, full), linkedFolders } }, services, 0)).toMatchObject(
+      [{ kind: 'full', mount: '/mnt/full', services: ['iam'] }],
+    );
     const elsewhere = [{ folder: '/var/lib/iam', mount: '/mnt/nfs' }];
-    const now = { ...facts({ ...root, freeKib: 0 }), linkedFolders: elsewhere };
+    const now = { ...hostFacts({ ...rootDisk, freeKib: 0 }), linkedFolders: elsewhere };
     expect(diskFaultsOf({ now }, services, 0)).toMatchObject([{ services: ['flaredb'] }]);
   });
 
   it('are not blamed for data on another host', () => {
-    const full = { ...root, freeKib: 0 };
-    const now = { ...facts(full), remoteMounts: ['/var/lib/iam'] };
+    const full = { ...rootDisk, freeKib: 0 };
+    const now = { ...hostFacts(full), remoteMounts: ['/var/lib/iam'] };
     expect(diskFaultsOf({ now }, services, 0)).toMatchObject([{ services: ['flaredb'] }]);
   });
 
-  it('are full when what is left is of no use, and say nothing when the facts are old', () => {
-    const large = { ...data, sizeKib: 40_000_000 };
-    expect(faults(root, { ...large, freeKib: 100 })).toEqual([['full', '/srv/data', ['flaredb']]]);
-    expect(faults(root, { ...large, freeKib: 100_000 })).toEqual([]);
+  it('count as full when the free space is unusably small, unless the reading is outdated', () => {
+    const large = { ...dataDisk, sizeKib: 40_000_000 };
+    expect(faults(rootDisk, { ...large, freeKib: 100 })).toEqual([['full', '/srv/data', ['flaredb']]]);
+    expect(faults(rootDisk, { ...large, freeKib: 100_000 })).toEqual([]);
     // As left on a btrfs that refuses to write.
-    const small = { ...data, sizeKib: 131_072 };
-    expect(faults(root, { ...small, freeKib: 1500 })).toEqual([['full', '/srv/data', ['flaredb']]]);
-    expect(faults(root, { ...small, freeKib: 8000 })).toEqual([]);
-    const full = { now: facts(root, { ...data, freeKib: 0 }) };
+    const small = { ...dataDisk, sizeKib: 131_072 };
+    expect(faults(rootDisk, { ...small, freeKib: 1500 })).toEqual([['full', '/srv/data', ['flaredb']]]);
+    expect(faults(rootDisk, { ...small, freeKib: 8000 })).toEqual([]);
+    const full = { now: hostFacts(rootDisk, { ...dataDisk, freeKib: 0 }) };
     expect(diskFaultsOf(full, services, 240_000)).toHaveLength(1);
     expect(diskFaultsOf(full, services, 360_000)).toEqual([]);
   });
 
-  it('are expected to be full by the slope of the last minutes, without a gap until they are', () => {
+  it('get a continuous forecast of the time until they are full, from their recent growth', () => {
     const minute = 60_000;
-    const told: string[] = [];
-    let readings = withReading(undefined, facts(root, data));
-    for (let at = 1; at <= 100; at += 1) {
-      const now = { atMs: at * minute, fileSystems: [root, { ...data, freeKib: 500 - 5 * at }] };
+    const forecasts: string[] = [];
+    let readings = withReading(undefined, hostFacts(rootDisk, dataDisk));
+    for (let index = 1; index <= 100; index += 1) {
+      const now = {
+        atMs: index * minute,
+        fileSystems: [rootDisk, { ...dataDisk, freeKib: 500 - 5 * index }],
+      };
       readings = withReading(readings, now);
       const [fault] = diskFaultsOf(readings, services, now.atMs);
-      told.push(fault?.kind === 'filling' ? formatAge(fault.ms ?? 0) : (fault?.kind ?? 'well'));
+      forecasts.push(fault?.kind === 'filling' ? formatAge(fault.ms ?? 0) : (fault?.kind ?? 'healthy'));
     }
-    expect(told.filter((text, at) => text !== told[at - 1])).toEqual([
-      ...['well', '1 h', '50 min', '40 min', '30 min', '20 min', '10 min', 'full'],
+    expect(forecasts.filter((text, index) => text !== forecasts[index - 1])).toEqual([
+      ...['healthy', '1 h', '50 min', '40 min', '30 min', '20 min', '10 min', 'full'],
     ]);
   });
 });
 
 describe('a disk that was mounted read-only', () => {
-  const chosen: FileSystem = { ...root, isReadOnly: true, isChosen: true };
-  const wellOn = (fileSystem: FileSystem): World => {
+  const deliberatelyReadOnly: FileSystem = { ...rootDisk, isReadOnly: true, isDeliberate: true };
+  const healthyWorldWithDisk = (fileSystem: FileSystem): World => {
     const world = rounds(worldOf(3), 3);
-    const host = { ...facts(fileSystem), atMs: world.nowMs };
+    const host = { ...hostFacts(fileSystem), atMs: world.nowMs };
     return seen(world, [{ kind: 'host', node: 'node02', host }]);
   };
   const stateOf = (world: World) => judged(world).nodes.get('node02');
 
   it('is no fault while all services work, unlike one that an error has made read-only', () => {
-    expect(stateOf(wellOn(chosen))).toMatchObject({ verdict: 'ok', hostFaults: [] });
-    expect(stateOf(wellOn({ ...root, isReadOnly: true }))).toMatchObject({ verdict: 'degraded' });
+    expect(stateOf(healthyWorldWithDisk(deliberatelyReadOnly))).toMatchObject({
+      verdict: 'ok',
+      hostFaults: [],
+    });
+    expect(stateOf(healthyWorldWithDisk({ ...rootDisk, isReadOnly: true }))).toMatchObject({
+      verdict: 'degraded',
+    });
   });
 
-  it('is the reason of a service that fails on it', () => {
-    const down = rounds(wellOn(chosen), 3, silentOn('iam@node02'));
+  it('is given as the reason when a service fails on it', () => {
+    const down = rounds(healthyWorldWithDisk(deliberatelyReadOnly), 3, silentOn('iam@node02'));
     const failed = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
     expect(reasonText(instanceIn(looked(down, 'node02', [failed]), 'iam@node02').reason)).toBe(
       '/ is read-only',
@@ -141,11 +158,11 @@ describe('a disk that was mounted read-only', () => {
   });
 });
 
-describe('a full disk below a program that goes on running', () => {
-  it('is the reason of its wrong answers, and no restart is proposed', () => {
-    const full: FileSystem = { ...root, mounts: ['/var/lib/iam'], freeKib: 0 };
+describe('a full disk under a running service', () => {
+  it('is given as the reason for its 503 responses, and no restart is proposed', () => {
+    const full: FileSystem = { ...rootDisk, mounts: ['/var/lib/iam'], freeKib: 0 };
     const running = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
-    const host = { ...facts(root, full), atMs: running.nowMs };
+    const host = { ...hostFacts(rootDisk, full), atMs: running.nowMs };
     const world = rounds(seen(running, [{ kind: 'host', node: 'node02', host }]), 3, (target, atMs) =>
       target.service === 'iam' && target.node === 'node02'
         ? sick(atMs, { status: 'start failed' })
@@ -156,11 +173,19 @@ describe('a full disk below a program that goes on running', () => {
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual(['free space on /var/lib/iam: node02']);
   });
 
-  const filled = (mount: string, answers?: Answers, more: Partial<FileSystem> = { freeKib: 0 }) => {
+  /** Evaluates three nodes, of which node02 has a file system at this mount point that is full by default. */
+  const clusterWithDisk = (
+    mount: string,
+    responder?: Answers,
+    overrides: Partial<FileSystem> = { freeKib: 0 },
+  ) => {
     const world = rounds(worldOf(3), 3);
-    const fileSystems = [...(mount === '/' ? [] : [root]), { ...root, mounts: [mount], ...more }];
+    const fileSystems = [
+      ...(mount === '/' ? [] : [rootDisk]),
+      { ...rootDisk, mounts: [mount], ...overrides },
+    ];
     const host = { atMs: world.nowMs, fileSystems };
-    return judged(rounds(seen(world, [{ kind: 'host', node: 'node02', host }]), 3, answers));
+    return judged(rounds(seen(world, [{ kind: 'host', node: 'node02', host }]), 3, responder));
   };
 
   it.each([
@@ -168,35 +193,39 @@ describe('a full disk below a program that goes on running', () => {
     ['/var/lib/iam', { isReadOnly: true }, 'iam on node02 · /var/lib/iam is read-only', 1],
     ['/', { freeInodes: 0 }, 'node02 · / has no inodes left', 9],
     ['/var/lib/ldap', { freeKib: 0 }, 'node02 · /var/lib/ldap is full', 0],
-  ] as const)('is one cause while all checks pass: %s, %j', (mount, more, line, degraded) => {
-    const cluster = filled(mount, undefined, more);
-    expect(cluster).toMatchObject({ verdict: 'degraded', counts: { degraded }, causes: [{ kind: 'disk' }] });
+  ] as const)('is one cause while all checks pass: %s, %j', (mount, overrides, line, degraded) => {
+    const cluster = clusterWithDisk(mount, undefined, overrides);
+    expect(cluster).toMatchObject({
+      verdict: 'degraded',
+      counts: { degraded },
+      causes: [{ kind: 'disk-unwritable' }],
+    });
     expect(cluster.headline.cause?.slice(0, line.length)).toBe(line);
     expect(cluster.headline.users).not.toMatch(pattern`${NO_USER_IMPACT}`);
     expect(nextSteps(cluster).map(({ action }) => action)).toEqual([undefined]);
   });
 
-  it('explains the wrong answers of what needs the service', () => {
-    const { causes } = filled('/var/lib/flaredb', ({ instance }, atMs) =>
+  it('explains the 503 responses of a dependent service', () => {
+    const { causes } = clusterWithDisk('/var/lib/flaredb', ({ instance }, atMs) =>
       instance === 'iam@node02' ? sick(atMs, { status: 'unhealthy' }) : undefined,
     );
     expect(causes).toMatchObject([{ where: 'flaredb on node02', explains: ['iam@node02'] }]);
   });
 
-  it.each(['/sys/firmware/efi/efivars', '/run/user/1000'])('is no matter at %s', (mount) => {
-    expect(filled(mount).verdict).toBe('ok');
+  it.each(['/sys/firmware/efi/efivars', '/run/user/1000'])('is ignored at %s', (mount) => {
+    expect(clusterWithDisk(mount).verdict).toBe('ok');
   });
 });
 
 describe('the memory of a node', () => {
   it.each([
-    ['nearly gone', 1, undefined, 1],
-    ['low, and everything waits for it', 8, 60, 1],
-    ['low, but nothing waits for it', 8, 3, 0],
-    ['free, while one service waits at a limit of its own', 50, 90, 0],
+    ['a fault when 1 % is available', 1, undefined, 1],
+    ['a fault when it is low and memory pressure is high', 8, 60, 1],
+    ['not a fault when it is low without memory pressure', 8, 3, 0],
+    ['not a fault when half is free, even under high memory pressure', 50, 90, 0],
   ])('is %s', (_, available, memory, count) => {
     const now = {
-      ...facts(),
+      ...hostFacts(),
       memoryKib: { total: 100, available },
       ...(memory !== undefined && { pressure: { memory } }),
     };
@@ -204,31 +233,35 @@ describe('the memory of a node', () => {
     expect(memoryFaultsOf(withReading(undefined, now), 360_000)).toEqual([]);
   });
 
-  it('is no fault beside the cache of ZFS, while nothing waits for it', () => {
-    const now = { ...facts(), memoryKib: { total: 134_217_728, available: 2_300_000 } };
+  it('is not a fault with 2 of 128 GiB available, as with a ZFS cache, unless there is memory pressure', () => {
+    const now = { ...hostFacts(), memoryKib: { total: 134_217_728, available: 2_300_000 } };
     expect(memoryFaultsOf(withReading(undefined, now), 0)).toEqual([]);
     expect(memoryFaultsOf(withReading(undefined, { ...now, pressure: { memory: 60 } }), 0)).toHaveLength(1);
   });
 
   it('is no fault where it is not known', () => {
-    expect(memoryFaultsOf(withReading(undefined, facts()), 0)).toEqual([]);
+    expect(memoryFaultsOf(withReading(undefined, hostFacts()), 0)).toEqual([]);
   });
 });
 
-describe('a lack of memory or processors', () => {
-  /** What is found after each answer. */
-  const told = (pressures: readonly number[], find: (readings: HostHistory) => boolean, available = 8) => {
+describe('a memory or CPU overload', () => {
+  /** Whether the fault is detected after each of these pressure readings, in percent. */
+  const detectedAfterEach = (
+    pressures: readonly number[],
+    isDetected: (readings: HostHistory) => boolean,
+    available = 8,
+  ) => {
     let readings: HostHistory | undefined;
     return pressures.map((percent) => {
       const pressure = { cpu: percent, memory: percent };
-      readings = withReading(readings, { ...facts(), memoryKib: { total: 100, available }, pressure });
-      return find(readings);
+      readings = withReading(readings, { ...hostFacts(), memoryKib: { total: 100, available }, pressure });
+      return isDetected(readings);
     });
   };
 
-  it('does not come and go while the node is near a limit, and ends when it is clearly over', () => {
+  it('does not flap near the threshold, and ends when the pressure is clearly lower', () => {
     const busy = (readings: HostHistory) => isOverloaded(readings, 0);
-    expect(told([80, 91, 88, 95, 75, 91, 30, 80], busy)).toEqual([
+    expect(detectedAfterEach([80, 91, 88, 95, 75, 91, 30, 80], busy)).toEqual([
       false,
       true,
       true,
@@ -239,48 +272,62 @@ describe('a lack of memory or processors', () => {
       false,
     ]);
     const full = (readings: HostHistory) => memoryFaultsOf(readings, 0).length > 0;
-    expect(told([35, 41, 38, 35, 45, 10, 38], full)).toEqual([false, true, true, true, true, false, false]);
+    expect(detectedAfterEach([35, 41, 38, 35, 45, 10, 38], full)).toEqual([
+      false,
+      true,
+      true,
+      true,
+      true,
+      false,
+      false,
+    ]);
   });
 
-  it('is judged anew after the node has been silent for long', () => {
-    const at = (atMs: number, cpu: number) => ({ ...facts(), atMs, pressure: { cpu } });
-    const busy = withReading(undefined, at(0, 95));
-    expect(isOverloaded(withReading(busy, at(30_000, 80)), 30_000)).toBe(true);
-    expect(isOverloaded(withReading(busy, at(3_600_000, 80)), 3_600_000)).toBe(false);
+  it('is evaluated without hysteresis after an hour without readings', () => {
+    const cpuReading = (atMs: number, cpu: number) => ({ ...hostFacts(), atMs, pressure: { cpu } });
+    const busy = withReading(undefined, cpuReading(0, 95));
+    expect(isOverloaded(withReading(busy, cpuReading(30_000, 80)), 30_000)).toBe(true);
+    expect(isOverloaded(withReading(busy, cpuReading(3_600_000, 80)), 3_600_000)).toBe(false);
   });
 });
 
 describe('the clock of a node', () => {
   /** The faults of each node, in seconds; `offsets` are in seconds, too. */
-  const wrong = (...offsets: readonly (number | undefined)[]) => {
+  const reportedSkews = (...offsets: readonly (number | undefined)[]) => {
     const hosts = offsets.map((seconds) => ({
-      now: { ...facts(), ...(seconds !== undefined && { clockMs: seconds * 1000 }) },
+      now: { ...hostFacts(), ...(seconds !== undefined && { clockMs: seconds * 1000 }) },
     }));
     const common = commonClockMs(hosts, 0);
     return hosts.map((host) => clockFaultsOf(host, common, 0).map(({ ms }) => ms / 1000)[0]);
   };
 
   it.each([
-    ['differs from 5 s on', [0, 4, 5, -60], [undefined, undefined, 5, -60]],
-    ['is compared with this host if there is no other', [60], [60]],
-    ['is right if all nodes agree: then this host is wrong', [60, 61, 60], [undefined, undefined, undefined]],
+    ['is a fault from an offset of 5 s', [0, 4, 5, -60], [undefined, undefined, 5, -60]],
+    ["is compared with the console's clock if there is only one node", [60], [60]],
     [
-      'is judged among nodes that all differ from this host',
+      'is not a fault if all nodes have the same offset from the console',
+      [60, 61, 60],
+      [undefined, undefined, undefined],
+    ],
+    [
+      'is compared with the majority of nodes if they differ from the console',
       [60, 60, 60, 0],
       [undefined, undefined, undefined, -60],
     ],
-    ['is no matter where the node did not tell it', [undefined, 0, 30], [undefined, undefined, 30]],
+    ['is not a fault if the node did not report it', [undefined, 0, 30], [undefined, undefined, 30]],
   ])('%s', (_, offsets, faults) => {
-    expect(wrong(...offsets)).toEqual(faults);
+    expect(reportedSkews(...offsets)).toEqual(faults);
   });
 });
 
 describe('a nearly full file system', () => {
-  const clusterWith = (more: Partial<FileSystem>) => {
+  const clusterWith = (overrides: Partial<FileSystem>) => {
     const world = rounds(worldOf(3), 3);
-    const tmpfs = { mounts: ['/tmp'], sizeKib: 100_000, freeKib: 5000, ...more };
+    const tmpfs = { mounts: ['/tmp'], sizeKib: 100_000, freeKib: 5000, ...overrides };
     return judged(
-      seen(world, [{ kind: 'host', node: 'node02', host: { ...facts(root, tmpfs), atMs: world.nowMs } }]),
+      seen(world, [
+        { kind: 'host', node: 'node02', host: { ...hostFacts(rootDisk, tmpfs), atMs: world.nowMs } },
+      ]),
     );
   };
 
@@ -297,10 +344,10 @@ describe('a nearly full file system', () => {
   it.each<[string, Partial<FileSystem>]>([
     ['has more than a tenth free', { freeKib: 10_001 }],
     ['has gigabytes free', { sizeKib: 1e9, freeKib: 5e7 }],
-    ['is read-only', { isReadOnly: true, isChosen: true }],
+    ['is read-only', { isReadOnly: true, isDeliberate: true }],
     ['belongs to a login', { mounts: ['/run/user/1000'] }],
     ['is already reported as full', { freeKib: 0 }],
-  ])('is not reported if it %s', (_, more) => {
-    expect(clusterWith(more).findings.map(({ kind }) => kind)).not.toContain('nearly-full');
+  ])('is not reported if it %s', (_, overrides) => {
+    expect(clusterWith(overrides).findings.map(({ kind }) => kind)).not.toContain('disk-nearly-full');
   });
 });

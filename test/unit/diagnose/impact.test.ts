@@ -1,4 +1,9 @@
-/** Checks judged clusters against the failure impact matrix, copied by hand from the reference document. */
+/**
+ * Tests which capabilities (things that users can do, such as creating VMs) are lost, degraded or at risk when
+ * services fail. The expectations are copied by hand from the failure impact matrix of the reference document. The
+ * cluster is the built-in PlasmaCloud topology, in which iam requires flaredb, which requires chainfire.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
@@ -14,15 +19,24 @@ import type {
 } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
 import { type InstanceId, instanceId } from '../../../src/model/inventory.ts';
-import type { ProbeResult } from '../../../src/model/observation.ts';
 import { cases, enough } from '../../helpers/cases.ts';
 import { NO_USER_IMPACT, notAffected, pattern, TWO_LEADERS } from '../../helpers/screen-text.ts';
-import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from './world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  pass,
+  rounds,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from './world.ts';
 
-type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
-
-const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
-const refused =
+const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const refusedBy =
   (...ids: readonly string[]): Answers =>
   (target, atMs) =>
     ids.includes(target.instance) || ids.includes(target.service) ? fail(atMs, 'refused') : undefined;
@@ -30,10 +44,14 @@ const unreachable =
   (...nodes: readonly string[]): Answers =>
   (target, atMs) =>
     nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
-const having = (answers: Answers, nodes = 3): Cluster => judged(rounds(healthy(nodes), 3, answers));
+/** Evaluates a healthy cluster after three polls with these check results. */
+const evaluateAfter = (responder: Answers, nodes = 3): Cluster =>
+  judged(rounds(healthyWorld(nodes), 3, responder));
 
 /** The capabilities that do not fully work, as `id: [state, causes]`. */
-const touched = (state: Cluster): Readonly<Record<string, readonly [CapabilityStatus, string]>> =>
+const affectedCapabilities = (
+  state: Cluster,
+): Readonly<Record<string, readonly [CapabilityStatus, string]>> =>
   Object.fromEntries(
     state.capabilities
       .filter((capability) => capability.state !== 'works')
@@ -46,7 +64,8 @@ const touched = (state: Cluster): Readonly<Record<string, readonly [CapabilitySt
       ]),
   );
 
-const helped = (state: Cluster): Readonly<Record<string, string>> =>
+/** The mitigation of each capability that has one, by id. */
+const mitigationsOf = (state: Cluster): Readonly<Record<string, string>> =>
   Object.fromEntries(
     state.capabilities.flatMap(({ id, mitigation }) => (mitigation === undefined ? [] : [[id, mitigation]])),
   );
@@ -65,35 +84,35 @@ describe('a service that is down everywhere', () => {
   test.each(Object.entries(MATRIX))(
     'affects exactly the capabilities in the matrix: %s',
     (service, expected) => {
-      const state = having(refused(service));
-      const words = `${service}: down on all 3 nodes`;
-      expect(touched(state)).toEqual(
-        Object.fromEntries(Object.entries(expected).map(([id, severity]) => [id, [severity, words]])),
+      const state = evaluateAfter(refusedBy(service));
+      const expectedCause = `${service}: down on all 3 nodes`;
+      expect(affectedCapabilities(state)).toEqual(
+        Object.fromEntries(Object.entries(expected).map(([id, severity]) => [id, [severity, expectedCause]])),
       );
     },
   );
 
-  test('blocks IAM when it is FlareDB', () => {
-    const state = having((target, atMs) => {
+  test('FlareDB: blocks IAM, and the capabilities of both are lost', () => {
+    const state = evaluateAfter((target, atMs) => {
       if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
       return target.service === 'flaredb' ? fail(atMs, 'refused') : undefined;
     });
-    expect(touched(state)).toEqual({
+    expect(affectedCapabilities(state)).toEqual({
       metrics: ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
       authentication: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
       networks: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
       volumes: ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
       'create-vms': ['lost', 'flaredb: quorum lost, 0 of 3 votes; iam: blocked by FlareDB'],
     });
-    expect(helped(state)).toEqual({
+    expect(mitigationsOf(state)).toEqual({
       metrics: 'Stored data is replicated',
       authentication: 'Cached tokens remain valid',
     });
   });
 
-  test('blocks FlareDB and IAM when it is Chainfire, and each loss names its mitigation', () => {
-    const state = having(refused('chainfire', 'flaredb', 'iam'));
-    expect(touched(state)).toEqual({
+  test('Chainfire: blocks FlareDB and IAM, and each lost capability names its mitigation', () => {
+    const state = evaluateAfter(refusedBy('chainfire', 'flaredb', 'iam'));
+    expect(affectedCapabilities(state)).toEqual({
       'control-plane': ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
       configuration: ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
       'create-vms': [
@@ -111,7 +130,7 @@ describe('a service that is down everywhere', () => {
         'chainfire: quorum lost, 0 of 3 votes; flaredb: blocked by Chainfire; iam: blocked by FlareDB',
       ],
     });
-    expect(helped(state)).toEqual({
+    expect(mitigationsOf(state)).toEqual({
       'control-plane': 'Existing VMs keep running',
       configuration: 'Stored data is replicated',
       'create-vms': 'Existing VMs keep running',
@@ -132,7 +151,7 @@ describe('a service that is down everywhere', () => {
     };
     const targets = base.targets.filter((one) => one.service === 'plasmavmc' || one.node === 'node02');
     const state = judged(rounds(rounds({ ...base, inventory, targets }, 3), 3, unreachable('node02')));
-    expect(touched(state)).toMatchObject({
+    expect(affectedCapabilities(state)).toMatchObject({
       authentication: ['lost', 'iam: unreachable on node02'],
       networks: ['lost', 'iam: unreachable on node02'],
       volumes: ['lost', 'iam: unreachable on node02'],
@@ -142,53 +161,59 @@ describe('a service that is down everywhere', () => {
 
 describe('a quorum', () => {
   test('is lost when two of three members are down', () => {
-    expect(touched(having(refused('chainfire@node02', 'chainfire@node03')))).toMatchObject({
+    expect(
+      affectedCapabilities(evaluateAfter(refusedBy('chainfire@node02', 'chainfire@node03'))),
+    ).toMatchObject({
       'control-plane': ['lost', 'chainfire: quorum lost, 1 of 3 votes'],
     });
   });
 
   test('puts its capabilities at risk when it has no spare vote', () => {
-    const state = having(refused('chainfire@node02'));
-    expect(touched(state)).toEqual({
+    const state = evaluateAfter(refusedBy('chainfire@node02'));
+    expect(affectedCapabilities(state)).toEqual({
       'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       'create-vms': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       networks: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       volumes: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
     });
-    expect(new Set(Object.values(helped(state)))).toEqual(new Set(['The Raft quorum holds (2 of 3 votes)']));
+    expect(new Set(Object.values(mitigationsOf(state)))).toEqual(
+      new Set(['The Raft quorum holds (2 of 3 votes)']),
+    );
   });
 
   test('keeps its capabilities working while it has a spare vote, and is named as the mitigation', () => {
-    const state = having(refused('chainfire@node02'), 5);
-    expect(touched(state)).toEqual({});
-    expect(helped(state)).toMatchObject({ 'create-vms': 'The Raft quorum holds (4 of 5 votes)' });
-    expect(touched(having(refused('chainfire@node02', 'chainfire@node03'), 5))).toMatchObject({
+    const state = evaluateAfter(refusedBy('chainfire@node02'), 5);
+    expect(affectedCapabilities(state)).toEqual({});
+    expect(mitigationsOf(state)).toMatchObject({ 'create-vms': 'The Raft quorum holds (4 of 5 votes)' });
+    expect(
+      affectedCapabilities(evaluateAfter(refusedBy('chainfire@node02', 'chainfire@node03'), 5)),
+    ).toMatchObject({
       'create-vms': ['at-risk', 'chainfire: 3 of 5 votes, 3 needed'],
     });
   });
 
   test('is not at risk with one or two members, which never have a spare vote', () => {
-    expect(touched(judged(healthy(1)))).toEqual({});
-    expect(touched(judged(healthy(2)))).toEqual({});
+    expect(affectedCapabilities(judged(healthyWorld(1)))).toEqual({});
+    expect(affectedCapabilities(judged(healthyWorld(2)))).toEqual({});
   });
 
   test('is not at risk while a member is starting', () => {
-    const world = rounds(healthy(), 3, refused('chainfire@node02'));
+    const world = rounds(healthyWorld(), 3, refusedBy('chainfire@node02'));
     const starting = looked(world, 'node02', [
-      unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
+      unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
     expect(judged(starting).instances.get('chainfire@node02')?.verdict).toBe('starting');
-    expect(touched(judged(starting))).toEqual({});
+    expect(affectedCapabilities(judged(starting))).toEqual({});
   });
 
   test('is at risk with two leaders, because the two sides may accept different changes', () => {
-    const state = having((target, atMs) =>
+    const state = evaluateAfter((target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03'
         ? pass(target, atMs, { raft: 'leader' })
         : undefined,
     );
-    expect(touched(state)).toMatchObject({
+    expect(affectedCapabilities(state)).toMatchObject({
       configuration: ['at-risk', `chainfire: ${TWO_LEADERS}, node01 and node02`],
     });
     expect(state.headline.users).toBe(
@@ -197,11 +222,11 @@ describe('a quorum', () => {
   });
 
   test('is at risk, but still works, when every member claims to lead', () => {
-    const state = having((target, atMs) =>
+    const state = evaluateAfter((target, atMs) =>
       target.service === 'chainfire' ? pass(target, atMs, { raft: 'leader' }) : undefined,
     );
     expect(state.counts).toMatchObject({ degraded: 3 });
-    expect(touched(state)).toMatchObject({
+    expect(affectedCapabilities(state)).toMatchObject({
       configuration: ['at-risk', 'chainfire: 3 leaders, node01, node02 and node03'],
     });
   });
@@ -209,17 +234,17 @@ describe('a quorum', () => {
 
 describe('a service without a quorum', () => {
   test('is at risk with one of three instances left, but not with two', () => {
-    expect(touched(having(refused('novanet@node01')))).toEqual({});
-    expect(helped(having(refused('novanet@node01')))).toEqual({
+    expect(affectedCapabilities(evaluateAfter(refusedBy('novanet@node01')))).toEqual({});
+    expect(mitigationsOf(evaluateAfter(refusedBy('novanet@node01')))).toEqual({
       'create-vms': 'The other instances take over (2 of 3 up)',
       networks: 'The other instances take over (2 of 3 up)',
     });
-    const state = having(refused('novanet@node01', 'novanet@node03'));
-    expect(touched(state)).toEqual({
+    const state = evaluateAfter(refusedBy('novanet@node01', 'novanet@node03'));
+    expect(affectedCapabilities(state)).toEqual({
       'create-vms': ['at-risk', 'novanet: 1 of 3 works, on node02'],
       networks: ['at-risk', 'novanet: 1 of 3 works, on node02'],
     });
-    expect(helped(state)).toEqual({
+    expect(mitigationsOf(state)).toEqual({
       'create-vms': 'The other instances take over (1 of 3 up)',
       networks: 'The other instances take over (1 of 3 up)',
     });
@@ -239,64 +264,70 @@ describe('a service without a quorum', () => {
             response: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] },
           }
         : undefined;
-    const state = having(servfail);
-    expect(touched(state)).toEqual({
+    const state = evaluateAfter(servfail);
+    expect(affectedCapabilities(state)).toEqual({
       'create-vms': ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'],
       dns: ['degraded', 'flashdns: dns SERVFAIL on all 3 nodes'],
     });
-    expect(helped(state)).toEqual({
+    expect(mitigationsOf(state)).toEqual({
       'create-vms': 'Cached DNS answers remain valid',
       dns: 'Cached DNS answers remain valid',
     });
     expect(
-      touched(having((target, atMs) => (target.node === 'node01' ? servfail(target, atMs) : undefined))),
+      affectedCapabilities(
+        evaluateAfter((target, atMs) => (target.node === 'node01' ? servfail(target, atMs) : undefined)),
+      ),
     ).toEqual({});
   });
 
   test('is degraded by a wrong status field or a 404, and down when it answers 503', () => {
-    const vms = (answers: Answers) => {
-      const { services, capabilities } = having(answers);
+    const verdictAndVmCapability = (responder: Answers) => {
+      const { services, capabilities } = evaluateAfter(responder);
       return [services.get('plasmavmc')?.verdict, capabilities.find(({ id }) => id === 'create-vms')?.state];
     };
-    const isOurs = ({ service }: CheckTarget): boolean => service === 'plasmavmc';
+    const isPlasmavmc = ({ service }: CheckTarget): boolean => service === 'plasmavmc';
     expect(
-      vms((target, atMs) => (isOurs(target) ? pass(target, atMs, { status: 'slow' }) : undefined)),
+      verdictAndVmCapability((target, atMs) =>
+        isPlasmavmc(target) ? pass(target, atMs, { status: 'slow' }) : undefined,
+      ),
     ).toEqual(['degraded', 'degraded']);
-    expect(vms((target, atMs) => (isOurs(target) ? sick(atMs, { status: 'slow' }) : undefined))).toEqual([
-      'down',
-      'lost',
-    ]);
+    expect(
+      verdictAndVmCapability((target, atMs) =>
+        isPlasmavmc(target) ? sick(atMs, { status: 'slow' }) : undefined,
+      ),
+    ).toEqual(['down', 'lost']);
     // A 404 does not mean that the service turns requests away.
-    expect(vms((target, atMs) => (isOurs(target) ? sick(atMs, {}, 404) : undefined))).toEqual([
-      'degraded',
-      'degraded',
-    ]);
+    expect(
+      verdictAndVmCapability((target, atMs) => (isPlasmavmc(target) ? sick(atMs, {}, 404) : undefined)),
+    ).toEqual(['degraded', 'degraded']);
   });
 });
 
-test('one timeout after a wrong answer keeps the verdict of that answer', () => {
-  const thenSilent = (service: string, answer: Answers) => {
-    const of =
+test('a single timeout after unhealthy responses does not change the verdict of the service', () => {
+  const verdictAfterTimeout = (service: string, responder: Answers) => {
+    const onlyForService =
       (one: Answers): Answers =>
       (target, atMs) =>
         target.service === service ? one(target, atMs) : undefined;
-    const before = rounds(rounds(worldOf(3), 3), 2, of(answer));
+    const before = rounds(rounds(worldOf(3), 3), 2, onlyForService(responder));
     const world = rounds(
       before,
       1,
-      of((_target, atMs) => fail(atMs, 'timeout')),
+      onlyForService((_target, atMs) => fail(atMs, 'timeout')),
     );
     return judged(world).services.get(service)?.verdict;
   };
-  expect(thenSilent('plasmavmc', (target, atMs) => pass(target, atMs, { status: 'slow' }))).toBe('degraded');
-  expect(thenSilent('plasmavmc', (_target, atMs) => sick(atMs, {}, 404))).toBe('degraded');
-  expect(thenSilent('plasmavmc', (_target, atMs) => sick(atMs, { status: 'slow' }))).toBe('down');
+  expect(verdictAfterTimeout('plasmavmc', (target, atMs) => pass(target, atMs, { status: 'slow' }))).toBe(
+    'degraded',
+  );
+  expect(verdictAfterTimeout('plasmavmc', (_target, atMs) => sick(atMs, {}, 404))).toBe('degraded');
+  expect(verdictAfterTimeout('plasmavmc', (_target, atMs) => sick(atMs, { status: 'slow' }))).toBe('down');
 });
 
 test('the headline says what a loss does not affect, even if another capability is degraded', () => {
-  const state = having((target, atMs) => {
+  const state = evaluateAfter((target, atMs) => {
     if (target.service === 'flashdns') return pass(target, atMs, {}, 900);
-    return refused('chainfire', 'flaredb', 'iam')(target, atMs);
+    return refusedBy('chainfire', 'flaredb', 'iam')(target, atMs);
   });
   expect(state.capabilities.find(({ id }) => id === 'dns')?.state).toBe('degraded');
   expect(state.headline.users).toMatch(pattern`${notAffected('Running VMs')}\.$`);
@@ -304,14 +335,14 @@ test('the headline says what a loss does not affect, even if another capability 
 
 describe('K8sHost on one node', () => {
   test('degrades pods when it is down', () => {
-    const state = having(refused('k8shost@node02'));
-    expect(touched(state)).toEqual({ pods: ['degraded', 'k8shost: down on node02'] });
-    expect(helped(state)).toEqual({ pods: 'Pods have replicas on other nodes (2 of 3 up)' });
+    const state = evaluateAfter(refusedBy('k8shost@node02'));
+    expect(affectedCapabilities(state)).toEqual({ pods: ['degraded', 'k8shost: down on node02'] });
+    expect(mitigationsOf(state)).toEqual({ pods: 'Pods have replicas on other nodes (2 of 3 up)' });
     expect(state.headline.users).toBe(`Pods are degraded. ${notAffected('Cluster operations')}.`);
   });
 
   test('degrades pods when its node is unreachable', () => {
-    expect(touched(having(unreachable('node02')))).toEqual({
+    expect(affectedCapabilities(evaluateAfter(unreachable('node02')))).toEqual({
       'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       'create-vms': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed; flaredb: 2 of 3 votes, 2 needed'],
@@ -326,7 +357,7 @@ describe('K8sHost on one node', () => {
 
 describe('a capability', () => {
   test('is unknown while no node answers', () => {
-    const state = having(unreachable('node01', 'node02', 'node03'));
+    const state = evaluateAfter(unreachable('node01', 'node02', 'node03'));
     expect(new Set(state.capabilities.map((one) => one.state))).toEqual(new Set(['unknown']));
     expect(state.capabilities[0]?.causes[0]?.message).toBe('no node answers');
   });
@@ -341,10 +372,10 @@ describe('a capability', () => {
   });
 
   test('is starting, not lost, while its service starts', () => {
-    const world = looked(rounds(healthy(1), 3, refused('iam')), 'node01', [
-      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
+    const world = looked(rounds(healthyWorld(1), 3, refusedBy('iam')), 'node01', [
+      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
-    expect(touched(judged(world))).toEqual({
+    expect(affectedCapabilities(judged(world))).toEqual({
       'create-vms': ['starting', 'iam: starting'],
       authentication: ['starting', 'iam: starting'],
       networks: ['starting', 'iam: starting'],
@@ -354,14 +385,14 @@ describe('a capability', () => {
   });
 });
 
-describe('the capabilities for any verdicts', () => {
+describe('the capabilities, for random instance verdicts', () => {
   const topology = builtinTopology();
   const VERDICTS: readonly Verdict[] = ['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown'];
   const NODES = ['node01', 'node02', 'node03', 'node04', 'node05'];
 
   const quorumOf = (service: string, members: readonly InstanceState[]): QuorumState => {
     const votes = members.filter((member) => member.raft !== undefined).length;
-    const maybe = members.filter((member) => member.verdict === 'unknown').length;
+    const unknownCount = members.filter((member) => member.verdict === 'unknown').length;
     const needed = Math.floor(members.length / 2) + 1;
     return {
       service,
@@ -369,7 +400,7 @@ describe('the capabilities for any verdicts', () => {
       expected: members.length,
       needed,
       votes,
-      status: votes >= needed ? 'held' : votes + maybe >= needed ? 'unknown' : 'lost',
+      status: votes >= needed ? 'held' : votes + unknownCount >= needed ? 'unknown' : 'lost',
       faults: [],
     };
   };
@@ -381,8 +412,8 @@ describe('the capabilities for any verdicts', () => {
     const instances = new Map<InstanceId, InstanceState>();
     const services = new Map<string, ServiceState>();
     topology.services.forEach((service, index) => {
-      const members = (verdicts[index] ?? []).map((verdict, at): InstanceState => {
-        const node = NODES[at] ?? '';
+      const members = (verdicts[index] ?? []).map((verdict, position): InstanceState => {
+        const node = NODES[position] ?? '';
         return {
           id: instanceId(service.name, node),
           service: service.name,
@@ -418,47 +449,54 @@ describe('the capabilities for any verdicts', () => {
       maxLength: topology.services.length,
     }),
   );
-  const WORST: readonly CapabilityStatus[] = ['lost', 'degraded', 'starting', 'unknown', 'at-risk', 'works'];
-  const rank = (one: CapabilityState | undefined): number => WORST.indexOf(one?.state ?? 'works');
+  const WORST_FIRST: readonly CapabilityStatus[] = [
+    'lost',
+    'degraded',
+    'starting',
+    'unknown',
+    'at-risk',
+    'works',
+  ];
+  const rank = (one: CapabilityState | undefined): number => WORST_FIRST.indexOf(one?.state ?? 'works');
 
   test('do not get worse when an instance recovers', () => {
-    let better = 0;
+    let improvementCount = 0;
     fc.assert(
       fc.property(verdictsFor, fc.nat(), fc.nat(), (verdicts, service, node) => {
         const before = evaluateCapabilities(stateOf(verdicts));
-        const at = service % verdicts.length;
-        const on = node % (verdicts[at]?.length ?? 1);
+        const position = service % verdicts.length;
+        const nodeIndex = node % (verdicts[position]?.length ?? 1);
         const healed = verdicts.map((row, index) =>
-          index === at ? row.map((one, place) => (place === on ? 'ok' : one)) : row,
+          index === position ? row.map((one, place) => (place === nodeIndex ? 'ok' : one)) : row,
         );
-        const then = evaluateCapabilities(stateOf(healed));
+        const afterRecovery = evaluateCapabilities(stateOf(healed));
         // Without any data, the state before cannot be compared.
         if (before.every((one) => one.state === 'unknown')) return;
-        then.forEach((one, index) => {
+        afterRecovery.forEach((one, index) => {
           expect(rank(one), one.id).toBeGreaterThanOrEqual(rank(before[index]));
-          if (rank(one) > rank(before[index])) better += 1;
+          if (rank(one) > rank(before[index])) improvementCount += 1;
         });
       }),
       { numRuns: cases(500) },
     );
-    expect(better).toBeGreaterThan(enough(30));
+    expect(improvementCount).toBeGreaterThan(enough(30));
   });
 
-  test('are at risk only while they work, and lost only if an impact row of a named service says so', () => {
-    const seen = new Set<CapabilityStatus>();
+  test('are at risk only if some instances work, and lost only if the topology declares that impact', () => {
+    const coveredStatuses = new Set<CapabilityStatus>();
     fc.assert(
       fc.property(verdictsFor, (verdicts) => {
         const state = stateOf(verdicts);
-        for (const { id, state: standing, because, causes } of evaluateCapabilities(state)) {
-          seen.add(standing);
+        for (const { id, state: status, because, causes } of evaluateCapabilities(state)) {
+          coveredStatuses.add(status);
           expect(causes.map((cause) => cause.service)).toEqual(because);
-          expect(because.length > 0).toBe(standing !== 'works');
+          expect(because.length > 0).toBe(status !== 'works');
           for (const cause of causes) expect(cause.message).not.toBe('');
           const rows = topology.services
             .filter((service) => because.includes(service.name))
             .flatMap((service) => service.impact.filter((row) => row.capabilities.includes(id)));
-          if (standing === 'lost') expect(rows.some((row) => row.severity === 'lost')).toBe(true);
-          if (standing !== 'at-risk') continue;
+          if (status === 'lost') expect(rows.some((row) => row.severity === 'lost')).toBe(true);
+          if (status !== 'at-risk') continue;
           for (const name of because) {
             const members = [...state.instances.values()].filter((one) => one.service === name);
             expect(members.some((one) => one.verdict === 'ok')).toBe(true);
@@ -469,6 +507,6 @@ describe('the capabilities for any verdicts', () => {
       }),
       { numRuns: cases(500) },
     );
-    expect(seen).toEqual(new Set(WORST));
+    expect(coveredStatuses).toEqual(new Set(WORST_FIRST));
   });
 });

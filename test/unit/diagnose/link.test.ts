@@ -2,56 +2,64 @@
 import { expect, it } from 'vitest';
 import { subjectName } from '../../../src/model/finding.ts';
 import { topologyOf } from './shop.ts';
-import { fail, judged, looked, rounds, seen, sick, unit, worldOf } from './world.ts';
+import { fail, judged, looked, NODE_CLOCK_MS, rounds, seen, sick, unit, worldWithTopology } from './world.ts';
 
+/** A healthy cluster of this many nodes, each of which runs these services. */
 const worldWith = (nodes: number, ...services: readonly { name: string; [key: string]: unknown }[]) => {
   const withUnits = services.map((service) => ({ ...service, unit: `${service.name}.service` }));
   return rounds(
-    worldOf(nodes, undefined, topologyOf(JSON.stringify({ name: 'test', services: withUnits }))),
+    worldWithTopology(topologyOf(JSON.stringify({ name: 'test', services: withUnits })), { nodes }),
     6,
   );
 };
 
+/** A unit that exited with code 1 this many ms before the snapshot. */
 const failedAgo = (name: string, ms: number) =>
   unit(name, {
     active: 'failed',
     sub: 'failed',
     result: 'exit-code',
     exitCode: 1,
-    inactiveEnterMs: 1_000_000 - ms,
-    stateChangeMs: 1_000_000 - ms,
+    inactiveEnterMs: NODE_CLOCK_MS - ms,
+    stateChangeMs: NODE_CLOCK_MS - ms,
   });
 
 it.each([
   [2000, 1],
   [600_000, 2],
-])('two services that fail alike on one node, %d ms apart, are %d causes', (apartMs, count) => {
-  const world = worldWith(1, { name: 'mail' }, { name: 'web' });
-  const units = [failedAgo('mail', 1000), failedAgo('web', 1000 + apartMs)];
-  expect(judged(looked(world, 'node01', units)).causes).toHaveLength(count);
-});
+])(
+  'merges equal failures on one node only if they are close in time: %d ms apart gives %d causes',
+  (apartMs, count) => {
+    const world = worldWith(1, { name: 'mail' }, { name: 'web' });
+    const units = [failedAgo('mail', 1000), failedAgo('web', 1000 + apartMs)];
+    expect(judged(looked(world, 'node01', units)).causes).toHaveLength(count);
+  },
+);
 
 it.each([
   [{ needs: ['other'] }, 1],
   [{}, 0],
-])('failing requests of a service with %j, beside a failed unit, have %d causes', (needs, count) => {
-  const units = [failedAgo('other', 1000), unit('web')];
-  const world = looked(worldWith(1, { name: 'other' }, { name: 'web', ...needs }), 'node01', units);
-  const atMs = world.nowMs;
-  const failures = [
-    { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, novelty: 'new' } as const,
-  ];
-  const response = [
-    { unit: 'web.service', atMs, perSecond: 5, failedShare: 0.9, failures, workingPaths: [] },
-  ];
-  const { findings } = judged(
-    seen(world, [
-      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: atMs } },
-      { kind: 'traffic', node: 'node01', response },
-    ]),
-  );
-  expect(findings.find((one) => one.kind === 'failing-requests')?.causedBy).toHaveLength(count);
-});
+])(
+  'blames a failed unit for failing requests only if their service needs it: %j gives %d causes',
+  (needs, count) => {
+    const units = [failedAgo('other', 1000), unit('web')];
+    const world = looked(worldWith(1, { name: 'other' }, { name: 'web', ...needs }), 'node01', units);
+    const atMs = world.nowMs;
+    const failures = [
+      { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, novelty: 'new' } as const,
+    ];
+    const response = [
+      { unit: 'web.service', atMs, perSecond: 5, failedShare: 0.9, failures, workingPaths: [] },
+    ];
+    const { findings } = judged(
+      seen(world, [
+        { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: atMs } },
+        { kind: 'traffic', node: 'node01', response },
+      ]),
+    );
+    expect(findings.find((one) => one.kind === 'failing-requests')?.causedBy).toHaveLength(count);
+  },
+);
 
 it('one silent member of three does not explain why the other two have no quorum', () => {
   const checks = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];

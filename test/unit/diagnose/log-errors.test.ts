@@ -1,4 +1,7 @@
-/** Tests which new lines are quoted while requests fail, and in which order. */
+/**
+ * Tests which new log lines count as a cause or are quoted as clues while requests fail. One node runs web, database
+ * and worker.
+ */
 
 import { expect, test } from 'vitest';
 import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
@@ -20,12 +23,17 @@ const FAILURE = {
   novelty: 'new',
 } as const;
 
-const error = (name: string, text: string, more: Partial<RepeatingError> = {}): RepeatingError => ({
+const repeatingError = (
+  name: string,
+  text: string,
+  overrides: Partial<RepeatingError> = {},
+): RepeatingError => ({
   ...{ unit: `${name}.service`, text, priority: 3, sinceMs: START, perMinute: 60, isNew: true },
-  ...more,
+  ...overrides,
 });
 
-const judgedWith = (errors: readonly RepeatingError[], failures = [FAILURE]) => {
+/** Evaluates the node with these repeating log lines. By default, requests to web fail too. */
+const evaluateWithErrors = (errors: readonly RepeatingError[], failures = [FAILURE]) => {
   const world = looked(
     rounds(worldOf(1, SERVICES, site), 8),
     'node01',
@@ -40,51 +48,60 @@ const judgedWith = (errors: readonly RepeatingError[], failures = [FAILURE]) => 
     ]),
   );
 };
-const quotedIn = (errors: readonly RepeatingError[]) =>
-  headlineClues(judgedWith(errors)).flatMap(({ label, text }) => (label === 'log' ? text.split(' ')[0] : []));
+/** The services whose log lines the headline quotes as clues. */
+const quotedServices = (errors: readonly RepeatingError[]) =>
+  headlineClues(evaluateWithErrors(errors)).flatMap(({ label, text }) =>
+    label === 'log' ? text.split(' ')[0] : [],
+  );
 
 test('a new error is an anomaly by itself, and a warning while requests fail', () => {
-  const errors = [error('database', 'ERROR:  no column')];
-  expect(judgedWith(errors, [])).toMatchObject({
+  const errors = [repeatingError('database', 'ERROR:  no column')];
+  expect(evaluateWithErrors(errors, [])).toMatchObject({
     headline: { verdict: 'ok' },
     findings: [{ role: 'anomaly' }],
   });
-  expect(judgedWith(errors).findings.map(({ role }) => role)).toEqual(['symptom', 'warning']);
+  expect(evaluateWithErrors(errors).findings.map(({ role }) => role)).toEqual(['symptom', 'warning']);
 });
 
 test("the web server's error is the cause, the database's is a clue, and a failed request is not quoted", () => {
   const errors = [
-    error('worker', '- - "GET /pay HTTP/1.1" 500 12'),
-    error('worker', '{"msg":"handled request","size":0,"status":0}'),
-    error('web', '[error] 58#58: *402 FastCGI sent in stderr: "PHP message: PHP Fatal error:  Uncaught'),
-    error('database', 'ERROR:  no column'),
+    repeatingError('worker', '- - "GET /pay HTTP/1.1" 500 12'),
+    repeatingError('worker', '{"msg":"handled request","size":0,"status":0}'),
+    repeatingError(
+      'web',
+      '[error] 58#58: *402 FastCGI sent in stderr: "PHP message: PHP Fatal error:  Uncaught',
+    ),
+    repeatingError('database', 'ERROR:  no column'),
   ];
-  expect(judgedWith(errors).causes).toMatchObject([{ kind: 'logged-error', services: ['web'] }]);
-  expect(quotedIn(errors)).toEqual(['database']);
+  expect(evaluateWithErrors(errors).causes).toMatchObject([{ kind: 'logged-error', services: ['web'] }]);
+  expect(quotedServices(errors)).toEqual(['database']);
 });
 
-test('a new line that is no error is a clue only if it began with the fault', () => {
+test('a new non-error log line is a clue only if it began with the fault', () => {
   const ordinary = { isNew: false, isOrdinary: true };
   const errors = [
-    error('worker', 'serving from the fallback', ordinary),
-    error('database', 'checkpoint complete', { ...ordinary, sinceMs: START - 600_000 }),
+    repeatingError('worker', 'serving from the fallback', ordinary),
+    repeatingError('database', 'checkpoint complete', { ...ordinary, sinceMs: START - 600_000 }),
   ];
-  expect(quotedIn(errors)).toEqual(['worker']);
-  expect(judgedWith(errors, []).findings).toEqual([]);
+  expect(quotedServices(errors)).toEqual(['worker']);
+  expect(evaluateWithErrors(errors, []).findings).toEqual([]);
 });
 
 test('an error that began long before the fault is not quoted', () => {
   const errors = [
-    error('worker', 'ERROR: no queue'),
-    error('database', 'ERROR:  no column', { sinceMs: START - 600_000 }),
+    repeatingError('worker', 'ERROR: no queue'),
+    repeatingError('database', 'ERROR:  no column', { sinceMs: START - 600_000 }),
   ];
-  expect(quotedIn(errors)).toEqual(['worker']);
+  expect(quotedServices(errors)).toEqual(['worker']);
 });
 
-test('a line that is no error is not quoted for a fault of unknown age', () => {
+test('a non-error log line is not quoted for a fault of unknown age', () => {
   const world = rounds(worldOf(1), 8, silentOn('iam@node01'));
   const ordinary = { isNew: false, isOrdinary: true, sinceMs: START - 600_000 };
-  const errors = [error('flaredb', 'received request', ordinary), error('chainfire', 'ERROR: no lease')];
+  const errors = [
+    repeatingError('flaredb', 'received request', ordinary),
+    repeatingError('chainfire', 'ERROR: no lease'),
+  ];
   const cluster = judged(
     seen(world, [
       { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
@@ -99,9 +116,9 @@ test.each([
   [true, 'fault'],
   [false, 'warning'],
 ])(
-  'beside another fault, an error that has replaced the usual lines (%s) is a %s of its instance',
+  'while requests fail, a log error with hasReplacedUsual=%s degrades its instance as a %s',
   (hasReplacedUsual, expected) => {
-    const cluster = judgedWith([error('worker', 'ERROR: no queue', { hasReplacedUsual })]);
+    const cluster = evaluateWithErrors([repeatingError('worker', 'ERROR: no queue', { hasReplacedUsual })]);
     expect(cluster.instances.get('worker@node01')?.degradedBy).toBe(expected);
   },
 );

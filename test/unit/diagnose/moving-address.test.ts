@@ -1,22 +1,38 @@
-/** The lines are what the shipped command printed beside Keepalived 2.2.7. */
+/**
+ * Tests the check of a virtual IP address that Keepalived moves between nodes. The constants are what the shipped
+ * check command printed with Keepalived 2.2.7.
+ */
+
 import { expect, it } from 'vitest';
 import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
 import { readCommand } from '../../../src/observe/checks/command.ts';
 import { known } from '../../helpers/known.ts';
 import { topologyOf } from './shop.ts';
-import { type Answers, judged, looked, pass, round, rounds, unit, type World, worldOf } from './world.ts';
+import {
+  type Answers,
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  pass,
+  round,
+  rounds,
+  unit,
+  type World,
+  worldWithTopology,
+} from './world.ts';
 
-const HERE = 'holds 10.9.0.100\n';
-const THERE = 'another host has 10.9.0.100\n';
-const NOWHERE = 'nobody answers for 10.9.0.100\n';
-const second = (line: string): string => line.replace('100', '101');
+const HELD_HERE = 'holds 10.9.0.100\n';
+const HELD_ELSEWHERE = 'another host has 10.9.0.100\n';
+const NOT_HELD = 'nobody answers for 10.9.0.100\n';
+const forSecondAddress = (line: string): string => line.replace('100', '101');
 
 const { commands: checks, impact } = known('keepalived');
 const topology = topologyOf(
   JSON.stringify({ name: 'x', services: [{ name: 'vrrp', unit: 'vrrp.service', checks, impact }] }),
 );
 
-const printing =
+/** Makes the check command print these outputs, one for each node. */
+const commandOutputs =
   (outputs: readonly string[]): Answers =>
   (target, atMs) => {
     if (target.spec.kind !== 'command') return undefined;
@@ -32,49 +48,61 @@ const printing =
       : { atMs, phases, ok: true, response };
   };
 
-const after = (outputs: readonly string[]): World => {
-  const world = worldOf(outputs.length, undefined, topology);
-  const seen = world.inventory.nodes.reduce((all, { name }) => looked(all, name, [unit('vrrp')]), world);
-  return rounds(seen, 4, printing(outputs));
+/** A cluster after four polls in which each node printed its output. */
+const worldWithOutputs = (outputs: readonly string[]): World => {
+  const world = worldWithTopology(topology, { nodes: outputs.length });
+  const withUnits = world.inventory.nodes.reduce((all, { name }) => looked(all, name, [unit('vrrp')]), world);
+  return rounds(withUnits, 4, commandOutputs(outputs));
 };
 
 it.each([
-  ['one holder', [HERE, THERE]],
-  ['two addresses on a node each', [HERE + second(THERE), THERE + second(HERE)]],
-  ['two pairs', [HERE, THERE, second(HERE), second(THERE)]],
-  ['a holder that is not watched', [THERE]],
-])('%s: no fault', (_, outputs) => {
-  expect(judged(after(outputs)).verdict).toBe('ok');
+  ['one holder', [HELD_HERE, HELD_ELSEWHERE]],
+  [
+    'two addresses on a node each',
+    [HELD_HERE + forSecondAddress(HELD_ELSEWHERE), HELD_ELSEWHERE + forSecondAddress(HELD_HERE)],
+  ],
+  [
+    'two pairs of nodes with one address each',
+    [HELD_HERE, HELD_ELSEWHERE, forSecondAddress(HELD_HERE), forSecondAddress(HELD_ELSEWHERE)],
+  ],
+  ['a holder that is not watched', [HELD_ELSEWHERE]],
+])('a virtual IP set-up is healthy with %s', (_, outputs) => {
+  expect(judged(worldWithOutputs(outputs)).verdict).toBe('ok');
 });
 
 it.each([
-  ['nobody answers for 10.9.0.100', [NOWHERE, NOWHERE]],
-  ['holds 10.9.0.100, and so does node0', [HERE, HERE]],
+  ['nobody answers for 10.9.0.100', [NOT_HELD, NOT_HELD]],
+  ['holds 10.9.0.100, and so does node0', [HELD_HERE, HELD_HERE]],
 ])('"%s" is a fault until one node has the address', (text, outputs) => {
-  const world = after(outputs);
+  const world = worldWithOutputs(outputs);
   expect(judged(world).verdict).not.toBe('ok');
   expect(judged(world).headline.cause).toContain(text);
-  expect(judged(rounds(world, 3, printing([HERE, THERE]))).verdict).toBe('ok');
+  expect(judged(rounds(world, 3, commandOutputs([HELD_HERE, HELD_ELSEWHERE]))).verdict).toBe('ok');
 });
 
-it('takes a handover between two polls for no failure', () => {
-  const { facts } = round(after([THERE, HERE]), printing([HERE, THERE]));
+it('does not count a handover of the address between two polls as a failure', () => {
+  const { facts } = round(
+    worldWithOutputs([HELD_ELSEWHERE, HELD_HERE]),
+    commandOutputs([HELD_HERE, HELD_ELSEWHERE]),
+  );
   expect([...facts.checks.values()].map(({ failuresInRow }) => failuresInRow)).toEqual([0, 0]);
 });
 
-it('warns that a node still holds the address, but only on an answer from after the failure', () => {
+it('warns that a node with a failed Keepalived still holds the address, only after a new poll confirms it', () => {
   const failed = unit('vrrp', {
     active: 'failed',
     sub: 'failed',
     result: 'exit-code',
-    stateChangeMs: 1_000_000,
+    stateChangeMs: NODE_CLOCK_MS,
   });
-  const world = looked(after([HERE, THERE]), 'node01', [failed]);
+  const world = looked(worldWithOutputs([HELD_HERE, HELD_ELSEWHERE]), 'node01', [failed]);
   const clues = (now: World) =>
     headlineClues(judged(now))
       .map(({ text }) => text)
       .join();
   expect(clues(world)).not.toContain('still holds');
-  expect(clues(round(world, printing([THERE, HERE])))).not.toContain('still holds');
-  expect(clues(round(world, printing([HERE, THERE])))).toContain('node01 still holds 10.9.0.100');
+  expect(clues(round(world, commandOutputs([HELD_ELSEWHERE, HELD_HERE])))).not.toContain('still holds');
+  expect(clues(round(world, commandOutputs([HELD_HERE, HELD_ELSEWHERE])))).toContain(
+    'node01 still holds 10.9.0.100',
+  );
 });

@@ -1,4 +1,8 @@
-/** From what real programs have answered, through their files in known/, to the headline and the next step. */
+/**
+ * Tests the headline and the next steps for recorded responses of real programs, interpreted by their definitions in
+ * known/. Each row has the program, the situation, the responses of each member, and the expected lines.
+ */
+
 import { expect, it } from 'vitest';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import type { ProbeResult } from '../../../src/model/observation.ts';
@@ -12,13 +16,13 @@ import {
   restartStep,
 } from '../../helpers/screen-text.ts';
 import { topologyOf } from './shop.ts';
-import { fail, judged, rounds, worldOf } from './world.ts';
+import { fail, judged, rounds, worldWithTopology } from './world.ts';
 
-/** What a member answers, by check: the name of a recorded answer, or a timeout. Other checks pass. */
+/** By check id, the name of a recorded response or "timeout"; other checks pass. A dead member refuses all checks. */
 type Member = Readonly<Record<string, string>> | 'dead';
 
-/** What a console says that was opened after the fault. */
-const told = async (unit: string, members: readonly Member[]) => {
+/** The verdict with the headline, the user impact and the next steps, for a console that opens during the fault. */
+const diagnose = async (unit: string, members: readonly Member[]) => {
   const { title, impact, checks: all, quorum, votesIf } = known(unit);
   const checks = [...new Map(all.map((check) => [check.id, check])).values()];
   const service = {
@@ -30,7 +34,7 @@ const told = async (unit: string, members: readonly Member[]) => {
     quorum: votesIf?.quorum ?? quorum,
   };
   const topology = topologyOf(JSON.stringify({ name: 'x', services: [service] }));
-  const world = worldOf(members.length, undefined, topology);
+  const world = worldWithTopology(topology, { nodes: members.length });
   const results = new Map<string, ProbeResult>();
   for (const { id, node, spec } of world.targets) {
     const member = members[Number(node.slice(-1)) - 1];
@@ -48,31 +52,35 @@ const told = async (unit: string, members: readonly Member[]) => {
   return [`${verdict}: ${sentence}`, users, ...nextSteps(cluster).map(({ message }) => message)];
 };
 
-const full = { health: 'etcd-full-health' };
-const sealed = { health: 'vault-sealed' };
-const active = { health: 'vault-active' };
-const crowded = { clients: 'nats-clients-full' };
+const etcdFull = { health: 'etcd-full-health' };
+const vaultSealed = { health: 'vault-sealed' };
+const vaultActive = { health: 'vault-active' };
+const natsAtConnectionLimit = { clients: 'nats-clients-full' };
 const replica = { state: 'valkey-replica' };
-const ALARM = 'if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm';
-const UNSEAL = 'unseal it (vault operator unseal)';
-const NO_ETCD = 'Programs that keep their state in etcd stop or become read-only.';
-const TIGHT = 'Quorum holds, 2 of 3: one more failure loses it.';
+const NOSPACE_REMEDY = 'if etcdctl alarm list says NOSPACE, compact, defrag, alarm disarm';
+const UNSEAL_REMEDY = 'unseal it (vault operator unseal)';
+const ETCD_IMPACT = 'Programs that keep their state in etcd stop or become read-only.';
+const QUORUM_AT_RISK = 'Quorum holds, 2 of 3: one more failure loses it.';
 const NO_MEMORY = 'rejects writes, as it has reached maxmemory.';
 
 it.each<[string, string, readonly Member[], readonly unknown[]]>([
   [
     'etcd',
     'its database is full',
-    [full, full, full],
-    ['down: etcd fails on all 3 nodes: rejects writes.', NO_ETCD, `${ALARM}: etcd on node01, node02, node03`],
+    [etcdFull, etcdFull, etcdFull],
+    [
+      'down: etcd fails on all 3 nodes: rejects writes.',
+      ETCD_IMPACT,
+      `${NOSPACE_REMEDY}: etcd on node01, node02, node03`,
+    ],
   ],
   [
     'etcd',
-    'a member that is cut off has no vote, and no alarm',
+    'one member is partitioned from the others',
     [{}, {}, { metrics: 'etcd-no-quorum', health: 'etcd-no-quorum-health' }],
     [
       expect.stringMatching(pattern`^degraded: ${degradedOn('etcd', 'node03')}`),
-      TIGHT,
+      QUORUM_AT_RISK,
       readLogStep('etcd on node03'),
       restartStep('etcd', 'node03'),
     ],
@@ -80,22 +88,26 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
   [
     'vault',
     'one member is sealed',
-    [active, { health: 'vault-standby' }, sealed],
-    [`degraded: ${degradedSentence('Vault', 'node03', 'is sealed')}`, TIGHT, `${UNSEAL}: vault on node03`],
+    [vaultActive, { health: 'vault-standby' }, vaultSealed],
+    [
+      `degraded: ${degradedSentence('Vault', 'node03', 'is sealed')}`,
+      QUORUM_AT_RISK,
+      `${UNSEAL_REMEDY}: vault on node03`,
+    ],
   ],
   [
     'vault',
-    'all are sealed',
-    [sealed, sealed, sealed],
+    'all members are sealed',
+    [vaultSealed, vaultSealed, vaultSealed],
     [
       `down: ${lostQuorumSentence('Vault', 0, 3, 2)}`,
       'Programs cannot get their passwords and keys.',
-      `${UNSEAL}: vault on node01, node02, node03`,
+      `${UNSEAL_REMEDY}: vault on node01, node02, node03`,
     ],
   ],
   [
     'redis',
-    'the primary is full, and its replica is well',
+    'the primary is out of memory and its replica is healthy',
     [{ state: 'redis-noeviction' }, replica],
     [
       `down: Redis fails on node01: ${NO_MEMORY}`,
@@ -127,8 +139,8 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
   ],
   [
     'nats',
-    'members that refuse clients keep their votes',
-    [crowded, crowded, {}],
+    'two members are at their connection limit but still vote',
+    [natsAtConnectionLimit, natsAtConnectionLimit, {}],
     [
       expect.stringMatching(/^degraded: .* on node01 and node02: refuses new clients/u),
       expect.any(String),
@@ -157,6 +169,6 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
       'fix its dynamic configuration (its log says why): traefik on node01',
     ],
   ],
-])('%s: %s', async (unit, _, members, expected) => {
-  expect(await told(unit, members)).toEqual(expected);
+])('gives the verdict, user impact and next steps for %s when %s', async (unit, _, members, expected) => {
+  expect(await diagnose(unit, members)).toEqual(expected);
 });

@@ -1,4 +1,4 @@
-/** A cluster in which systemd does not know who needs whom: a web shop on distribution packages. */
+/** The topology of a web shop whose dependencies cross nodes, and check results for its typical faults. */
 
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import { formatProblems } from '../../../src/model/config-problem.ts';
@@ -54,7 +54,7 @@ export const topologyOf = (text: string): Topology => {
 
 export const shop = topologyOf(SHOP);
 
-/** The same where nobody has said what users do: the sentences about a loss belong to no capability. */
+/** The shop without capabilities: its impact texts stand alone. */
 export const shopWithoutCapabilities: Topology = {
   ...shop,
   capabilities: [],
@@ -64,7 +64,7 @@ export const shopWithoutCapabilities: Topology = {
   })),
 };
 
-/** An etcd that hears no other member. */
+/** An etcd member that reaches no other member. */
 export const lonelyEtcd: Answers = (target, atMs) =>
   target.spec.id === 'health'
     ? sick(atMs, { health: 'false' })
@@ -84,8 +84,8 @@ export const noPrimary: Answers = (target, atMs) =>
 export const noServer: Answers = (target, atMs) =>
   target.spec.id === 'backends' ? sick(atMs, { postgresql: 'down' }) : undefined;
 
-/** The first of these that says something about a check. */
+/** Combines responders: the first one that returns a result for a check wins. */
 export const firstOf =
   (...all: readonly Answers[]): Answers =>
   (target, atMs) =>
-    all.map((answers) => answers(target, atMs)).find((answer) => answer !== undefined);
+    all.map((responder) => responder(target, atMs)).find((result) => result !== undefined);

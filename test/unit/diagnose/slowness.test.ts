@@ -1,4 +1,7 @@
-/** Tests how slow and failing requests are traced to a wait, a limit, an error or a change. */
+/**
+ * Tests how slow and failing requests are traced to a waiting connection, a resource limit, a logged error or a
+ * change. The site runs the chain proxy → web → app → pooler → database on node01 (10.0.0.1) and node02 (10.0.0.2).
+ */
 
 import { describe, expect, it } from 'vitest';
 import { statusText } from '../../../src/commands/status/text.ts';
@@ -18,50 +21,60 @@ import { judged, later, looked, pass, rounds, START, seen, unit } from './world.
 const slowRequests = traffic('node02', { failedShare: 0.9, failures: [failure({ outcome: 'slow' })] });
 const failedRequests = traffic('node02', { failedShare: 0.9, failures: [failure({ outcome: '500' })] });
 
-const sockets = (node: string, facts: Partial<NodeWaits>): Observation => ({
+/** An observation of the connections of a node. */
+const socketsOn = (node: string, facts: Partial<NodeWaits>): Observation => ({
   kind: 'waits',
   node,
   response: { waits: [], listeners: [], hasBaseline: true, ...facts },
 });
-const flow = (service: string, host: string, port: number, count: number, ms = 0) => ({
+/** `count` connections of a service to a host and port; `ms` is their round trip or waiting time. */
+const connectionsTo = (service: string, host: string, port: number, count: number, ms = 0) => ({
   ...{ unit: `${service}.service`, host, port, count, ms, sinceMs: START },
 });
-const wait = (service: string, host: string, port: number, more: Partial<PeerWait> = {}): PeerWait => ({
-  ...flow(service, host, port, 4),
+/** Four connections on which a service has waited 3 s for this host and port. */
+const waitingOn = (
+  service: string,
+  host: string,
+  port: number,
+  overrides: Partial<PeerWait> = {},
+): PeerWait => ({
+  ...connectionsTo(service, host, port, 4),
   isConnecting: false,
   waitMs: 3000,
   requests: 9,
   connections: 4,
   lastMs: START + 12_000,
-  ...more,
+  ...overrides,
 });
-const quota = (service: string): Observation => ({
+/** The service is throttled by CPUQuota=5% on node01. */
+const cpuThrottled = (service: string): Observation => ({
   kind: 'limits',
   node: 'node01',
   response: [
     { unit: `${service}.service`, kind: 'cpu', owner: `${service}.service`, value: 5, sinceMs: START },
   ],
 });
-const logs = (service: string, text: string, sinceMs = START): Observation => ({
+/** The service repeats this new error on node02. */
+const logErrorOf = (service: string, text: string, sinceMs = START): Observation => ({
   kind: 'logErrors',
   node: 'node02',
   response: {
     errors: [{ unit: `${service}.service`, text, priority: 6, sinceMs, perMinute: 60, isNew: true }],
   },
 });
-const idsOf = (...observations: readonly Observation[]) =>
+const causeIds = (...observations: readonly Observation[]) =>
   judgedWith(observations).causes.map(({ id }) => id);
 
-describe('a limit', () => {
-  it('ends the chain of waits, which the page of each instance on the way shows', () => {
+describe('a CPU quota', () => {
+  it('is the root of the evidence chain that leads from slow requests through the waiting services', () => {
     const cluster = judgedWith([
       slowRequests,
-      sockets('node02', { waits: [wait('app', '10.0.0.1', 6432)] }),
-      quota('pooler'),
+      socketsOn('node02', { waits: [waitingOn('app', '10.0.0.1', 6432)] }),
+      cpuThrottled('pooler'),
     ]);
     expect(cluster.headline.sentence).toBe('pooler on node01 is throttled by CPUQuota=5%.');
     const chain = evidenceChainThrough(cluster, cluster.instances.get('app@node02') as InstanceState);
-    expect(chain.map((connection) => [evidenceName(connection), connection.basis])).toEqual([
+    expect(chain.map((link) => [evidenceName(link), link.basis])).toEqual([
       ['users', 'dependency'],
       ['web@node02', 'dependency'],
       ['app@node02', 'observed-wait'],
@@ -69,11 +82,11 @@ describe('a limit', () => {
     ]);
   });
 
-  it('is no cause without slowness, off the path of the requests, or of requests that fail at once', () => {
+  it('is not a cause without slow requests, outside their dependencies, or if requests fail immediately', () => {
     expect([
-      idsOf(quota('pooler')),
-      idsOf(slowRequests, quota('proxy')),
-      idsOf(failedRequests, quota('pooler')),
+      causeIds(cpuThrottled('pooler')),
+      causeIds(slowRequests, cpuThrottled('proxy')),
+      causeIds(failedRequests, cpuThrottled('pooler')),
     ]).toEqual([[], [], []]);
   });
 
@@ -85,52 +98,53 @@ describe('a limit', () => {
   });
 });
 
-it('blames the node that all slow paths have in common', () => {
-  const slowPaths = [flow('app', '10.0.0.1', 6432, 3, 400)];
-  expect(judgedWith([slowRequests, sockets('node02', { slowPaths })]).headline.sentence).toBe(
+it('blames a slow network path between nodes only while requests are slow', () => {
+  const slowPaths = [connectionsTo('app', '10.0.0.1', 6432, 3, 400)];
+  expect(judgedWith([slowRequests, socketsOn('node02', { slowPaths })]).headline.sentence).toBe(
     'The network between node01 and node02 is slow: a round trip takes up to 400 ms.',
   );
-  expect(idsOf(sockets('node02', { slowPaths }))).toEqual([]);
+  expect(causeIds(socketsOn('node02', { slowPaths }))).toEqual([]);
 });
 
-describe('a client with most connections', () => {
-  const server = sockets('node01', {
-    mainClients: [{ ...flow('pooler', '10.0.0.2', 6432, 95), total: 100 }],
+describe('a client that holds most connections of a server', () => {
+  const server = socketsOn('node01', {
+    mainClients: [{ ...connectionsTo('pooler', '10.0.0.2', 6432, 95), total: 100 }],
   });
-  const leak = sockets('node02', { pools: [flow('export', '10.0.0.1', 6432, 90)] });
+  const leak = socketsOn('node02', { pools: [connectionsTo('export', '10.0.0.1', 6432, 90)] });
 
-  it('is the cause only if the server lacks connections', () => {
+  it('is the cause only if the server has run out of connections', () => {
     expect(
-      judgedWith([failedRequests, server, leak, logs('web', 'FATAL: too many clients')]).headline.sentence,
+      judgedWith([failedRequests, server, leak, logErrorOf('web', 'FATAL: too many clients')]).headline
+        .sentence,
     ).toBe('export on node02 holds 90 of the 100 connections to pooler on node01.');
-    expect(idsOf(failedRequests, server, leak)).toEqual([]);
+    expect(causeIds(failedRequests, server, leak)).toEqual([]);
   });
 
-  it('turns clients that give up into an alarm, also without a baseline', () => {
-    const mainClients = [{ ...flow('pooler', '10.0.0.2', 6432, 95), total: 100 }];
-    const full = sockets('node01', {
+  it('is a cause if other clients abandon their connections, even without a baseline', () => {
+    const mainClients = [{ ...connectionsTo('pooler', '10.0.0.2', 6432, 95), total: 100 }];
+    const full = socketsOn('node01', {
       mainClients,
-      abandoned: [flow('pooler', '', 6432, 5)],
+      abandoned: [connectionsTo('pooler', '', 6432, 5)],
       hasBaseline: false,
     });
-    expect(idsOf(full, leak)).toEqual(['connections-held:pooler@node01']);
+    expect(causeIds(full, leak)).toEqual(['connection-hog:pooler@node01']);
   });
 
   it('is not blamed while it waits for that server itself', () => {
-    const victim = sockets('node02', {
-      pools: [flow('app', '10.0.0.1', 6432, 90)],
-      waits: [wait('app', '10.0.0.1', 6432, { count: 90 })],
+    const waitingClient = socketsOn('node02', {
+      pools: [connectionsTo('app', '10.0.0.1', 6432, 90)],
+      waits: [waitingOn('app', '10.0.0.1', 6432, { count: 90 })],
     });
-    expect(idsOf(slowRequests, server, victim)).toEqual(['stalled:pooler@node01']);
+    expect(causeIds(slowRequests, server, waitingClient)).toEqual(['stalled:pooler@node01']);
   });
 });
 
 describe('without any log or failing check', () => {
   const rolesWith = (facts: Partial<NodeWaits>) =>
-    judgedWith([sockets('node02', facts)]).findings.map(({ role }) => role);
+    judgedWith([socketsOn('node02', facts)]).findings.map(({ role }) => role);
 
-  it('clients that give up raise an alarm, if that is known to be new', () => {
-    const abandoned = [flow('database', '', 5432, 3, 5000)];
+  it('abandoned connections are a cause if a baseline shows that they are new, and otherwise an anomaly', () => {
+    const abandoned = [connectionsTo('database', '', 5432, 3, 5000)];
     expect([rolesWith({ abandoned }), rolesWith({ abandoned, hasBaseline: false })]).toEqual([
       ['cause'],
       ['anomaly'],
@@ -142,27 +156,29 @@ describe('without any log or failing check', () => {
     ['wait while others are answered', { hasProgress: true }, []],
     ['are those of one idle worker', { connections: 1 }, []],
     ['have only just begun to wait', { lastMs: START }, []],
-  ])('calls that %s give the findings %j', (_, more, roles) => {
-    expect(rolesWith({ waits: [wait('app', '192.0.2.7', 443, more)] })).toEqual(roles);
+  ])('outgoing calls are an anomaly only if they are stalled: calls that %s', (_, overrides, roles) => {
+    expect(rolesWith({ waits: [waitingOn('app', '192.0.2.7', 443, overrides)] })).toEqual(roles);
   });
 
-  it('a path that is much slower than on the other node is an anomaly', () => {
-    const taking = (node: string, ms: number) =>
+  it('a URL path that is much slower than on the other node is an anomaly', () => {
+    const requestsTaking = (node: string, ms: number) =>
       traffic(node, { durations: [{ path: '/cart', count: 50, ms }] });
-    expect(judgedWith([taking('node01', 50), taking('node02', 3000)]).headline).toMatchObject({
-      verdict: 'ok',
-      sentence: 'web on node02 is slower than usual.',
-      cause: '/cart takes 3.0 s, compared with 50 ms on other nodes',
-    });
-    expect(judgedWith([taking('node01', 2000), taking('node02', 3000)]).findings).toEqual([]);
+    expect(judgedWith([requestsTaking('node01', 50), requestsTaking('node02', 3000)]).headline).toMatchObject(
+      {
+        verdict: 'ok',
+        sentence: 'web on node02 is slower than usual.',
+        cause: '/cart takes 3.0 s, compared with 50 ms on other nodes',
+      },
+    );
+    expect(judgedWith([requestsTaking('node01', 2000), requestsTaking('node02', 3000)]).findings).toEqual([]);
   });
 
-  it('a check that is much slower within its limit is an anomaly, unless all are', () => {
-    const slowed = (pattern: RegExp) =>
+  it('a passing check that is much slower than on other nodes is an anomaly, unless all checks are slow', () => {
+    const causeWithSlowChecks = (pattern: RegExp) =>
       judgedWith([], (target, atMs) =>
         pattern.test(target.instance) ? pass(target, atMs, {}, 400) : undefined,
       ).headline.cause;
-    expect([slowed(/web@node02/u), slowed(/./u)]).toEqual([
+    expect([causeWithSlowChecks(/web@node02/u), causeWithSlowChecks(/./u)]).toEqual([
       'its check takes 400 ms, compared with 4 ms on other nodes',
       undefined,
     ]);
@@ -175,12 +191,17 @@ it.each([
   ['proxy', 'ERROR: password authentication failed', START, false],
   ['web', 'ERROR: password authentication failed', START + 600_000, false],
   ['web', '[error] PHP Warning: Undefined variable', START, false],
-])('the record of %s, %j, since %d explains failing requests: %s', (service, text, sinceMs, explains) => {
-  const { headline } = judgedWith([failedRequests, logs(service, text, sinceMs)]);
-  expect(sentenceWithCauseNote(headline)).toMatch(explains ? /requests fail.*\)\.$/u : /No cause found\.$/u);
-});
+])(
+  'whether a log error of %s (%j, since %d) explains failing requests: %s',
+  (service, text, sinceMs, explains) => {
+    const { headline } = judgedWith([failedRequests, logErrorOf(service, text, sinceMs)]);
+    expect(sentenceWithCauseNote(headline)).toMatch(
+      explains ? /requests fail.*\)\.$/u : /No cause found\.$/u,
+    );
+  },
+);
 
-it('takes a dependency that fails ten minutes after the requests for a suspect, and not for their cause', () => {
+it('lists a dependency that fails ten minutes after the requests as a suspect, not as their cause', () => {
   const units = ['database', 'pooler', 'web', 'proxy'].map((name) => unit(name));
   const failedAfter = (ms: number) => {
     const world = rounds(later(worldWith([failedRequests]), ms), 1);
@@ -239,7 +260,7 @@ it.each([
 ])(
   'when the primary has archived %s, a standby that waits for %s is %s',
   (writtenSegment, awaitedSegment, verdict) => {
-    const fault = { kind: 'no-wal', means: 'it does not stream', remedy: 'read its log' };
+    const fault = { kind: 'no-wal', message: 'it does not stream', remedy: 'read its log' };
     const cluster = judgedWith([
       { kind: 'titles', node: 'node01', response: [{ unit: 'database.service', writtenSegment }] },
       { kind: 'titles', node: 'node02', response: [{ unit: 'database.service', awaitedSegment, fault }] },
@@ -248,12 +269,12 @@ it.each([
   },
 );
 
-it('keeps the blame on a limit beside a short wait for an outside host, or beside clients that lose packets', () => {
-  const bystanders = {
-    waits: [wait('app', '192.0.2.7', 443, { waitMs: 350 })],
-    slowPaths: [flow('web', '', 8080, 3)],
+it('still blames a CPU quota despite a short wait for an outside host and packet loss to clients', () => {
+  const unrelatedDelays = {
+    waits: [waitingOn('app', '192.0.2.7', 443, { waitMs: 350 })],
+    slowPaths: [connectionsTo('web', '', 8080, 3)],
   };
-  expect(idsOf(slowRequests, sockets('node02', bystanders), quota('database'))).toEqual([
+  expect(causeIds(slowRequests, socketsOn('node02', unrelatedDelays), cpuThrottled('database'))).toEqual([
     'cpu-limit:database@node01',
   ]);
 });
@@ -270,12 +291,12 @@ it('points to the log of a dependency that cannot be read, while no cause is kno
   ]);
 });
 
-it('lists what happened to a dependency before what happened to an unrelated service', () => {
+it('lists the recent start of a dependency before the start of an unrelated service', () => {
   const sinceMs = START + 14_000;
-  const starts = ['proxy', 'cleanup', 'app'].map((name, at) => ({
+  const starts = ['proxy', 'cleanup', 'app'].map((name, index) => ({
     unit: `${name}.service`,
     isReload: false,
-    atMs: sinceMs - 1000 * at,
+    atMs: sinceMs - 1000 * index,
   }));
   const cluster = judgedWith([
     traffic('node02', { failedShare: 0.9, failures: [failure({ sinceMs })] }),
@@ -290,10 +311,12 @@ it('does not blame a web server whose application is seen to wait only on anothe
     failedShare: 0.1,
     failures: [failure({ outcome: 'slow' })],
   });
-  const atProxy = sockets('node01', {
-    waits: [wait('proxy', '10.0.0.1', 8080), wait('proxy', '10.0.0.2', 8080)],
+  const atProxy = socketsOn('node01', {
+    waits: [waitingOn('proxy', '10.0.0.1', 8080), waitingOn('proxy', '10.0.0.2', 8080)],
   });
-  const atApp = sockets('node02', { waits: [wait('app', '192.0.2.7', 443, { count: 1, requests: 1 })] });
-  expect(idsOf(requests, atProxy, atApp)).toEqual(['stalled:app@node02']);
+  const atApp = socketsOn('node02', {
+    waits: [waitingOn('app', '192.0.2.7', 443, { count: 1, requests: 1 })],
+  });
+  expect(causeIds(requests, atProxy, atApp)).toEqual(['stalled:app@node02']);
   expect(judgedWith([requests, atProxy]).headline.isUnexplained).toBe(true);
 });

@@ -1,6 +1,7 @@
 /**
- * Checks what the screen, the next steps and `status` say when failing checks point to this host or its configuration,
- * not to the services. The expected sentences were written first, from what an operator can know at that moment.
+ * Tests the headline and the next steps when failing checks point to a local fault: the console's host, network or
+ * configuration, not the services. The cluster is the built-in PlasmaCloud topology, in which iam requires flaredb,
+ * which requires chainfire. Polls are 2 s apart, and each check passes unless the test overrides its result.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -24,12 +25,12 @@ import {
   worldOf,
 } from './world.ts';
 
-const ALL = ['node01', 'node02', 'node03'];
-const ELSEWHERE = 'If it works for others, the fault is between this host and the nodes.';
+const ALL_NODES = ['node01', 'node02', 'node03'];
+const LOCAL_FAULT_HINT = 'If it works for others, the fault is between this host and the nodes.';
 
 /** systemd reports every unit as active on all nodes; `facts` change the unit of the service `name`. */
-const asked = (world: World, name = '', facts: Partial<UnitFacts> = {}): World =>
-  ALL.reduce(
+const withActiveUnits = (world: World, name = '', facts: Partial<UnitFacts> = {}): World =>
+  ALL_NODES.reduce(
     (now, node) =>
       looked(
         now,
@@ -42,28 +43,29 @@ const asked = (world: World, name = '', facts: Partial<UnitFacts> = {}): World =
   );
 
 /** A console that has just started and has received only these answers. */
-const fresh = (answers: Answers, nodes = 3): World => asked(rounds(worldOf(nodes), 3, answers));
+const newConsoleWith = (responder: Answers, nodes = 3): World =>
+  withActiveUnits(rounds(worldOf(nodes), 3, responder));
 
 const failing =
-  (kind: ProbeFailureKind, isHit: (target: Parameters<Answers>[0]) => boolean = () => true): Answers =>
+  (kind: ProbeFailureKind, isAffected: (target: Parameters<Answers>[0]) => boolean = () => true): Answers =>
   (target, atMs) =>
-    isHit(target) ? fail(atMs, kind) : undefined;
+    isAffected(target) ? fail(atMs, kind) : undefined;
 
 const isHttps = ({ spec }: Parameters<Answers>[0]): boolean => spec.kind.startsWith('https');
-const of =
+const isService =
   (service: string) =>
   (target: Parameters<Answers>[0]): boolean =>
     target.service === service;
 
 const steps = (world: World) => nextSteps(judged(world));
-const lostOrWorse = (world: World) =>
+const impairedCapabilities = (world: World) =>
   judged(world).capabilities.filter(({ state }) => state === 'lost' || state === 'degraded');
 
-describe('a fault at this end', () => {
+describe("a fault of the console's own host or configuration", () => {
   test.each<ProbeFailureKind>(['dns', 'unreachable'])(
-    'has ssh as the way out where that works: %s',
+    'leads to the advice "via: ssh" if ssh works and the checks fail with %s',
     (kind) => {
-      const world = fresh(failing(kind));
+      const world = newConsoleWith(failing(kind));
       const up = world.inventory.nodes.map(
         ({ name: node }) =>
           ({
@@ -126,39 +128,42 @@ describe('a fault at this end', () => {
       'Every port on all 3 nodes refuses, but systemd reports active units.',
       'correct the port of all 3 nodes: "ports"',
     ],
-  ])('%s', (_, answers, sentence, first) => {
-    const world = fresh(answers);
-    const { headline, causes, verdict } = judged(world);
-    expect(headline).toMatchObject({ verdict: 'unknown', sentence, users: ELSEWHERE });
-    expect(verdict).toBe('unknown');
-    expect(causes).toHaveLength(1);
-    expect(lostOrWorse(world)).toEqual([]);
-    expect(requestPath(judged(world)).state).toBe('uncertain');
-    const found = steps(world);
-    expect(found[0]?.message).toBe(first);
-    expect(found.filter(({ action }) => action !== undefined)).toEqual([]);
-  });
+  ])(
+    'gives the verdict unknown and one cause with a manual remedy for: %s',
+    (_, responder, sentence, firstStep) => {
+      const world = newConsoleWith(responder);
+      const { headline, causes, verdict } = judged(world);
+      expect(headline).toMatchObject({ verdict: 'unknown', sentence, users: LOCAL_FAULT_HINT });
+      expect(verdict).toBe('unknown');
+      expect(causes).toHaveLength(1);
+      expect(impairedCapabilities(world)).toEqual([]);
+      expect(requestPath(judged(world)).state).toBe('uncertain');
+      const proposedSteps = steps(world);
+      expect(proposedSteps[0]?.message).toBe(firstStep);
+      expect(proposedSteps.filter(({ action }) => action !== undefined)).toEqual([]);
+    },
+  );
 
   test('does not hide the other nodes if only one node name does not resolve', () => {
-    const world = fresh(failing('dns', ({ node }) => node === 'node02'));
+    const world = newConsoleWith(failing('dns', ({ node }) => node === 'node02'));
     expect(judged(world)).toMatchObject({
       verdict: 'unknown',
-      headline: { users: ELSEWHERE },
-      causes: [{ kind: 'this-end', variant: 'name', subjects: [named('node02')] }],
+      headline: { users: LOCAL_FAULT_HINT },
+      causes: [{ kind: 'local-fault', variant: 'name', subjects: [named('node02')] }],
     });
     expect(judged(world).services.get('chainfire')?.quorum?.status).toBe('held');
   });
 });
 
 describe('a service whose checks fail on every node', () => {
-  const refused = failing('refused', of('chainfire'));
-  const unwell: Answers = (target, atMs) =>
+  const refused = failing('refused', isService('chainfire'));
+  const dependantFailsToo: Answers = (target, atMs) =>
     target.service === 'flaredb'
       ? sick(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' })
       : refused(target, atMs);
 
   test('has a wrong port in the configuration if it refuses while its dependents are healthy', () => {
-    const world = fresh(refused);
+    const world = newConsoleWith(refused);
     const { headline, services, instances } = judged(world);
     expect(headline).toMatchObject({
       verdict: 'unknown',
@@ -167,39 +172,39 @@ describe('a service whose checks fail on every node', () => {
     });
     expect(services.get('chainfire')?.quorum?.status).toBe('unknown');
     expect(instances.get('flaredb@node01')?.verdict).toBe('ok');
-    expect(lostOrWorse(world)).toEqual([]);
+    expect(impairedCapabilities(world)).toEqual([]);
     expect(steps(world).map(({ message, action }) => [message, action])).toEqual([
       ['correct the port of chainfire: "ports"', undefined],
     ]);
   });
 
   test('has lost its quorum if its dependents fail too, even if its units are active', () => {
-    expect(judged(fresh(unwell)).headline).toMatchObject({
+    expect(judged(newConsoleWith(dependantFailsToo)).headline).toMatchObject({
       verdict: 'down',
       sentence: lostQuorumSentence('Chainfire', 0, 3, 2),
     });
   });
 
   test('is down if it worked before, until its dependents have had time to notice', () => {
-    const before = asked(rounds(worldOf(3), 3));
-    expect(judged(asked(rounds(before, 3, refused))).headline.verdict).toBe('down');
-    expect(judged(asked(rounds(before, 9, refused))).headline.verdict).toBe('unknown');
+    const before = withActiveUnits(rounds(worldOf(3), 3));
+    expect(judged(withActiveUnits(rounds(before, 3, refused))).headline.verdict).toBe('down');
+    expect(judged(withActiveUnits(rounds(before, 9, refused))).headline.verdict).toBe('unknown');
   });
 
   test('is down if it answered before and now times out, because its port was right', () => {
-    const before = asked(rounds(worldOf(3), 3));
-    const silent = failing('timeout', of('chainfire'));
-    expect(judged(asked(rounds(before, 9, silent))).headline.verdict).toBe('down');
+    const before = withActiveUnits(rounds(worldOf(3), 3));
+    const silent = failing('timeout', isService('chainfire'));
+    expect(judged(withActiveUnits(rounds(before, 9, silent))).headline.verdict).toBe('down');
   });
 
   test('is down if systemd reports its units as failed, even if its dependents are healthy', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
-    const world = asked(rounds(worldOf(3), 3, refused), 'chainfire', failed);
+    const world = withActiveUnits(rounds(worldOf(3), 3, refused), 'chainfire', failed);
     expect(judged(world).headline.sentence).toBe(lostQuorumSentence('Chainfire', 0, 3, 2));
   });
 
   test('is down if no service requires it, because none can show that it works', () => {
-    expect(judged(fresh(failing('refused', of('k8shost')))).headline.verdict).toBe('down');
+    expect(judged(newConsoleWith(failing('refused', isService('k8shost')))).headline.verdict).toBe('down');
   });
 
   test.each([
@@ -207,36 +212,38 @@ describe('a service whose checks fail on every node', () => {
     ['tls-name', 'The certificates of Chainfire carry other names than expected.'],
     ['no-tls', 'Chainfire cannot be checked: its port answers without TLS on all 3 nodes.'],
   ] as const)('has a headline about its TLS fault: %s', (kind, sentence) => {
-    expect(judged(fresh(failing(kind, of('chainfire')))).headline.sentence).toBe(sentence);
+    expect(judged(newConsoleWith(failing(kind, isService('chainfire')))).headline.sentence).toBe(sentence);
   });
 });
 
 describe('slow checks', () => {
   const slow =
-    (isHit: (target: Parameters<Answers>[0]) => boolean): Answers =>
+    (isAffected: (target: Parameters<Answers>[0]) => boolean): Answers =>
     (target, atMs) =>
-      isHit(target) ? pass(target, atMs, {}, 1200) : undefined;
+      isAffected(target) ? pass(target, atMs, {}, 1200) : undefined;
 
   test('are no failure of the services if everything is slow', () => {
-    const { headline, verdict } = judged(fresh(slow(() => true)));
+    const { headline, verdict } = judged(newConsoleWith(slow(() => true)));
     expect(verdict).toBe('ok');
     expect(headline).toMatchObject({
       sentence: healthySentence(9, 3),
       localProblem: "Everything is slow from here, up to 1.2 s: check this host's network.",
     });
-    expect(steps(fresh(slow(() => true)))).toEqual([]);
+    expect(steps(newConsoleWith(slow(() => true)))).toEqual([]);
   });
 
   test('are a failure of the service if only one service is slow, on every node', () => {
-    expect(judged(fresh(slow(of('iam')))).headline.sentence).toMatch(/^IAM is slow on all 3 nodes/u);
+    expect(judged(newConsoleWith(slow(isService('iam')))).headline.sentence).toMatch(
+      /^IAM is slow on all 3 nodes/u,
+    );
   });
 
   test('degrade the cluster if everything is slow on only one node', () => {
-    expect(judged(fresh(slow(({ node }) => node === 'node02'))).verdict).toBe('degraded');
+    expect(judged(newConsoleWith(slow(({ node }) => node === 'node02'))).verdict).toBe('degraded');
   });
 });
 
-describe('missing ssh', () => {
+describe('unavailable ssh', () => {
   const REFUSED: SshFailure = {
     kind: 'refused',
     detail: 'ssh: connect to host 10.0.0.9 port 22: Connection refused',
@@ -246,13 +253,13 @@ describe('missing ssh', () => {
   const jumpIsDown = (world: World): World =>
     seen(
       world,
-      ALL.map((node) => ({
+      ALL_NODES.map((node) => ({
         kind: 'connection',
         node,
         connection: { state: 'failed', sinceMs: 0, failure: REFUSED },
       })),
     );
-  const switchedOff = (world: World): World => ({
+  const withoutSsh = (world: World): World => ({
     ...world,
     inventory: {
       ...world.inventory,
@@ -260,7 +267,7 @@ describe('missing ssh', () => {
     },
   });
   /** All services refuse, for longer than the console waits for a boot of all nodes. */
-  const gone = (): World => rounds(worldOf(3), 6, failing('refused'));
+  const allRefused = (): World => rounds(worldOf(3), 6, failing('refused'));
 
   test('is reported with its cause while the cluster is healthy', () => {
     expect(judged(jumpIsDown(rounds(worldOf(3), 3))).headline).toEqual({
@@ -270,40 +277,43 @@ describe('missing ssh', () => {
     });
   });
 
-  test('is reported also for some of the nodes, by the reason that most of them have', () => {
-    const fails = (node: string, kind: SshFailure['kind']) =>
+  test('is reported for a subset of the nodes, with their most common reason', () => {
+    const sshFailure = (node: string, kind: SshFailure['kind']) =>
       ({
         ...({ kind: 'connection', node } as const),
         connection: { state: 'failed', sinceMs: 0, failure: { kind, detail: '', remedy: '' } },
       }) as const;
-    const noted = (...connections: readonly ReturnType<typeof fails>[]) =>
+    const causeLineWith = (...connections: readonly ReturnType<typeof sshFailure>[]) =>
       judged(seen(rounds(worldOf(3), 3), connections)).headline.cause;
-    expect(noted()).toBeUndefined();
-    expect(noted(fails('node02', 'auth'))).toBe('ssh to node02 fails · login refused');
+    expect(causeLineWith()).toBeUndefined();
+    expect(causeLineWith(sshFailure('node02', 'auth'))).toBe('ssh to node02 fails · login refused');
     const up = { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: 0 } } as const;
-    const beside = (kind: SshFailure['kind']) =>
-      judged(seen(rounds(worldOf(3), 3), [up, fails('node02', kind)])).headline;
+    const headlineWithOneSshFailure = (kind: SshFailure['kind']) =>
+      judged(seen(rounds(worldOf(3), 3), [up, sshFailure('node02', kind)])).headline;
     // A login that is refused is a matter of this account. An sshd that does not answer is a fault of the node.
-    expect(beside('auth').verdict).toBe('ok');
-    expect(beside('refused')).toMatchObject({
+    expect(headlineWithOneSshFailure('auth').verdict).toBe('ok');
+    expect(headlineWithOneSshFailure('refused')).toMatchObject({
       verdict: 'degraded',
       cause: 'ssh to node02 fails · connection refused',
     });
-    const mixed = [fails('node01', 'auth'), fails('node02', 'dns'), fails('node03', 'dns')];
-    expect(noted(...mixed)).toBe('ssh to node02 and node03 fails · its name does not resolve');
+    const mixed = [sshFailure('node01', 'auth'), sshFailure('node02', 'dns'), sshFailure('node03', 'dns')];
+    expect(causeLineWith(...mixed)).toBe('ssh to node02 and node03 fails · its name does not resolve');
   });
 
   test.each([
     ['a dead jump host', jumpIsDown, 'fix the jump host: look at the jump host'],
-    ['switched off', switchedOff, 'turn on ssh to all 3 nodes'],
-  ])('is the only next step if all services refuse, without a guess at a restart: %s', (_, bar, first) => {
-    const found = steps(bar(gone()));
-    expect(found.map(({ message, action }) => [message, action])).toEqual([[first, undefined]]);
-  });
+    ['ssh is turned off', withoutSsh, 'turn on ssh to all 3 nodes'],
+  ])(
+    'must be fixed first if all services refuse connections, and no restart is proposed: %s',
+    (_, disableSsh, firstStep) => {
+      const proposedSteps = steps(disableSsh(allRefused()));
+      expect(proposedSteps.map(({ message, action }) => [message, action])).toEqual([[firstStep, undefined]]);
+    },
+  );
 });
 
 test('the headline does not claim that services still work when all instances are unknown', () => {
-  const before = asked(rounds(worldOf(3), 3));
+  const before = withActiveUnits(rounds(worldOf(3), 3));
   // node02 is unreachable, and the data of the other nodes is stale.
   const unreachable = rounds(
     { ...before, targets: before.targets.filter(({ node }) => node === 'node02') },

@@ -1,4 +1,8 @@
-/** Tests what is concluded from real requests, accept queues and waiting connections. */
+/**
+ * Tests the findings from access logs, accept queues and waiting connections. The site runs the chain proxy → web →
+ * app → pooler → database on node01 (10.0.0.1) and node02 (10.0.0.2). The `novelty` of a request failure says how it
+ * compares with the earlier log, for example "new" or "always".
+ */
 
 import { describe, expect, it } from 'vitest';
 import {
@@ -42,10 +46,14 @@ describe('failing requests', () => {
     expect(cluster.headline.remedy).toContain('web on node02');
   });
 
-  const onNode02 = [traffic('node01', {}), traffic('node02', { failedShare: 0.6, failures: [failure()] })];
+  const failuresOnNode02 = [
+    traffic('node01', {}),
+    traffic('node02', { failedShare: 0.6, failures: [failure()] }),
+  ];
 
   it('make the stop of the only working instance harmful, but not that of the failing one', () => {
-    const stopOn = (node: string) => whatIf(judgedWith(onNode02), { kind: 'instance', service: 'web', node });
+    const stopOn = (node: string) =>
+      whatIf(judgedWith(failuresOnNode02), { kind: 'instance', service: 'web', node });
     expect(stopOn('node01')).toMatchObject({
       severity: 'harm',
       isHarmless: false,
@@ -55,34 +63,37 @@ describe('failing requests', () => {
   });
 
   it('do not hide from a rollout that the instance has stopped answering', () => {
-    const after = judgedWith(onNode02, silentOn('web@node02'));
-    expect(whyGateIsClosed(baselineOf(judgedWith(onNode02)), after, 0, new Set(['node02']), [])).toMatch(
-      /^waiting for web on node02: down/u,
-    );
+    const after = judgedWith(failuresOnNode02, silentOn('web@node02'));
+    expect(
+      whyGateIsClosed(baselineOf(judgedWith(failuresOnNode02)), after, 0, new Set(['node02']), []),
+    ).toMatch(/^waiting for web on node02: down/u);
   });
 
-  it('may have begun before the part of the log that was read', () => {
+  it('are dated "or earlier" if they may predate the part of the log that was read', () => {
     const failing = { failedShare: 0.5, failures: [failure({ mayBeOlder: true })] };
     expect(judgedWith([traffic('node02', failing)]).headline.sentence).toContain('since 20:53 or earlier:');
   });
 
   it.each([
-    ['many have just failed', {}, 0.2, ['first-errors']],
+    ['many have just failed', {}, 0.2, ['early-request-errors']],
     ['the usual errors may explain them', { isSurprising: false }, 0.2, []],
     ['the failures have paused', { lastMs: START - 5000 }, 0.2, []],
     ['they are a small part of the traffic', {}, 0.01, []],
-  ])('are mentioned without an alarm before they are known to last, if %s', (_, more, failedShare, kinds) => {
-    const failures = [failure({ novelty: 'suspected', isSurprising: true, ...more })];
-    const { verdict, findings } = judgedWith([traffic('node02', { failedShare, failures })]);
-    expect([verdict, findings.map(({ kind }) => kind)]).toEqual(['ok', kinds]);
-  });
+  ])(
+    'get an early notice only if they are unusual, ongoing and frequent: %s',
+    (_, overrides, failedShare, kinds) => {
+      const failures = [failure({ novelty: 'suspected', isSurprising: true, ...overrides })];
+      const { verdict, findings } = judgedWith([traffic('node02', { failedShare, failures })]);
+      expect([verdict, findings.map(({ kind }) => kind)]).toEqual(['ok', kinds]);
+    },
+  );
 
   it.each([
     [{ novelty: 'extra' }, 0.8, 'anomaly'],
     [{ novelty: 'extra' }, 0.1, 'notice'],
     [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
-  ] as const)('that are %j, at a share of %d, have the role %s', (more, failedShare, role) => {
-    const { findings } = judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
+  ] as const)('with %j and a failed share of %d are reported as: %s', (overrides, failedShare, role) => {
+    const { findings } = judgedWith([traffic('node02', { failedShare, failures: [failure(overrides)] })]);
     expect(findings).toMatchObject([{ kind: 'server-errors', role }]);
   });
 
@@ -100,7 +111,7 @@ describe('failing requests', () => {
     ['extra', ['/checkout'], 0.9, 'ok'],
     ['suspected', ['/checkout'], 0.9, 'ok'],
   ] as const)(
-    'that are %s, beside the working paths %j, at a share of %d give %s',
+    'with novelty "%s", paths %j working on another node and a failed share of %d give the verdict %s',
     (novelty, workingPaths, failedShare, verdict) => {
       const failing = { failedShare, failures: [failure({ novelty })] };
       expect(judgedWith([traffic('node01', { workingPaths }), traffic('node02', failing)]).verdict).toBe(
@@ -111,8 +122,8 @@ describe('failing requests', () => {
 });
 
 describe('after an action', () => {
-  const failing = (failedShare: number, more: Partial<RequestFailure> = {}) =>
-    judgedWith([traffic('node02', { failedShare, failures: [failure(more)] })]);
+  const failing = (failedShare: number, overrides: Partial<RequestFailure> = {}) =>
+    judgedWith([traffic('node02', { failedShare, failures: [failure(overrides)] })]);
 
   it('requests are worse if they begin to fail, or if a small share becomes a large one', () => {
     const before = requestFailuresByService(failing(0.05));
@@ -121,20 +132,20 @@ describe('after an action', () => {
     expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
   });
 
-  it('errors are worse than slow requests, however many those were', () => {
+  it('errors count as worse than slow requests, even at a smaller share', () => {
     const before = requestFailuresByService(failing(0.9, { outcome: 'slow' }));
     expect(worsenedRequestsText(failing(0.9, { outcome: 'slow' }), before)).toBeUndefined();
     expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
   });
 
-  const silent = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
+  const noRequests = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
 
-  it('silence is not taken for success, unless the silent service does not use the changed one', () => {
-    const hasEnded = (service: string, more: Partial<UnitTraffic>) => {
+  it('an absence of requests does not end the outage, unless the idle service does not depend on the changed one', () => {
+    const hasEnded = (service: string, overrides: Partial<UnitTraffic>) => {
       const step = { plan: { target: { kind: 'instance', service, node: 'node02' } } } as RolloutStep;
-      return hasOutageEnded(judgedWith([traffic('node02', more)]), [step]);
+      return hasOutageEnded(judgedWith([traffic('node02', overrides)]), [step]);
     };
-    expect([hasEnded('app', {}), hasEnded('app', silent), hasEnded('proxy', silent)]).toEqual([
+    expect([hasEnded('app', {}), hasEnded('app', noRequests), hasEnded('proxy', noRequests)]).toEqual([
       true,
       false,
       true,
@@ -144,43 +155,43 @@ describe('after an action', () => {
   it.each([
     ['web.service', 'restarted; but no request has been logged since'],
     ['proxy.service', 'restarted; requests no longer fail'],
-  ])('the silence of %s gives the result "%s"', async (silentUnit, message) => {
+  ])('an absence of requests to %s gives the result "%s"', async (silentUnit, message) => {
     let cluster = failing(0.5);
     const clock = { ...systemClock, now: () => 0 };
     const withResult = createRequestVerifier({ cluster: () => cluster, clock }, new AbortController().signal);
-    cluster = judgedWith([traffic('node02', { ...silent, unit: silentUnit })]);
+    cluster = judgedWith([traffic('node02', { ...noRequests, unit: silentUnit })]);
     expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
       message,
     });
   });
 
-  it('failures that ended with the action are not held against it', () => {
+  it('request failures that ended before the action finished do not count as a worsening', () => {
     expect(worsenedRequestsText(failing(0.5), new Map(), START)).toBeUndefined();
   });
 
-  it('the result waits for a later reading, and for failures that are not decided', () => {
+  it('the result waits for a newer traffic reading, and for suspected failures to be confirmed or to end', () => {
     const { atMs } = judgedWith([]);
-    const awaits = (more: Partial<UnitTraffic>, endedMs = atMs - 10_000) =>
-      awaitsRequests(judgedWith([traffic('node02', { atMs, ...more })]), endedMs);
-    expect(awaits({})).toBe(false);
-    expect(awaits({}, atMs)).toBe(true);
-    expect(awaits({ perSecond: 0 }, atMs)).toBe(false);
+    const isWaiting = (overrides: Partial<UnitTraffic>, endedMs = atMs - 10_000) =>
+      awaitsRequests(judgedWith([traffic('node02', { atMs, ...overrides })]), endedMs);
+    expect(isWaiting({})).toBe(false);
+    expect(isWaiting({}, atMs)).toBe(true);
+    expect(isWaiting({ perSecond: 0 }, atMs)).toBe(false);
     const beginning = { failures: [failure({ novelty: 'suspected', lastMs: atMs })] };
-    expect(awaits(beginning)).toBe(true);
-    expect(awaits(beginning, atMs - 60_000)).toBe(false);
-    expect(awaits({ failures: [failure({ lastMs: atMs - 5000 })] })).toBe(true);
+    expect(isWaiting(beginning)).toBe(true);
+    expect(isWaiting(beginning, atMs - 60_000)).toBe(false);
+    expect(isWaiting({ failures: [failure({ lastMs: atMs - 5000 })] })).toBe(true);
   });
 });
 
-it('blames a failed service for the pages of an unlinked one only if their error names it', () => {
+it('blames a failed service for HTTP errors without a declared dependency only if the logged error points to it', () => {
   const unlinked = topologyOf(`
 name: site
 services:
   - { name: web, unit: web.service, checks: [{ id: page, kind: http, port: 8080, path: /, status: [200, 404] }] }
   - { name: pooler, unit: pooler.service }
 `);
-  const answers: Answers = ({ service }, atMs) => (service === 'web' ? sick(atMs, {}, 500) : undefined);
-  let world = rounds(rounds(worldOf(1, ['web', 'pooler'], unlinked), 2), 6, answers);
+  const responder: Answers = ({ service }, atMs) => (service === 'web' ? sick(atMs, {}, 500) : undefined);
+  let world = rounds(rounds(worldOf(1, ['web', 'pooler'], unlinked), 2), 6, responder);
   world = seen(world, [{ kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } }]);
   world = looked(world, 'node01', [
     unit('web'),
@@ -200,32 +211,33 @@ services:
   ]);
 });
 
-it('notes silence only if no instance receives requests, and raises no alarm', () => {
-  const silent = { perSecond: 0, silence: { sinceMs: START, perSecond: 4 } };
-  expect(judgedWith([traffic('node01', silent), traffic('node02', {})]).findings).toEqual([]);
-  expect(judgedWith([traffic('node01', silent), traffic('node02', silent)])).toMatchObject({
+it('reports missing traffic only if no instance receives requests, and raises no alarm', () => {
+  const noRequests = { perSecond: 0, silence: { sinceMs: START, perSecond: 4 } };
+  expect(judgedWith([traffic('node01', noRequests), traffic('node02', {})]).findings).toEqual([]);
+  expect(judgedWith([traffic('node01', noRequests), traffic('node02', noRequests)])).toMatchObject({
     verdict: 'ok',
     findings: [{ kind: 'no-requests' }],
   });
 });
 
-describe('an accept queue', () => {
+describe('the diagnosis of a stalled service', () => {
   const queue: Observation = {
     kind: 'queues',
     node: 'node02',
     response: [{ unit: 'app.service', socket: '/run/app.sock', length: 11, sinceMs: START }],
   };
-  const waits = (node: string, ...all: readonly Partial<PeerWait>[]): Observation => ({
+  /** Connections that wait on this node, by default five from app to an outside host. */
+  const waitsOn = (node: string, ...all: readonly Partial<PeerWait>[]): Observation => ({
     kind: 'waits',
     node,
     response: {
-      waits: all.map((more) => ({
+      waits: all.map((overrides) => ({
         unit: 'app.service',
         host: '192.0.2.7',
         port: 443,
         count: 5,
         isConnecting: false,
-        ...more,
+        ...overrides,
       })),
       listeners: [],
     },
@@ -234,7 +246,7 @@ describe('an accept queue', () => {
     instance === 'web@node02' ? fail(atMs, 'timeout') : undefined;
 
   it('blames the outside host for which the workers wait, and not the web server whose check hangs', () => {
-    expect(causesWith([queue, waits('node02', {})], webHangs)).toEqual([
+    expect(causesWith([queue, waitsOn('node02', {})], webHangs)).toEqual([
       {
         kind: 'stalled',
         subjects: ['app@node02'],
@@ -244,7 +256,7 @@ describe('an accept queue', () => {
     ]);
   });
 
-  it('is no alarm while the requests are seen to succeed', () => {
+  it('treats a backlog in the accept queue as an anomaly while requests succeed', () => {
     const cluster = judgedWith([queue, traffic('node02', {})]);
     expect(cluster).toMatchObject({
       verdict: 'ok',
@@ -253,7 +265,7 @@ describe('an accept queue', () => {
     });
   });
 
-  it('is mentioned for a while after it has emptied, because it may fill again', () => {
+  it('keeps an anomaly for a while after the accept queue has emptied', () => {
     const stalled = worldWith([queue]);
     const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, response: [] }]);
     const kindsAfter = (count: number) =>
@@ -262,23 +274,23 @@ describe('an accept queue', () => {
     expect(kindsAfter(20)).not.toContain('stalled anomaly');
   });
 
-  it('is not needed to keep the blame on an outside host, while requests fail that have waited for it', () => {
+  it('keeps the cause after the accept queue has emptied, while requests still fail after waiting for an outside host', () => {
     const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
-    const stalled = worldWith([queue, errors, waits('node02', { waitMs: 9000 })]);
+    const stalled = worldWith([queue, errors, waitsOn('node02', { waitMs: 9000 })]);
     const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, response: [] }]);
     expect(judged(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
   });
 
-  it('gives its row and the row of the service the same reason, also if requests fail there', () => {
+  it('gives the instance and its service the same reason, also if requests fail there', () => {
     const errors = traffic('node02', { unit: 'app.service', failedShare: 0.1, failures: [failure()] });
-    const cluster = judgedWith([queue, errors, waits('node02', {})]);
+    const cluster = judgedWith([queue, errors, waitsOn('node02', {})]);
     expect(cluster.instances.get('app@node02')?.reason).toMatchObject({ kind: 'warning' });
     expect(cluster.instances.get('app@node02')?.reason).toEqual(cluster.services.get('app')?.reason);
   });
 
-  it('is followed from node to node', () => {
-    const toPooler = waits('node02', { host: '10.0.0.1', port: 6432 });
-    const toDatabase = waits('node01', { unit: 'pooler.service', host: '127.0.0.1', port: 5432 });
+  it('follows waiting connections across nodes to the last service', () => {
+    const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
+    const toDatabase = waitsOn('node01', { unit: 'pooler.service', host: '127.0.0.1', port: 5432 });
     expect(causesWith([queue, toPooler, toDatabase])).toMatchObject([
       {
         subjects: ['database@node01'],
@@ -287,23 +299,23 @@ describe('an accept queue', () => {
     ]);
   });
 
-  it('leaves the blame to a failing service at its end, which then explains the hanging check', () => {
-    const toPooler = waits('node02', { host: '10.0.0.1', port: 6432 });
-    const answers: Answers = (target, atMs) =>
+  it('blames a failing service at the end of the waits, and reports the hanging check as its symptom', () => {
+    const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
+    const responder: Answers = (target, atMs) =>
       target.instance === 'pooler@node01' ? fail(atMs, 'refused') : webHangs(target, atMs);
-    expect(causesWith([queue, toPooler], answers)).toMatchObject([
+    expect(causesWith([queue, toPooler], responder)).toMatchObject([
       { subjects: ['pooler@node01'], explains: ['web@node02'] },
     ]);
   });
 
-  it('blames the service itself if it waits for nobody, whatever other units wait for', () => {
-    expect(causesWith([queue, waits('node02', { unit: 'proxy.service' })])).toMatchObject([
+  it('blames the service with the backlog if it has no waiting connections itself', () => {
+    expect(causesWith([queue, waitsOn('node02', { unit: 'proxy.service' })])).toMatchObject([
       { subjects: ['app@node02'], advice: undefined },
     ]);
   });
 
-  it('is not needed to attribute hanging pages to a lock in the database, and the web server is not down', () => {
-    const fault = { kind: 'lock-wait', means: 'a query waits', remedy: 'end it', sinceMs: START };
+  it('attributes hanging pages to a database lock, even without an accept queue backlog', () => {
+    const fault = { kind: 'lock-wait', message: 'a query waits', remedy: 'end it', sinceMs: START };
     const lock: Observation = {
       kind: 'titles',
       node: 'node01',
@@ -311,26 +323,26 @@ describe('an accept queue', () => {
     };
     const allHang: Answers = ({ service }, atMs) => (service === 'web' ? fail(atMs, 'timeout') : undefined);
     expect(causesWith([lock], allHang)).toMatchObject([
-      { kind: 'inside', explains: ['web@node01', 'web@node02'] },
+      { kind: 'internal-fault', explains: ['web@node01', 'web@node02'] },
     ]);
     expect(judgedWith([lock], allHang).headline.sentence).toBe(
       'database is degraded on node01: a query waits.',
     );
   });
 
-  it('is not needed if pages hang, or if requests fail while connections cannot be established', () => {
-    expect(causesWith([waits('node02', {})], webHangs)).toMatchObject([
+  it('needs no accept queue backlog if pages hang, or if requests fail while connections cannot be established', () => {
+    expect(causesWith([waitsOn('node02', {})], webHangs)).toMatchObject([
       { kind: 'stalled', explains: ['web@node02'] },
     ]);
     const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
-    const toPooler = waits('node02', { host: '10.0.0.1', port: 6432, isConnecting: true });
+    const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432, isConnecting: true });
     expect(causesWith([errors, toPooler])).toMatchObject([{ subjects: ['pooler@node01'] }]);
-    expect(causesWith([errors, waits('node02', {})])).toEqual([]);
+    expect(causesWith([errors, waitsOn('node02', {})])).toEqual([]);
   });
 
-  it('is not needed if requests time out, but a wait alone is no fault', () => {
+  it('blames waiting connections if requests time out, but reports no fault for waits alone', () => {
     const timeouts = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '504' })] });
-    expect(causesWith([timeouts, waits('node02', {})])).toMatchObject([{ subjects: ['app@node02'] }]);
-    expect(causesWith([waits('node02', {})])).toEqual([]);
+    expect(causesWith([timeouts, waitsOn('node02', {})])).toMatchObject([{ subjects: ['app@node02'] }]);
+    expect(causesWith([waitsOn('node02', {})])).toEqual([]);
   });
 });

@@ -20,8 +20,9 @@ services:
   - { name: proxy, unit: proxy.service, needs: [web], checks: [{ id: port, kind: tcp, port: 443 }] }
 `);
 
-export const worldWith = (observations: readonly Observation[], answers?: Answers) => {
-  let world = rounds(rounds(worldOf(2, SERVICES, site), 2), 6, answers);
+/** The site after eight polls, with all units running and these observations added. */
+export const worldWith = (observations: readonly Observation[], responder?: Answers) => {
+  let world = rounds(rounds(worldOf(2, SERVICES, site), 2), 6, responder);
   for (const node of NODES) {
     const units = SERVICES.map((name) => unit(name));
     world = seen(looked(world, node, units), [
@@ -31,26 +32,28 @@ export const worldWith = (observations: readonly Observation[], answers?: Answer
   return seen(world, observations);
 };
 
-export const judgedWith = (...given: Parameters<typeof worldWith>) => judged(worldWith(...given));
+export const judgedWith = (...args: Parameters<typeof worldWith>) => judged(worldWith(...args));
 
-export const causesWith = (...given: Parameters<typeof judgedWith>) =>
-  judgedWith(...given).causes.map(({ kind, subjects, explains, advice }) => ({
+export const causesWith = (...args: Parameters<typeof judgedWith>) =>
+  judgedWith(...args).causes.map(({ kind, subjects, explains, advice }) => ({
     kind,
     subjects: subjects.map(subjectName),
     explains,
     advice: advice?.text,
   }));
 
-export const failure = (more: Partial<RequestFailure> = {}): RequestFailure => ({
+/** A group of failed requests, by default 20 new 502 responses for /checkout. */
+export const failure = (overrides: Partial<RequestFailure> = {}): RequestFailure => ({
   ...{ path: '/checkout', outcome: '502', count: 20, sinceMs: START, lastMs: START, novelty: 'new' },
-  ...more,
+  ...overrides,
 });
 
+/** The request statistics of units on a node, by default of web with five successful requests per second. */
 export const traffic = (node: string, ...units: readonly Partial<UnitTraffic>[]): Observation => ({
   kind: 'traffic',
   node,
-  response: units.map((more) => ({
+  response: units.map((overrides) => ({
     ...{ unit: 'web.service', atMs: START, perSecond: 5, failedShare: 0, failures: [], workingPaths: [] },
-    ...more,
+    ...overrides,
   })),
 });

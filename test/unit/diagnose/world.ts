@@ -1,4 +1,7 @@
-/** Builds a cluster for tests step by step: the real topology, N nodes, short facts, judged at a chosen time. */
+/**
+ * Builds a "world" for tests of the diagnosis: a topology, its nodes, the facts observed so far and a clock. Each
+ * helper returns a new world, which can be evaluated at any point.
+ */
 
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
@@ -17,6 +20,9 @@ import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../src/model/topology.ts';
 
 export const START = 1_765_400_000_000;
+/** The monotonic clock of a node in its snapshot, unless a test gives another. Unit timestamps use this clock. */
+export const NODE_CLOCK_MS = 1_000_000;
+
 export const OPTIONS: EvaluationOptions = {
   fall: 2,
   intervalMs: 2000,
@@ -41,7 +47,7 @@ const inventoryOf = (count: number, services?: readonly string[]): Inventory => 
 
 type JsonBody = Readonly<Record<string, JsonScalar>>;
 
-const common = (atMs: number, totalMs: number) => ({ atMs, phases: { totalMs } });
+const timing = (atMs: number, totalMs: number) => ({ atMs, phases: { totalMs } });
 
 /** A healthy answer to this check, with node01 as the leader; `body` overrides fields, `undefined` removes one. */
 export const pass = (
@@ -53,29 +59,30 @@ export const pass = (
   const { spec, node } = target;
   const raft = node === nodeName(1) ? 'leader' : 'follower';
   const response = checkKindOf(spec).healthyResponse(spec, { raft, size: 3 });
-  const at = { ...common(atMs, totalMs), ok: true } as const;
-  if (response.kind !== 'http' || response.json === undefined) return { ...at, response };
+  const success = { ...timing(atMs, totalMs), ok: true } as const;
+  if (response.kind !== 'http' || response.json === undefined) return { ...success, response };
   const merged = Object.entries({ ...response.json, ...body });
   const json = Object.fromEntries(
     merged.filter((entry): entry is [string, JsonScalar] => entry[1] !== undefined),
   );
-  return { ...at, response: { ...response, body: JSON.stringify(json), json } };
+  return { ...success, response: { ...response, body: JSON.stringify(json), json } };
 };
 
 /** A 503 whose body says why. */
 export const sick = (atMs: number, json: JsonBody, status = 503): ProbeResult => ({
-  ...common(atMs, 4),
+  ...timing(atMs, 4),
   ok: false,
   failure: { kind: 'status', detail: `${status} Service Unavailable` },
   response: { kind: 'http', status, body: JSON.stringify(json), json },
 });
 
 export const fail = (atMs: number, kind: ProbeFailureKind, detail = kind as string): ProbeResult => ({
-  ...common(atMs, kind === 'timeout' ? 1500 : 1),
+  ...timing(atMs, kind === 'timeout' ? 1500 : 1),
   ok: false,
   failure: { kind, detail },
 });
 
+/** The facts of a unit that is running, unless `facts` says otherwise. */
 export const unit = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts => ({
   unit: name.includes('.') ? name : `${name}.service`,
   load: 'loaded',
@@ -85,20 +92,21 @@ export const unit = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts =>
   ...facts,
 });
 
-/** Times of a unit that became active `upMs` before a snapshot at 1,000,000, after starting for `startedMs`. */
+/** Times of a unit that became active `upMs` before a snapshot at `NODE_CLOCK_MS`, after starting for `startedMs`. */
 export const activeFor = (
   upMs: number,
   startedMs = 0,
   facts: Partial<UnitFacts> = {},
 ): Partial<UnitFacts> => ({
-  activeEnterMs: 1_000_000 - upMs,
-  inactiveExitMs: 1_000_000 - upMs - startedMs,
+  activeEnterMs: NODE_CLOCK_MS - upMs,
+  inactiveExitMs: NODE_CLOCK_MS - upMs - startedMs,
   ...facts,
 });
 
+/** Decides the result of a check in a poll. Returning undefined lets the check pass. */
 export type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
-/** Facts gathered over time. Functions such as `seen` and `round` return the next world. */
+/** The facts gathered so far, with everything else that an evaluation needs. */
 export type World = {
   readonly topology: Topology;
   readonly inventory: Inventory;
@@ -109,6 +117,7 @@ export type World = {
   readonly options: EvaluationOptions;
 };
 
+/** A world without facts, with the nodes node01, node02 and so on. By default, each runs all built-in services. */
 export const worldOf = (
   nodes = 3,
   services?: readonly string[],
@@ -120,6 +129,11 @@ export const worldOf = (
   return { topology, inventory, targets, facts, nowMs: START, previous: undefined, options: OPTIONS };
 };
 
+/** A world without facts in which each node runs all services of this topology. */
+export const worldWithTopology = (topology: Topology, { nodes }: { readonly nodes: number }): World =>
+  worldOf(nodes, undefined, topology);
+
+/** Evaluates the facts at the world's current time. */
 export const judged = (world: World): Cluster =>
   evaluateCluster({
     topology: world.topology,
@@ -135,34 +149,35 @@ export const seen = (world: World, observations: readonly Observation[]): World 
   facts: applyObservations(world.facts, observations),
 });
 
-/** Lets time pass, then runs every check once. `answers` gives the results; undefined means a healthy answer. */
-export const round = (world: World, answers: Answers = () => undefined, afterMs = 2000): World => {
+/** Lets time pass, then runs every check once. `responder` gives the results; undefined means a healthy answer. */
+export const round = (world: World, responder: Answers = () => undefined, afterMs = 2000): World => {
   const nowMs = world.nowMs + afterMs;
   const observations = world.targets.map(
     (target): Observation => ({
       kind: 'probe',
       check: target.id,
-      result: answers(target, nowMs) ?? pass(target, nowMs),
+      result: responder(target, nowMs) ?? pass(target, nowMs),
     }),
   );
   const next = seen({ ...world, nowMs }, observations);
   return { ...next, previous: judged(next) };
 };
 
-export const rounds = (world: World, count: number, answers?: Answers): World =>
-  Array.from({ length: count }).reduce<World>((state) => round(state, answers), world);
+/** Polls all checks `count` times, 2 s apart. */
+export const rounds = (world: World, count: number, responder?: Answers): World =>
+  Array.from({ length: count }).reduce<World>((state) => round(state, responder), world);
 
 /** Adds a systemd snapshot of a node, taken now; `monotonicMs` is the node's clock. */
 export const looked = (
   world: World,
   node: string,
   units: readonly UnitFacts[],
-  monotonicMs = 1_000_000,
+  monotonicMs = NODE_CLOCK_MS,
 ): World => seen(world, [{ kind: 'units', node, snapshot: { atMs: world.nowMs, monotonicMs, units } }]);
 
 export const later = (world: World, ms: number): World => ({ ...world, nowMs: world.nowMs + ms });
 
-/** The judged state of an instance; throws when there is none. */
+/** The evaluated state of an instance; throws when there is none. */
 export const instanceIn = (world: World, id: InstanceId): InstanceState => {
   const found = judged(world).instances.get(id);
   if (found === undefined) throw new Error(`no ${id}`);

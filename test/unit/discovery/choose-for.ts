@@ -17,8 +17,8 @@ export const chooseFor = async (unit: string, port: number): Promise<readonly Ch
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs: 5000, clock: systemClock, random: () => 0.5 },
   });
-  const at = { node: 'node01', host: '127.0.0.1' };
-  const chosen = await chooseChecks(service, at, prober, new AbortController().signal);
+  const location = { node: 'node01', host: '127.0.0.1' };
+  const chosen = await chooseChecks(service, location, prober, new AbortController().signal);
   await prober.close();
   return chosen;
 };

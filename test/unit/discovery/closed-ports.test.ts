@@ -1,3 +1,7 @@
+/**
+ * Tests where discovery checks a port that is only reachable from its own node. If one service alone is blocked,
+ * that is probably a fault, so its check must keep using the public address. The cluster is the recorded web shop.
+ */
 import { expect, test } from 'vitest';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { exposeSoleBlockedService, markClosedPorts } from '../../../src/discovery/closed-ports.ts';
@@ -8,40 +12,40 @@ import { shop } from './shop.ts';
 
 const nodes = shop();
 const { services } = draftOf(nodes);
-const port = (number: number, host?: string): ChosenCheck => ({
+const portCheck = (number: number, host?: string): ChosenCheck => ({
   check: { id: 'port', kind: 'tcp', port: number, ...(host !== undefined && { host }) },
   source: '',
 });
 
-/** How HAProxy's port is asked in the end. `toPeers`: what other nodes get there. */
-const hostOfCheck = async (toPeers: ProbeFailureKind, other: ChosenCheck) => {
+/** The final host of HAProxy's check: 127.0.0.1 for a check on the node, or undefined for a direct one. */
+const haproxyCheckHost = async (failureFromPeers: ProbeFailureKind, patroniCheck: ChosenCheck) => {
   const haproxy = services.find(({ name }) => name === 'haproxy');
   if (haproxy === undefined) throw new Error('no HAProxy');
   const marked = await markClosedPorts(
     haproxy,
     'node01',
-    [port(80, '127.0.0.1')],
+    [portCheck(80, '127.0.0.1')],
     nodes,
     async ({ node, via }) => {
       expect({ isPeer: node !== 'node01', via }).toEqual({ isPeer: true, via: 'ssh' });
-      return fail(0, toPeers);
+      return fail(0, failureFromPeers);
     },
   );
   const checks = new Map([
     ['haproxy', marked],
-    ['patroni', [other]],
+    ['patroni', [patroniCheck]],
   ]);
   return exposeSoleBlockedService(services, checks).get('haproxy')?.[0]?.check.host;
 };
 
-test('the only service that nobody else reaches is asked from here', async () => {
-  expect(await hostOfCheck('timeout', port(8008))).toBeUndefined();
+test('checks a port directly if its service is the only one that other hosts cannot reach', async () => {
+  expect(await haproxyCheckHost('timeout', portCheck(8008))).toBeUndefined();
 });
 
-test('where more services are closed to this host, that is the firewall of the site', async () => {
-  expect(await hostOfCheck('timeout', port(8008, '127.0.0.1'))).toBe('127.0.0.1');
+test('assumes a firewall and checks on loopback if several services are unreachable from outside', async () => {
+  expect(await haproxyCheckHost('timeout', portCheck(8008, '127.0.0.1'))).toBe('127.0.0.1');
 });
 
-test('nodes that cannot be asked prove nothing', async () => {
-  expect(await hostOfCheck('ssh', port(8008))).toBe('127.0.0.1');
+test('keeps the check on loopback if ssh to the peer nodes fails', async () => {
+  expect(await haproxyCheckHost('ssh', portCheck(8008))).toBe('127.0.0.1');
 });

@@ -1,4 +1,7 @@
-/** Which ports are watched beside the checks of the services, and what later runs miss. */
+/**
+ * Tests the discovery of entry points, the ports that clients use, and how later runs report a port that has closed.
+ * The cluster is the recorded web shop, whose HAProxy listens on port 5000.
+ */
 import { expect, it } from 'vitest';
 import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -9,8 +12,8 @@ import { type FoundSockets, openPortEntry, unitStateEntry } from '../../../src/d
 import { userUnit } from '../../../src/model/topology/service-units.ts';
 import { shop } from './shop.ts';
 
-const found = (all: readonly NodeFindings[], checks: Record<string, ChosenCheck[]> = {}) => {
-  const nodes = all.map((one) => ({
+const discover = (findings: readonly NodeFindings[], checks: Record<string, ChosenCheck[]> = {}) => {
+  const nodes = findings.map((one) => ({
     ...one,
     running: new Set([
       ...one.units.map(unitStateEntry),
@@ -21,71 +24,72 @@ const found = (all: readonly NodeFindings[], checks: Record<string, ChosenCheck[
   return { ...result, ports: entryPointCandidates(result) };
 };
 
-/** What the last of these runs, 13 hours apart, knows. */
-const after = (first: ReturnType<typeof found>, ...later: ReturnType<typeof found>[]) =>
-  later.reduce(
+/** The result of the last run. Each run inherits the saved state, and the later ones are 13 hours apart. */
+const resultAfterRuns = (first: ReturnType<typeof discover>, ...laterRuns: ReturnType<typeof discover>[]) =>
+  laterRuns.reduce(
     (last, now, index) => withMemory(now, last.memory, index * 13 * 3_600_000),
     withMemory(first, undefined, 0),
   ).found;
 
-const healthy = found(shop());
-const mistyped = (only?: string) =>
-  found(shop((text, node) => ((only ?? node) === node ? text.replaceAll(':5000', ':5001') : text)));
-const missed = (...runs: ReturnType<typeof found>[]) =>
-  discoveredEntryPoints(after(healthy, ...runs)).map(
+const healthy = discover(shop());
+/** A run in which port 5000 has become 5001, on one node or on all. */
+const withWrongPort = (onlyNode?: string) =>
+  discover(shop((text, node) => ((onlyNode ?? node) === node ? text.replaceAll(':5000', ':5001') : text)));
+const missingPortsAfter = (...runs: ReturnType<typeof discover>[]) =>
+  discoveredEntryPoints(resultAfterRuns(healthy, ...runs)).map(
     ({ check, isMinor }) => `${check.id}${isMinor ? ' minor' : ''}`,
   );
 
-it('misses a port that a running unit has closed, for a day', () => {
-  const broken = mistyped();
-  expect(missed(healthy)).toEqual([]);
-  expect(missed(broken, broken)).toEqual(['10.77.0.11:5000', '10.77.0.12:5000']);
-  expect(missed(mistyped('node02'))).toEqual(['10.77.0.12:5000 minor']);
-  expect(missed(broken, broken, broken)).toEqual([]);
+it('reports a port that a running unit has closed as missing for one day', () => {
+  const broken = withWrongPort();
+  expect(missingPortsAfter(healthy)).toEqual([]);
+  expect(missingPortsAfter(broken, broken)).toEqual(['10.77.0.11:5000', '10.77.0.12:5000']);
+  expect(missingPortsAfter(withWrongPort('node02'))).toEqual(['10.77.0.12:5000 minor']);
+  expect(missingPortsAfter(broken, broken, broken)).toEqual([]);
 });
 
-it('does not miss the wrong port after the repair', () => {
-  expect(missed(mistyped(), healthy)).toEqual([]);
+it('does not report a mistyped port as missing after the original port is restored', () => {
+  expect(missingPortsAfter(withWrongPort(), healthy)).toEqual([]);
 });
 
-const withSockets = (nodes: NodeFindings[], more: Partial<FoundSockets>) =>
-  found(nodes.slice(0, 1).map((one) => ({ ...one, sockets: one.sockets && { ...one.sockets, ...more } })))
+const candidatesWithSockets = (nodes: NodeFindings[], more: Partial<FoundSockets>) =>
+  discover(nodes.slice(0, 1).map((one) => ({ ...one, sockets: one.sockets && { ...one.sockets, ...more } })))
     .ports;
 
-it("finds the port of another account's unit, and takes no console for a caller", () => {
+it('finds the port of a user unit, and does not count a host with an ssh session as a client', () => {
   const unit = userUnit('search.service');
   const listeners = [{ unit, protocol: 'tcp', host: '0.0.0.0', port: 8100 }] as const;
-  const call = (port: number) => ({
+  const connectionTo = (port: number) => ({
     unit,
     local: { host: '10.77.0.11', port },
     peer: { host: '192.0.2.1', port: 40_000 },
   });
-  expect(withSockets(shop(), { listeners, connections: [call(8100)] })).toMatchObject([
+  expect(candidatesWithSockets(shop(), { listeners, connections: [connectionTo(8100)] })).toMatchObject([
     { sort: 'stray', isCalled: true },
   ]);
-  expect(withSockets(shop(), { listeners, connections: [call(8100), call(22)] })).toMatchObject([
-    { isCalled: false },
-  ]);
+  expect(
+    candidatesWithSockets(shop(), { listeners, connections: [connectionTo(8100), connectionTo(22)] }),
+  ).toMatchObject([{ isCalled: false }]);
 });
 
-it('asks at an added address only where something moves it', () => {
-  const moving = (nodes: NodeFindings[]) =>
-    withSockets(nodes, { addedAddresses: ['10.77.0.100'] }).filter(({ sort }) => sort === 'moving');
-  expect(moving(shop())).toEqual([]);
-  expect(moving(shop((text) => text.replaceAll('dnsmasq', 'keepalived')))).toMatchObject([
+it('treats a secondary address as a floating IP only if keepalived runs', () => {
+  const floatingCandidates = (nodes: NodeFindings[]) =>
+    candidatesWithSockets(nodes, { addedAddresses: ['10.77.0.100'] }).filter(({ sort }) => sort === 'moving');
+  expect(floatingCandidates(shop())).toEqual([]);
+  expect(floatingCandidates(shop((text) => text.replaceAll('dnsmasq', 'keepalived')))).toMatchObject([
     { host: '10.77.0.100', port: 80 },
   ]);
 });
 
-it('keeps a login that was answered, in place of a bare connection', () => {
-  const asking = (kind: 'tcp' | 'postgresql', isProvisional?: true) =>
-    found(shop(), {
+it('prefers a remembered PostgreSQL check to a TCP check, unless it has never passed', () => {
+  const withPatroniCheck = (kind: 'tcp' | 'postgresql', isProvisional?: true) =>
+    discover(shop(), {
       patroni: [{ check: { id: 'clients', kind, port: 5432, fall: 6 }, source: '', isProvisional }],
     });
-  const kinds = (first: ReturnType<typeof found>) =>
-    after(first, asking('tcp'))
+  const checkKindsAfter = (first: ReturnType<typeof discover>) =>
+    resultAfterRuns(first, withPatroniCheck('tcp'))
       .checks.get('patroni')
       ?.map(({ check }) => check.kind);
-  expect(kinds(asking('postgresql'))).toEqual(['postgresql']);
-  expect(kinds(asking('postgresql', true))).toEqual(['tcp']);
+  expect(checkKindsAfter(withPatroniCheck('postgresql'))).toEqual(['postgresql']);
+  expect(checkKindsAfter(withPatroniCheck('postgresql', true))).toEqual(['tcp']);
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests the draft topology that discovery derives from the output of systemctl and ss. Most tests edit the recorded
+ * output of a three-node web shop, in which `plasmatop:NAME` lines separate the sections.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
@@ -8,12 +12,12 @@ import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/
 import { cases } from '../../helpers/cases.ts';
 import { shop } from './shop.ts';
 
-const found = (nodes = shop()) => ({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
+const discover = (nodes = shop()) => ({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
 const serviceOf = (name: string, nodes = shop()) =>
   draftOf(nodes).services.find((service) => service.name === name);
 
-describe('the services of a cluster that nobody described', () => {
-  it('are those that listen for others, and none of the operating system', () => {
+describe('discovered services', () => {
+  it('include network servers and exclude units of the operating system', () => {
     expect(draftOf(shop()).services.map(({ name }) => name)).toEqual([
       ...['dnsmasq', 'etcd', 'haproxy', 'nginx', 'patroni', 'prometheus-node-exporter', 'redis-server'],
     ]);
@@ -24,32 +28,32 @@ describe('the services of a cluster that nobody described', () => {
       ['node01', [8080]],
       ['node02', [8081]],
     ]);
-    expect(nodeEntries(found())[2]).toEqual({
+    expect(nodeEntries(discover())[2]).toEqual({
       name: 'node03',
       address: '10.77.0.13',
       services: ['dnsmasq', 'etcd', 'patroni', 'prometheus-node-exporter', 'redis-server', 'ssh'],
     });
   });
 
-  it('need those to which they connect, on whatever node', () => {
+  it('depend on the services to which they connect, on any node', () => {
     expect([...(serviceOf('patroni')?.needs.keys() ?? [])]).toEqual(['etcd']);
     expect([...(serviceOf('etcd')?.needs.keys() ?? [])]).toEqual([]);
     expect(serviceOf('etcd')?.peerPorts).toEqual([2380]);
   });
 
-  it('are lost without each other, except without a cache', () => {
-    const text = topologyText(found(), 'shop');
+  it('get the impact "lost" for the database and "degraded" for a cache', () => {
+    const text = topologyText(discover(), 'shop');
     expect(text).toContain('- {severity: lost, text: PostgreSQL is read-only, guess: true}');
     expect(text).toMatch(/- \{severity: degraded, text: .?Programs lose their sessions, queues and caches/u);
   });
 
-  it('are missed in words of their own where a load balancer has other backends left', () => {
-    const text = topologyText(found(), 'shop');
+  it('get a specific impact text instead of that of a load balancer with other backends', () => {
+    const text = topologyText(discover(), 'shop');
     expect(text).toContain('- {severity: lost, text: Programs cannot write to their database, guess: true}');
     expect(text).not.toContain('Requests through HAProxy fail');
   });
 
-  it('keep their data in the folder that belongs to their account, if it is one', () => {
+  it('get the folder owned by their account as data directory, if it is unambiguous', () => {
     const folders = [
       'postgres postgresql',
       'postgres postgresql.old',
@@ -66,7 +70,7 @@ describe('the services of a cluster that nobody described', () => {
       ),
     );
     const folderOf = (name: string) =>
-      describeCluster(found(nodes)).topology.services.find((service) => service.name === name)?.dataDir;
+      describeCluster(discover(nodes)).topology.services.find((service) => service.name === name)?.dataDir;
     expect(['patroni', 'redis-server', 'etcd'].map(folderOf)).toEqual([
       '/var/lib/postgresql',
       undefined,
@@ -74,31 +78,34 @@ describe('the services of a cluster that nobody described', () => {
     ]);
   });
 
-  it('do not keep data in the folder of another service that has the same account', () => {
+  it('do not get the data directory of another service with the same account', () => {
     const nodes = shop((text) =>
       `plasmatop:owners\netcd /var/lib/etcd\n${text}`.replaceAll(
         /^Id=(?:etcd|haproxy)\.service$/gmu,
         '$&\nUser=etcd',
       ),
     );
-    const { services } = describeCluster(found(nodes)).topology;
+    const { services } = describeCluster(discover(nodes)).topology;
     expect(services.find(({ name }) => name === 'haproxy')).not.toHaveProperty('dataDir');
   });
 
-  it('are those of a load balancer where its health checks have ended, but not where others are connected', () => {
-    const ended = ['10.77.0.12:8081', '127.0.0.1:2379'].flatMap((to) =>
+  it('are inferred as load balancer backends from closed connections, unless another client uses the port', () => {
+    const closedConnections = ['10.77.0.12:8081', '127.0.0.1:2379'].flatMap((to) =>
       Array.from({ length: 10 }, (_, index) => `0 0 10.77.0.11:${50_000 + index} ${to}`),
     );
     const nodes = shop((text, node) =>
       node === 'node01'
-        ? text.replace(/plasmatop:closed[\s\S]*(?=plasmatop:end)/u, `plasmatop:closed\n${ended.join('\n')}\n`)
+        ? text.replace(
+            /plasmatop:closed[\s\S]*(?=plasmatop:end)/u,
+            `plasmatop:closed\n${closedConnections.join('\n')}\n`,
+          )
         : text.replace(/plasmatop:closed[\s\S]*(?=plasmatop:end)/u, 'plasmatop:closed\n'),
     );
     expect([...(serviceOf('haproxy', nodes)?.needs.keys() ?? [])]).toEqual(['nginx']);
   });
 
-  it('are found during an incident, too: what is down has run since boot, or is enabled', () => {
-    const stopped = shop((text, node) =>
+  it('include instances that are stopped during discovery', () => {
+    const withEtcdStopped = shop((text, node) =>
       node === 'node01'
         ? text
         : text
@@ -113,17 +120,21 @@ describe('the services of a cluster that nobody described', () => {
             .filter((line) => !line.includes('/etcd.service'))
             .join('\n'),
     );
-    expect([...(serviceOf('etcd', stopped)?.ports.keys() ?? [])]).toEqual(['node01', 'node02', 'node03']);
+    expect([...(serviceOf('etcd', withEtcdStopped)?.ports.keys() ?? [])]).toEqual([
+      'node01',
+      'node02',
+      'node03',
+    ]);
   });
 
-  it('are known without ports where ss cannot tell which unit listens, and the draft says so', () => {
-    const old = shop((text) => text.replaceAll(/ ?cgroup:\S+/gu, ''));
-    const { services, gaps } = draftOf(old);
+  it('are listed with a warning about unknown ports if ss cannot show which unit listens', () => {
+    const withoutCgroups = shop((text) => text.replaceAll(/ ?cgroup:\S+/gu, ''));
+    const { services, gaps } = draftOf(withoutCgroups);
     expect(services.map(({ name }) => name)).toContain('etcd');
     expect(gaps.join()).toMatch(/^ports and needs of node01, node02, node03: ss there cannot show/u);
   });
 
-  it('are left out where they may have another port than elsewhere, but not where they are down', () => {
+  it('are omitted on a node where their port is uncertain, unless the unit has failed there', () => {
     const checks = new Map(
       [
         ['nginx', 8080],
@@ -132,13 +143,19 @@ describe('the services of a cluster that nobody described', () => {
     ) as DiscoveryResult['checks'];
     const servicesWith = (change: (text: string) => string) =>
       nodeEntries({
-        ...found(shop((text, node) => (node === 'node02' ? change(text) : text))),
+        ...discover(shop((text, node) => (node === 'node02' ? change(text) : text))),
         checks,
       })[1]?.services;
-    const old = (text: string): string => text.replaceAll(/ ?cgroup:\S+/gu, '');
-    expect(servicesWith(old)).toEqual(['etcd', 'haproxy', 'patroni', 'prometheus-node-exporter', 'ssh']);
-    const down = (text: string): string =>
-      old(text)
+    const withoutCgroups = (text: string): string => text.replaceAll(/ ?cgroup:\S+/gu, '');
+    expect(servicesWith(withoutCgroups)).toEqual([
+      'etcd',
+      'haproxy',
+      'patroni',
+      'prometheus-node-exporter',
+      'ssh',
+    ]);
+    const withFailedNginx = (text: string): string =>
+      withoutCgroups(text)
         .split('\n\n')
         .map((block) =>
           block.includes('Id=nginx.service')
@@ -146,24 +163,24 @@ describe('the services of a cluster that nobody described', () => {
             : block,
         )
         .join('\n\n');
-    expect(servicesWith(down)).toContain('nginx');
+    expect(servicesWith(withFailedNginx)).toContain('nginx');
   });
 
-  it('vote together only if their members are connected to each other', () => {
+  it('form a quorum only if their members are connected to each other', () => {
     const etcdIn = (nodes = shop()) =>
-      describeCluster(found(nodes)).topology.services.find(({ name }) => name === 'etcd');
+      describeCluster(discover(nodes)).topology.services.find(({ name }) => name === 'etcd');
     expect(etcdIn()?.quorum).toEqual({});
-    const alone = shop((text) =>
+    const withoutPeerConnections = shop((text) =>
       text
         .split('\n')
         .filter((line) => !/:2380 .*:\d+ .*etcd|:\d+ .*:2380 .*etcd/u.test(line) || line.includes('LISTEN'))
         .join('\n'),
     );
-    expect(etcdIn(alone)?.quorum).toBeUndefined();
+    expect(etcdIn(withoutPeerConnections)?.quorum).toBeUndefined();
   });
 
-  it('have titles that tell instances of the same software apart', () => {
-    const two = shop((text, node) =>
+  it('have distinct titles for instances of the same software', () => {
+    const nodes = shop((text, node) =>
       node === 'node03'
         ? text.replace(/^plasmatop:units$/mu, (mark) =>
             [
@@ -174,13 +191,13 @@ describe('the services of a cluster that nobody described', () => {
         : text,
     );
     expect(
-      describeCluster(found(two))
+      describeCluster(discover(nodes))
         .topology.services.map(({ title }) => title)
         .filter((title) => title.startsWith('Redis')),
     ).toEqual(['Redis cart', 'Redis queue']);
   });
 
-  it('are told apart by address where two use the same port, and bridges lead to the own node', () => {
+  it('are distinguished by address if they share a port, and a bridge address counts as local', () => {
     const sockets = (node: number, listeners: string, connections: string) =>
       parseSockets(
         [
@@ -197,22 +214,22 @@ describe('the services of a cluster that nobody described', () => {
         ].join('\n'),
       );
     const owner = (unit: string) => `cgroup:/system.slice/${unit}.service`;
-    const listens = `tcp LISTEN 0 9 10.0.0.9:5432 0.0.0.0:* ${owner('front')}
+    const listenerLines = `tcp LISTEN 0 9 10.0.0.9:5432 0.0.0.0:* ${owner('front')}
 tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     const units = parseUnits(
       `plasmatop:units\n${['front', 'db']
         .map((unit) => `Id=${unit}.service\nLoadState=loaded\nActiveState=active\nType=simple`)
         .join('\n\n')}\nplasmatop:end`,
     );
-    const talks = `0 0 172.17.0.1:40000 172.17.0.1:5432 ${owner('front')}`;
-    const two = [1, 2].map((node) => ({
+    const connectionLine = `0 0 172.17.0.1:40000 172.17.0.1:5432 ${owner('front')}`;
+    const nodes = [1, 2].map((node) => ({
       node: `node0${node}`,
       address: `10.0.0.${node}`,
       units: units ?? [],
-      sockets: sockets(node, listens, talks),
+      sockets: sockets(node, listenerLines, connectionLine),
     }));
     expect(
-      draftOf(two).services.map(({ name, needs, peerPorts }) => [name, [...needs.keys()], peerPorts]),
+      draftOf(nodes).services.map(({ name, needs, peerPorts }) => [name, [...needs.keys()], peerPorts]),
     ).toEqual([
       ['db', [], []],
       ['front', ['db'], []],
@@ -240,7 +257,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     expect(services.map(({ name }) => name)).toEqual(['backup']);
   });
 
-  it('may require each other, which systemd accepts', () => {
+  it('keep only one direction of a Requires= cycle', () => {
     const requires = (text: string, unit: string, other: string): string =>
       text
         .split('\n\n')
@@ -250,12 +267,12 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
             : block,
         )
         .join('\n\n');
-    const circle = shop((text) => requires(requires(text, 'etcd', 'nginx'), 'nginx', 'etcd'));
-    const { topology } = describeCluster(found(circle));
+    const cyclicNodes = shop((text) => requires(requires(text, 'etcd', 'nginx'), 'nginx', 'etcd'));
+    const { topology } = describeCluster(discover(cyclicNodes));
     expect(topology.services.flatMap(({ requires }) => requires)).toHaveLength(1);
   });
 
-  it('are one for the instances of a template with numbers or the names of their nodes, and several for others', () => {
+  it('merge template instances named by number or node, and keep other instances separate', () => {
     const units = parseUnits(
       `plasmatop:units\n${['worker@1', 'worker@2', 'db@mail', 'db@shop', 'job@1', 'mon@node01']
         .map(
@@ -264,15 +281,15 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
         )
         .join('\n\n')}\nplasmatop:end`,
     );
-    const next = units
+    const secondNodeUnits = units
       ?.filter(({ unit }) => unit.startsWith('mon'))
       .map((one) => ({ ...one, unit: 'mon@b.service' }));
-    const pool = found([
+    const result = discover([
       { node: 'node01', address: 'node01', units: units ?? [] },
-      { node: 'b.example.net', address: 'b', units: next ?? [] },
+      { node: 'b.example.net', address: 'b', units: secondNodeUnits ?? [] },
     ]);
-    expect(describeCluster(pool).topology.isDiscovered).toBe(true);
-    expect(describeCluster(pool).topology.services.map(({ name, unit }) => [name, unit])).toEqual([
+    expect(describeCluster(result).topology.isDiscovered).toBe(true);
+    expect(describeCluster(result).topology.services.map(({ name, unit }) => [name, unit])).toEqual([
       ['db-mail', 'db@mail.service'],
       ['db-shop', 'db@shop.service'],
       ['job', 'job@1.service'],
@@ -281,7 +298,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     ]);
   });
 
-  it('include those that the account has installed for itself, with their ports', () => {
+  it('include user units installed by the ssh account, with their ports', () => {
     const block = (id: string, file: string): string =>
       `Id=${id}.service\nLoadState=loaded\nActiveState=active\nType=simple\nUnitFileState=enabled\nFragmentPath=${file}`;
     const units = parseUserUnits(
@@ -299,18 +316,18 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
         ...['plasmatop:connections', 'plasmatop:closed', 'plasmatop:end'],
       ].join('\n'),
     );
-    const mine = found([{ node: 'node01', address: 'node01', units, sockets }]);
-    expect([...(mine.draft.services[0]?.ports.values() ?? [])]).toEqual([[8384]]);
-    expect(describeCluster(mine).topology.services.map(({ name, unit }) => [name, unit])).toEqual([
+    const result = discover([{ node: 'node01', address: 'node01', units, sockets }]);
+    expect([...(result.draft.services[0]?.ports.values() ?? [])]).toEqual([[8384]]);
+    expect(describeCluster(result).topology.services.map(({ name, unit }) => [name, unit])).toEqual([
       ['sync', 'user/sync.service'],
     ]);
   });
 
-  it('have levels by who needs whom', () => {
-    const { topology } = describeCluster(found());
+  it('are assigned to levels by their dependencies', () => {
+    const { topology } = describeCluster(discover());
     const levels = Object.fromEntries(topology.services.map(({ name, level }) => [name, level]));
     expect(levels).toMatchObject({ etcd: 1, patroni: 2 });
-    const wanted = shop((text) =>
+    const nodesWithWants = shop((text) =>
       text
         .split('\n\n')
         .map((block) =>
@@ -318,7 +335,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
         )
         .join('\n\n'),
     );
-    const { services } = describeCluster(found(wanted)).topology;
+    const { services } = describeCluster(discover(nodesWithWants)).topology;
     expect(services.find(({ name }) => name === 'dnsmasq')).toMatchObject({
       level: 3,
       wants: ['patroni@15-shop.service'],
@@ -326,26 +343,28 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
   });
 });
 
-describe('the answer of a node', () => {
-  it('counts only when it is complete', () => {
+describe('the discovery output of a node', () => {
+  it('is rejected if it is incomplete', () => {
     expect(parseUnits('plasmatop:units\nId=a.service\n')).toBeUndefined();
     expect(parseSockets('')).toBeUndefined();
   });
 
   it('makes a valid topology, whatever it contains', () => {
     const lines = ['Id=', 'Description=', 'Requires=', 'FragmentPath=/etc/systemd/system/'];
-    const hostile = fc.tuple(fc.constantFrom(...lines), fc.string({ unit: 'binary' }));
+    const randomEdit = fc.tuple(fc.constantFrom(...lines), fc.string({ unit: 'binary' }));
     fc.assert(
-      fc.property(fc.array(hostile, { maxLength: 8 }), (edits) => {
+      fc.property(fc.array(randomEdit, { maxLength: 8 }), (edits) => {
         const nodes = shop((text) =>
           edits.reduce((all, [key, value], index) => {
             const places = all.split(`\n${key}`);
-            const at = 1 + ((index * 7) % Math.max(1, places.length - 1));
-            return places.map((part, place) => (place === at ? `${value}${part}` : part)).join(`\n${key}`);
+            const editedIndex = 1 + ((index * 7) % Math.max(1, places.length - 1));
+            return places
+              .map((part, place) => (place === editedIndex ? `${value}${part}` : part))
+              .join(`\n${key}`);
           }, text),
         );
-        expect(() => describeCluster(found(nodes))).not.toThrow();
-        expect(topologyText(found(nodes), 'cluster')).not.toMatch(/\p{Cc}(?<!\n)/u);
+        expect(() => describeCluster(discover(nodes))).not.toThrow();
+        expect(topologyText(discover(nodes), 'cluster')).not.toMatch(/\p{Cc}(?<!\n)/u);
       }),
       { numRuns: cases(50, 4) },
     );

@@ -1,4 +1,4 @@
-/** Builds the answers of a node by hand. A unit is a running, enabled service in /etc unless its properties differ. */
+/** Builds the discovery output of a node by hand. A unit is a running, enabled service in /etc unless its properties differ. */
 
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { parseSockets, parseUnits } from '../../../src/discovery/node-queries.ts';
@@ -8,7 +8,7 @@ export type Properties = Readonly<Record<string, string | number>>;
 export const unitsText = (units: Readonly<Record<string, Properties>>): string =>
   [
     'plasmatop:units',
-    ...Object.entries(units).flatMap(([name, own]) => [
+    ...Object.entries(units).flatMap(([name, overrides]) => [
       ...Object.entries({
         Id: `${name}.service`,
         LoadState: 'loaded',
@@ -16,7 +16,7 @@ export const unitsText = (units: Readonly<Record<string, Properties>>): string =
         Type: 'simple',
         UnitFileState: 'enabled',
         FragmentPath: `/etc/systemd/system/${name}.service`,
-        ...own,
+        ...overrides,
       }).map(([key, value]) => `${key}=${value}`),
       '',
     ]),

@@ -1,6 +1,7 @@
 /**
- * The head node of a Slurm site, asked after munge and cron were stopped, slapd was killed, and two jobs had failed:
- * migrate of the administrator, and renew of a package.
+ * Tests how discovery classifies units as main services, operating system units or one-shot jobs. The fixture is the
+ * head node of a Slurm site, recorded after munge and cron were stopped, slapd was killed, and the jobs `migrate`
+ * (the administrator's) and `renew` (a package's) had failed.
  */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -17,9 +18,12 @@ import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { healthySentence } from '../../helpers/screen-text.ts';
 import { judged, looked, pass, rounds, unit, worldOf } from '../diagnose/world.ts';
 
-const answer = readFileSync(new URL('../../fixtures/hpc/node01.broken.units.txt', import.meta.url), 'utf8');
+const recordedOutput = readFileSync(
+  new URL('../../fixtures/hpc/node01.broken.units.txt', import.meta.url),
+  'utf8',
+);
 
-const topologyOf = (text = answer, checks: DiscoveryResult['checks'] = new Map()) => {
+const topologyOf = (text = recordedOutput, checks: DiscoveryResult['checks'] = new Map()) => {
   const nodes = [{ node: 'node01', address: 'node01', units: parseUnits(text) ?? [] }];
   return describeCluster({ draft: draftOf(nodes), nodes, checks, silent: [] }).topology;
 };
@@ -28,7 +32,7 @@ const names = (services: readonly { readonly name: string }[]): string =>
 const SERVICES = 'chrony mariadb munge nfs-ganesha slapd slurmctld slurmdbd sssd';
 
 describe('a node that is first seen during an incident', () => {
-  it('has all enabled daemons as services, and the operating system and failed jobs beside them', () => {
+  it('lists enabled daemons as main services, and system units and failed jobs separately', () => {
     const { services } = topologyOf();
     expect(names(mainServices({ services }))).toBe(SERVICES);
     expect(names(services.filter(({ system }) => system))).toBe(
@@ -40,9 +44,9 @@ describe('a node that is first seen during an incident', () => {
   it.each([
     ['by hand', 'RequiredBy=', true],
     ['by a target', 'RequiredBy=shop.target', undefined],
-  ])('takes a unit for a job only if nothing but a person starts it: %s', (_, property, job) => {
+  ])('classifies a unit as a job only if no other unit starts it: started %s', (_, property, job) => {
     const running = `Id=export.service Type=simple LoadState=loaded ActiveState=active UnitFileState=static WantedBy= ${property} FragmentPath=/etc/systemd/system/export.service`;
-    const text = answer.replace(
+    const text = recordedOutput.replace(
       /^Id=cron.service\n(?:.+\n)+/mu,
       (cron) => `${cron}\n${running.replaceAll(' ', '\n')}\n`,
     );
@@ -51,40 +55,48 @@ describe('a node that is first seen during an incident', () => {
   });
 
   it('has the same services on NixOS, where all unit files are in /etc', () => {
-    const nixos = answer.replaceAll(/^FragmentPath=\/(?:usr\/)?lib/gmu, 'FragmentPath=/etc');
+    const nixos = recordedOutput.replaceAll(/^FragmentPath=\/(?:usr\/)?lib/gmu, 'FragmentPath=/etc');
     expect(names(mainServices(topologyOf(nixos)))).toBe(SERVICES.replace('slapd', 'renew slapd'));
   });
 });
 
-describe('the operating system and jobs', () => {
-  const tcp = { check: { id: 'port', kind: 'tcp', port: 6817 }, source: 'listens' } as const;
-  const page = { check: { id: 'page', kind: 'http', port: 80, path: '/' }, source: 'answers' } as const;
-  const off = { ...page, source: 'its state is unknown without a user', isOff: true } as const;
-  const checks = new Map<string, (typeof tcp | typeof page | typeof off)[]>(
+describe('operating system units and one-shot jobs', () => {
+  const tcpCheck = { check: { id: 'port', kind: 'tcp', port: 6817 }, source: 'listens' } as const;
+  const httpCheck = { check: { id: 'page', kind: 'http', port: 80, path: '/' }, source: 'answers' } as const;
+  const disabledCheck = { ...httpCheck, source: 'its state is unknown without a user', isOff: true } as const;
+  const checks = new Map<string, (typeof tcpCheck | typeof httpCheck | typeof disabledCheck)[]>(
     SERVICES.split(' ').map((name) => [name, []]),
   );
-  const topology = topologyOf(answer, checks.set('slurmctld', [tcp, off]).set('mariadb', [page]));
+  const topology = topologyOf(
+    recordedOutput,
+    checks.set('slurmctld', [tcpCheck, disabledCheck]).set('mariadb', [httpCheck]),
+  );
   const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 900_000 };
-  const worldWith = (changed: Readonly<Record<string, Partial<UnitFacts>>>, of = topology) => {
-    const units = of.services.map(({ name, job }) => unit(name, changed[name] ?? (job ? STOPPED : {})));
-    return rounds(looked(rounds(worldOf(1, undefined, of), 3), 'node01', units), 1);
+  /** A polled one-node cluster in which daemons run and jobs are stopped, except for these units. */
+  const worldWith = (changed: Readonly<Record<string, Partial<UnitFacts>>>, worldTopology = topology) => {
+    const units = worldTopology.services.map(({ name, job }) =>
+      unit(name, changed[name] ?? (job ? STOPPED : {})),
+    );
+    return rounds(looked(rounds(worldOf(1, undefined, worldTopology), 3), 'node01', units), 1);
   };
 
-  it('are not counted, and the headline says on what the health of the others rests', () => {
+  it('are not counted in the headline, which states how the main services are checked', () => {
     expect(judged(worldWith({})).headline).toEqual({
       verdict: 'ok',
       sentence: healthySentence(8, 1),
       evidenceLimits:
         'Not fully checked: Slurm controller. Services checked: 1 by a health check, 1 only by an open port, 6 only by systemd.',
     });
-    expect(topology.services.find(({ name }) => name === 'slurmctld')?.unanswered).toEqual([off.source]);
+    expect(topology.services.find(({ name }) => name === 'slurmctld')?.blindSpots).toEqual([
+      disabledCheck.source,
+    ]);
     expect(judged(worldWith({}, topologyOf())).headline).toMatchObject({
       verdict: 'unknown',
       sentence: expect.stringContaining('Checking their ports') as unknown,
     });
   });
 
-  it('are named as the cause, but after the services', () => {
+  it('are reported as causes, but rank below main services', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
     for (const [name, facts] of Object.entries({ cron: STOPPED, migrate: failed })) {
       const { headline } = judged(worldWith({ [name]: facts }));
@@ -102,7 +114,7 @@ describe('the operating system and jobs', () => {
     );
   });
 
-  it('have one row until one of them fails', () => {
+  it('are collapsed into one tree row until one of them fails', () => {
     const rowsWith = (changed: Parameters<typeof worldWith>[0]) => {
       const cluster = judged(worldWith(changed));
       const state = { ...sampleStore('healthy').getState(), ...cluster, cluster, events: [] };
@@ -124,13 +136,14 @@ describe('the operating system and jobs', () => {
   });
 });
 
-describe('single units', () => {
-  const daemon = (name: string, more = '') =>
-    `Id=${name}.service\nLoadState=loaded\nUnitFileState=enabled\n${more.replaceAll(' ', '\n')}`;
-  const RUNS = 'ActiveState=active';
-  const ENDED =
+describe('the classification of a unit', () => {
+  const enabledUnitText = (name: string, extraProperties = '') =>
+    `Id=${name}.service\nLoadState=loaded\nUnitFileState=enabled\n${extraProperties.replaceAll(' ', '\n')}`;
+  const RUNNING = 'ActiveState=active';
+  const EXITED_CLEANLY =
     'ActiveState=inactive ExecMainCode=1 ExecMainStatus=0 ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=2';
-  const cluster = (...texts: readonly string[]) => {
+  /** The discovered service names of each node, given its `systemctl show` output. */
+  const servicesPerNode = (...texts: readonly string[]) => {
     const nodes = texts.map((text, index) => ({
       node: `n${index}`,
       address: `n${index}`,
@@ -141,52 +154,60 @@ describe('single units', () => {
   };
 
   it.each([
-    ['app', `${ENDED} Type=simple`, []],
-    ['app', `${ENDED} Type=notify`, ['app']],
+    ['app', `${EXITED_CLEANLY} Type=simple`, []],
+    ['app', `${EXITED_CLEANLY} Type=notify`, ['app']],
     ['gdm', 'ActiveState=inactive WantedBy=graphical.target', []],
     ['app', 'ActiveState=inactive WantedBy=multi-user.target', ['app']],
-    ['dhcpd', RUNS, ['dhcpd']],
-    ['cron', RUNS, []],
-    ['apt-cacher-ng', RUNS, ['apt-cacher-ng']],
-    ['cloud-sql-proxy', RUNS, ['cloud-sql-proxy']],
-    ['google-cloud-ops-agent', RUNS, ['google-cloud-ops-agent']],
-    ['google-guest-agent', RUNS, []],
-    ['network-ups-tools', RUNS, ['network-ups-tools']],
-    ['rpc-gateway', RUNS, ['rpc-gateway']],
-    ['rpc-statd', RUNS, []],
-    ['wpa_supplicant@wlan0', RUNS, []],
-  ])('%s with %s gives the services %j', (name, more, services) => {
-    expect(cluster(daemon(name, more))).toEqual([services]);
+    ['dhcpd', RUNNING, ['dhcpd']],
+    ['cron', RUNNING, []],
+    ['apt-cacher-ng', RUNNING, ['apt-cacher-ng']],
+    ['cloud-sql-proxy', RUNNING, ['cloud-sql-proxy']],
+    ['google-cloud-ops-agent', RUNNING, ['google-cloud-ops-agent']],
+    ['google-guest-agent', RUNNING, []],
+    ['network-ups-tools', RUNNING, ['network-ups-tools']],
+    ['rpc-gateway', RUNNING, ['rpc-gateway']],
+    ['rpc-statd', RUNNING, []],
+    ['wpa_supplicant@wlan0', RUNNING, []],
+  ])('%s with %s gives the services %j', (name, extraProperties, services) => {
+    expect(servicesPerNode(enabledUnitText(name, extraProperties))).toEqual([services]);
   });
 
   it.each([
     ['systemd-exporter', '/usr/bin/systemd_exporter', ['systemd-exporter']],
     ['systemd-resolved', '/usr/lib/systemd/systemd-resolved', []],
   ])('%s, which runs %s, gives the services %j', (name, path, services) => {
-    expect(cluster(`${daemon(name, RUNS)}\nExecStart={ path=${path} ; argv[]=${path} }`)).toEqual([services]);
+    expect(
+      servicesPerNode(`${enabledUnitText(name, RUNNING)}\nExecStart={ path=${path} ; argv[]=${path} }`),
+    ).toEqual([services]);
   });
 
   it.each([
-    ['runs', `${RUNS} ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=0`, ['gallery']],
-    ['has exited', `${RUNS} ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=2`, []],
+    ['runs', `${RUNNING} ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=0`, ['gallery']],
+    ['has exited', `${RUNNING} ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=2`, []],
     ['is only named by another unit', 'ActiveState=inactive', []],
-  ])('without a unit file are services only while their process runs: one that %s', (_, more, services) => {
-    const properties = `Id=gallery.service Type= LoadState=not-found UnitFileState= FragmentPath= ${more}`;
-    expect(cluster(properties.replaceAll(' ', '\n'))).toEqual([services]);
-  });
+  ])(
+    'counts a unit without a unit file as a service only while it runs: the unit %s',
+    (_, extraProperties, services) => {
+      const properties = `Id=gallery.service Type= LoadState=not-found UnitFileState= FragmentPath= ${extraProperties}`;
+      expect(servicesPerNode(properties.replaceAll(' ', '\n'))).toEqual([services]);
+    },
+  );
 
-  it('are watched as instances while they run without the file of their template', () => {
+  it('keeps a running template instance whose unit file is missing', () => {
     const listed = ['w@1.service not-found active running', 'w@2.service not-found inactive dead'];
     expect(parseInstances(listed, ['w@*.service'])).toEqual(['w@1.service']);
   });
 
-  it('are down where they have ended, if they run on a peer', () => {
-    expect(cluster(daemon('app', ENDED), daemon('app', RUNS))).toEqual([['app'], ['app']]);
+  it('counts an exited unit as a service if it runs on another node', () => {
+    expect(servicesPerNode(enabledUnitText('app', EXITED_CLEANLY), enabledUnitText('app', RUNNING))).toEqual([
+      ['app'],
+      ['app'],
+    ]);
   });
 
-  it('have the data folder of the account to which all their processes have changed', () => {
+  it('derives the data folder from the process owner if all processes have the same one', () => {
     const processes = 'openldap   slapd.service\nroot  cron.service\nmysql  cron.service\n';
-    const units = parseUnits(answer.replace('plasmatop:units', `${processes}$&`));
+    const units = parseUnits(recordedOutput.replace('plasmatop:units', `${processes}$&`));
     const folder = (name: string) => units?.find((one) => one.unit === `${name}.service`)?.dataFolder;
     expect([folder('slapd'), folder('cron')]).toEqual(['/var/lib/ldap', undefined]);
   });

@@ -1,4 +1,4 @@
-/** The dependencies around a HAProxy that stands in front of both a web server and the database that this server calls. */
+/** Tests the dependencies that discovery derives when one HAProxy balances both a web server and its database. */
 import { expect, test } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
@@ -39,7 +39,7 @@ const servicesOf = (nodes: readonly NodeFindings[]) => {
   return Object.fromEntries(topology.services.map((service) => [service.name, service]));
 };
 
-test('a web server that calls its database through the balancer needs that database, and is below the balancer', () => {
+test('a web server that reaches its database through HAProxy depends on the database, not on HAProxy', () => {
   const { nginx, haproxy, patroni } = servicesOf(shopWith('nginx', 5000));
   expect(nginx).toMatchObject({ needs: ['patroni'] });
   expect(haproxy?.backendNeeds?.toSorted((a, b) => a.service.localeCompare(b.service))).toEqual([
@@ -52,14 +52,14 @@ test('a web server that calls its database through the balancer needs that datab
 test.each([
   [5000, 'patroni', 'postgresql'],
   [80, 'nginx', 'pages'],
-])('another client of port %d needs %s, and the balancer for the backend %s', (port, service, name) => {
+])('a client of HAProxy port %d depends on %s and on the HAProxy backend %s', (port, service, name) => {
   expect(servicesOf(shopWith('dnsmasq', port)).dnsmasq).toMatchObject({
     needs: [service, 'haproxy'],
     backendNeeds: [{ service: 'haproxy', backends: [name] }],
   });
 });
 
-test('a client of a listener that routes to several backends may call each of them', () => {
+test('a client of a listener with several backends depends on all of those backends', () => {
   const routing: Listener = { name: 'web', mode: 'http', ports: [80], backends: [PAGES, DATABASE] };
   expect(servicesOf(shopWith('dnsmasq', 80, [routing])).dnsmasq).toMatchObject({
     needs: ['haproxy'],

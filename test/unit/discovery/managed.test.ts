@@ -1,4 +1,6 @@
-/** What is found of a unit that Pacemaker places. systemd lists it only where it runs or has failed. */
+/**
+ * Tests the discovery of units that Pacemaker manages. systemd lists such a unit only where it runs or has failed.
+ */
 import { expect, it } from 'vitest';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -6,43 +8,48 @@ import { type Memory, withMemory } from '../../../src/discovery/memory.ts';
 import { parseUnits } from '../../../src/discovery/node-queries.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 
-const block = (name: string, ...lines: readonly string[]): string =>
+const unitText = (name: string, ...lines: readonly string[]): string =>
   [`Id=${name}.service`, 'LoadState=loaded', 'ActiveState=active', 'Type=simple', ...lines, ''].join('\n');
-const enabled = (name: string): string => block(name, 'UnitFileState=enabled');
-const held = (name: string): string =>
-  block(
+const enabledUnit = (name: string): string => unitText(name, 'UnitFileState=enabled');
+const pacemakerUnit = (name: string): string =>
+  unitText(
     name,
     'UnitFileState=disabled',
     `DropInPaths=/run/systemd/system/${name}.service.d/50-pacemaker.conf`,
   );
 
-/** Pacemaker runs on ash and birch, and `onAsh` beside it. */
-const found = (onAsh: readonly string[], manager = 'pacemaker'): DiscoveryResult => {
-  const blocks = { ash: [enabled(manager), ...onAsh], birch: [enabled(manager)], cedar: [enabled('mail')] };
-  const nodes = Object.entries(blocks).map(([node, own]) => ({
+/** Discovers the nodes ash, birch and cedar. The cluster manager runs on ash and birch. */
+const discover = (unitsOnAsh: readonly string[], manager = 'pacemaker'): DiscoveryResult => {
+  const blocks = {
+    ash: [enabledUnit(manager), ...unitsOnAsh],
+    birch: [enabledUnit(manager)],
+    cedar: [enabledUnit('mail')],
+  };
+  const nodes = Object.entries(blocks).map(([node, unitTexts]) => ({
     node,
     address: node,
-    units: parseUnits(['plasmatop:units', ...own, 'plasmatop:end', ''].join('\n')) ?? [],
+    units: parseUnits(['plasmatop:units', ...unitTexts, 'plasmatop:end', ''].join('\n')) ?? [],
   }));
   return { draft: draftOf(nodes), nodes, checks: new Map(), silent: [] };
 };
 
-const nodesOf = (service: string, now: DiscoveryResult, memory?: Memory): readonly string[] =>
-  toDiscoveredTopology(withMemory(now, memory, 0).found).nodes.flatMap(({ name, services }) =>
+/** The nodes on which the service is watched. `memory` is the state saved by an earlier discovery run. */
+const nodesOf = (service: string, result: DiscoveryResult, memory?: Memory): readonly string[] =>
+  toDiscoveredTopology(withMemory(result, memory, 0).found).nodes.flatMap(({ name, services }) =>
     services?.includes(service) ? [name] : [],
   );
 
-it('is watched wherever Pacemaker runs, unlike a neighbour, or a member of a group that votes', () => {
-  const now = found([held('ledger'), enabled('shop'), held('etcd')]);
-  expect(nodesOf('ledger', now)).toEqual(['ash', 'birch']);
-  expect(nodesOf('shop', now)).toEqual(['ash']);
-  expect(nodesOf('etcd', now)).toEqual(['ash']);
+it('watches a Pacemaker-managed unit on all Pacemaker nodes, unless it is a quorum member', () => {
+  const result = discover([pacemakerUnit('ledger'), enabledUnit('shop'), pacemakerUnit('etcd')]);
+  expect(nodesOf('ledger', result)).toEqual(['ash', 'birch']);
+  expect(nodesOf('shop', result)).toEqual(['ash']);
+  expect(nodesOf('etcd', result)).toEqual(['ash']);
 });
 
-it('is remembered in each run while it runs nowhere, as long as Pacemaker is there', () => {
-  const { memory } = withMemory(found([held('ledger'), enabled('shop')]), undefined, 0);
-  const again = withMemory(found([]), memory, 0).memory;
-  expect(nodesOf('ledger', found([]), again)).toEqual(['ash', 'birch']);
-  expect(nodesOf('shop', found([]), memory)).toEqual([]);
-  expect(nodesOf('ledger', found([], 'other'), memory)).toEqual([]);
+it('remembers a Pacemaker-managed unit that runs nowhere, as long as Pacemaker runs', () => {
+  const { memory } = withMemory(discover([pacemakerUnit('ledger'), enabledUnit('shop')]), undefined, 0);
+  const secondMemory = withMemory(discover([]), memory, 0).memory;
+  expect(nodesOf('ledger', discover([]), secondMemory)).toEqual(['ash', 'birch']);
+  expect(nodesOf('shop', discover([]), memory)).toEqual([]);
+  expect(nodesOf('ledger', discover([], 'other'), memory)).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** What is found on hosts that differ from those of the shop: the answers are built by hand. */
+/** Tests edge cases of discovery, on hand-built output of systemctl and ss. */
 import { describe, expect, it } from 'vitest';
 import { type DiscoveryResult, nodeEntries } from '../../../src/discovery/discovery-result.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -9,20 +9,20 @@ import { configurationText } from '../../../src/discovery/render-yaml.ts';
 import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { host, listens, type Properties } from './host.ts';
 
-const namesOn = (...nodes: readonly NodeFindings[]) => draftOf(nodes).services.map(({ name }) => name);
+const serviceNamesOn = (...nodes: readonly NodeFindings[]) => draftOf(nodes).services.map(({ name }) => name);
 
 describe('numbered instances of a template', () => {
   it('are one service if they do the same work, and several if each has a port of its own', () => {
     const workers = { 'worker@1': {}, 'worker@2': {} };
-    expect(namesOn(host(1, workers))).toEqual(['worker']);
+    expect(serviceNamesOn(host(1, workers))).toEqual(['worker']);
     const listening = [...listens('worker@1', 8001), ...listens('worker@2', 8002)];
-    expect(namesOn(host(1, workers, listening))).toEqual(['worker-1', 'worker-2']);
-    expect(namesOn(host(1, workers, listens('worker@1', 8001)), host(2, workers))).toEqual(['worker']);
+    expect(serviceNamesOn(host(1, workers, listening))).toEqual(['worker-1', 'worker-2']);
+    expect(serviceNamesOn(host(1, workers, listens('worker@1', 8001)), host(2, workers))).toEqual(['worker']);
   });
 
   it('are several services if they are named by their ports, also while one is down', () => {
     const units = { 'redis-server@6379': {}, 'redis-server@6380': { ActiveState: 'failed' } };
-    expect(namesOn(host(1, units, listens('redis-server@6379', 6379)))).toEqual([
+    expect(serviceNamesOn(host(1, units, listens('redis-server@6379', 6379)))).toEqual([
       'redis-server-6379',
       'redis-server-6380',
     ]);
@@ -30,19 +30,20 @@ describe('numbered instances of a template', () => {
 });
 
 describe('a unit that has ended', () => {
+  /** A unit that exited with status 0 after one second. The timestamps are in microseconds. */
   const ended: Properties = {
     ...{ ActiveState: 'inactive', ExecMainCode: 1, ExecMainStatus: 0, ActiveEnterTimestampMonotonic: 5e6 },
     ...{ ExecMainStartTimestampMonotonic: 5e6, ExecMainExitTimestampMonotonic: 6e6 },
   };
 
-  it('is no service that is down if it soon ended by itself, without an error', () => {
-    expect(namesOn(host(1, { setup: ended }))).toEqual([]);
+  it('is not a service if it exited successfully soon after its start', () => {
+    expect(serviceNamesOn(host(1, { setup: ended }))).toEqual([]);
   });
 
-  it('is one if it ran for longer, failed, or was stopped by a signal', () => {
+  it('is a service if it ran for longer, failed, or was stopped by a signal', () => {
     const later = { ...ended, ExecMainExitTimestampMonotonic: 9e9 };
     expect(
-      namesOn(
+      serviceNamesOn(
         host(1, {
           failed: { ...ended, ActiveState: 'failed', ExecMainStatus: 1 },
           killed: { ...ended, ExecMainCode: 2, ExecMainStatus: 15 },
@@ -52,25 +53,27 @@ describe('a unit that has ended', () => {
     ).toEqual(['failed', 'killed', 'later']);
   });
 
-  it('is one if somebody stopped it soon after its start, or if it stands for containers', () => {
+  it('is a service if it was stopped soon after its start, or if it controls containers', () => {
     const stopped = { ...ended, ActiveExitTimestampMonotonic: 5.9e6 };
     const stack = { ...ended, Type: 'oneshot', RemainAfterExit: 'yes', ExecStop: '{ path=/bin/docker ; }' };
-    expect(namesOn(host(1, { stack, stopped }))).toEqual(['stack', 'stopped']);
+    expect(serviceNamesOn(host(1, { stack, stopped }))).toEqual(['stack', 'stopped']);
   });
 
-  it('is none if only calls on the bus start it', () => {
+  it('is not a service if only D-Bus activation starts it', () => {
     const idle = { ...ended, ExecMainExitTimestampMonotonic: 9e9, Type: 'dbus', FragmentPath: '/lib/x' };
     const units = { idle: { ...idle, WantedBy: '' }, stopped: { ...idle, WantedBy: 'multi-user.target' } };
-    expect(namesOn(host(1, units))).toEqual(['stopped']);
+    expect(serviceNamesOn(host(1, units))).toEqual(['stopped']);
   });
 
-  it('is the job of a timer all the same', () => {
-    expect(namesOn(host(1, { backup: { ...ended, TriggeredBy: 'backup.timer' } }))).toEqual(['backup']);
+  it('is still listed if a timer triggers it', () => {
+    expect(serviceNamesOn(host(1, { backup: { ...ended, TriggeredBy: 'backup.timer' } }))).toEqual([
+      'backup',
+    ]);
   });
 });
 
 describe('a closed connection', () => {
-  it('says that a load balancer needs a service on another node, but nothing within a node', () => {
+  it('implies a dependency of a load balancer on a remote service, but not on a local one', () => {
     const all = { haproxy: {}, app: {}, job: {} };
     const listeners = [...listens('haproxy', 80), ...listens('app', 8080), ...listens('job', 9000)];
     const closed = ['10.0.0.1 10.0.0.2:8080', '127.0.0.1 127.0.0.1:9000'].flatMap((ends) =>
@@ -80,7 +83,7 @@ describe('a closed connection', () => {
     expect([...(services.find(({ name }) => name === 'haproxy')?.needs.keys() ?? [])]).toEqual(['app']);
   });
 
-  it('may be one of the few that a member of a group closes when it stops', () => {
+  it('implies no dependency if there are only a few, or if they go to a quorum member', () => {
     const all = { haproxy: {}, store: {}, etcd: {} };
     const listeners = [...listens('haproxy', 80), ...listens('store', 7000), ...listens('etcd', 2380)];
     const closed = [7000, 7000, ...Array.from({ length: 20 }, () => 2380)].map(
@@ -92,33 +95,33 @@ describe('a closed connection', () => {
 });
 
 describe('a service with other ports on other nodes', () => {
-  const chosen = (...ports: readonly number[]): DiscoveryResult['checks'] =>
+  const portChecks = (...ports: readonly number[]): DiscoveryResult['checks'] =>
     new Map([
       ['web', ports.map((port) => ({ check: { id: `port-${port}`, kind: 'tcp', port }, source: '' }))],
     ]);
-  const found = (
+  const discoverWithPorts = (
     checks: DiscoveryResult['checks'],
     ...ports: readonly (readonly number[])[]
   ): DiscoveryResult => {
-    const nodes = ports.map((own, index) => host(index + 1, { web: {} }, listens('web', ...own)));
+    const nodes = ports.map((nodePorts, index) => host(index + 1, { web: {} }, listens('web', ...nodePorts)));
     return { draft: draftOf(nodes), nodes, checks, silent: [] };
   };
 
-  it('is asked on the port that takes the place of the usual one, also if it has fewer', () => {
-    const [, second] = nodeEntries(found(chosen(8080), [8080, 9443], [8081]));
+  it('is checked on the corresponding port, even on a node with fewer ports', () => {
+    const [, second] = nodeEntries(discoverWithPorts(portChecks(8080), [8080, 9443], [8081]));
     expect(second).toMatchObject({ services: ['web'], ports: new Map([[8080, 8081]]) });
   });
 
-  it('is left out where nobody knows which one that is, and the screen and the file say so', () => {
-    const unclear = found(chosen(8080, 9443), [8080, 9443, 9500], [8081]);
-    expect(nodeEntries(unclear)[1]?.services).toEqual([]);
-    expect(describeCluster(unclear).topology.missing).toBe('the port of web on node02');
-    expect(configurationText(unclear, 'topology.yaml')).toContain('# web runs on node02, too');
+  it('is omitted with a note if the corresponding port is ambiguous', () => {
+    const ambiguous = discoverWithPorts(portChecks(8080, 9443), [8080, 9443, 9500], [8081]);
+    expect(nodeEntries(ambiguous)[1]?.services).toEqual([]);
+    expect(describeCluster(ambiguous).topology.missing).toBe('the port of web on node02');
+    expect(configurationText(ambiguous, 'topology.yaml')).toContain('# web runs on node02, too');
   });
 
-  it('is asked on those that it will keep', () => {
+  it('is checked on its stable ports, not on ephemeral ones', () => {
     const ports = (...all: readonly (readonly number[])[]) =>
-      stablePorts(new Map(all.map((own, index) => [`node0${index + 1}`, own])), 'node01');
+      stablePorts(new Map(all.map((nodePorts, index) => [`node0${index + 1}`, nodePorts])), 'node01');
     expect(ports([80, 443], [443])).toEqual([443]);
     expect(ports([8080], [8081])).toEqual([8080]);
     expect(ports([9000, 50_287], [9000, 41_843])).toEqual([9000]);
@@ -127,11 +130,13 @@ describe('a service with other ports on other nodes', () => {
   });
 });
 
-describe('a node that does not tell who listens', () => {
-  it('is named, whether it cannot or may not', () => {
-    const mixed = listens('web', 80).map((line) => line.replace(/cgroup:\S+/u, 'cgroup:unreachable:1'));
+describe('a node on which ss does not show the listening units', () => {
+  it('is reported as a gap, whether ss lacks the data or may not run', () => {
+    const withoutUnitNames = listens('web', 80).map((line) =>
+      line.replace(/cgroup:\S+/u, 'cgroup:unreachable:1'),
+    );
     const { sockets: _, ...silent } = host(2, { web: {} });
-    const { gaps } = draftOf([host(1, { web: {} }, mixed), { ...silent, hidesSockets: true }]);
+    const { gaps } = draftOf([host(1, { web: {} }, withoutUnitNames), { ...silent, hidesSockets: true }]);
     expect(gaps).toEqual([
       expect.stringMatching(/^ports and needs of node01: ss there cannot show/u),
       expect.stringMatching(/^ports and needs of node02: ss may not run there/u),
@@ -139,13 +144,13 @@ describe('a node that does not tell who listens', () => {
   });
 });
 
-describe('services that nobody reaches over the network', () => {
+describe('services without a network port', () => {
   const packaged = (name: string): Properties => ({ FragmentPath: `/lib/systemd/system/${name}.service` });
 
-  it('are found if they are enabled, or if the administrator described them', () => {
+  it('are found if they are enabled or have a locally written unit file', () => {
     const generated = { FragmentPath: '/run/systemd/generator/web.service', UnitFileState: 'generated' };
     expect(
-      namesOn(
+      serviceNamesOn(
         host(1, {
           agent: { ...packaged('agent'), UnitFileState: 'disabled' },
           'cloud-sql-proxy': {},
@@ -160,36 +165,36 @@ describe('services that nobody reaches over the network', () => {
     ).toEqual(['cloud-sql-proxy', 'grafana-server', 'local', 'network-api', 'other', 'php8.2-fpm', 'web']);
   });
 
-  it('are left to the collector of programs if they are containers of Docker', () => {
+  it('do not include Docker containers, which are not reported as a gap either', () => {
     const { services, gaps } = draftOf([host(1, { docker: packaged('docker') }, listens('docker', 8080))]);
     expect(services.map(({ name }) => name)).toEqual(['docker']);
     expect(gaps).toEqual([]);
   });
 });
 
-it('asks hosts with hundreds of containers in a line that Linux accepts', () => {
+it('keeps the ss command short on hosts with hundreds of link-local container addresses', () => {
   const addresses = [1, 2, 3].flatMap((node) => [
     ...['127.0.0.1', '::1', `10.0.0.${node}`],
     ...Array.from({ length: 200 }, (_, index) => `fe80::ecee:eeff:fe0${node}:${(4096 + index).toString(16)}`),
   ]);
-  const question = connectionsLine(addresses);
-  expect(question.length).toBeLessThan(10_000);
-  expect(question).toContain(
+  const command = connectionsLine(addresses);
+  expect(command.length).toBeLessThan(10_000);
+  expect(command).toContain(
     "'( dst 127.0.0.1 or dst [::1] or dst 10.0.0.1 or dst 10.0.0.2 or dst 10.0.0.3 )'",
   );
 });
 
-it('asks the nodes of a large cluster in such a line, too', () => {
+it('keeps the ss command for 500 nodes below the Linux argument limit of 128 KiB', () => {
   const addresses = Array.from(
     { length: 500 },
     (_, index) => `2001:db8:1234:5678::${(4096 + index).toString(16)}`,
   );
-  const question = connectionsLine(addresses);
-  expect(question.length).toBeLessThan(128 * 1024);
-  expect(question).toContain(addresses.at(-1));
+  const command = connectionsLine(addresses);
+  expect(command.length).toBeLessThan(128 * 1024);
+  expect(command).toContain(addresses.at(-1));
 });
 
-it('lets the monitors of Ceph vote, whose units have the names of their nodes', () => {
+it('groups Ceph monitors, whose units are named after their nodes, into one service with a quorum', () => {
   const nodes = [1, 2, 3].map((number) => {
     const unit = `ceph-mon@node0${number}`;
     const open = `0 0 10.0.0.${number}:40000 10.0.0.${(number % 3) + 1}:3300 cgroup:/system.slice/${unit}.service`;
@@ -200,7 +205,7 @@ it('lets the monitors of Ceph vote, whose units have the names of their nodes', 
   expect(topology.services).toMatchObject([{ unit: 'ceph-mon@*.service', quorum: {}, ports }]);
 });
 
-it('says that health is not known where this host does not know the CA', () => {
+it('reports health as unknown and suggests tls.ca if certificates are untrusted', () => {
   const nodes = [host(1, { api: {}, web: {} }, [...listens('api', 8443), ...listens('web', 443)])];
   const check = { check: { id: 'port', kind: 'tcp', port: 443 }, source: '', isUntrusted: true } as const;
   const checks = new Map(['api', 'web'].map((name) => [name, [check]]));
@@ -208,14 +213,16 @@ it('says that health is not known where this host does not know the CA', () => {
   expect(topology.missing).toBe('the health of api and 1 more. Set tls.ca to the CA of their certificates');
 });
 
-it('knows software by the program that runs, whatever its unit is called', () => {
-  const runs = (path: string): Properties => ({ ExecStart: `{ path=${path} ; argv[]=${path} --x ; pid=7 }` });
+it('recognises software by its executable, whatever the name of its unit', () => {
+  const execStartOf = (path: string): Properties => ({
+    ExecStart: `{ path=${path} ; argv[]=${path} --x ; pid=7 }`,
+  });
   const nodes = [
     host(1, {
-      etcd: runs('/usr/bin/etcd'),
-      'etcd-events': runs('/opt/etcd/etcd'),
-      'shop-db': runs('/usr/sbin/mariadbd'),
-      'shop-web': runs('/usr/bin/docker'),
+      etcd: execStartOf('/usr/bin/etcd'),
+      'etcd-events': execStartOf('/opt/etcd/etcd'),
+      'shop-db': execStartOf('/usr/sbin/mariadbd'),
+      'shop-web': execStartOf('/usr/bin/docker'),
     }),
   ];
   const { topology } = describeCluster({ draft: draftOf(nodes), nodes, checks: new Map(), silent: [] });

@@ -1,4 +1,7 @@
-/** Without a login, a hot standby of PostgreSQL answers as its primary does, but it takes no writes. */
+/**
+ * Tests the impact reported for two discovered PostgreSQL servers. Without a login, a read-only standby responds
+ * like its primary, so the remaining server cannot be assumed to take over.
+ */
 import { expect, it } from 'vitest';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
@@ -12,19 +15,22 @@ import { shop } from './shop.ts';
 const nodes = shop((text) => text.replaceAll('patroni', 'postgresql'))
   .slice(0, 2)
   .map((node) => ({ ...node, units: node.units.filter(({ unit }) => unit.startsWith('postgresql')) }));
-const chosen = known('postgresql')
+const checks = known('postgresql')
   .checks.slice(0, 1)
   .map((check) => ({ check, source: 'answers' }));
-const found = { draft: draftOf(nodes), checks: new Map([['postgresql', chosen]]), nodes, silent: [] };
+const discovery = { draft: draftOf(nodes), checks: new Map([['postgresql', checks]]), nodes, silent: [] };
 
 it.each([
-  ['found', toDiscoveredTopology(found).topology],
-  ['written by discover', topologyOf(topologyText(found, 'shop'))],
-])('promises nothing if one of two PostgreSQL servers is left: %s', (_, topology) => {
-  const well = rounds(worldOf(2, undefined, topology), 3);
-  const { sentence } = whatIf(judged(well), { kind: 'instance', service: 'postgresql', node: 'node01' });
-  const { headline } = judged(rounds(well, 3, silentOn('postgresql@node01')));
-  expect(headline.cause).toMatch(/postgresql.*node01/iu);
-  expect(sentence).toMatch(/the impact on users is not known/iu);
-  expect(JSON.stringify([headline, sentence])).not.toMatch(/no user impact/iu);
-});
+  ['discovered at run time', toDiscoveredTopology(discovery).topology],
+  ['written by discover', topologyOf(topologyText(discovery, 'shop'))],
+])(
+  'reports the user impact as unknown if one of two PostgreSQL servers fails (topology %s)',
+  (_, topology) => {
+    const healthy = rounds(worldOf(2, undefined, topology), 3);
+    const { sentence } = whatIf(judged(healthy), { kind: 'instance', service: 'postgresql', node: 'node01' });
+    const { headline } = judged(rounds(healthy, 3, silentOn('postgresql@node01')));
+    expect(headline.cause).toMatch(/postgresql.*node01/iu);
+    expect(sentence).toMatch(/the impact on users is not known/iu);
+    expect(JSON.stringify([headline, sentence])).not.toMatch(/no user impact/iu);
+  },
+);

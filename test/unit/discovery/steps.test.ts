@@ -1,4 +1,7 @@
-/** Discovery of the boot steps of a cluster, and of the units that its boot pulls in. */
+/**
+ * Tests the discovery of boot steps (one-shot units such as migrations) and of the units that a boot pulls in, on
+ * hand-built nodes.
+ */
 import { describe, expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { replaceNodeFindings } from '../../../src/discovery/merge-results.ts';
@@ -27,21 +30,24 @@ const requiring = (...names: readonly string[]): Properties => {
 };
 
 describe('a boot step', () => {
-  const first = host(1, {
+  const firstNode = host(1, {
     db: AT_BOOT,
     app: { ...AT_BOOT, ...requiring('migrate') },
     migrate: { ...STEP, ...requiring('db') },
   });
-  const second = host(2, { db: { ...AT_BOOT, ...requiring('add-member') }, 'add-member': STEP });
+  const secondNode = host(2, { db: { ...AT_BOOT, ...requiring('add-member') }, 'add-member': STEP });
 
-  it('is no service, adds no level, and belongs to the service that requires it', () => {
-    const { services, levels } = topologyOf(first, second);
+  it('is not listed as a service, adds no level, and belongs to the service that requires it', () => {
+    const { services, levels } = topologyOf(firstNode, secondNode);
     expect([services.map(({ name }) => name), levels.length]).toEqual([['app', 'db'], 1]);
-    expect(stepsOf(first, second)).toEqual(['add-member for db on node02', 'migrate for app on node01']);
+    expect(stepsOf(firstNode, secondNode)).toEqual([
+      'add-member for db on node02',
+      'migrate for app on node01',
+    ]);
   });
 
-  it('has its place in the boot, even if the first node lacks it', () => {
-    expect(topologyOf(first, second).firstBoot.chain).toEqual(
+  it('is ordered in the boot chain even if it is missing on the first node', () => {
+    expect(topologyOf(firstNode, secondNode).firstBoot.chain).toEqual(
       ['add-member', 'db', 'migrate', 'app'].map((name) => `${name}.service`),
     );
   });
@@ -56,7 +62,7 @@ describe('a boot step', () => {
     ['running', { ActiveState: 'activating', Job: 12 }],
     ['failed', { ActiveState: 'failed' }],
     [
-      'over and inactive',
+      'finished and inactive',
       { ActiveState: 'inactive', RemainAfterExit: 'no', ExecMainCode: 1, ExecMainStatus: 0 },
     ],
     ['skipped', { ActiveState: 'inactive', ConditionResult: 'no', ConditionTimestampMonotonic: 5e6 }],
@@ -74,16 +80,16 @@ describe('a boot step', () => {
     expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], []]);
   });
 
-  it('is watched if it was cancelled with a failed one, also after that has been repaired', () => {
+  it('is watched if a failed prerequisite cancelled it, even after the prerequisite is repaired', () => {
     const nodeWith = (ActiveState: string) =>
       host(1, {
         db: AT_BOOT,
         'db-init': { ...STEP, ActiveState },
         'db-seed': { ...NEVER_RUN, ...requiring('db-init') },
       });
-    const both = ['db-init for db on node01', 'db-seed for db on node01'];
-    expect(stepsOf(nodeWith('failed'))).toEqual(both);
-    expect(stepsOf(replaceNodeFindings(nodeWith('failed'), nodeWith('active'), false))).toEqual(both);
+    const bothSteps = ['db-init for db on node01', 'db-seed for db on node01'];
+    expect(stepsOf(nodeWith('failed'))).toEqual(bothSteps);
+    expect(stepsOf(replaceNodeFindings(nodeWith('failed'), nodeWith('active'), false))).toEqual(bothSteps);
   });
 
   it('is a service instead if somebody has stopped it', () => {
@@ -102,7 +108,7 @@ describe('a boot step', () => {
     expect(topologyOf(node).firstBoot.steps.map(({ name }) => name)).toEqual(['install']);
   });
 
-  it('may require the service that requires it', () => {
+  it('keeps only its own side of a Requires= cycle with a service', () => {
     const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
     const { services, firstBoot } = topologyOf(host(1, units));
     expect([services[0]?.requires, firstBoot.steps[0]?.requires]).toEqual([[], ['db.service']]);
@@ -114,7 +120,7 @@ describe('a boot step', () => {
     expect([servicesOf(node), stepsOf(node)]).toEqual([['legacy'], []]);
   });
 
-  it('is no service if it finishes while the node is being read', () => {
+  it('is not mistaken for a service if it finishes while the node is being read', () => {
     const units = unitsText({ migrate: { ...STEP, ActiveEnterTimestampMonotonic: 20_050_000 } });
     const text = `plasmatop:uptime\n20.00 0.00\nplasmatop:owners\nroot migrate.service\n${units}`;
     expect(servicesOf({ ...host(1, {}), units: parseUnits(text) ?? [] })).toEqual([]);
@@ -135,7 +141,7 @@ describe('a static unit without a port', () => {
     expect(servicesOf(host(1, { jobs, worker }))).toEqual(['worker']);
   });
 
-  it('is no service if only a disabled unit or the operating system pulls it in', () => {
+  it('is not a service if only a disabled unit or the operating system pulls it in', () => {
     const disabled = { ...umbrella, UnitFileState: 'disabled', WantedBy: '', ActiveState: 'inactive' };
     expect(servicesOf(host(1, { disabled, worker }))).toEqual([]);
     expect(servicesOf(host(1, { networking: umbrella, worker }))).toEqual([]);

@@ -1,4 +1,7 @@
-/** Known software whose file was never run against the program. */
+/**
+ * Tests software definitions (known/*.yaml) that were never verified against the real program, such as that of
+ * libvirtd.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,19 +15,20 @@ import { judged, looked, rounds, unit, worldOf } from '../diagnose/world.ts';
 
 /** The topology that `discover` writes for a node with this daemon. */
 const topologyWith = (name: string) => {
-  const shown = `Id=${name}.service\nLoadState=loaded\nUnitFileState=enabled\nActiveState=active`;
-  const units = parseUnits(`plasmatop:units\n${shown}\nplasmatop:end\n`) ?? [];
+  const showOutput = `Id=${name}.service\nLoadState=loaded\nUnitFileState=enabled\nActiveState=active`;
+  const units = parseUnits(`plasmatop:units\n${showOutput}\nplasmatop:end\n`) ?? [];
   const nodes = [{ node: 'node01', address: 'node01', units }];
   return describeCluster({ draft: draftOf(nodes), nodes, checks: new Map([[name, []]]), silent: [] })
     .topology;
 };
 
+/** The user impact and the blind spots that the discovered service declares. */
 const claimsOf = (name: string) => {
   const [service] = topologyWith(name).services;
-  return { impact: service?.impact.map(({ text }) => text), notKnown: service?.unseen };
+  return { impact: service?.impact.map(({ text }) => text), blindSpots: service?.limitations };
 };
 
-const teach = (text: string): void => {
+const loadCustomDefinition = (text: string): void => {
   const folder = mkdtempSync(join(tmpdir(), 'known-'));
   onTestFinished(() => {
     loadCustomSoftware([]);
@@ -35,18 +39,18 @@ const teach = (text: string): void => {
 };
 
 const NEVER_TESTED = [expect.stringContaining('never tested against this program')];
-const IMPACT = 'impact: [{ severity: lost, text: No desk works }]';
+const IMPACT = 'impact: [{ severity: lost, text: Desktops are down }]';
 
-it('says so and claims no impact, unlike a file with real answers', () => {
-  expect(claimsOf('libvirtd')).toEqual({ impact: [], notKnown: NEVER_TESTED });
+it('marks an untested software definition as untested and claims no user impact for it', () => {
+  expect(claimsOf('libvirtd')).toEqual({ impact: [], blindSpots: NEVER_TESTED });
   expect(claimsOf('nginx')).toEqual({ impact: ['Nobody reaches the websites'] });
 });
 
-it('names the fault that the checks of a tested file miss', () => {
-  expect(claimsOf('sssd').notKnown).toEqual(['whether it reaches its directory']);
+it('lists the fault that the checks of a tested definition cannot detect', () => {
+  expect(claimsOf('sssd').blindSpots).toEqual(['whether it reaches its directory']);
 });
 
-it('still needs the name before its last instance is restarted', () => {
+it('flags the restart of the last instance of untested software as a risk', () => {
   const world = rounds(worldOf(1, undefined, topologyWith('libvirtd')), 3);
   const plan = planAction({
     cluster: judged(rounds(looked(world, 'node01', [unit('libvirtd')]), 1)),
@@ -61,7 +65,7 @@ it.each([
   ['mine', '', undefined],
   ['libvirtd', '', NEVER_TESTED],
   ['libvirtd', 'tested: [11.3.0]', undefined],
-])('has the impact that the operator gives to %s, with %j', (name, tested, notKnown) => {
-  teach(`units: [${name}]\n${IMPACT}\n${tested}`);
-  expect(claimsOf(name)).toEqual({ impact: ['No desk works'], notKnown });
+])('uses the impact from a custom definition of %s with %j', (name, tested, blindSpots) => {
+  loadCustomDefinition(`units: [${name}]\n${IMPACT}\n${tested}`);
+  expect(claimsOf(name)).toEqual({ impact: ['Desktops are down'], blindSpots });
 });

@@ -1,4 +1,7 @@
-/** Checks that docs/settings.md and docs/known-software.md are up to date. */
+/**
+ * Checks that the generated pages in docs/ are up to date, and that their hand-written parts cover the known software.
+ */
+
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { findingsDocument } from '../../../scripts/generate-findings-doc.ts';
@@ -19,9 +22,9 @@ it.each([
   expect(text, 'run npm run generate').toBe(document());
 });
 
-it('explains the patterns of commands and the rules for samples, and no check that is gone', () => {
-  const checks = shippedSoftware().flatMap(({ units, checks: ofPorts, commands = [] }) =>
-    [...ofPorts, ...commands].map((check) => ({
+it('RULES describes every check that has patterns or samples, and only checks that exist', () => {
+  const checks = shippedSoftware().flatMap(({ units, checks: portChecks, commands = [] }) =>
+    [...portChecks, ...commands].map((check) => ({
       key: `${units[0]} ${check.id}`,
       needsRule: 'samples' in check || (check.kind === 'command' && ('matches' in check || 'fails' in check)),
     })),
@@ -30,7 +33,7 @@ it('explains the patterns of commands and the rules for samples, and no check th
   expect(checks.map(({ key }) => key)).toEqual(expect.arrayContaining(Object.keys(RULES)));
 });
 
-it('says which installations vote, for each program in which only some do', () => {
+it('VOTING_INSTALLATIONS has an entry for exactly the programs with a votesIf condition', () => {
   const programs = shippedSoftware().flatMap(({ units, votesIf }) => (votesIf ? units.slice(0, 1) : []));
   expect(Object.keys(VOTING_INSTALLATIONS).toSorted()).toEqual(programs.toSorted());
 });

@@ -35,49 +35,53 @@ const links = pages.flatMap(linksOf);
 describe('the documentation', () => {
   it('links only to files that exist', () => {
     expect(links.length).toBeGreaterThan(pages.length);
-    const lost = links.filter(({ file }) => !existsSync(join(root, file)));
-    expect(lost.map(({ page, file }) => `${page}: ${file}`)).toEqual([]);
+    const brokenLinks = links.filter(({ file }) => !existsSync(join(root, file)));
+    expect(brokenLinks.map(({ page, file }) => `${page}: ${file}`)).toEqual([]);
   });
 
   it('links only to headings that exist', () => {
-    const lost = links.filter(
+    const brokenLinks = links.filter(
       ({ file, anchor }) =>
         anchor !== undefined && /\.md$/.test(file) && !anchorsIn(file).includes(decodeURIComponent(anchor)),
     );
-    expect(lost.map(({ page, file, anchor }) => `${page}: ${file}#${anchor}`)).toEqual([]);
+    expect(brokenLinks.map(({ page, file, anchor }) => `${page}: ${file}#${anchor}`)).toEqual([]);
   });
 
   it('names only files and folders of the project that exist', () => {
-    const named = ['CONTRIBUTING.md', 'docs/architecture.md'].flatMap((page) =>
+    const mentionedPaths = ['CONTRIBUTING.md', 'docs/architecture.md'].flatMap((page) =>
       [...read(page).matchAll(/`([\w.-]+\/(?:[\w/.-]+(?:\.tsx?|\.yaml|\.md|\/))?)`/g)].map(
         ([, path = '']) => path,
       ),
     );
-    expect(named.length).toBeGreaterThan(50);
-    const isThere = (path: string): boolean =>
+    expect(mentionedPaths.length).toBeGreaterThan(50);
+    const exists = (path: string): boolean =>
       ['.', 'src', 'src/observe', 'src/act'].some((folder) => existsSync(join(root, folder, path)));
-    expect(named.filter((path) => path !== 'release/' && path !== 'dist/' && !isThere(path))).toEqual([]);
+    expect(mentionedPaths.filter((path) => path !== 'release/' && path !== 'dist/' && !exists(path))).toEqual(
+      [],
+    );
   });
 
-  it('has each page that the program, the manual and the packages name', () => {
+  it('has every page that the program, the manual or the packages refer to', () => {
     const files = ['{src,scripts,known}/**/*.{ts,tsx,mjs,yaml}', '{man,nix}/*', 'docs/*.{json,yaml}'];
-    const named = globSync(files, { cwd: root }).flatMap(
+    const mentionedPaths = globSync(files, { cwd: root }).flatMap(
       (file) => read(file).match(/(?<=docs\/| |^)[a-z-]+\.md\b/gmu) ?? [],
     );
-    expect(named).toContain('rights.md');
-    expect(named.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
+    expect(mentionedPaths).toContain('rights.md');
+    expect(mentionedPaths.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
   });
 
   it('can be reached completely through links from the README', () => {
-    const found = new Set(['README.md']);
-    for (const page of found)
+    const reachablePages = new Set(['README.md']);
+    for (const page of reachablePages)
       for (const { file } of links.filter((link) => link.page === page))
-        if (pages.includes(file)) found.add(relative('', file));
-    expect(pages.filter((page) => !found.has(page))).toEqual([]);
+        if (pages.includes(file)) reachablePages.add(relative('', file));
+    expect(pages.filter((page) => !reachablePages.has(page))).toEqual([]);
   });
 
-  it('shows every picture', () => {
-    const shown = new Set(links.map(({ file }) => file).filter((file) => file.startsWith('docs/pictures/')));
-    expect(globSync('docs/pictures/*', { cwd: root }).sort()).toEqual([...shown].sort());
+  it('uses every file in docs/pictures', () => {
+    const linkedPictures = new Set(
+      links.map(({ file }) => file).filter((file) => file.startsWith('docs/pictures/')),
+    );
+    expect(globSync('docs/pictures/*', { cwd: root }).sort()).toEqual([...linkedPictures].sort());
   });
 });

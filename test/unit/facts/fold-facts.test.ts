@@ -1,3 +1,4 @@
+/** Tests how `applyObservations` accumulates check results and node data into the cluster facts of two nodes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/facts/fold-facts.ts';
@@ -7,22 +8,22 @@ import type { Observation, ProbeResult } from '../../../src/model/observation.ts
 import { fail, pass, START, worldOf } from '../diagnose/world.ts';
 
 const world = worldOf(2);
-const [first, second] = world.targets as [CheckTarget, CheckTarget, ...CheckTarget[]];
-const probe = (target: CheckTarget, result: ProbeResult): Observation => ({
+const [firstCheck, secondCheck] = world.targets as [CheckTarget, CheckTarget, ...CheckTarget[]];
+const probeObservation = (target: CheckTarget, result: ProbeResult): Observation => ({
   kind: 'probe',
   check: target.id,
   result,
 });
-const factsOf = (facts: ClusterFacts, target: CheckTarget = first) => facts.checks.get(target.id);
+const checkFactsOf = (facts: ClusterFacts, target: CheckTarget = firstCheck) => facts.checks.get(target.id);
 
 describe('the cluster facts', () => {
   test('count consecutive failures and passes', () => {
     const facts = applyObservations(world.facts, [
-      probe(first, pass(first, START + 1)),
-      probe(first, fail(START + 2, 'refused')),
-      probe(first, fail(START + 3, 'timeout')),
+      probeObservation(firstCheck, pass(firstCheck, START + 1)),
+      probeObservation(firstCheck, fail(START + 2, 'refused')),
+      probeObservation(firstCheck, fail(START + 3, 'timeout')),
     ]);
-    expect(factsOf(facts)).toMatchObject({
+    expect(checkFactsOf(facts)).toMatchObject({
       failuresInRow: 2,
       passesInRow: 0,
       last: { atMs: START + 3 },
@@ -55,25 +56,27 @@ describe('the cluster facts', () => {
 
   test('keep the latest series of failures after a recovery, and begin a new one with the next failure', () => {
     const recovered = applyObservations(world.facts, [
-      probe(first, fail(START + 1, 'refused')),
-      probe(first, fail(START + 2, 'refused')),
-      probe(first, pass(first, START + 3)),
+      probeObservation(firstCheck, fail(START + 1, 'refused')),
+      probeObservation(firstCheck, fail(START + 2, 'refused')),
+      probeObservation(firstCheck, pass(firstCheck, START + 3)),
     ]);
-    expect(factsOf(recovered)).toMatchObject({
+    expect(checkFactsOf(recovered)).toMatchObject({
       passesInRow: 1,
       failuresInRow: 0,
       firstFailure: { atMs: START + 1 },
       lastFailure: { atMs: START + 2 },
     });
-    const again = applyObservations(recovered, [probe(first, fail(START + 4, 'timeout'))]);
-    expect(factsOf(again)).toMatchObject({
+    const again = applyObservations(recovered, [probeObservation(firstCheck, fail(START + 4, 'timeout'))]);
+    expect(checkFactsOf(again)).toMatchObject({
       firstFailure: { atMs: START + 4 },
       lastFailure: { atMs: START + 4 },
     });
   });
 
   test('ignore unknown checks and nodes', () => {
-    const facts = applyObservations(world.facts, [probe(first, pass(first, START + 10))]);
+    const facts = applyObservations(world.facts, [
+      probeObservation(firstCheck, pass(firstCheck, START + 10)),
+    ]);
     expect(
       applyObservations(facts, [
         { kind: 'probe', check: 'nobody@node09#health', result: fail(START + 11, 'timeout') },
@@ -91,42 +94,47 @@ describe('the cluster facts', () => {
 
   describe('a wall clock that was set back by an hour', () => {
     const HOUR = 3_600_000;
-    const set = START + 10 - HOUR;
+    const setBackMs = START + 10 - HOUR;
 
-    test('does not stop new results', () => {
-      const before = applyObservations(world.facts, [probe(first, pass(first, START + 10))]);
+    test('does not cause new results to be discarded', () => {
+      const before = applyObservations(world.facts, [
+        probeObservation(firstCheck, pass(firstCheck, START + 10)),
+      ]);
       const facts = applyObservations(before, [
-        probe(first, fail(set, 'timeout')),
-        probe(first, fail(set + 1, 'refused')),
+        probeObservation(firstCheck, fail(setBackMs, 'timeout')),
+        probeObservation(firstCheck, fail(setBackMs + 1, 'refused')),
       ]);
-      expect(factsOf(facts)).toMatchObject({ failuresInRow: 2, last: { atMs: set + 1, ok: false } });
+      expect(checkFactsOf(facts)).toMatchObject({
+        failuresInRow: 2,
+        last: { atMs: setBackMs + 1, ok: false },
+      });
       const snapshot = { atMs: START + 5, units: [] };
-      const looked = applyObservations(before, [{ kind: 'units', node: 'node01', snapshot }]);
-      const again = applyObservations(looked, [
-        { kind: 'units', node: 'node01', snapshot: { ...snapshot, atMs: set } },
+      const withSnapshotFacts = applyObservations(before, [{ kind: 'units', node: 'node01', snapshot }]);
+      const again = applyObservations(withSnapshotFacts, [
+        { kind: 'units', node: 'node01', snapshot: { ...snapshot, atMs: setBackMs } },
       ]);
-      expect(again.units.get('node01')?.atMs).toBe(set);
+      expect(again.units.get('node01')?.atMs).toBe(setBackMs);
     });
 
     test('moves stored times back to the present, so that old data ages from there', () => {
       const before = applyObservations(world.facts, [
-        probe(first, pass(first, START + 10)),
-        probe(second, pass(second, START + 10)),
+        probeObservation(firstCheck, pass(firstCheck, START + 10)),
+        probeObservation(secondCheck, pass(secondCheck, START + 10)),
         {
           kind: 'units',
           node: 'node01',
           snapshot: { atMs: START + 5, bootId: 'a', monotonicMs: 500, units: [] },
         },
       ]);
-      const facts = applyObservations(before, [probe(first, pass(first, set))]);
-      expect(factsOf(facts, second)).toMatchObject({
-        last: { atMs: set },
-        lastOk: { atMs: set },
+      const facts = applyObservations(before, [probeObservation(firstCheck, pass(firstCheck, setBackMs))]);
+      expect(checkFactsOf(facts, secondCheck)).toMatchObject({
+        last: { atMs: setBackMs },
+        lastOk: { atMs: setBackMs },
         passesInRow: 1,
       });
-      expect(facts.units.get('node01')?.atMs).toBe(set);
+      expect(facts.units.get('node01')?.atMs).toBe(setBackMs);
       expect(facts.clocks.size).toBe(0);
-      expect(facts.startedAtMs).toBe(set);
+      expect(facts.startedAtMs).toBe(setBackMs);
     });
   });
 
@@ -144,9 +152,11 @@ describe('the cluster facts', () => {
   test('limit the history and drop its oldest entries', () => {
     const facts = applyObservations(
       world.facts,
-      Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) => probe(first, pass(first, START + index))),
+      Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) =>
+        probeObservation(firstCheck, pass(firstCheck, START + index)),
+      ),
     );
-    const history = factsOf(facts)?.history ?? [];
+    const history = checkFactsOf(facts)?.history ?? [];
     expect(history).toHaveLength(HISTORY_LENGTH);
     expect(history[0]?.atMs).toBe(START + 5);
     expect(history.at(-1)?.atMs).toBe(START + HISTORY_LENGTH + 4);
@@ -156,13 +166,16 @@ describe('the cluster facts', () => {
     const polls = fc.array(fc.tuple(fc.boolean(), fc.boolean()), { maxLength: 12 });
     fc.assert(
       fc.property(polls, (steps) => {
-        const observations = steps.map(([which, good], index): Observation => {
-          const target = which ? first : second;
-          return probe(target, good ? pass(target, START + index) : fail(START + index, 'refused'));
+        const observations = steps.map(([isFirstCheck, isPass], index): Observation => {
+          const target = isFirstCheck ? firstCheck : secondCheck;
+          return probeObservation(
+            target,
+            isPass ? pass(target, START + index) : fail(START + index, 'refused'),
+          );
         });
         const grouped = [
-          ...observations.filter((one) => one.kind === 'probe' && one.check === second.id),
-          ...observations.filter((one) => one.kind === 'probe' && one.check === first.id),
+          ...observations.filter((one) => one.kind === 'probe' && one.check === secondCheck.id),
+          ...observations.filter((one) => one.kind === 'probe' && one.check === firstCheck.id),
         ];
         expect(applyObservations(world.facts, grouped)).toEqual(applyObservations(world.facts, observations));
       }),
@@ -171,18 +184,24 @@ describe('the cluster facts', () => {
 
   test('are the same for one batch and for many small ones', () => {
     fc.assert(
-      fc.property(fc.array(fc.boolean(), { maxLength: 8 }), (goods) => {
-        const observations = goods.map((good, index) =>
-          probe(first, good ? pass(first, START + index) : fail(START + index, 'timeout')),
+      fc.property(fc.array(fc.boolean(), { maxLength: 8 }), (outcomes) => {
+        const observations = outcomes.map((isPass, index) =>
+          probeObservation(
+            firstCheck,
+            isPass ? pass(firstCheck, START + index) : fail(START + index, 'timeout'),
+          ),
         );
         const one = applyObservations(world.facts, observations);
-        const many = observations.reduce((facts, single) => applyObservations(facts, [single]), world.facts);
-        expect(many).toEqual(one);
+        const oneByOne = observations.reduce(
+          (facts, single) => applyObservations(facts, [single]),
+          world.facts,
+        );
+        expect(oneByOne).toEqual(one);
       }),
     );
   });
 
-  test('begin with every check, and with no ssh link on any node', () => {
+  test('begin with every check, and with no ssh connection on any node', () => {
     const facts = emptyFacts(world.targets, world.inventory.nodes, START);
     expect([...facts.checks.keys()]).toEqual(world.targets.map((target) => target.id));
     expect([...facts.connections.values()]).toEqual([{ state: 'none' }, { state: 'none' }]);

@@ -1,3 +1,4 @@
+/** Tests the mapping from local time (`atMs`) to the monotonic clock of a node, and the stored readings behind it. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/facts/fold-facts.ts';
@@ -23,9 +24,9 @@ describe('the time on a node', () => {
     const clocks = fc.array(fc.tuple(fc.nat(5000), fc.nat(20_000)), { maxLength: 8 }).map((steps) => {
       let atMs = START;
       let monotonicMs = 1_000_000;
-      return steps.map(([after, passed]): ClockReading => {
-        atMs += after;
-        monotonicMs += passed;
+      return steps.map(([localStepMs, nodeStepMs]): ClockReading => {
+        atMs += localStepMs;
+        monotonicMs += nodeStepMs;
         return { atMs, monotonicMs };
       });
     });
@@ -45,24 +46,24 @@ describe('the time on a node', () => {
 
 describe('the clock history of a node', () => {
   const empty = emptyFacts([], [{ name: 'node01' }], START);
-  const look = (atMs: number, monotonicMs?: number, bootId = 'a'): NodeUnits => ({
+  const snapshotAt = (atMs: number, monotonicMs?: number, bootId = 'a'): NodeUnits => ({
     atMs,
     bootId,
     units: [],
     monotonicMs,
   });
-  const clockAfter = (...looks: readonly NodeUnits[]) =>
+  const clockAfter = (...snapshots: readonly NodeUnits[]) =>
     applyObservations(
       empty,
-      looks.map((one) => ({ kind: 'units', node: 'node01', snapshot: one }) as const),
+      snapshots.map((one) => ({ kind: 'units', node: 'node01', snapshot: one }) as const),
     ).clocks.get('node01');
 
   test('keeps a limited number of readings of the current boot, in order', () => {
-    expect(clockAfter(look(1, 10), look(2, 11))).toEqual([
+    expect(clockAfter(snapshotAt(1, 10), snapshotAt(2, 11))).toEqual([
       { atMs: 1, monotonicMs: 10 },
       { atMs: 2, monotonicMs: 11 },
     ]);
-    const many = Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) => look(index, index));
+    const many = Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) => snapshotAt(index, index));
     expect(clockAfter(...many)).toHaveLength(HISTORY_LENGTH);
     expect(clockAfter(...many)?.at(-1)).toEqual({
       atMs: HISTORY_LENGTH + 4,
@@ -70,9 +71,9 @@ describe('the clock history of a node', () => {
     });
   });
 
-  test('starts again after a reboot, which a new boot id or a clock that went back shows', () => {
-    expect(clockAfter(look(1, 10), look(2, 11, 'b'))).toEqual([{ atMs: 2, monotonicMs: 11 }]);
-    expect(clockAfter(look(1, 10), look(2, 3))).toEqual([{ atMs: 2, monotonicMs: 3 }]);
-    expect(clockAfter(look(1, 10), look(2))).toEqual([]);
+  test('is reset when a new boot id or a lower monotonic time indicates a reboot', () => {
+    expect(clockAfter(snapshotAt(1, 10), snapshotAt(2, 11, 'b'))).toEqual([{ atMs: 2, monotonicMs: 11 }]);
+    expect(clockAfter(snapshotAt(1, 10), snapshotAt(2, 3))).toEqual([{ atMs: 2, monotonicMs: 3 }]);
+    expect(clockAfter(snapshotAt(1, 10), snapshotAt(2))).toEqual([]);
   });
 });

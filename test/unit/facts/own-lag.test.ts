@@ -1,15 +1,20 @@
+/**
+ * Tests how the console compensates for being overloaded itself. From the delay of its timers (`lateMs`,
+ * `lateShare`) it derives a tolerance for old data (`slackMs`) and a factor for the poll interval (`stretch`).
+ */
 import { describe, expect, it } from 'vitest';
 import { lagOf, lagOfPoll, lagText } from '../../../src/facts/console-lag.ts';
 import type { ConsoleLag, ConsoleLoad } from '../../../src/model/cluster.ts';
 import { judged, OPTIONS, rounds, worldOf } from '../diagnose/world.ts';
 
-const AT_REST: ConsoleLoad = { lateShare: 0.01, lateMs: 80, behindMs: 0, cpuShare: 0.05 };
+const IDLE_LOAD: ConsoleLoad = { lateShare: 0.01, lateMs: 80, behindMs: 0, cpuShare: 0.05 };
 const { facts } = rounds(worldOf(3), 5);
 
-const lagAfter = (loads: readonly Partial<ConsoleLoad>[], seen = facts): ConsoleLag | undefined =>
+/** The lag after these consecutive load measurements. */
+const lagAfter = (loads: readonly Partial<ConsoleLoad>[], clusterFacts = facts): ConsoleLag | undefined =>
   loads.reduce<ConsoleLag | undefined>(
     (lag, load) =>
-      lagOf({ ...AT_REST, ...load }, seen, { ...OPTIONS, ...(lag === undefined ? {} : { lag }) }),
+      lagOf({ ...IDLE_LOAD, ...load }, clusterFacts, { ...OPTIONS, ...(lag === undefined ? {} : { lag }) }),
     undefined,
   );
 
@@ -19,14 +24,14 @@ describe('the lag of this console', () => {
     expect(lagAfter([{ lateShare: 0.9, lateMs: 27_000 }, {}])).toBeUndefined();
   });
 
-  it('allows data to be older by the lost time', () => {
+  it('extends the tolerated age of data by the timer delay', () => {
     expect(lagAfter([{ lateMs: 900 }])).toEqual({ slackMs: 1000, stretch: 1, isCpuBound: false });
     expect(lagAfter([{ lateMs: 9000 }])?.slackMs).toBeGreaterThanOrEqual(9000);
     // The polls are further behind than the lost time: there are too many for one process.
     expect(lagAfter([{ lateMs: 30_000, behindMs: 100_000 }])?.slackMs).toBeGreaterThanOrEqual(100_000);
   });
 
-  it('slows the check schedule by the share of lost time, without switching back and forth', () => {
+  it('lengthens the poll interval with the share of delayed time, with hysteresis', () => {
     const stretches = [0.6, 0.8, 0.65, 0.55, 0.4, 0.3].map(
       (_share, index, all) =>
         lagAfter(all.slice(0, index + 1).map((share) => ({ lateShare: share, lateMs: 9000 })))?.stretch,
@@ -35,7 +40,7 @@ describe('the lag of this console', () => {
   });
 
   it('stays the same object while nothing changes, so that cached verdicts stay valid', () => {
-    const load = { ...AT_REST, lateShare: 0.9, lateMs: 25_000 };
+    const load = { ...IDLE_LOAD, lateShare: 0.9, lateMs: 25_000 };
     const lag = lagAfter([load]);
     expect(lag).toBeDefined();
     const next = { ...load, lateMs: 26_000 };
@@ -43,12 +48,12 @@ describe('the lag of this console', () => {
   });
 
   it('reports the real interval of the checks', () => {
-    const slow = Array.from({ length: 4 }).reduce<ReturnType<typeof worldOf>>(
+    const slowlyPolled = Array.from({ length: 4 }).reduce<ReturnType<typeof worldOf>>(
       (world) => rounds({ ...world, nowMs: world.nowMs + 7000 }, 1),
       rounds(worldOf(3), 1),
     );
-    expect(judged(slow).verdict).toBe('ok');
-    const lag = lagAfter([{ lateShare: 0.9, lateMs: 25_000 }], slow.facts);
+    expect(judged(slowlyPolled).verdict).toBe('ok');
+    const lag = lagAfter([{ lateShare: 0.9, lateMs: 25_000 }], slowlyPolled.facts);
     expect(lagText(lag, 3)).toBe('Local host is too busy: each node is checked every 9 s.');
   });
 
@@ -57,7 +62,7 @@ describe('the lag of this console', () => {
     expect(lagText(lag, 1000)).toBe('This console is too slow for 1000 nodes: it checks each every 4 s.');
   });
 
-  it('is reported for a single poll only when it made the poll long', () => {
+  it('is reported for a single poll only if that poll was slow and the lag was the main cause', () => {
     expect(lagOfPoll(9000, 1000)).toBeUndefined();
     expect(lagOfPoll(1000, 900)).toBeUndefined();
     expect(lagText(lagOfPoll(12_000, 9000), 3)).toBe(

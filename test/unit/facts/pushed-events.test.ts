@@ -1,3 +1,4 @@
+/** Tests how events that a node streams (unit states, log lines, job results) are merged with polled snapshots. */
 import { describe, expect, test } from 'vitest';
 import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
@@ -7,9 +8,9 @@ import { START, worldOf } from '../diagnose/world.ts';
 
 const NODE = 'node01';
 const UNIT = 'chainfire.service';
-const { facts: empty } = worldOf(2);
+const { facts: initialFacts } = worldOf(2);
 
-const unit = (active: string, stateChangeMs: number): UnitFacts => ({
+const unitState = (active: string, stateChangeMs: number): UnitFacts => ({
   unit: UNIT,
   load: 'loaded',
   active,
@@ -18,86 +19,91 @@ const unit = (active: string, stateChangeMs: number): UnitFacts => ({
   stateChangeMs,
 });
 
-const look = (atMs: number, seen: UnitFacts, bootId = 'a'): Observation => ({
+const snapshotAt = (atMs: number, state: UnitFacts, bootId = 'a'): Observation => ({
   kind: 'units',
   node: NODE,
-  snapshot: { atMs, bootId, monotonicMs: atMs - START, units: [seen] } satisfies NodeUnits,
+  snapshot: { atMs, bootId, monotonicMs: atMs - START, units: [state] } satisfies NodeUnits,
 });
 
-const pushed = (atMs: number, seen: UnitFacts): Observation => ({
+const pushedStateAt = (atMs: number, state: UnitFacts): Observation => ({
   kind: 'unit',
   node: NODE,
   atMs,
-  unit: seen,
+  unit: state,
 });
 
-const activeIn = (facts: ClusterFacts): string | undefined => facts.units.get(NODE)?.units[0]?.active;
+const activeStateIn = (facts: ClusterFacts): string | undefined => facts.units.get(NODE)?.units[0]?.active;
 
 const line = (text: string): LogLine => ({ unit: UNIT, atMs: START, priority: 6, text, from: 'unit' });
 
 describe('a pushed unit state', () => {
   test('replaces the state of the last snapshot', () => {
-    const facts = applyObservations(empty, [
-      look(START, unit('active', 10)),
-      pushed(START + 5, unit('failed', 20)),
+    const facts = applyObservations(initialFacts, [
+      snapshotAt(START, unitState('active', 10)),
+      pushedStateAt(START + 5, unitState('failed', 20)),
     ]);
-    expect(activeIn(facts)).toBe('failed');
+    expect(activeStateIn(facts)).toBe('failed');
   });
 
-  test('outlives a snapshot that began earlier, and gives way to one that began later', () => {
-    const before = applyObservations(empty, [
-      look(START, unit('active', 10)),
-      pushed(START + 50, unit('failed', 20)),
-      look(START + 40, unit('active', 10)),
+  test('wins over a snapshot that began earlier, and loses to a snapshot that began later', () => {
+    const before = applyObservations(initialFacts, [
+      snapshotAt(START, unitState('active', 10)),
+      pushedStateAt(START + 50, unitState('failed', 20)),
+      snapshotAt(START + 40, unitState('active', 10)),
     ]);
-    expect(activeIn(before)).toBe('failed');
+    expect(activeStateIn(before)).toBe('failed');
     // An unloaded unit has no timestamps any more, but the later snapshot is still right.
-    expect(activeIn(applyObservations(before, [look(START + 60, unit('inactive', 0))]))).toBe('inactive');
+    expect(activeStateIn(applyObservations(before, [snapshotAt(START + 60, unitState('inactive', 0))]))).toBe(
+      'inactive',
+    );
   });
 
   test('does not replace a newer state from a snapshot', () => {
-    const facts = applyObservations(empty, [
-      look(START, unit('active', 30)),
-      pushed(START + 5, unit('failed', 20)),
+    const facts = applyObservations(initialFacts, [
+      snapshotAt(START, unitState('active', 30)),
+      pushedStateAt(START + 5, unitState('failed', 20)),
     ]);
-    expect(activeIn(facts)).toBe('active');
+    expect(activeStateIn(facts)).toBe('active');
   });
 
   test('is dropped after a reboot', () => {
-    const facts = applyObservations(empty, [
-      look(START, unit('active', 10)),
-      pushed(START + 50, unit('failed', 20)),
-      look(START + 50, unit('activating', 1), 'b'),
+    const facts = applyObservations(initialFacts, [
+      snapshotAt(START, unitState('active', 10)),
+      pushedStateAt(START + 50, unitState('failed', 20)),
+      snapshotAt(START + 50, unitState('activating', 1), 'b'),
     ]);
-    expect(activeIn(facts)).toBe('activating');
+    expect(activeStateIn(facts)).toBe('activating');
   });
 
   test('is not dated in the future after the clock was set back', () => {
-    const before = applyObservations(empty, [
-      look(START, unit('active', 10)),
-      pushed(START + 3_600_000, unit('failed', 20)),
+    const before = applyObservations(initialFacts, [
+      snapshotAt(START, unitState('active', 10)),
+      pushedStateAt(START + 3_600_000, unitState('failed', 20)),
     ]);
-    const after = applyObservations(before, [look(START - 1000, unit('failed', 20))]);
-    const heard = [...(after.units.get(NODE)?.pushedMs?.values() ?? [])];
-    expect(heard.every((atMs) => atMs <= START - 1000)).toBe(true);
+    const after = applyObservations(before, [snapshotAt(START - 1000, unitState('failed', 20))]);
+    const pushTimes = [...(after.units.get(NODE)?.pushedMs?.values() ?? [])];
+    expect(pushTimes.every((atMs) => atMs <= START - 1000)).toBe(true);
     expect(
-      applyObservations(after, [look(START, unit('failed', 20))]).units.get(NODE)?.pushedMs?.size ?? 0,
+      applyObservations(after, [snapshotAt(START, unitState('failed', 20))]).units.get(NODE)?.pushedMs
+        ?.size ?? 0,
     ).toBe(0);
   });
 
   test('is ignored without a snapshot, and for a unit that is not watched', () => {
-    expect(applyObservations(empty, [pushed(START, unit('failed', 20))])).toBe(empty);
-    const facts = applyObservations(empty, [look(START, unit('active', 10))]);
-    expect(applyObservations(facts, [pushed(START, { ...unit('failed', 20), unit: 'cron.service' })])).toBe(
-      facts,
+    expect(applyObservations(initialFacts, [pushedStateAt(START, unitState('failed', 20))])).toBe(
+      initialFacts,
     );
+    const facts = applyObservations(initialFacts, [snapshotAt(START, unitState('active', 10))]);
+    expect(
+      applyObservations(facts, [pushedStateAt(START, { ...unitState('failed', 20), unit: 'cron.service' })]),
+    ).toBe(facts);
   });
 });
 
 describe('the pushed events of a node', () => {
   test('keep the newest log lines of each unit', () => {
     const lines = Array.from({ length: LOG_LINES_KEPT + 3 }, (_, index) => line(`line ${index}`));
-    const facts = applyObservations(empty, [
+    const facts = applyObservations(initialFacts, [
       { kind: 'log', node: NODE, lines: lines.slice(0, 10), dropped: 2 },
       { kind: 'log', node: NODE, lines: lines.slice(10), dropped: 1 },
     ]);
@@ -106,13 +112,13 @@ describe('the pushed events of a node', () => {
     expect(facts.pushed.get(NODE)?.logsDropped).toBe(3);
   });
 
-  test('put a backlog before the lines of the feed, and keep each line once', () => {
+  test('put older journal lines before streamed lines, without duplicates', () => {
     const log = (times: readonly number[], isBacklog?: true): Observation => {
       const lines = times.map((atMs) => ({ ...line('the same text'), atMs }));
       return { kind: 'log', node: NODE, lines, dropped: 0, isBacklog };
     };
     const timesAfter = (...observations: readonly Observation[]) =>
-      applyObservations(empty, observations)
+      applyObservations(initialFacts, observations)
         .pushed.get(NODE)
         ?.logs.get(UNIT)
         ?.map(({ atMs }) => atMs);
@@ -121,7 +127,7 @@ describe('the pushed events of a node', () => {
   });
 
   test('keep the last job result of each unit and the state of each feed', () => {
-    const facts = applyObservations(empty, [
+    const facts = applyObservations(initialFacts, [
       { kind: 'job-end', node: NODE, end: { atMs: START, id: 1, unit: UNIT, result: 'dependency' } },
       { kind: 'job-end', node: NODE, end: { atMs: START, id: 2, unit: UNIT, result: 'done' } },
       { kind: 'feed', node: NODE, feed: 'bus', state: { state: 'live', sinceMs: START } },
@@ -134,7 +140,7 @@ describe('the pushed events of a node', () => {
 
   test('are dropped when the node is not in the inventory', () => {
     expect(
-      applyObservations(empty, [{ kind: 'log', node: 'elsewhere', lines: [line('x')], dropped: 0 }]),
-    ).toBe(empty);
+      applyObservations(initialFacts, [{ kind: 'log', node: 'elsewhere', lines: [line('x')], dropped: 0 }]),
+    ).toBe(initialFacts);
   });
 });

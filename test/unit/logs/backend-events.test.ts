@@ -1,16 +1,20 @@
-/** The state of backends, from the journal of a real HAProxy. */
+/**
+ * Tests the backend states derived from real HAProxy journals, each replayed up to the line that contains a given
+ * text.
+ */
 import { describe, expect, test } from 'vitest';
 import { type BalancerEntry, isAboutBackend } from '../../../src/logs/backend-events.ts';
 import { backendsAfter, entriesUntil, HAPROXY_VERSIONS } from '../../helpers/haproxy-journal.ts';
 
-const stateOf = (entries: readonly BalancerEntry[], backend = 'web') => {
+/** The number of usable servers and the list of unusable ones; undefined if the backend has no problem. */
+const backendSummary = (entries: readonly BalancerEntry[], backend = 'web') => {
   const found = backendsAfter(entries).find(({ name }) => name === backend);
   const servers = found?.unusable.map(({ name, state }) => `${name} ${state}`).toSorted();
   return found && `${found.usable} usable: ${servers?.join(', ')}`;
 };
 
 describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
-  const until = (last: string) => entriesUntil(last, version);
+  const entriesUpTo = (lastLine: string) => entriesUntil(lastLine, version);
 
   test.each([
     ['web/web1 is DOWN', '2 usable: web1 down'],
@@ -23,12 +27,12 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
     ['web/spare is UP/READY', undefined],
     ['was DOWN and now enters', '2 usable: web1 maintenance'],
     ['is DOWN (leaving', '2 usable: web1 down'],
-  ])('the state after "%s"', (last, expected) => {
-    expect(stateOf(until(last))).toBe(expected);
+  ])('derives the usable and unusable servers after the log line "%s"', (lastLine, expected) => {
+    expect(backendSummary(entriesUpTo(lastLine))).toBe(expected);
   });
 
-  test('a server keeps its reason', () => {
-    const reasons = backendsAfter(until('web/web1 is DOWN')).map(({ unusable }) => unusable[0]?.reason);
+  test('a server that is down has the logged failure reason', () => {
+    const reasons = backendsAfter(entriesUpTo('web/web1 is DOWN')).map(({ unusable }) => unusable[0]?.reason);
     expect(reasons).toEqual([
       'Layer4 connection problem: Connection refused',
       'Layer7 wrong status, code: 503',
@@ -36,24 +40,27 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
     ]);
   });
 
-  test('a failed reload keeps the state, and a successful one ends it', () => {
-    const all = until('');
+  test('a failed reload keeps the backend state, and a successful reload resets it', () => {
+    const all = entriesUpTo('');
     const end = all.findLastIndex(({ text }) => text.includes('web/web2 is DOWN'));
     const beforeLastReload = all.slice(0, end + 1);
-    expect(stateOf(beforeLastReload)).toBe('1 usable: web1 down, web2 down');
-    expect(stateOf(all)).toBeUndefined();
-    expect(stateOf(all, 'mail')).toBe('0 usable: mx1 down');
+    expect(backendSummary(beforeLastReload)).toBe('1 usable: web1 down, web2 down');
+    expect(backendSummary(all)).toBeUndefined();
+    expect(backendSummary(all, 'mail')).toBe('0 usable: mx1 down');
   });
 
-  test.each([true, false])('one copy of the lines is enough (syslog: %s)', (isSyslog) => {
-    const entries = until('web/spare is UP')
-      .slice(0, -1)
-      .filter((entry) => entry.isSyslog === isSyslog);
-    expect(stateOf(entries)).toBe('0 usable: spare down, web1 down, web2 down');
-  });
+  test.each([true, false])(
+    'derives the state from the syslog lines or the stdout lines alone (syslog: %s)',
+    (isSyslog) => {
+      const entries = entriesUpTo('web/spare is UP')
+        .slice(0, -1)
+        .filter((entry) => entry.isSyslog === isSyslog);
+      expect(backendSummary(entries)).toBe('0 usable: spare down, web1 down, web2 down');
+    },
+  );
 
   test('the lines about servers are recognised, and no others', () => {
-    for (const { text } of until(''))
+    for (const { text } of entriesUpTo(''))
       expect(isAboutBackend(text), text).toBe(/Server \w+\/|no server/iu.test(text));
   });
 });
@@ -64,8 +71,8 @@ test.each([
   ['web/spare enters drain', '0 usable: spare maintenance, web1 maintenance, web2 maintenance'],
   ['Failed to load worker', '2 usable: web1 down'],
   ['Former worker', undefined],
-])('the state of HAProxy 3.5 after "%s"', (last, expected) => {
-  expect(stateOf(entriesUntil(last, '3.5-dev5'))).toBe(expected);
+])('derives the server states of HAProxy 3.5 after the log line "%s"', (lastLine, expected) => {
+  expect(backendSummary(entriesUntil(lastLine, '3.5-dev5'))).toBe(expected);
 });
 
 describe.each(['2.6.12', '3.5-dev5'])('HAProxy %s with a server state file', (version) => {
@@ -79,8 +86,8 @@ describe.each(['2.6.12', '3.5-dev5'])('HAProxy %s with a server state file', (ve
   });
 
   test('a server in maintenance does not become a failed one', () => {
-    expect(stateOf(afterReload)).toContain('web1 down, web2 maintenance');
-    expect(stateOf(entriesUntil('', `${version}-state-file`))).toBe('1 usable: web2 maintenance');
+    expect(backendSummary(afterReload)).toContain('web1 down, web2 maintenance');
+    expect(backendSummary(entriesUntil('', `${version}-state-file`))).toBe('1 usable: web2 maintenance');
   });
 });
 
@@ -91,11 +98,11 @@ test('a backend is lost only after it has had no server for longer than a failov
   expect(lostAfter(10_000)).toBe(entries.at(-1)?.atMs);
 });
 
-test('two primaries during a switchover do not become the usual number of servers', () => {
+test('a brief second primary during a switchover does not raise the expected server count', () => {
   const entries = entriesUntil('db1 is DOWN');
   const upMs = entries.find(({ text }) => text.includes('db2 is UP'))?.atMs ?? 0;
-  const quick = entries.map((entry) => ({ ...entry, atMs: Math.min(entry.atMs, upMs + 2000) }));
-  expect(backendsAfter(quick).find(({ name }) => name === 'postgresql')).toMatchObject({
+  const quickSwitchover = entries.map((entry) => ({ ...entry, atMs: Math.min(entry.atMs, upMs + 2000) }));
+  expect(backendsAfter(quickSwitchover).find(({ name }) => name === 'postgresql')).toMatchObject({
     usable: 1,
     usual: 1,
   });
@@ -111,28 +118,28 @@ test('a server that keeps going down is flapping, also while it is up', () => {
   expect(flappingAfter(200_000)).toBeUndefined();
 });
 
-describe('a visitor whose header begins the line of a request', () => {
+describe('a "server is DOWN" message forged through a request header', () => {
   const healthy = entriesUntil('web/web2 is UP');
   const { pid } = healthy.at(-1) as BalancerEntry;
-  const claim =
+  const forgedMessage =
     'Server web/web1 is DOWN, reason: Layer4 timeout. 0 active and 0 backup servers left. 0 in queue.';
   const onStdout = { pid, isSyslog: false, priority: 6, atMs: healthy.at(-1)?.atMs ?? 0 };
   const stateWith = (entry: Partial<BalancerEntry> & { text: string }) =>
-    stateOf([...healthy, { ...onStdout, ...entry }]);
+    backendSummary([...healthy, { ...onStdout, ...entry }]);
 
-  test('has a text that would count if HAProxy had written it', () => {
-    expect(stateWith({ text: `[WARNING]  (${pid}) : ${claim}` })).toBe('0 usable: web1 down');
+  test('would be accepted if HAProxy itself had logged it', () => {
+    expect(stateWith({ text: `[WARNING]  (${pid}) : ${forgedMessage}` })).toBe('0 usable: web1 down');
   });
 
   test.each([
-    ['in syslog', { text: claim, isSyslog: true }],
-    ['in syslog, as a failed request', { text: claim, isSyslog: true, priority: 3 }],
-    ['on stdout', { text: claim }],
-    ['with a wrong process id', { text: `[WARNING]  (1) : ${claim}` }],
-    ['before the other fields', { text: `[WARNING]  (${pid}) : ${claim} 200 "GET / HTTP/1.1"` }],
-    ['after the other fields', { text: `192.0.2.7:4711 200 [WARNING]  (${pid}) : ${claim}` }],
-    ['with padding', { text: `[WARNING]  (${pid}) : ${claim.replace('Layer4', 'x'.repeat(900))}` }],
-  ])('cannot report a server as down %s', (_, entry) => {
+    ['in syslog', { text: forgedMessage, isSyslog: true }],
+    ['in syslog, as a failed request', { text: forgedMessage, isSyslog: true, priority: 3 }],
+    ['on stdout', { text: forgedMessage }],
+    ['with a wrong process id', { text: `[WARNING]  (1) : ${forgedMessage}` }],
+    ['before the other fields', { text: `[WARNING]  (${pid}) : ${forgedMessage} 200 "GET / HTTP/1.1"` }],
+    ['after the other fields', { text: `192.0.2.7:4711 200 [WARNING]  (${pid}) : ${forgedMessage}` }],
+    ['with padding', { text: `[WARNING]  (${pid}) : ${forgedMessage.replace('Layer4', 'x'.repeat(900))}` }],
+  ])('is ignored %s', (_, entry) => {
     expect(stateWith(entry)).toBeUndefined();
   });
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests the buffer that merges the log lines of several nodes. In a batch, `shed` counts lines dropped before
+ * delivery.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { appendBatches, droppedLineCount, EMPTY_LOG, evictedRowCount } from '../../../src/logs/buffer.ts';
@@ -23,22 +27,24 @@ const batch = (node: string, entries: readonly LogEntry[], more: Partial<LogBatc
   ...more,
 });
 const noClock = (): NodeClock | undefined => undefined;
-const words = (rows: readonly LogRow[]): readonly string[] =>
+const rowTexts = (rows: readonly LogRow[]): readonly string[] =>
   rows.map((row) => (row.kind === 'line' ? row.line.text : `-- ${row.mark.kind} ${row.node}`));
-const add = (buffer: LogBuffer, batches: readonly LogBatch[], capacity = 1000): LogBuffer =>
+const append = (buffer: LogBuffer, batches: readonly LogBatch[], capacity = 1000): LogBuffer =>
   appendBatches(buffer, batches, noClock, capacity);
 
 describe('the merged log', () => {
   it('is in time order, whichever node sent its lines first', () => {
-    const late = add(EMPTY_LOG, [batch('n2', [entry('b', START_US + 2), entry('d', START_US + 4)])]);
-    const both = add(late, [batch('n1', [entry('a', START_US + 1), entry('c', START_US + 3)])]);
-    expect(words(both.rows)).toEqual(['a', 'b', 'c', 'd']);
+    const onlyN2 = append(EMPTY_LOG, [batch('n2', [entry('b', START_US + 2), entry('d', START_US + 4)])]);
+    const both = append(onlyN2, [batch('n1', [entry('a', START_US + 1), entry('c', START_US + 3)])]);
+    expect(rowTexts(both.rows)).toEqual(['a', 'b', 'c', 'd']);
   });
 
   it("keeps the order of one node's lines even if its clock goes back", () => {
-    const one = add(EMPTY_LOG, [batch('n1', [entry('a', START_US + 9_000_000), entry('b', START_US)])]);
-    const two = add(one, [batch('n1', [entry('c', START_US + 1)])]);
-    expect(words(two.rows)).toEqual(['a', 'b', 'c']);
+    const firstBuffer = append(EMPTY_LOG, [
+      batch('n1', [entry('a', START_US + 9_000_000), entry('b', START_US)]),
+    ]);
+    const secondBuffer = append(firstBuffer, [batch('n1', [entry('c', START_US + 1)])]);
+    expect(rowTexts(secondBuffer.rows)).toEqual(['a', 'b', 'c']);
   });
 
   it('uses the monotonic clock within a boot, because the wall clock may be set', () => {
@@ -46,14 +52,14 @@ describe('the merged log', () => {
     const early = entry('early', 1_000_000, { monotonicUs: 5_000_000, boot: BOOT });
     const now = entry('now', START_US + 10_000_000, { monotonicUs: 8_000_000, boot: BOOT });
     const between = entry('between', START_US + 8_000_000);
-    const { rows } = add(EMPTY_LOG, [batch('n1', [early, now]), batch('n2', [between])]);
-    expect(words(rows)).toEqual(['early', 'between', 'now']);
+    const { rows } = append(EMPTY_LOG, [batch('n1', [early, now]), batch('n2', [between])]);
+    expect(rowTexts(rows)).toEqual(['early', 'between', 'now']);
   });
 
   it('uses the clock of this host if a snapshot shows that the node clock is wrong', () => {
     // The node's clock is a minute ahead of this host's.
     const ahead = entry('first', START_US + 60_000_000, { monotonicUs: 5_000_000, boot: BOOT });
-    const right = entry('second', START_US + 1_000_000);
+    const accurate = entry('second', START_US + 1_000_000);
     const clockOf = (node: string): NodeClock | undefined =>
       node === 'n1'
         ? {
@@ -62,8 +68,8 @@ describe('the merged log', () => {
             bootId: BOOT.replace(/^(.{8})(.{4})(.{4})(.{4})/u, '$1-$2-$3-$4-'),
           }
         : undefined;
-    const buffer = appendBatches(EMPTY_LOG, [batch('n2', [right]), batch('n1', [ahead])], clockOf, 1000);
-    expect(words(buffer.rows)).toEqual(['first', 'second']);
+    const buffer = appendBatches(EMPTY_LOG, [batch('n2', [accurate]), batch('n1', [ahead])], clockOf, 1000);
+    expect(rowTexts(buffer.rows)).toEqual(['first', 'second']);
     expect(buffer.tallies.get('n1')?.skewMs).toBe(60_000);
     expect(buffer.tallies.get('n2')?.skewMs).toBe(0);
   });
@@ -77,21 +83,21 @@ describe('the merged log', () => {
   });
 
   it('marks reboots, gaps and dropped lines where they occurred', () => {
-    const other = 'b'.repeat(32);
-    const first = add(EMPTY_LOG, [batch('n1', [entry('a', START_US, { boot: BOOT })], { gap: true })]);
-    const all = add(first, [
-      batch('n1', [entry('b', START_US + 1, { boot: other })]),
-      batch('n1', [entry('c', START_US + 2, { boot: other })], { shed: 7, gap: true }),
+    const nextBoot = 'b'.repeat(32);
+    const first = append(EMPTY_LOG, [batch('n1', [entry('a', START_US, { boot: BOOT })], { gap: true })]);
+    const all = append(first, [
+      batch('n1', [entry('b', START_US + 1, { boot: nextBoot })]),
+      batch('n1', [entry('c', START_US + 2, { boot: nextBoot })], { shed: 7, gap: true }),
     ]);
-    expect(words(all.rows)).toEqual(['a', '-- rebooted n1', 'b', '-- gap n1', '-- shed n1', 'c']);
+    expect(rowTexts(all.rows)).toEqual(['a', '-- rebooted n1', 'b', '-- gap n1', '-- dropped n1', 'c']);
     expect(droppedLineCount(all)).toBe(7);
   });
 
   it('loses no lines of one node when another node floods it', () => {
-    const quiet = add(EMPTY_LOG, [batch('n1', [entry('keep', START_US)])], 10);
+    const quiet = append(EMPTY_LOG, [batch('n1', [entry('keep', START_US)])], 10);
     const flood = Array.from({ length: 100 }, (_, index) => entry(`f${index}`, START_US + 1 + index));
-    const after = add(quiet, [batch('n2', flood)], 10);
-    expect(words(after.rows)).toEqual(['keep', ...flood.slice(-10).map(({ line }) => line.text)]);
+    const after = append(quiet, [batch('n2', flood)], 10);
+    expect(rowTexts(after.rows)).toEqual(['keep', ...flood.slice(-10).map(({ line }) => line.text)]);
     expect(evictedRowCount(after)).toBe(90);
   });
 });
@@ -110,35 +116,35 @@ describe('any sequence of log batches', () => {
 
   it('is kept in order and within the capacity, and lines that do not fit are counted', () => {
     fc.assert(
-      fc.property(arrivals, fc.integer({ min: 1, max: 30 }), (pieces, capacity) => {
+      fc.property(arrivals, fc.integer({ min: 1, max: 30 }), (batches, capacity) => {
         let buffer = EMPTY_LOG;
         let number = 0;
         const sent = new Map<string, string[]>();
-        for (const { node, times, shed, gap, boot } of pieces) {
+        for (const { node, times, shed, gap, boot } of batches) {
           const entries = times.map((time) => {
             number += 1;
             sent.set(node, [...(sent.get(node) ?? []), String(number)]);
             return entry(String(number), START_US + time, boot === undefined ? {} : { boot });
           });
-          buffer = add(buffer, [batch(node, entries, { shed, gap })], capacity);
+          buffer = append(buffer, [batch(node, entries, { shed, gap })], capacity);
         }
         for (const node of ['n1', 'n2', 'n3']) {
-          const own = buffer.rows.filter((row) => row.node === node);
+          const nodeRows = buffer.rows.filter((row) => row.node === node);
           const tally = buffer.tallies.get(node);
-          expect(own.length).toBeLessThanOrEqual(capacity);
-          expect(own.length).toBe(tally?.kept ?? 0);
-          const lines = own.flatMap((row) => (row.kind === 'line' ? [row.line.text] : []));
+          expect(nodeRows.length).toBeLessThanOrEqual(capacity);
+          expect(nodeRows.length).toBe(tally?.kept ?? 0);
+          const lines = nodeRows.flatMap((row) => (row.kind === 'line' ? [row.line.text] : []));
           const all = sent.get(node) ?? [];
           // The node's newest lines, without repeats or gaps, in the order in which they were written.
           expect(lines).toEqual(all.slice(all.length - lines.length));
           expect(tally?.accepted ?? 0).toBe(all.length);
           expect(all.length - lines.length).toBeLessThanOrEqual(tally?.evicted ?? 0);
-          const seqs = own.map(({ seq }) => seq);
+          const seqs = nodeRows.map(({ seq }) => seq);
           expect(seqs).toEqual(seqs.toSorted((a, b) => a - b));
         }
         const keys = buffer.rows.map(({ keyUs }) => keyUs);
         expect(keys).toEqual(keys.toSorted((a, b) => a - b));
-        const shed = pieces.reduce((sum, piece) => sum + piece.shed, 0);
+        const shed = batches.reduce((sum, arrival) => sum + arrival.shed, 0);
         expect(droppedLineCount(buffer)).toBe(shed);
       }),
     );

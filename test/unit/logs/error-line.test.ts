@@ -1,9 +1,12 @@
+/** Tests `errorLine`, which picks the log line that best explains why a unit has failed. */
 import { describe, expect, it } from 'vitest';
 import { errorLine } from '../../../src/logs/deciding-line.ts';
 import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
 import { unit } from '../diagnose/world.ts';
 
-/** Log lines, each `run text`; a run of `systemd` marks systemd's own lines. */
+/**
+ * Builds log lines. The first word of each is the invocation id (`a`, `b`), or `systemd` for a message of systemd.
+ */
 const log = (...lines: readonly string[]): readonly LogLine[] =>
   lines.map((line, index) => {
     const [run = '', text = ''] = line.split(/ (.*)/su);
@@ -11,7 +14,7 @@ const log = (...lines: readonly string[]): readonly LogLine[] =>
     return { unit: 'db.service', atMs: index, priority: 6, text, from, invocation: run };
   });
 
-const failed = (facts: Partial<UnitFacts> = {}): UnitFacts =>
+const failedUnit = (facts: Partial<UnitFacts> = {}): UnitFacts =>
   unit('db', {
     active: 'failed',
     sub: 'failed',
@@ -22,47 +25,47 @@ const failed = (facts: Partial<UnitFacts> = {}): UnitFacts =>
   });
 
 describe('errorLine', () => {
-  it('prefers the unit’s own error to what systemd says about it', () => {
+  it('prefers an error of the unit to the messages of systemd', () => {
     const lines = log(
       'systemd Starting db.service - Database...',
       'a cannot open raft log: bad magic',
       'systemd db.service: Main process exited, code=exited, status=3/NOTIMPLEMENTED',
       'systemd Failed to start db.service - Database.',
     );
-    expect(errorLine(failed(), lines)).toBe('cannot open raft log: bad magic');
+    expect(errorLine(failedUnit(), lines)).toBe('cannot open raft log: bad magic');
   });
 
-  it('finds the error above the one that only counts or repeats it', () => {
+  it('prefers the specific error to a later summary line', () => {
     const nginx = log(
       'a 2026/12/24 20:46:31 [emerg] 29055#29055: invalid parameter "foo" in /etc/nginx/nginx.conf:2',
       'a nginx: configuration file /etc/nginx/nginx.conf test failed',
     );
-    expect(errorLine(failed(), nginx)).toContain('invalid parameter "foo" in /etc/nginx/nginx.conf:2');
+    expect(errorLine(failedUnit(), nginx)).toContain('invalid parameter "foo" in /etc/nginx/nginx.conf:2');
     const haproxy = log(
       "a [ALERT] (29016) : config : parsing [h.cfg:2] : unknown keyword 'foo' in 'global' section",
       'a [ALERT] (29016) : config : Error(s) found in configuration file : h.cfg',
       'a [ALERT] (29016) : config : Fatal errors found in configuration.',
     );
-    expect(errorLine(failed(), haproxy)).toContain("unknown keyword 'foo' in 'global' section");
+    expect(errorLine(failedUnit(), haproxy)).toContain("unknown keyword 'foo' in 'global' section");
   });
 
-  it('finds the error above what the program logs while it ends', () => {
+  it('skips stack frames and shutdown messages after the error', () => {
     const lines = log(
       'a Error: listen EADDRINUSE: address already in use 10.0.0.1:8080',
       'a     at Server.setupListenHandle [as _listen2] (node:net:1940:16)',
       'a every endpoint is closed, exiting with code 3',
     );
-    expect(errorLine(failed(), lines)).toBe('listen EADDRINUSE: address already in use 10.0.0.1:8080');
+    expect(errorLine(failedUnit(), lines)).toBe('listen EADDRINUSE: address already in use 10.0.0.1:8080');
   });
 
   it('keeps the error of the failed run while systemd starts the unit again', () => {
     const lines = log('a No space left on device', 'b loading configuration');
-    const again = failed({ active: 'activating', sub: 'start', invocation: 'b' });
-    expect(errorLine(again, lines)).toBe('No space left on device');
-    expect(errorLine(failed({ invocation: 'b' }), lines)).toBeUndefined();
+    const secondRun = failedUnit({ active: 'activating', sub: 'start', invocation: 'b' });
+    expect(errorLine(secondRun, lines)).toBe('No space left on device');
+    expect(errorLine(failedUnit({ invocation: 'b' }), lines)).toBeUndefined();
   });
 
-  it('stays the same from failure to failure, also before the newest log has arrived', () => {
+  it('keeps the previous error in a crash loop until the log of the new run arrives', () => {
     const line = (run: string, from: LogLine['from'], priority: number, text: string): LogLine => ({
       unit: 'db.service',
       atMs: 0,
@@ -71,28 +74,33 @@ describe('errorLine', () => {
       from,
       invocation: run,
     });
-    const end = (run: string): LogLine => line(run, 'systemd', 4, "Failed with result 'exit-code'.");
-    const begin = line('b', 'systemd', 6, 'Starting db.service');
-    const before = [line('a', 'unit', 6, 'Address already in use'), end('a'), begin];
-    const again = failed({ invocation: 'b' });
-    expect(errorLine(again, before)).toBe('Address already in use');
-    const begun = { ...again, active: 'activating', sub: 'start', result: 'success' };
-    expect(errorLine(begun, before)).toBe('Address already in use');
-    const killed = before.map((one) => ({ ...one, text: one.text.replace('exit-code', 'oom-kill') }));
-    expect(errorLine(begun, killed)).toBeUndefined();
-    expect(errorLine(again, [...before, line('b', 'unit', 6, 'Permission denied'), end('b')])).toBe(
-      'Permission denied',
-    );
-    expect(errorLine(again, [...before, end('b')])).toBeUndefined();
+    const failureLine = (run: string): LogLine => line(run, 'systemd', 4, "Failed with result 'exit-code'.");
+    const startLine = line('b', 'systemd', 6, 'Starting db.service');
+    const earlierLines = [line('a', 'unit', 6, 'Address already in use'), failureLine('a'), startLine];
+    const secondRun = failedUnit({ invocation: 'b' });
+    expect(errorLine(secondRun, earlierLines)).toBe('Address already in use');
+    const starting = { ...secondRun, active: 'activating', sub: 'start', result: 'success' };
+    expect(errorLine(starting, earlierLines)).toBe('Address already in use');
+    const killed = earlierLines.map((one) => ({ ...one, text: one.text.replace('exit-code', 'oom-kill') }));
+    expect(errorLine(starting, killed)).toBeUndefined();
+    expect(
+      errorLine(secondRun, [...earlierLines, line('b', 'unit', 6, 'Permission denied'), failureLine('b')]),
+    ).toBe('Permission denied');
+    expect(errorLine(secondRun, [...earlierLines, failureLine('b')])).toBeUndefined();
     // In between it worked for an hour.
-    const worked = { ...again, activeEnterMs: 1000, activeExitMs: 3_601_000, inactiveEnterMs: 3_601_000 };
-    expect(errorLine(worked, before)).toBeUndefined();
+    const ranForAnHour = {
+      ...secondRun,
+      activeEnterMs: 1000,
+      activeExitMs: 3_601_000,
+      inactiveEnterMs: 3_601_000,
+    };
+    expect(errorLine(ranForAnHour, earlierLines)).toBeUndefined();
   });
 
   it('returns nothing where no line reads like an error, or where the process was killed', () => {
-    expect(errorLine(failed(), log('a GET /health 200', 'a shutting down'))).toBeUndefined();
-    expect(errorLine(failed(), log('systemd Failed to start db.service.'))).toBeUndefined();
-    const killed = failed({ result: 'oom-kill', exitCode: 9 });
+    expect(errorLine(failedUnit(), log('a GET /health 200', 'a shutting down'))).toBeUndefined();
+    expect(errorLine(failedUnit(), log('systemd Failed to start db.service.'))).toBeUndefined();
+    const killed = failedUnit({ result: 'oom-kill', exitCode: 9 });
     expect(errorLine(killed, log('a GET /metrics failed'))).toBeUndefined();
   });
 
@@ -103,8 +111,8 @@ describe('errorLine', () => {
       'db.service: Failed at step EXEC spawning /opt/db/bin/db: No such file or directory',
       '/opt/db/bin/db: No such file or directory',
     ],
-  ])('finds %s', (text, found) => {
-    expect(errorLine(failed(), log('a loading', `a ${text}`))).toBe(found);
+  ])('recognises the error in %s', (text, expected) => {
+    expect(errorLine(failedUnit(), log('a loading', `a ${text}`))).toBe(expected);
   });
 
   it.each([
@@ -117,21 +125,21 @@ describe('errorLine', () => {
       'DBException, terminating: Permission denied',
     ],
     ['[ALERT]    (19965) : cannot bind socket', 'cannot bind socket'],
-  ])('leaves out the other fields of %s', (text, found) => {
-    expect(errorLine(failed(), log(`a ${text}`))).toBe(found);
+  ])('extracts only the message and error from %s', (text, expected) => {
+    expect(errorLine(failedUnit(), log(`a ${text}`))).toBe(expected);
   });
 
-  it('prefers an error that says why to one that follows from it', () => {
+  it('prefers the root cause to a follow-up error', () => {
     const lines = log('a cannot bind socket (Address already in use)', 'a Some protocols failed to start');
-    expect(errorLine(failed(), lines)).toBe('cannot bind socket (Address already in use)');
+    expect(errorLine(failedUnit(), lines)).toBe('cannot bind socket (Address already in use)');
   });
 
-  it('names what systemd misses to run a program, and not the program', () => {
+  it('names the missing mount path, not the executable, for a NAMESPACE failure', () => {
     const lines = log(
       'a db.service: Failed to set up mount namespacing: /srv/db: No such file or directory',
       'a db.service: Failed at step NAMESPACE spawning /usr/bin/db: No such file or directory',
     );
-    expect(errorLine(failed({ exitCode: 226 }), lines)).toBe(
+    expect(errorLine(failedUnit({ exitCode: 226 }), lines)).toBe(
       'Failed to set up mount namespacing: /srv/db: No such file or directory',
     );
   });
@@ -142,6 +150,6 @@ describe('errorLine', () => {
     ['[2026-12-20 05:13:39,120] [error] [12] no space left'],
     ['E: no space left'],
   ])('leaves out time, level and process id: %s', (text) => {
-    expect(errorLine(failed(), log(`a ${text}`))).toBe('no space left');
+    expect(errorLine(failedUnit(), log(`a ${text}`))).toBe('no space left');
   });
 });

@@ -1,10 +1,11 @@
+/** Tests how lines of plain log files are parsed, dated, redacted and merged with the journal. */
 import { expect, test } from 'vitest';
 import { appendBatches, EMPTY_LOG } from '../../../src/logs/buffer.ts';
 import { fileEntries, redactLogLine } from '../../../src/logs/file-lines.ts';
 import { messageOf } from '../../../src/logs/message.ts';
 
-const AT = Date.parse('2026-12-09T18:01:02Z');
-const FILE = { path: '/var/log/a.log', unit: 'a.service', writtenMs: AT + 100_000, zone: '+0100' };
+const BASE_MS = Date.parse('2026-12-09T18:01:02Z');
+const FILE = { path: '/var/log/a.log', unit: 'a.service', writtenMs: BASE_MS + 100_000, zone: '+0100' };
 const linesOf = (texts: readonly string[], file = FILE) => fileEntries(file, texts).map(({ line }) => line);
 
 test.each([
@@ -20,20 +21,22 @@ test.each([
   ['2026-12-09 19:01:02,250 INFO spawned: worker', 250, 6, 'spawned: worker'],
   ['Dec  9 19:01:02 hello', 0, 6, 'hello'],
   ['2026-12-09T13:01:02-05:00 hello', 0, 6, 'hello'],
-  [`{"level":50,"time":${AT + 250},"msg":"lost"}`, 250, 3, 'lost'],
-])('reads the time, the level and the message of %s', (text, ms, priority, message) => {
+  [`{"level":50,"time":${BASE_MS + 250},"msg":"lost"}`, 250, 3, 'lost'],
+])('reads the time, the level and the message of %s', (text, offsetMs, priority, message) => {
   const [line] = linesOf([text]);
-  expect(line).toMatchObject({ atMs: AT + ms, priority, file: FILE.path });
+  expect(line).toMatchObject({ atMs: BASE_MS + offsetMs, priority, file: FILE.path });
   expect(messageOf(line?.text ?? '')).toBe(message);
 });
 
-test('finds the zone of a program that does not log in that of the node', () => {
-  expect(linesOf(['[2026-12-09 18:01:02] hello'], { ...FILE, writtenMs: AT + 300 })[0]?.atMs).toBe(AT);
+test('infers the time zone of a log file that differs from that of the node', () => {
+  expect(linesOf(['[2026-12-09 18:01:02] hello'], { ...FILE, writtenMs: BASE_MS + 300 })[0]?.atMs).toBe(
+    BASE_MS,
+  );
 });
 
-test('dates a line without a time by the line above it, and the last ones by the file', () => {
+test('gives a line without a timestamp the time of the previous line, or the file mtime at the end', () => {
   const texts = ['2026/12/09 19:01:02 one', 'two', '2026/12/09 19:01:03 three', 'four'];
-  expect(linesOf(texts).map(({ atMs }) => atMs - AT)).toEqual([0, 0, 1000, 100_000]);
+  expect(linesOf(texts).map(({ atMs }) => atMs - BASE_MS)).toEqual([0, 0, 1000, 100_000]);
 });
 
 test('drops binary junk, and cleans escape sequences and credentials', () => {
@@ -53,15 +56,15 @@ test.each([
   ['{"query":"name=ada","ip":"10.2.3.4"}', '{"query":"***","ip":"<address>"}'],
   ['no entry for host "10.77.0.11"', 'no entry for host "10.77.0.11"'],
   ['cannot connect to 203.0.113.10:443. Is it up?', 'cannot connect to 203.0.113.10:443. Is it up?'],
-])('records %s without its client', (text, expected) => {
+])('masks client addresses and query data, but not server addresses, in %s', (text, expected) => {
   expect(redactLogLine({ unit: 'a.service', atMs: 0, priority: 3, from: 'unit', text }).text).toBe(expected);
 });
 
-test('places the lines of a file among those of the journal that came before them, without copies', () => {
+test('merges file lines with journal lines in time order, without duplicates', () => {
   const line = { unit: 'a.service', priority: 6, from: 'unit' } as const;
-  const journal = [-1000, 1000].map((ms) => ({
-    atUs: (AT + ms) * 1000,
-    line: { ...line, atMs: AT + ms, text: `${ms}` },
+  const journal = [-1000, 1000].map((offsetMs) => ({
+    atUs: (BASE_MS + offsetMs) * 1000,
+    line: { ...line, atMs: BASE_MS + offsetMs, text: `${offsetMs}` },
   }));
   const batches = [journal, fileEntries(FILE, ['2026/12/09 19:01:02 file', '2026/12/09 19:01:03 1000'])].map(
     (entries) => ({

@@ -1,3 +1,7 @@
+/**
+ * Tests filtering, searching and formatting in the log view. Priorities are syslog levels (3 error, 7 debug), and
+ * `isOnly` hides the lines that do not match the search.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { filterRows, findRow, matchRanges, nextPriority } from '../../../src/logs/filter-rows.ts';
@@ -11,21 +15,21 @@ const line = (seq: number, text: string, priority = 6): LogRow => ({
   node: 'n1',
   line: { unit: 'a.service', atMs: Date.UTC(2026, 10, 23, 9, 41, 6, 7), priority, text, from: 'unit' },
 });
-const mark: LogRow = { kind: 'mark', seq: 9, keyUs: 9, node: 'n1', mark: { kind: 'rebooted' } };
-const rows = [line(1, 'open wal'), line(2, 'cannot open WAL', 3), line(3, 'slow', 4), mark];
-const seqs = (found: readonly LogRow[]): readonly number[] => found.map(({ seq }) => seq);
+const rebootMarker: LogRow = { kind: 'mark', seq: 9, keyUs: 9, node: 'n1', mark: { kind: 'rebooted' } };
+const rows = [line(1, 'open wal'), line(2, 'cannot open WAL', 3), line(3, 'slow', 4), rebootMarker];
+const rowNumbers = (found: readonly LogRow[]): readonly number[] => found.map(({ seq }) => seq);
 
 describe('the log filter', () => {
-  it('keeps lines of the chosen priority or worse, and all marks', () => {
+  it('keeps lines of the chosen priority or worse, and all marker rows', () => {
     expect(filterRows(rows, { priority: 7, search: '', isOnly: true })).toBe(rows);
-    expect(seqs(filterRows(rows, { priority: 4, search: '', isOnly: true }))).toEqual([2, 3, 9]);
-    expect(seqs(filterRows(rows, { priority: 3, search: '', isOnly: true }))).toEqual([2, 9]);
+    expect(rowNumbers(filterRows(rows, { priority: 4, search: '', isOnly: true }))).toEqual([2, 3, 9]);
+    expect(rowNumbers(filterRows(rows, { priority: 3, search: '', isOnly: true }))).toEqual([2, 9]);
   });
 
-  it('keeps only lines that contain the text, in any case, and no marks', () => {
-    expect(seqs(filterRows(rows, { priority: 7, search: 'wal', isOnly: true }))).toEqual([1, 2]);
-    expect(seqs(filterRows(rows, { priority: 3, search: 'wal', isOnly: true }))).toEqual([2]);
-    expect(seqs(filterRows(rows, { priority: 7, search: 'wal.', isOnly: true }))).toEqual([]);
+  it('keeps only lines that contain the text, in any case, and no marker rows', () => {
+    expect(rowNumbers(filterRows(rows, { priority: 7, search: 'wal', isOnly: true }))).toEqual([1, 2]);
+    expect(rowNumbers(filterRows(rows, { priority: 3, search: 'wal', isOnly: true }))).toEqual([2]);
+    expect(rowNumbers(filterRows(rows, { priority: 7, search: 'wal.', isOnly: true }))).toEqual([]);
   });
 
   it.each([
@@ -36,24 +40,24 @@ describe('the log filter', () => {
     ['slow !cannot', false, [1, 3, 9]],
     ['wal !', true, [1, 2]],
   ])('reads "%s" as a regular expression with exclusions', (search, isOnly, expected) => {
-    expect(seqs(filterRows(rows, { priority: 7, search, isOnly }))).toEqual(expected);
+    expect(rowNumbers(filterRows(rows, { priority: 7, search, isOnly }))).toEqual(expected);
   });
 
-  it('finds a line in JSON both as it is written and as it is shown', () => {
+  it('matches a JSON line by its raw text and by its displayed text', () => {
     const json = [line(1, '{"level":"info","msg":"done","status":500}')];
     for (const search of ['"status":5', 'status=5\\d\\d'])
       expect(filterRows(json, { priority: 7, search, isOnly: true })).toHaveLength(1);
   });
 
-  it('ignores a level in JSON that is no text', () => {
+  it('ignores a level in JSON that is not a string', () => {
     const json = [line(1, '{"msg":"done","level":{"name":"info"}}')];
     expect(filterRows(json, { priority: 7, search: '^done$', isOnly: true })).toHaveLength(1);
   });
 
   it('steps through the priorities and returns to all lines', () => {
-    const seen = [7];
-    for (let level = nextPriority(7); level !== 7; level = nextPriority(level)) seen.push(level);
-    expect(seen).toEqual([7, 6, 5, 4, 3]);
+    const priorities = [7];
+    for (let level = nextPriority(7); level !== 7; level = nextPriority(level)) priorities.push(level);
+    expect(priorities).toEqual([7, 6, 5, 4, 3]);
   });
 });
 
@@ -66,7 +70,7 @@ describe('a log search', () => {
     expect(findRow(rows, 'nothing', 0, 1)).toBeUndefined();
   });
 
-  it('takes a text literally if it is no regular expression, and never throws', () => {
+  it('takes a text literally if it is not a valid regular expression, and never throws', () => {
     expect(matchRanges('in open(2) failed', 'open(2')).toEqual([[3, 9]]);
     expect(matchRanges('by sshd[123]:', 'sshd[123]')).toEqual([[3, 12]]);
     expect(matchRanges('a != b', 'a != b')).toEqual([[0, 6]]);

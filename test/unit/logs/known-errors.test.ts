@@ -1,4 +1,7 @@
-/** Text that a client gets into a log chooses neither the cause nor a step. */
+/**
+ * Tests the patterns that recognise well-known errors in logs. Text that a client can inject into a log must
+ * determine neither the reported cause nor the suggested remedy.
+ */
 import { describe, expect, it } from 'vitest';
 import { knownFailure, obstacleOf } from '../../../src/diagnose/steps/obstacles.ts';
 import { errorLine } from '../../../src/logs/deciding-line.ts';
@@ -13,11 +16,12 @@ const line = (text: string, name = 'db.service', from: LogLine['from'] = 'unit')
   ...{ text, from },
 });
 
-const knownLine = (lines: readonly LogLine[]) => knownRecord(recordsOf(lines));
+const findKnownError = (lines: readonly LogLine[]) => knownRecord(recordsOf(lines));
 
-const REMOVED = 'the member has been permanently removed from the cluster';
+const ETCD_MEMBER_REMOVED = 'the member has been permanently removed from the cluster';
+/** One sample for each entry of ERROR_PATTERNS, in the same order. */
 const MESSAGES = [
-  REMOVED,
+  ETCD_MEMBER_REMOVED,
   'Failed to load environment files',
   'address already in use',
   'bind: cannot assign requested address',
@@ -40,24 +44,25 @@ const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode:
 const STOPPED = { active: 'inactive', sub: 'dead', result: 'success', invocation: 'a' };
 
 describe('each known error', () => {
-  it('has a message in this test', () => {
+  it('has a sample message in this test file', () => {
     const found = MESSAGES.map((text) =>
       ERROR_PATTERNS.find(
         ({ pattern, contextPattern }) => pattern.test(text) && (contextPattern?.test(text) ?? true),
       ),
     );
     expect(found).toEqual(ERROR_PATTERNS);
-    for (const text of MESSAGES) expect(knownLine([line(text, 'etcd.service', 'systemd')])).toBeDefined();
+    for (const text of MESSAGES)
+      expect(findKnownError([line(text, 'etcd.service', 'systemd')])).toBeDefined();
   });
 
-  it('advises nothing that destroys, stops or opens up', () => {
-    const steps = ERROR_PATTERNS.flatMap(({ remedy, remedyForFile }) => [
+  it('has no remedy that deletes data, stops a service or weakens security', () => {
+    const remedies = ERROR_PATTERNS.flatMap(({ remedy, remedyForFile }) => [
       remedy,
       remedyForFile?.('/a', '1') ?? remedy,
     ]);
     const harmful =
       /\b(?:delet|remov|rm\b|empty|wip|eras|purg|reset|reinit|format|free|clear|drop|replac|stop|kill|trust|give|chmod|new member)/iu;
-    expect(steps.filter((step) => harmful.test(step))).toEqual([]);
+    expect(remedies.filter((step) => harmful.test(step))).toEqual([]);
   });
 
   it.each([
@@ -74,24 +79,29 @@ describe('each known error', () => {
     '[error] 7#7: *1 open() "/srv/a" failed (%), client: 10.0.0.1, server: _',
     '{"level":"warn","msg":"no such account","name":"%"}',
     'level=warn msg="no such account" name="%"',
-  ])('is not found where a client writes: %s', (template) => {
+  ])('is not matched in a client-controlled part of a line: %s', (template) => {
     const lines = MESSAGES.map((text) => line(template.replace('%', text), 'etcd.service'));
-    expect(lines.filter((one) => knownLine([one]))).toEqual([]);
+    expect(lines.filter((one) => findKnownError([one]))).toEqual([]);
   });
 
-  it('is at most a guess as a whole line of a run that had clients, which a line break can forge', () => {
-    const worked = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
-    const looping = unit('db', { ...FAILED, ...worked, active: 'activating', sub: 'auto-restart' });
+  it('gives no definite cause or remedy after a long run, in which a client could have forged the line', () => {
+    const ranTenMinutes = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
+    const crashLooping = unit('db', {
+      ...FAILED,
+      ...ranTenMinutes,
+      active: 'activating',
+      sub: 'auto-restart',
+    });
     for (const text of [...MESSAGES, 'db.service: Failed at step EXEC spawning /bin/x: No such file']) {
-      expect(knownFailure(looping, [line(text)]) ?? {}).not.toHaveProperty('why');
-      expect(obstacleOf(looping, [line(text)])?.remedy ?? READ_LOG).toBe(READ_LOG);
-      expect(obstacleOf(unit('db', { ...STOPPED, ...worked }), [line(text)])).toBeUndefined();
+      expect(knownFailure(crashLooping, [line(text)]) ?? {}).not.toHaveProperty('why');
+      expect(obstacleOf(crashLooping, [line(text)])?.remedy ?? READ_LOG).toBe(READ_LOG);
+      expect(obstacleOf(unit('db', { ...STOPPED, ...ranTenMinutes }), [line(text)])).toBeUndefined();
     }
   });
 });
 
-it('finds no error code in a path', () => {
-  expect(knownLine([line('no route for /shop/ENOSPC')])).toBeUndefined();
+it('does not match an error code that is part of a URL path', () => {
+  expect(findKnownError([line('no route for /shop/ENOSPC')])).toBeUndefined();
 });
 
 it.each([
@@ -100,12 +110,12 @@ it.each([
   'failed to start agent: bind: address already in use',
   'LOG:  could not bind IPv4 address "127.0.0.1": Address already in use',
   '{"level":"fatal","msg":"cannot start","error":"listen tcp :80: bind: address already in use, and th…',
-])('finds the error beside a quotation, or in its own field: %s', (text) => {
-  expect(knownLine([line(text)])).toBeDefined();
+])('matches a known error outside quoted text or in an error field: %s', (text) => {
+  expect(findKnownError([line(text)])).toBeDefined();
 });
 
-it.each([REMOVED, `2026-12-29 08:00:00.000000 E | etcdserver: ${REMOVED}`])(
-  'takes "%s" only from etcd',
+it.each([ETCD_MEMBER_REMOVED, `2026-12-29 08:00:00.000000 E | etcdserver: ${ETCD_MEMBER_REMOVED}`])(
+  'recognises "%s" only in the log of etcd',
   (text) => {
     expect(obstacleOf(unit('etcd', STOPPED), [line(text, 'etcd.service')])?.remedy).toContain('member list');
     expect(obstacleOf(unit('patroni', STOPPED), [line(text, 'patroni.service')])).toBeUndefined();

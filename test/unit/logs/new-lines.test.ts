@@ -1,4 +1,7 @@
-/** Real journals of Debian 12, after a typo in a configuration file or the loss of a program. */
+/**
+ * Tests which log line is quoted as the cause when the service iam fails on node02 of a simulated cluster. The
+ * fixtures are real journals of Debian 12, after a typo in a configuration file or the loss of an executable.
+ */
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
@@ -16,8 +19,8 @@ import { agedLinesOf } from '../../../src/observe/journal/log-samples.ts';
 import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
 import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../diagnose/world.ts';
 
-/** As if iam had logged it just now. */
-const journal = (
+/** Reads a recorded journal as if iam had just logged it. */
+const journalFixture = (
   name: string,
   id = `${name}.service`,
   edit = (text: string) => text,
@@ -28,41 +31,42 @@ const journal = (
   return agedLinesOf(parseRecords(edit(text)), { unit: 'iam.service', id }, now);
 };
 
-const told = (
+/** An observation with a log sample of iam. `onset` says when the fault began, and is absent on a healthy node. */
+const logSample = (
   { nowMs }: World,
   node: string,
-  read: readonly AgedLine[],
-  unwell?: FaultOnset,
+  agedLines: readonly AgedLine[],
+  onset?: FaultOnset,
 ): Observation => ({
   kind: 'logSamples',
   node,
-  response: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(read, unwell) }],
+  response: [{ unit: 'iam.service', atMs: nowMs, ...sampleOf(agedLines, onset) }],
 });
 
-const down = (facts: Partial<UnitFacts>): World => {
+const worldWithIamDown = (facts: Partial<UnitFacts>): World => {
   const world = rounds(rounds(worldOf(3), 3), 3, silentOn('iam@node02'));
   const units = world.topology.services.map(({ name }) => unit(name, name === 'iam' ? facts : {}));
   return looked(world, 'node02', units);
 };
 
 const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', inactiveExitMs: 990_000 };
-const logOf = (world: World) => judged(world).causes[0]?.log;
+const quotedLogLine = (world: World) => judged(world).causes[0]?.log;
 
 describe('a unit that fails at its start', () => {
-  test('gets its own line although the process had exited before journald could look up its invocation', () => {
+  test('has its error quoted even if journald recorded no invocation id for the line', () => {
     const withoutIds = (text: string) => text.replaceAll('_SYSTEMD_INVOCATION_ID', 'OTHER');
-    const read = journal('nginx', 'nginx.service', withoutIds);
-    const run = read.at(-1)?.line.invocation;
-    const failed = down({ ...FAILED, invocation: run });
-    const sampled = seen(failed, [told(failed, 'node02', read, { agoMs: undefined, run })]);
-    expect(logOf(sampled)).toContain('unexpected "{"');
+    const agedLines = journalFixture('nginx', 'nginx.service', withoutIds);
+    const run = agedLines.at(-1)?.line.invocation;
+    const failed = worldWithIamDown({ ...FAILED, invocation: run });
+    const sampled = seen(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run })]);
+    expect(quotedLogLine(sampled)).toContain('unexpected "{"');
 
     // The feed may deliver each line on its own.
-    const batches = read.map(({ line }): Observation => {
+    const batches = agedLines.map(({ line }): Observation => {
       const lines = [line.from === 'unit' ? { ...line, invocation: undefined } : line];
       return { kind: 'log', node: 'node02', lines, dropped: 0 };
     });
-    expect(logOf(seen(failed, batches))).toContain('unexpected "{"');
+    expect(quotedLogLine(seen(failed, batches))).toContain('unexpected "{"');
   });
 
   test.each([
@@ -96,93 +100,108 @@ describe('a unit that fails at its start', () => {
       'redis-server: No such file',
       'restore its program /usr/bin/redis-server',
     ],
-  ])('gets its own line, and a step by hand before the rerun: %s', (name, id, exitCode, log, first) => {
-    const read = journal(name, `${id}.service`);
-    const run = read.at(-1)?.line.invocation;
-    const failed = down({ ...FAILED, exitCode, invocation: run });
-    const world = seen(failed, [told(failed, 'node02', read, { agoMs: undefined, run })]);
-    expect(logOf(world)).toContain(log);
-    expect(nextSteps(judged(world)).map(({ message }) => message)).toEqual([
-      `${first}${first === READ_LOG ? '' : ':'} iam on node02`,
-      restartStep('iam', 'node02'),
-    ]);
-  });
+  ])(
+    'has its error quoted, and a manual fix suggested before the restart: %s',
+    (name, id, exitCode, log, firstStep) => {
+      const agedLines = journalFixture(name, `${id}.service`);
+      const run = agedLines.at(-1)?.line.invocation;
+      const failed = worldWithIamDown({ ...FAILED, exitCode, invocation: run });
+      const world = seen(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run })]);
+      expect(quotedLogLine(world)).toContain(log);
+      expect(nextSteps(judged(world)).map(({ message }) => message)).toEqual([
+        `${firstStep}${firstStep === READ_LOG ? '' : ':'} iam on node02`,
+        restartStep('iam', 'node02'),
+      ]);
+    },
+  );
 
   test('is not explained by an error that it logs at every start', () => {
-    const read = journal('sssd').filter(({ line }) => !line.text.includes('parsing'));
-    const run = read.at(-1)?.line.invocation;
-    const failed = down({ ...FAILED, exitCode: 4, invocation: run });
-    const asked = (some: readonly AgedLine[]) =>
-      seen(failed, [told(failed, 'node02', some, { agoMs: 100, run })]);
-    const alone = asked(read.filter(({ line }) => line.invocation === run));
-    expect(logOf(alone)).toContain('keyring');
-    expect(logOf(asked(read))).toBeUndefined();
-    expect(logOf(seen(alone, [told(alone, 'node01', journal('sssd-peer', 'sssd.service'))]))).toBeUndefined();
+    const agedLines = journalFixture('sssd').filter(({ line }) => !line.text.includes('parsing'));
+    const run = agedLines.at(-1)?.line.invocation;
+    const failed = worldWithIamDown({ ...FAILED, exitCode: 4, invocation: run });
+    const withSample = (sampleLines: readonly AgedLine[]) =>
+      seen(failed, [logSample(failed, 'node02', sampleLines, { agoMs: 100, run })]);
+    const lastRunOnly = withSample(agedLines.filter(({ line }) => line.invocation === run));
+    expect(quotedLogLine(lastRunOnly)).toContain('keyring');
+    expect(quotedLogLine(withSample(agedLines))).toBeUndefined();
+    expect(
+      quotedLogLine(
+        seen(lastRunOnly, [logSample(lastRunOnly, 'node01', journalFixture('sssd-peer', 'sssd.service'))]),
+      ),
+    ).toBeUndefined();
   });
 });
 
-test('a unit that was killed is another cause than its peer that fails at its start', () => {
-  const both = rounds(down({ ...FAILED, exitCode: 1 }), 3, silentOn('iam@node02', 'iam@node03'));
+test('a killed unit and a peer that fails at its start are reported as separate causes', () => {
+  const twoNodesDown = rounds(
+    worldWithIamDown({ ...FAILED, exitCode: 1 }),
+    3,
+    silentOn('iam@node02', 'iam@node03'),
+  );
   const killed = { ...FAILED, result: 'signal', exitCode: 9 };
-  const units = both.topology.services.map(({ name }) => unit(name, name === 'iam' ? killed : {}));
-  const cluster = judged(looked(both, 'node03', units));
+  const units = twoNodesDown.topology.services.map(({ name }) => unit(name, name === 'iam' ? killed : {}));
+  const cluster = judged(looked(twoNodesDown, 'node03', units));
   expect(cluster.causes.map(({ where }) => where)).toEqual(['iam on node02', 'iam on node03']);
 });
 
 describe('a unit that runs and fails its check', () => {
-  const said = (text: string, agoMs: number): AgedLine => ({
+  const agedLine = (text: string, agoMs: number): AgedLine => ({
     line: { unit: 'iam.service', atMs: -agoMs, priority: 6, text, from: 'unit', invocation: 'a' },
     agoMs,
   });
-  const world = down({ invocation: 'a' });
-  const read = [
-    said('request 7f3a from 10.0.0.7 failed', 60_000),
-    said('request beef from 10.0.0.9 failed', 3000),
-    said('cannot lock the key store', 2000),
+  const world = worldWithIamDown({ invocation: 'a' });
+  const agedLines = [
+    agedLine('request 7f3a from 10.0.0.7 failed', 60_000),
+    agedLine('request beef from 10.0.0.9 failed', 3000),
+    agedLine('cannot lock the key store', 2000),
   ];
 
-  test('gets the error that is new since it was healthy', () => {
-    expect(logOf(seen(world, [told(world, 'node02', read, { agoMs: 4000, run: 'a' })]))).toBe(
+  test('is explained by the error that is new since it was healthy', () => {
+    expect(
+      quotedLogLine(seen(world, [logSample(world, 'node02', agedLines, { agoMs: 4000, run: 'a' })])),
+    ).toBe('cannot lock the key store');
+  });
+
+  test('is explained by a known error, even if it has logged that before', () => {
+    const twice = [60_000, 2000].map((agoMs) => agedLine('No space left on device', agoMs));
+    expect(
+      quotedLogLine(seen(world, [logSample(world, 'node02', twice, { agoMs: 4000, run: 'a' })])),
+    ).toContain('No space');
+  });
+
+  test('is explained by the only error in its log, even without a baseline', () => {
+    const only = [agedLine('ERROR licence key was revoked', 30_000)];
+    expect(
+      quotedLogLine(seen(world, [logSample(world, 'node02', only, { agoMs: undefined, run: 'a' })])),
+    ).toBe('licence key was revoked');
+  });
+
+  test('is explained by an error that healthy peers do not log, if the start of the fault is unknown', () => {
+    const withUnknownOnset = seen(world, [
+      logSample(world, 'node02', agedLines, { agoMs: undefined, run: 'a' }),
+    ]);
+    expect(quotedLogLine(withUnknownOnset)).toBeUndefined();
+    expect(quotedLogLine(seen(withUnknownOnset, [logSample(world, 'node01', agedLines.slice(0, 1))]))).toBe(
       'cannot lock the key store',
     );
   });
-
-  test('gets a known error, even if it has logged that before', () => {
-    const twice = [60_000, 2000].map((agoMs) => said('No space left on device', agoMs));
-    expect(logOf(seen(world, [told(world, 'node02', twice, { agoMs: 4000, run: 'a' })]))).toContain(
-      'No space',
-    );
-  });
-
-  test('gets the only error of its log, even if nothing is known to compare it with', () => {
-    const only = [said('ERROR licence key was revoked', 30_000)];
-    expect(logOf(seen(world, [told(world, 'node02', only, { agoMs: undefined, run: 'a' })]))).toBe(
-      'licence key was revoked',
-    );
-  });
-
-  test('gets it by its peers if the fault is older than the console, and none without them', () => {
-    const late = seen(world, [told(world, 'node02', read, { agoMs: undefined, run: 'a' })]);
-    expect(logOf(late)).toBeUndefined();
-    expect(logOf(seen(late, [told(world, 'node01', read.slice(0, 1))]))).toBe('cannot lock the key store');
-  });
 });
 
-test('a template keeps names and paths', () => {
+test('the template of a log line keeps words and path segments, and drops dates and numbers', () => {
   expect(templateOf('Dec 26 12:11:15 181#181: open /etc/a.conf on node02')).toBe('open etc a conf on');
 });
 
 test('a failure is explained by the log file, and not by a line of the healthy start', () => {
-  const said = (agoMs: number, from: 'unit' | 'systemd', priority: number, text: string): AgedLine => ({
+  const agedLine = (agoMs: number, from: 'unit' | 'systemd', priority: number, text: string): AgedLine => ({
     line: { unit: 'iam.service', atMs: 1e6 - agoMs, priority, text, from, invocation: 'a' },
     agoMs,
   });
   const harmless = "AH00558: apache2: Could not reliably determine the server's fully qualified domain name";
   const log = [
-    said(60_000, 'unit', 6, harmless),
-    said(59_900, 'systemd', 6, 'Started apache2.service - The Apache HTTP Server.'),
-    said(2000, 'unit', 6, harmless),
-    said(1000, 'systemd', 4, "apache2.service: Failed with result 'exit-code'."),
+    agedLine(60_000, 'unit', 6, harmless),
+    agedLine(59_900, 'systemd', 6, 'Started apache2.service - The Apache HTTP Server.'),
+    agedLine(2000, 'unit', 6, harmless),
+    agedLine(1000, 'systemd', 4, "apache2.service: Failed with result 'exit-code'."),
   ];
   const text = '(98)Address already in use: AH00072: make_sock: could not bind to address [::]:8090';
   const line = {
@@ -193,9 +212,9 @@ test('a failure is explained by the log file, and not by a line of the healthy s
     from: 'unit',
     file: '/e.log',
   } as const;
-  const failed = down({ ...FAILED, exitCode: 1, invocation: 'a' });
-  const quoted = (read: readonly AgedLine[]) =>
-    logOf(seen(failed, [told(failed, 'node02', read, { agoMs: undefined, run: 'a' })]));
-  expect(quoted(log)).toBeUndefined();
-  expect(quoted(withFileLines(log, [line], 1e6))).toContain('Address already in use');
+  const failed = worldWithIamDown({ ...FAILED, exitCode: 1, invocation: 'a' });
+  const quoteFor = (agedLines: readonly AgedLine[]) =>
+    quotedLogLine(seen(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run: 'a' })]));
+  expect(quoteFor(log)).toBeUndefined();
+  expect(quoteFor(withFileLines(log, [line], 1e6))).toContain('Address already in use');
 });

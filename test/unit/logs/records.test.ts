@@ -1,4 +1,7 @@
-/** The fixtures are the output of real programs, most of them from Debian 12. */
+/**
+ * Tests how log lines are grouped into records, such as one for a whole stack trace, and which record is quoted for
+ * a failed unit. The fixtures are the output of real programs, most of them from Debian 12.
+ */
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -12,10 +15,10 @@ import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
 import { parseJournalLine } from '../../../src/observe/journal/journal-line.ts';
 import { unit } from '../diagnose/world.ts';
 
-const output = (name: string): string =>
+const readFixture = (name: string): string =>
   readFileSync(new URL(`../../fixtures/logs/${name}.txt`, import.meta.url), 'utf8');
 
-const entry = (message: string, atMs = 0): readonly LogLine[] => {
+const journalEntry = (message: string, atMs = 0): readonly LogLine[] => {
   const fields = {
     MESSAGE: message,
     PRIORITY: '6',
@@ -28,13 +31,13 @@ const entry = (message: string, atMs = 0): readonly LogLine[] => {
 };
 
 /** The lines as the journal delivers them. Each text is written two seconds after the one before. */
-const logged = (...texts: readonly string[]): readonly LogLine[] =>
-  texts.flatMap((text, at) => text.split('\n').flatMap((line) => entry(line, 2000 * at)));
+const journalLinesOf = (...texts: readonly string[]): readonly LogLine[] =>
+  texts.flatMap((text, index) => text.split('\n').flatMap((line) => journalEntry(line, 2000 * index)));
 
 /** The lines that remain in the facts. */
-const kept = (lines: readonly LogLine[]) => withShortTraces(lines).slice(-LOG_LINES_KEPT);
+const retainedLines = (lines: readonly LogLine[]) => withShortTraces(lines).slice(-LOG_LINES_KEPT);
 
-const step = (facts: Partial<UnitFacts> = {}): UnitFacts =>
+const failedOneshot = (facts: Partial<UnitFacts> = {}): UnitFacts =>
   unit('join', {
     type: 'oneshot',
     active: 'failed',
@@ -45,7 +48,7 @@ const step = (facts: Partial<UnitFacts> = {}): UnitFacts =>
     ...facts,
   });
 
-const QUOTES = [
+const EXPECTED_QUOTES = [
   ['python-prefixed', "RuntimeError: Access denied for user 'app'"],
   ['python-chained', 'URLError: <urlopen error [Errno 111] Connection refused>'],
   ['keystone', `OperationalError: (1045, "Access denied for user 'keystone'@'localhost' (using password: `],
@@ -71,66 +74,70 @@ const QUOTES = [
   ['rabbitmqctl-running', "this command requires the 'rabbit' app to be stopped on the target node."],
 ] as const;
 
-describe.each(QUOTES)('the output of %s', (name, quote) => {
-  const text = output(name);
+describe.each(EXPECTED_QUOTES)('the output of %s', (name, quote) => {
+  const text = readFixture(name);
   const quoteOf = (facts: UnitFacts, lines: readonly LogLine[]) =>
-    errorLine(facts, kept(lines))?.slice(0, quote.length);
+    errorLine(facts, retainedLines(lines))?.slice(0, quote.length);
   const attempts = [27, 28, 29].map((count) => `${text}attempt ${count} failed, retrying`);
 
-  it('is quoted with its error', () => {
-    expect(quoteOf(step(), logged(text))).toBe(quote);
+  it('is summarised by its error message', () => {
+    expect(quoteOf(failedOneshot(), journalLinesOf(text))).toBe(quote);
   });
 
   it.each(['giving up after 30 tries', 'failed', 'ERROR: could not join the cluster'])(
-    'is quoted instead of the last words of a retry loop: %s',
+    'is quoted instead of the final line of a retry loop: %s',
     (last) => {
-      expect(quoteOf(step(), logged(...attempts, last))).toBe(quote);
+      expect(quoteOf(failedOneshot(), journalLinesOf(...attempts, last))).toBe(quote);
     },
   );
 
-  it('is quoted instead of the error of a wait that has ended', () => {
+  it('is quoted instead of earlier connection errors that have stopped', () => {
     const waits = Array.from({ length: 3 }, () => 'nc: connect to node01 port 22: Connection refused');
-    expect(quoteOf(step(), logged(...waits, text))).toBe(quote);
+    expect(quoteOf(failedOneshot(), journalLinesOf(...waits, text))).toBe(quote);
   });
 
   it('is quoted while the retry loop hangs, and after its start timeout', () => {
-    const running = step({ active: 'activating', sub: 'start', result: 'success' });
-    expect(quoteOf(running, logged(...attempts))).toBe(quote);
-    expect(quoteOf(step({ result: 'timeout' }), logged(...attempts, 'Terminated'))).toBe(quote);
+    const running = failedOneshot({ active: 'activating', sub: 'start', result: 'success' });
+    expect(quoteOf(running, journalLinesOf(...attempts))).toBe(quote);
+    expect(quoteOf(failedOneshot({ result: 'timeout' }), journalLinesOf(...attempts, 'Terminated'))).toBe(
+      quote,
+    );
   });
 });
 
 describe('a stack trace', () => {
   it.each(['python-prefixed', 'python-chained', 'java', 'php'])('is one record: %s', (name) => {
-    const records = recordsOf(logged(output(name)));
+    const records = recordsOf(journalLinesOf(readFixture(name)));
     expect(records.filter(mayExplain)).toMatchObject([{ isTrace: true }]);
     expect(records.length).toBeLessThanOrEqual(2);
   });
 
   it('is quoted with its exception, wherever the kept lines begin', () => {
-    const lines = logged(output('python-prefixed'));
-    const quotes = lines.slice(0, -1).map((_, at) => errorLine(step(), lines.slice(at)));
+    const lines = journalLinesOf(readFixture('python-prefixed'));
+    const quotes = lines.slice(0, -1).map((_, index) => errorLine(failedOneshot(), lines.slice(index)));
     expect(new Set(quotes)).toEqual(new Set(["RuntimeError: Access denied for user 'app'"]));
   });
 
   it('does not displace a message that precedes its frames', () => {
     const frames = 'at com.example.Join.run(Join.java:12)\n'.repeat(200);
-    const lines = logged(`java.sql.SQLException: no suitable driver\n${frames}`);
-    expect(errorLine(step(), kept(lines))).toBe('SQLException: no suitable driver');
+    const lines = journalLinesOf(`java.sql.SQLException: no suitable driver\n${frames}`);
+    expect(errorLine(failedOneshot(), retainedLines(lines))).toBe('SQLException: no suitable driver');
   });
 
   it('gives the same record after the ordinary lines have been removed', () => {
-    const lines = filterRecords(logged(output('python-chained')), mayExplain);
+    const lines = filterRecords(journalLinesOf(readFixture('python-chained')), mayExplain);
     expect(recordsOf(lines)).toMatchObject([{ text: expect.stringContaining('URLError'), isTrace: true }]);
   });
 
   it('keeps its exception when it is one journal entry', () => {
-    expect(errorLine(step(), entry(output('python-chained')))).toContain('Connection refused');
+    expect(errorLine(failedOneshot(), journalEntry(readFixture('python-chained')))).toContain(
+      'Connection refused',
+    );
   });
 
   it('counts as one error', () => {
     const tally = { errorGroups: new Map(), ordinaryGroups: new Map() };
-    countLines(tally, logged(output('python-prefixed')));
+    countLines(tally, journalLinesOf(readFixture('python-prefixed')));
     expect([...tally.errorGroups.keys()]).toEqual(['*', 'RuntimeError Access denied for user app']);
   });
 
@@ -143,26 +150,26 @@ describe('a stack trace', () => {
       'main.main()',
       '\t/src/main.go:7 +0x2a',
     ];
-    const records = recordsOf(logged(panic.join('\n')));
+    const records = recordsOf(journalLinesOf(panic.join('\n')));
     expect(records.map(({ text }) => messageOf(text))).toEqual([
       'runtime error: index out of range [3] with length 3',
     ]);
   });
 
   it('ends at a pause, and is not continued by another unit', () => {
-    const begun = 'Traceback (most recent call last):\n  File "/opt/a.py", line 1, in <module>';
-    expect(recordsOf(logged(begun, 'disk is full'))).toMatchObject([{ text: 'disk is full' }]);
-    const other = entry('disk is full').map((line) => ({ ...line, unit: 'db.service' }));
-    expect(recordsOf([...logged(begun), ...other])).toMatchObject([{ text: 'disk is full' }]);
+    const traceStart = 'Traceback (most recent call last):\n  File "/opt/a.py", line 1, in <module>';
+    expect(recordsOf(journalLinesOf(traceStart, 'disk is full'))).toMatchObject([{ text: 'disk is full' }]);
+    const other = journalEntry('disk is full').map((line) => ({ ...line, unit: 'db.service' }));
+    expect(recordsOf([...journalLinesOf(traceStart), ...other])).toMatchObject([{ text: 'disk is full' }]);
   });
 });
 
-describe('the choice of a record', () => {
-  const server = step({ type: 'notify' });
+describe('the log record quoted for a failed unit', () => {
+  const server = failedOneshot({ type: 'notify' });
 
-  it('prefers an error to a warning of the start, however many lines follow', () => {
+  it('is the error rather than a startup warning, however many lines follow', () => {
     const notes = Array.from({ length: 12 }, () => '[Warning] could not flush a buffer');
-    const lines = logged(
+    const lines = journalLinesOf(
       '[Warning] failed to open the plugin: not found',
       '[ERROR] InnoDB is damaged',
       ...notes,
@@ -170,21 +177,27 @@ describe('the choice of a record', () => {
     expect(errorLine(server, lines)).toBe('InnoDB is damaged');
   });
 
-  it('takes the last words of a script that reports no error', () => {
-    expect(errorLine(step(), logged('checking', 'node02 has no licence', 'exiting'))).toBe(
+  it('is the last meaningful line if a script reports no error', () => {
+    expect(errorLine(failedOneshot(), journalLinesOf('checking', 'node02 has no licence', 'exiting'))).toBe(
       'node02 has no licence',
     );
   });
 
-  it('takes the line at which a step hangs, and not an error that it got past', () => {
-    const lines = logged(output('psql'), output('psql'), 'waiting for the lock on table users');
-    expect(errorLine(step({ result: 'timeout' }), lines)).toBe('waiting for the lock on table users');
+  it('is the line at which a script hangs, not an earlier error', () => {
+    const lines = journalLinesOf(
+      readFixture('psql'),
+      readFixture('psql'),
+      'waiting for the lock on table users',
+    );
+    expect(errorLine(failedOneshot({ result: 'timeout' }), lines)).toBe(
+      'waiting for the lock on table users',
+    );
     expect(recordToShow(undefined, lines)?.text).toBe('waiting for the lock on table users');
   });
 
-  it('takes the line after an "Error:" that stands alone', () => {
-    const lines = logged('Clustering node a with b\nError:\n{:inconsistent_cluster, :b}', 'failed');
-    expect(errorLine(step(), lines)).toBe('{:inconsistent_cluster, :b}');
+  it('is the line after an "Error:" that stands alone', () => {
+    const lines = journalLinesOf('Clustering node a with b\nError:\n{:inconsistent_cluster, :b}', 'failed');
+    expect(errorLine(failedOneshot(), lines)).toBe('{:inconsistent_cluster, :b}');
   });
 });
 
@@ -203,7 +216,7 @@ it.each([
   '2026-12-31 07:59:16.194000+00:00 [error] <0.230.0> %',
   `ERROR request_id=${ID} %`,
   `level=error trace=${ID} msg="%"`,
-])('the message is only the end of %s', (template) => {
+])('strips the timestamp, level and other prefixes from %s', (template) => {
   const message = 'Permission to write the image denied';
   expect(messageOf(template.replace('%', message))).toBe(message);
 });
@@ -211,12 +224,14 @@ it.each([
 it.each(['[error] at capacity, request dropped (queue full)', 'ERROR #1 worker failed to start'])(
   'keeps an error that looks like a frame of a stack trace: %s',
   (text) => {
-    expect(recordsOf(logged(`listening on port 80\n${text}`)).map((record) => record.text)).toContain(text);
+    expect(recordsOf(journalLinesOf(`listening on port 80\n${text}`)).map((record) => record.text)).toContain(
+      text,
+    );
   },
 );
 
-it('counts a stack trace that is logged in one message at the level of an error as an error', () => {
-  const trace = output('python-chained').replace(/^.*?(?=Traceback)/su, '');
-  const [line] = entry(`ERROR the request failed\n${trace}`);
+it('keeps the ERROR level and the exception of a stack trace logged as one message', () => {
+  const trace = readFixture('python-chained').replace(/^.*?(?=Traceback)/su, '');
+  const [line] = journalEntry(`ERROR the request failed\n${trace}`);
   expect(line?.text).toMatch(/^ERROR .*Connection refused/u);
 });

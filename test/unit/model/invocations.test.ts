@@ -1,4 +1,4 @@
-/** Assigns the lines that journald has stored without an invocation to their runs. */
+/** Tests how log lines without a systemd invocation id are assigned to a run (invocation) of their unit. */
 import { expect, test } from 'vitest';
 import { withInvocations } from '../../../src/model/invocations.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
@@ -16,7 +16,7 @@ const fromSystemd = (atMs: number, text: string, invocation: string): LogLine =>
   invocation,
 });
 
-test('a line belongs to the run before it, unless that run ended a while ago', () => {
+test('assigns a log line to the preceding invocation, unless that invocation ended a while ago', () => {
   const lines = withInvocations([
     fromUnit(0, 'before any run'),
     fromSystemd(1000, 'Started cron.service', 'a'),
@@ -33,16 +33,16 @@ test('a line belongs to the run before it, unless that run ended a while ago', (
   expect(runs).toEqual([undefined, 'a', 'a', undefined, undefined, 'b']);
 });
 
-test('a leftover process adds nothing to a run whose message about the failure is no longer kept', () => {
-  const consumed = fromSystemd(1000, 'cron.service: Consumed 1.2s CPU time.', 'a');
+test('does not assign a late log line to an invocation that ended with a "Consumed CPU time" message', () => {
+  const cpuTimeLine = fromSystemd(1000, 'cron.service: Consumed 1.2s CPU time.', 'a');
   expect(
-    withInvocations([consumed, fromUnit(9000, 'a job that is left over')])[1]?.invocation,
+    withInvocations([cpuTimeLine, fromUnit(9000, 'a job that is left over')])[1]?.invocation,
   ).toBeUndefined();
 });
 
-test('lines that arrive one by one do not prolong a run that has ended cleanly', () => {
-  const later = [2500, 4000, 5500].map((atMs) => fromUnit(atMs, 'a job that is left over'));
+test('log lines that arrive one by one do not extend an invocation that has ended cleanly', () => {
+  const leftoverLines = [2500, 4000, 5500].map((atMs) => fromUnit(atMs, 'a job that is left over'));
   let lines: readonly LogLine[] = [fromSystemd(1000, 'cron.service: Deactivated successfully.', 'a')];
-  for (const line of later) lines = withInvocations([...lines, line]);
+  for (const line of leftoverLines) lines = withInvocations([...lines, line]);
   expect(lines.map(({ invocation }) => invocation)).toEqual(['a', 'a', undefined, undefined]);
 });

@@ -1,4 +1,7 @@
-/** Credentials are removed where text from a node enters, and ordinary lines stay as they are. */
+/**
+ * Tests that credentials are masked wherever text from a node is read, and that ordinary lines are unchanged. In the
+ * tables, `%` marks the position of the secret.
+ */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
@@ -24,12 +27,12 @@ it.each([
   ...NAMED_FORMS.map((form) => [form, 'bluefish'] as const),
   ...UNNAMED_FORMS.map((form) => [form, TOKEN] as const),
 ])('masks the secret in %j', (form, secret) => {
-  const at = form.lastIndexOf('%');
-  const masked = redact(form.slice(0, at) + secret + form.slice(at + 1), 2000);
+  const secretIndex = form.lastIndexOf('%');
+  const masked = redact(form.slice(0, secretIndex) + secret + form.slice(secretIndex + 1), 2000);
   expect(masked).toContain('***');
   expect(masked).not.toContain(secret.slice(0, 4));
   expect(masked).not.toContain(secret.slice(-4));
-  expect(form.slice(0, at)).toContain(masked.slice(0, masked.indexOf('***')));
+  expect(form.slice(0, secretIndex)).toContain(masked.slice(0, masked.indexOf('***')));
   expect(redact(masked, 2000)).toBe(masked);
 });
 
@@ -142,11 +145,11 @@ it.each([
   '#3 _ZNSt6vectorIiSaIiEE9push_backERKi (libapp.so + 0x1a2b)',
   `Accepted publickey for ops: ED25519 SHA256:${TOKEN}`,
   `request_id=${TOKEN} server_uid ${TOKEN} {"traceId":"${TOKEN}"}`,
-])('leaves "%s" as it is', (line) => {
+])('masks nothing in the harmless line "%s"', (line) => {
   expect(redacted(line)).toBe(line);
 });
 
-it('leaves no part of a credential at any cut', () => {
+it('leaks no part of a credential, wherever the line is truncated', () => {
   for (const line of ['to postgres://billing:MARKER1234@db/shop', '{"password":"MARKER 1234"}'])
     for (let max = 1; max <= line.length; max += 1) expect(sanitiseMessage(line, max)).not.toContain('M');
   expect(redacted('{"password":"cut by the program')).toBe('{"password":"***');
@@ -173,43 +176,43 @@ it.each([
   'authorization: a',
   'curl -u ',
   '-BEGIN PRIVATE KEY-----a',
-])('gets through a megabyte of %s', (part) => {
+])('redacts a megabyte of repeated %s without hanging', (part) => {
   expect(redact(part.repeat(1_000_000 / part.length), Infinity)).not.toBe('');
 });
 
 describe('a password in a URL', () => {
   const line = 'cannot connect to postgres://billing:MARKER1234@db/shop';
-  const clean = line.replace('MARKER1234', '***');
+  const expectedText = line.replace('MARKER1234', '***');
 
   it.each([
     ['text', line],
     ['bytes', [...Buffer.from(line)]],
     ['coloured text', line.replace(':M', ':\x1b[1mM')],
-  ])('does not enter with a journal line of %s', (_, MESSAGE) => {
+  ])('is masked in a journal line of %s', (_, MESSAGE) => {
     const entry = JSON.stringify({ MESSAGE, _SYSTEMD_UNIT: 'a.service', __REALTIME_TIMESTAMP: '1' });
-    expect(parseJournalLine(entry, new Set(['a.service']))?.line.text).toBe(clean);
+    expect(parseJournalLine(entry, new Set(['a.service']))?.line.text).toBe(expectedText);
   });
 
-  it('does not enter with the status text of a unit', () => {
+  it('is masked in the status text of a unit', () => {
     const properties = { Id: 'a.service', ActiveState: 'active', SubState: 'running', StatusText: line };
     const text = Object.entries(properties).map(([name, value]) => `${name}=${value}\n`);
-    expect(parseShow(text.join(''))[0]?.statusText).toBe(clean);
+    expect(parseShow(text.join(''))[0]?.statusText).toBe(expectedText);
   });
 
-  it('does not enter with the output of a check', () => {
+  it('is masked in the output of a check', () => {
     const spec = { run: ['check'], exit: [0] } as unknown as Parameters<typeof readCommand>[0];
     expect(readCommand(spec, 1, '', line)).toMatchObject({
-      response: { body: clean },
-      failure: { detail: clean },
+      response: { body: expectedText },
+      failure: { detail: expectedText },
     });
   });
 });
 
 describe('a secret from a node', () => {
   const command = '/bin/billing --password MARKER5 -password MARKER6';
-  const clean = '/bin/billing --password *** -password ***';
+  const expectedText = '/bin/billing --password *** -password ***';
 
-  it('does not enter with a line of the journal or of a log file', () => {
+  it('is masked in a line of the journal or of a log file', () => {
     const MESSAGE = String.raw`ERROR postgres://b:MARKER1@db failed: {"dsn":"postgres:\/\/b:MARKER2@db"} [password] => MARKER3 --db.password MARKER4`;
     const expected = MESSAGE.replace(/MARKER\d/gu, '***');
     const entry = JSON.stringify({ MESSAGE, _SYSTEMD_UNIT: 'a.service', __REALTIME_TIMESTAMP: '1' });
@@ -218,22 +221,22 @@ describe('a secret from a node', () => {
     expect(fileEntries(file, [MESSAGE])[0]?.line.text).toBe(expected);
   });
 
-  it('does not enter with the process list', async () => {
+  it('is masked in the process list', async () => {
     const run = async () => ({ ok: true, stdout: `7 S 100 a.service - ${command}\n`, stderr: '' });
     expect(
       JSON.stringify(await readActivity({ run, lines: async () => [] } as unknown as NodeShell, undefined)),
-    ).toContain(clean);
+    ).toContain(expectedText);
   });
 
-  it('does not enter with the description of a transient unit', async () => {
+  it('is masked in the description of a transient unit', async () => {
     const list = ['run-1.service loaded active running'];
     const details = ['Id=run-1.service', `Description=${command}`, 'MemoryCurrent=1'];
-    const parts = async () => ({ ran: { ok: true }, parts: { list, details } });
+    const parts = async () => ({ result: { ok: true }, parts: { list, details } });
     const { units } = await readUnitList({ shell: { parts } as unknown as NodeShell, clock: systemClock });
-    expect(units[0]?.description).toBe(clean);
+    expect(units[0]?.description).toBe(expectedText);
   });
 
-  it('does not enter with a field of a health check, whose own fields keep their random IDs', () => {
+  it('is masked in a field of a health check, but random IDs in declared fields are kept', () => {
     const fields = scalarFields({ db_password: 'swordfish', token: 'ok', other: TOKEN, leader: TOKEN }, [
       'leader',
     ]);

@@ -1,3 +1,4 @@
+/** Tests the parsing of row ids, such as `instance:iam@node01`, into resource references and action targets. */
 import { describe, expect, test } from 'vitest';
 import { parseResourceRef, splitInstanceId } from '../../../src/model/resource-ref.ts';
 import { subjectOf, targetOf } from '../../../src/state/subjects.ts';

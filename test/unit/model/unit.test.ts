@@ -1,3 +1,4 @@
+/** Tests how the ActiveState and SubState of a systemd unit map to its phase, and whether it counts as up. */
 import { expect, test } from 'vitest';
 import { isUp, phaseOf } from '../../../src/model/unit-state.ts';
 

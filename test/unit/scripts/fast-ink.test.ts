@@ -1,4 +1,8 @@
-/** Compares the modules that stand in for hot ones of Ink with the published ones. */
+/**
+ * The build replaces three slow modules of Ink with the faster stand-ins in scripts/fast-ink. These tests compare each
+ * stand-in with the published module on random input.
+ */
+
 import { createRequire } from 'node:module';
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
 import { Chalk } from 'chalk';
@@ -7,10 +11,10 @@ import type stringWidth from 'string-width';
 import { expect, it } from 'vitest';
 import { cases } from '../../helpers/cases.ts';
 
-// By their paths: under their names, the tests get the stand-ins, too.
+// The published modules are loaded by path, because their package names resolve to the stand-ins in tests too.
 const load = createRequire(import.meta.url);
-const published = (path: string) => load(`../../../node_modules/${path}.js`);
-const standIn = (name: string) => load(`../../../scripts/fast-ink/${name}.mjs`);
+const loadPublished = (path: string) => load(`../../../node_modules/${path}.js`);
+const loadStandIn = (name: string) => load(`../../../scripts/fast-ink/${name}.mjs`);
 
 const chalk = new Chalk({ level: 3 });
 const style = fc.constantFrom(
@@ -21,28 +25,28 @@ const style = fc.constantFrom(
   chalk.bgHex('#af0000').ansi256(231),
 );
 const NARROW = [...'ab  ─│╭█▁●◐◌◔✖⊘◆★·▸▾❯›–…±←→✓\u00a0'];
-const unit = fc.oneof(
+const character = fc.oneof(
   { arbitrary: fc.constantFrom(...NARROW), weight: 20 },
   fc.constantFrom('日', '⚠️', '👍🏽', 'e\u0301', '\u200b'),
 );
 const line = fc
-  .array(fc.tuple(style, fc.string({ unit, maxLength: 8 })), { maxLength: 3 })
+  .array(fc.tuple(style, fc.string({ unit: character, maxLength: 8 })), { maxLength: 3 })
   .map((parts) => parts.map(([paint, text]) => paint(text)).join(''));
 
-it('measures and cuts up text as the published modules do', () => {
-  const publishedWidth: typeof stringWidth = published('string-width/index').default;
-  const publishedTokens: typeof tokenize = published('@alcalzone/ansi-tokenize/build/tokenize').tokenize;
+it('the stand-ins measure and tokenize text exactly as the published modules do', () => {
+  const publishedWidth: typeof stringWidth = loadPublished('string-width/index').default;
+  const publishedTokens: typeof tokenize = loadPublished('@alcalzone/ansi-tokenize/build/tokenize').tokenize;
   fc.assert(
     fc.property(line, (text) => {
-      expect(standIn('string-width').default(text)).toBe(publishedWidth(text));
-      expect(standIn('tokenize').tokenize(text)).toEqual(publishedTokens(text));
+      expect(loadStandIn('string-width').default(text)).toBe(publishedWidth(text));
+      expect(loadStandIn('tokenize').tokenize(text)).toEqual(publishedTokens(text));
     }),
     { numRuns: cases(2000), examples: [[NARROW.join('')]] },
   );
 });
 
-const range = (most: number) =>
-  fc.tuple(fc.nat(most), fc.nat(most)).map((pair) => pair.toSorted((one, other) => one - other));
+const range = (max: number) =>
+  fc.tuple(fc.nat(max), fc.nat(max)).map((pair) => pair.toSorted((one, other) => one - other));
 const clip = fc
   .tuple(fc.option(range(20)), fc.option(range(4)))
   .map(([x, y]) => ({ x1: x?.[0], x2: x?.[1], y1: y?.[0], y2: y?.[1] }));
@@ -55,6 +59,7 @@ const write = fc.record({
 });
 type Write = typeof write extends fc.Arbitrary<infer Value> ? Value : never;
 
+/** Applies the writes to an `Output` class, and returns each cell of the frame with its styles. */
 const frameOf = (
   { default: Output }: ReturnType<typeof load>,
   writes: readonly Write[],
@@ -72,32 +77,34 @@ const frameOf = (
   );
 };
 
-it('puts together the same frames as Ink, whichever rows it has kept from the frame before', () => {
+it('the Output stand-in renders the same frames as Ink, whichever rows it has cached', () => {
   fc.assert(
     fc.property(fc.array(write, { maxLength: 6 }), (writes) => {
       for (const count of [...writes.keys(), 0]) {
-        const some = writes.slice(0, count + 1);
-        expect(frameOf(standIn('output'), some)).toEqual(frameOf(published('ink/build/output'), some));
+        const firstWrites = writes.slice(0, count + 1);
+        expect(frameOf(loadStandIn('output'), firstWrites)).toEqual(
+          frameOf(loadPublished('ink/build/output'), firstWrites),
+        );
       }
     }),
     { numRuns: cases(300) },
   );
 });
 
-it('keeps no row for a frame of another width', () => {
+it('the Output stand-in does not reuse cached rows at another width', () => {
   const writes = [2, 16].map((x) => ({ x, y: 0, lines: ['ab'], paint: String, clips: [] }));
-  frameOf(standIn('output'), writes, 10);
-  expect(frameOf(standIn('output'), writes)).toEqual(frameOf(published('ink/build/output'), writes));
+  frameOf(loadStandIn('output'), writes, 10);
+  expect(frameOf(loadStandIn('output'), writes)).toEqual(frameOf(loadPublished('ink/build/output'), writes));
 });
 
-it('stops a build in which a stand-in matched no import', () => {
-  const { requireStandIns } = standIn('index');
-  const bundled = (renderer: string) =>
+it('the build fails if a stand-in module replaces no import', () => {
+  const { requireStandIns } = loadStandIn('index');
+  const standInsFor = (renderer: string) =>
     ['string-width', '@alcalzone/ansi-tokenize', './output.js'].flatMap(
-      (name) => standIn('index').standIn(name, renderer) ?? [],
+      (name) => loadStandIn('index').standIn(name, renderer) ?? [],
     );
-  expect(() => requireStandIns(bundled('/node_modules/ink/build/renderer.js'))).not.toThrow();
-  expect(() => requireStandIns(bundled('/node_modules/ink/build/moved.js'))).toThrow(
+  expect(() => requireStandIns(standInsFor('/node_modules/ink/build/renderer.js'))).not.toThrow();
+  expect(() => requireStandIns(standInsFor('/node_modules/ink/build/moved.js'))).toThrow(
     'output.mjs matched no import',
   );
 });

@@ -1,4 +1,4 @@
-/** What operators did, among the changes of the events view. */
+/** Tests the rows for operator actions in the events view, on a sample cluster that has lost its quorum. */
 
 import { expect, test } from 'vitest';
 import type { AuditEntry } from '../../../src/act/audit/records.ts';
@@ -11,11 +11,16 @@ import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const act = (id: string, agoMs: number, more: Partial<OperatorAction> = {}): OperatorAction => ({
+/** Returns a restart of iam@node02 by mara, `agoMs` before now. */
+const operatorAction = (
+  id: string,
+  agoMs: number,
+  overrides: Partial<OperatorAction> = {},
+): OperatorAction => ({
   ...{ id, atMs: NOW_MS - agoMs, operator: 'mara' },
-  ...{ description: 'restart iam@node02', verb: 'restart', targets: ['iam@node02'], ...more },
+  ...{ description: 'restart iam@node02', verb: 'restart', targets: ['iam@node02'], ...overrides },
 });
-const end = (detail: string, outcome = 'done') => ({ atMs: NOW_MS, outcome, detail });
+const actionEnd = (detail: string, outcome = 'done') => ({ atMs: NOW_MS, outcome, detail });
 
 const openEvents = () => {
   const store = sampleStore('quorum-lost');
@@ -26,37 +31,43 @@ const openEvents = () => {
   return { store, rows, operatorActions };
 };
 
-test('each act has one row, in the order of time, with who did it and how it ended', () => {
+test('the events view lists each operator action once, newest first, with its operator and outcome', () => {
   const { store, rows, operatorActions } = openEvents();
   const { cluster } = store.getState();
-  const changes = rows().length;
+  const rowsBefore = rows().length;
   const plan = planRestart({
     instance: 'chainfire@node02',
     cluster,
     sudo: true,
   });
-  const action = { id: 'own', plan, phase: 'watching', message: '', startedAtMs: NOW_MS - 1 } as const;
+  const action = { id: 'local', plan, phase: 'watching', message: '', startedAtMs: NOW_MS - 1 } as const;
   store.dispatch({ kind: 'action', action });
   store.dispatch({
     kind: 'loaded',
     data: {
       earlierActions: [
-        act('own', 1, { end: end('from the audit') }),
-        act('rollout', 7_200_000, { targets: ['iam@node02', 'iam@node03'], end: end('2 of 2', 'failed') }),
-        act('step', 7_200_000, { partOf: 'rollout' }),
-        act('lost', 7_300_000),
+        operatorAction('local', 1, { end: actionEnd('from the audit') }),
+        operatorAction('rollout', 7_200_000, {
+          targets: ['iam@node02', 'iam@node03'],
+          end: actionEnd('2 of 2', 'failed'),
+        }),
+        operatorAction('step', 7_200_000, { partOf: 'rollout' }),
+        operatorAction('lost', 7_300_000),
       ],
     },
   });
-  const byHand = act('hand', 7_100_000, { operator: 'alice with sudo on the node', isManual: true });
-  store.dispatch({ kind: 'loaded', data: { manualActions: [byHand] } });
+  const manualAction = operatorAction('manual', 7_100_000, {
+    operator: 'alice with sudo on the node',
+    isManual: true,
+  });
+  store.dispatch({ kind: 'loaded', data: { manualActions: [manualAction] } });
   expect(operatorActions()).toEqual([
     'restart chainfire@node02 runs, by this console',
     'restart iam@node02 by alice with sudo on the node',
     'restart iam@node02 failed, by mara: restart iam@node02: 2 of 2',
     'restart iam@node02 no result was recorded, by mara',
   ]);
-  expect(rows()).toHaveLength(changes + 4);
+  expect(rows()).toHaveLength(rowsBefore + 4);
   expect(rows().map(({ atMs }) => atMs)).toEqual(
     rows()
       .map(({ atMs }) => atMs)
@@ -64,16 +75,16 @@ test('each act has one row, in the order of time, with who did it and how it end
   );
 });
 
-test('the filter finds it, it can be copied, and enter opens what it was done to', () => {
+test('an operator action can be filtered and copied, and selecting it selects its target', () => {
   const { store, rows, operatorActions } = openEvents();
   const targets = ['iam-initial-setup@node02'];
   store.dispatch({
     kind: 'loaded',
     data: {
       manualActions: [
-        act('iam', 5000),
-        act('step', 9000, { description: `rerun ${targets[0]}`, verb: 'rerun', targets }),
-        act('other', 9001, { description: 'restart rsyslog@node02', targets: ['rsyslog@node02'] }),
+        operatorAction('iam', 5000),
+        operatorAction('step', 9000, { description: `rerun ${targets[0]}`, verb: 'rerun', targets }),
+        operatorAction('other', 9001, { description: 'restart rsyslog@node02', targets: ['rsyslog@node02'] }),
       ],
     },
   });
@@ -89,13 +100,13 @@ test('the filter finds it, it can be copied, and enter opens what it was done to
   expect(selectedSubject(store.getState())).toBe('node:node02');
 });
 
-test('a fix is named by its object, and not by a list of instances and their nodes', () => {
+test('a fix is described as "fix the cluster" instead of by its targets', () => {
   const targets = ['iam@node02', 'iam@node03', 'node02', 'node03'];
   const entry: Partial<AuditEntry> = { verb: 'fix', user: { name: 'mara' }, target: 'the cluster', targets };
   expect(operatorActionsOf([entry as AuditEntry], [], [])[0]?.description).toBe('fix the cluster');
 });
 
-test('a job of systemd stands above the events', () => {
+test('a running systemd job is listed above the events', () => {
   const { store, watch } = watchBoot();
   watch(6000);
   press(store, ['4']);

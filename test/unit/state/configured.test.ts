@@ -1,3 +1,5 @@
+/** Tests how the app state changes when a new topology, inventory or mode is loaded while the console runs. */
+
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../src/model/observation.ts';
 import { selectedRow } from '../../../src/state/rows.ts';
@@ -5,22 +7,25 @@ import type { AppState } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { sampleInventory, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const configure = (
+const reconfigure = (
   store: AppStore,
   change: Partial<Pick<AppState, 'topology' | 'inventory' | 'mode' | 'options'>>,
 ): void => {
   const { topology, inventory, options, mode } = store.getState();
   store.dispatch({ kind: 'configured', ...{ topology, inventory, options, mode }, ...change });
 };
-const run = (store: AppStore, ...commands: readonly ('move-down' | 'unfold' | 'mark' | 'pause')[]): void => {
+const runCommands = (
+  store: AppStore,
+  ...commands: readonly ('move-down' | 'unfold' | 'mark' | 'pause')[]
+): void => {
   for (const command of commands) store.dispatch({ kind: 'command', command });
 };
 
 describe('a new configuration', () => {
-  it('keeps all data of the nodes that stay, and has none of an added node', () => {
+  it('keeps the data of existing nodes, and starts an added node without data', () => {
     const store = sampleStore('quorum-lost');
     const before = store.getState();
-    configure(store, { inventory: sampleInventory(4) });
+    reconfigure(store, { inventory: sampleInventory(4) });
     const { facts, cluster, events } = store.getState();
     for (const [id, check] of before.facts.checks) expect(facts.checks.get(id)).toBe(check);
     expect(facts.units.get('node02')).toBe(before.facts.units.get('node02'));
@@ -36,29 +41,29 @@ describe('a new configuration', () => {
 
   it('drops the data and marks of a removed node, and the data of a node with a new address', () => {
     const store = sampleStore('healthy');
-    run(store, 'unfold', 'move-down', 'move-down', 'move-down', 'mark');
+    runCommands(store, 'unfold', 'move-down', 'move-down', 'move-down', 'mark');
     expect([...store.getState().ui.marks]).toEqual(['chainfire@node03']);
     const { nodes, cluster } = store.getState().inventory;
-    const moved = nodes
+    const changedNodes = nodes
       .filter(({ name }) => name !== 'node03')
       .map((node) => (node.name === 'node02' ? { ...node, address: '10.9.9.9', ssh: 'elsewhere' } : node));
-    configure(store, { inventory: { cluster, nodes: moved } });
-    const { facts, ui, cluster: judged } = store.getState();
+    reconfigure(store, { inventory: { cluster, nodes: changedNodes } });
+    const { facts, ui, cluster: evaluated } = store.getState();
     expect(ui.marks.size).toBe(0);
-    expect(judged.nodes.has('node03')).toBe(false);
+    expect(evaluated.nodes.has('node03')).toBe(false);
     expect([...facts.connections.keys()]).toEqual(['node01', 'node02']);
     expect(facts.connections.get('node02')).toEqual({ state: 'none' });
     expect(facts.units.has('node02')).toBe(false);
     expect(facts.units.has('node01')).toBe(true);
-    const history = (id: string): number => facts.checks.get(id as never)?.history.length ?? -1;
+    const historyLength = (id: string): number => facts.checks.get(id as never)?.history.length ?? -1;
     const ids = [...facts.checks.keys()];
-    expect(ids.filter((id) => id.includes('@node02')).map(history)).toEqual(
+    expect(ids.filter((id) => id.includes('@node02')).map(historyLength)).toEqual(
       ids.filter((id) => id.includes('@node02')).map(() => 0),
     );
-    expect(Math.min(...ids.filter((id) => id.includes('@node01')).map(history))).toBeGreaterThan(0);
+    expect(Math.min(...ids.filter((id) => id.includes('@node01')).map(historyLength))).toBeGreaterThan(0);
   });
 
-  it('does not say healthy before the log of a newly found service has been read', () => {
+  it('does not report a healthy cluster until the log of a newly added service has been read', () => {
     const store = sampleStore('healthy');
     const { topology, inventory, nowMs } = store.getState();
     const observe = (observations: (node: string) => Observation[]) =>
@@ -75,14 +80,14 @@ describe('a new configuration', () => {
     ]);
     readLogs();
     expect(verdict()).toBe('ok');
-    const [first, ...others] = topology.services.toReversed();
-    configure(store, { topology: { ...topology, services: others.toReversed() } });
+    const [newService, ...otherServices] = topology.services.toReversed();
+    reconfigure(store, { topology: { ...topology, services: otherServices.toReversed() } });
     expect(verdict()).toBe('ok');
     const { facts } = sampleStore('healthy').getState();
-    configure(store, { topology });
+    reconfigure(store, { topology });
     observe((node) =>
       [...facts.checks].flatMap(([check, { target, last }]) =>
-        last && target.node === node && target.service === first?.name
+        last && target.node === node && target.service === newService?.name
           ? { kind: 'probe', check, result: last }
           : [],
       ),
@@ -94,19 +99,19 @@ describe('a new configuration', () => {
 
   it('keeps the cursor on its row, and ends a pause that shows the old nodes', () => {
     const store = sampleStore('healthy');
-    run(store, 'move-down', 'move-down', 'move-down', 'pause');
+    runCommands(store, 'move-down', 'move-down', 'move-down', 'pause');
     const row = selectedRow(store.getState());
-    configure(store, { inventory: sampleInventory(5) });
+    reconfigure(store, { inventory: sampleInventory(5) });
     expect(selectedRow(store.getState())).toBe(row);
     expect(store.getState().pausedData).toBeUndefined();
   });
 
   it('changes neither facts nor verdicts when only its appearance differs', () => {
     const store = sampleStore('healthy');
-    run(store, 'pause');
+    runCommands(store, 'pause');
     const { facts, cluster, options, pausedData } = store.getState();
     const mode = { ...store.getState().mode, banner: 'LAB' };
-    configure(store, { mode, options: { ...options } });
+    reconfigure(store, { mode, options: { ...options } });
     expect(store.getState().mode.banner).toBe('LAB');
     expect(store.getState().facts).toBe(facts);
     expect(store.getState().cluster.instances).toBe(cluster.instances);

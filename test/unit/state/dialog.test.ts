@@ -1,3 +1,5 @@
+/** Tests the confirmation dialog through key presses on a sample store, mostly with a mandatory reason. */
+
 import { describe, expect, it } from 'vitest';
 import { rolloutOfOne } from '../../../src/model/actions/rollouts.ts';
 import type { Effect } from '../../../src/state/effects.ts';
@@ -7,116 +9,124 @@ import { askedPlan, withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
 
-/** Opens a console that requires a reason, and presses these keys. `sent` returns its effects, except for plans. */
-const opened = (situation: Situation, ...keys: readonly string[]) => {
+/** Unfolds the first service, selects its first instance and requests a restart. */
+const RESTART_KEYS = ['l', 'l', 'r'];
+/** In the sample `node-lost`, this restart of chainfire breaks the quorum, so it requires a typed name. */
+const RESTART_NODE01_KEYS = ['g', 'l', 'j', 'r'];
+/** In the sample `node-lost`, this restart is refused because node02 is unreachable. */
+const RESTART_NODE02_KEYS = ['g', 'l', 'j', 'j', 'r'];
+const MARK_TWO_AND_RESTART_KEYS = ['2', 'l', ' ', 'j', ' ', 'r'];
+
+/** Opens a console that requires a reason, and presses these keys. `emittedEffects` omits planning effects. */
+const consoleAfterKeys = (situation: Situation, ...keys: readonly string[]) => {
   const store = sampleStore(situation, { needsReason: true });
   const effects = withPlanner(store);
   for (const key of keys) press(store, [key]);
-  const sent = (): readonly Effect[] => effects.filter(({ kind }) => !kind.startsWith('plan'));
-  return { store, sent };
+  const emittedEffects = (): readonly Effect[] => effects.filter(({ kind }) => !kind.startsWith('plan'));
+  return { store, emittedEffects };
 };
 
 const noticeOf = (store: AppStore): string | undefined => store.getState().ui.notice?.text;
-const whyIn = (store: AppStore): unknown => store.getState().ui.dialog?.why;
-const type = (store: AppStore, text: string): void => press(store, [...text]);
+const reasonInputOf = (store: AppStore): unknown => store.getState().ui.dialog?.why;
+const typeText = (store: AppStore, text: string): void => press(store, [...text]);
 
 describe('a dialog that requires a reason', () => {
   it('asks for the reason before the confirmation, and passes it on', () => {
-    const { store, sent } = opened('healthy', 'l', 'l', 'r');
-    type(store, 'new yes man');
+    const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
+    typeText(store, 'new yes man');
     press(store, ['enter']);
-    expect(whyIn(store)).toEqual({ text: 'new yes man', given: true });
-    expect(sent()).toEqual([]);
+    expect(reasonInputOf(store)).toEqual({ text: 'new yes man', given: true });
+    expect(emittedEffects()).toEqual([]);
     sayYes(store);
-    expect(sent()).toMatchObject([{ kind: 'run-plan', reason: 'new yes man' }]);
+    expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'new yes man' }]);
     expect(store.getState().ui.dialog).toBeUndefined();
   });
 
   it('refuses enter without a reason, and reads y as a letter of the reason', () => {
-    const { store, sent } = opened('healthy', 'l', 'l', 'r', 'enter');
+    const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS, 'enter');
     expect(noticeOf(store)).toContain('a reason is required');
-    type(store, '  ');
+    typeText(store, '  ');
     press(store, ['enter']);
     expect(noticeOf(store)).toContain('a reason is required');
     press(store, ['y']);
-    expect(whyIn(store)).toEqual({ text: '  y', given: false });
+    expect(reasonInputOf(store)).toEqual({ text: '  y', given: false });
     store.dispatch({ kind: 'command', command: 'confirm' });
-    expect(sent()).toEqual([]);
+    expect(emittedEffects()).toEqual([]);
   });
 
   it('is cancelled by enter after the reason, and by esc at any time', () => {
-    const { store, sent } = opened('healthy', 'l', 'l', 'r');
-    type(store, 'because');
+    const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
+    typeText(store, 'because');
     press(store, ['enter']);
     press(store, ['enter']);
     expect(store.getState().ui.dialog).toBeUndefined();
     press(store, ['r']);
-    type(store, 'because');
+    typeText(store, 'because');
     press(store, ['esc']);
     expect(store.getState().ui.dialog).toBeUndefined();
-    expect(sent()).toEqual([]);
+    expect(emittedEffects()).toEqual([]);
   });
 
-  it('asks for the name after the reason', () => {
-    const { store, sent } = opened('node-lost', 'g', 'l', 'j', 'r');
-    type(store, 'chainfire');
+  it('asks for the service name after the reason if the action breaks a quorum', () => {
+    const { store, emittedEffects } = consoleAfterKeys('node-lost', ...RESTART_NODE01_KEYS);
+    typeText(store, 'chainfire');
     press(store, ['enter']);
     press(store, ['enter']);
     expect(noticeOf(store)).toBe('type chainfire to go on');
-    type(store, 'chainfire');
+    typeText(store, 'chainfire');
     press(store, ['enter']);
     expect(noticeOf(store)).toContain('Press Ctrl-Y to confirm');
-    expect(sent()).toEqual([]);
+    expect(emittedEffects()).toEqual([]);
     sayYes(store);
-    expect(sent()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);
+    expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);
   });
 
   it('ignores keys that arrive together with the reason and its enter', () => {
-    const { store, sent } = opened('healthy', 'l', 'l', 'r');
+    const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     press(store, [...'why', 'enter', 'ctrl-y']);
-    expect(whyIn(store)).toEqual({ text: 'why', given: true });
-    expect(sent()).toEqual([]);
+    expect(reasonInputOf(store)).toEqual({ text: 'why', given: true });
+    expect(emittedEffects()).toEqual([]);
   });
 
   it('accepts the first line of pasted text, without invisible characters, up to 200 characters', () => {
-    const { store } = opened('healthy', 'l', 'l', 'r');
+    const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     paste(store, 'new \u202e\u200bcert\u0007ificate\ny\n');
-    expect(whyIn(store)).toEqual({ text: 'new certificate', given: false });
+    expect(reasonInputOf(store)).toEqual({ text: 'new certificate', given: false });
     paste(store, 'x'.repeat(5000));
     expect(store.getState().ui.dialog?.why?.text).toHaveLength(200);
     press(store, ['ctrl-u']);
     press(store, ['a']);
     press(store, ['b']);
     press(store, ['backspace']);
-    expect(whyIn(store)).toEqual({ text: 'a', given: false });
+    expect(reasonInputOf(store)).toEqual({ text: 'a', given: false });
   });
 
   it('asks once for all marked targets', () => {
-    const { store, sent } = opened('healthy', '2', 'l', ' ', 'j', ' ', 'r');
-    type(store, 'both');
+    const { store, emittedEffects } = consoleAfterKeys('healthy', ...MARK_TWO_AND_RESTART_KEYS);
+    typeText(store, 'both');
     press(store, ['enter']);
     sayYes(store);
-    expect(sent()).toMatchObject([{ kind: 'run-plan', reason: 'both' }]);
+    expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'both' }]);
   });
 
   it('does not ask when the action is refused anyway', () => {
-    const { store } = opened('node-lost', 'g', 'l', 'j', 'j', 'r');
+    const { store } = consoleAfterKeys('node-lost', ...RESTART_NODE02_KEYS);
     expect(store.getState().ui.dialog).toBeDefined();
-    expect(whyIn(store)).toBeUndefined();
+    expect(reasonInputOf(store)).toBeUndefined();
   });
 
-  it('also asks before a shell', () => {
-    const { store, sent } = opened('healthy', '2', ...':shell', 'enter');
+  it('asks for a reason before opening a shell', () => {
+    const { store, emittedEffects } = consoleAfterKeys('healthy', '2', ...':shell', 'enter');
     store.dispatch({ kind: 'command', command: 'confirm' });
-    expect(sent()).toEqual([]);
+    expect(emittedEffects()).toEqual([]);
     press(store, ['enter']);
-    expect(sent()).toEqual([]);
+    expect(emittedEffects()).toEqual([]);
     expect(noticeOf(store)).toContain('a reason is required');
-    type(store, ' look at the disk ');
+    typeText(store, ' look at the disk ');
     press(store, ['enter']);
-    expect(sent()).toEqual([]);
+    expect(emittedEffects()).toEqual([]);
     sayYes(store);
-    expect(sent()).toEqual([{ kind: 'shell', node: 'node01', reason: 'look at the disk' }]);
+    expect(emittedEffects()).toEqual([{ kind: 'shell', node: 'node01', reason: 'look at the disk' }]);
     expect(store.getState().ui).toMatchObject({ dialog: undefined, isTerminalHandedOver: true });
   });
 });
@@ -124,7 +134,7 @@ describe('a dialog that requires a reason', () => {
 it('asks for no reason when none is required', () => {
   const store = sampleStore('healthy');
   const effects = withPlanner(store);
-  for (const key of ['l', 'l', 'r']) press(store, [key]);
+  for (const key of RESTART_KEYS) press(store, [key]);
   sayYes(store);
   expect(effects.at(-1)).not.toHaveProperty('reason');
   for (const key of ['2', ...':shell', 'enter']) press(store, [key]);
@@ -154,12 +164,12 @@ describe('a refused dialog', () => {
 
 describe('the pages of a dialog', () => {
   it('can be turned while text is typed, and the text stays', () => {
-    const { store } = opened('node-lost', 'g', 'l', 'j', 'r');
-    type(store, 'disk');
+    const { store } = consoleAfterKeys('node-lost', ...RESTART_NODE01_KEYS);
+    typeText(store, 'disk');
     press(store, ['down']);
     expect(store.getState().ui.dialog).toMatchObject({ page: 1, why: { text: 'disk' } });
     press(store, ['enter']);
-    type(store, 'chain');
+    typeText(store, 'chain');
     press(store, ['down']);
     press(store, ['up']);
     press(store, ['up']);
@@ -169,7 +179,7 @@ describe('the pages of a dialog', () => {
 
 describe('recent actions that arrive while a dialog is open', () => {
   it('are added to the dialog, and the typed text stays', () => {
-    const { store } = opened('healthy', 'l', 'l', 'r', 'w', 'h', 'y');
+    const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS, 'w', 'h', 'y');
     const { dialog } = store.getState().ui;
     if (dialog?.kind !== 'confirm') throw new Error('no dialog');
     store.dispatch({ kind: 'recent', plan: dialog.plan, recent: ['alice restarted it'] });
@@ -181,11 +191,11 @@ describe('recent actions that arrive while a dialog is open', () => {
   });
 
   it('are ignored when their dialog is not open any more', () => {
-    const { store } = opened('healthy', 'l', 'l', 'r');
+    const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     const before = store.getState().ui.dialog;
     if (before?.kind !== 'confirm') throw new Error('no dialog');
-    const other = rolloutOfOne({ ...askedPlan(store), target: { kind: 'node', node: 'node01' } });
-    store.dispatch({ kind: 'recent', plan: other, recent: ['alice restarted it'] });
+    const otherPlan = rolloutOfOne({ ...askedPlan(store), target: { kind: 'node', node: 'node01' } });
+    store.dispatch({ kind: 'recent', plan: otherPlan, recent: ['alice restarted it'] });
     expect(store.getState().ui.dialog).toBe(before);
     press(store, ['esc']);
     store.dispatch({ kind: 'recent', plan: before.plan, recent: ['alice restarted it'] });

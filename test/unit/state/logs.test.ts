@@ -1,3 +1,5 @@
+/** Tests the state of the logs view on a sample store: which journals it opens, scrolling, searching and modes. */
+
 import { describe, expect, it } from 'vitest';
 import type { LogRequest, LogRow } from '../../../src/logs/log-types.ts';
 import type { Effect } from '../../../src/state/effects.ts';
@@ -9,7 +11,7 @@ import type { AppStore } from '../../../src/state/store.ts';
 import { hearLogs, logEntry, manyLines } from '../../helpers/log-news.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
-const send = (store: AppStore, ...commands: readonly Command[]): void => {
+const runCommands = (store: AppStore, ...commands: readonly Command[]): void => {
   for (const command of commands) store.dispatch({ kind: 'command', command });
 };
 const logsOf = (store: AppStore): LogsState => {
@@ -17,35 +19,35 @@ const logsOf = (store: AppStore): LogsState => {
   if (logs === undefined) throw new Error('no log is open');
   return logs;
 };
-const effectsOf = (store: AppStore): Effect[] => {
+const recordEffects = (store: AppStore): Effect[] => {
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
   return effects;
 };
-const requests = (effects: readonly Effect[]): readonly LogRequest[] =>
+const logRequests = (effects: readonly Effect[]): readonly LogRequest[] =>
   effects.flatMap((effect) => (effect.kind === 'open-logs' ? [effect.request] : []));
-const texts = (rows: readonly LogRow[]): readonly string[] =>
+const rowTexts = (rows: readonly LogRow[]): readonly string[] =>
   rows.map((row) => (row.kind === 'line' ? row.line.text : row.mark.kind));
-const footText = (store: AppStore): string | undefined => {
+const bottomLineText = (store: AppStore): string | undefined => {
   const logs = logsOf(store);
-  return texts(logRows(logs))[bottomRowIndex(logs) - 1];
+  return rowTexts(logRows(logs))[bottomRowIndex(logs) - 1];
 };
 
 /** Opens the log of chainfire with `count` lines of node01. A page has 21 rows here. */
-const withLines = (count = 100): { readonly store: AppStore; readonly effects: readonly Effect[] } => {
+const openLogWithLines = (count = 100): { readonly store: AppStore; readonly effects: readonly Effect[] } => {
   const store = sampleStore('healthy');
-  const effects = effectsOf(store);
+  const effects = recordEffects(store);
   store.dispatch({ kind: 'resized', bodyRows: 22 });
-  send(store, 'logs');
+  runCommands(store, 'logs');
   hearLogs(store, [manyLines('node01', count)]);
   return { store, effects };
 };
 
 describe('the log of the selected row', () => {
   it('covers a service on all of its nodes', () => {
-    const { store, effects } = withLines();
+    const { store, effects } = openLogWithLines();
     expect(topFrame(store.getState().ui).view).toBe('logs');
-    expect(requests(effects)).toMatchObject([
+    expect(logRequests(effects)).toMatchObject([
       {
         mode: 'boot',
         parts: ['node01', 'node02', 'node03'].map((node) => ({ node, units: ['chainfire.service'] })),
@@ -55,30 +57,30 @@ describe('the log of the selected row', () => {
 
   it('covers an instance on its node, or all watched units of a node', () => {
     const store = sampleStore('healthy');
-    send(store, 'unfold', 'move-down', 'move-down');
+    runCommands(store, 'unfold', 'move-down', 'move-down');
     expect(logSubjectOf(store.getState())).toMatchObject({
       title: 'chainfire on node02',
       parts: [{ node: 'node02', units: ['chainfire.service'] }],
     });
-    send(store, 'view-nodes');
+    runCommands(store, 'view-nodes');
     const subject = logSubjectOf(store.getState());
     expect(subject).toMatchObject({ title: 'node01', parts: [{ node: 'node01' }] });
     expect(subject).toHaveProperty('parts.0.units.0', 'chainfire.service');
     expect(subject).toHaveProperty('parts.0.units.length', 13);
   });
 
-  it('is not available for a level, and the key says why', () => {
+  it('is refused with a reason on the heading of a level', () => {
     const store = sampleStore('healthy');
-    send(store, 'move-up');
+    runCommands(store, 'move-up');
     const key = liveBindings(store.getState()).find(({ command }) => command === 'logs');
     expect(key && availability(store.getState(), key)).toBe('choose a service, a step or a node first');
-    send(store, 'logs');
+    runCommands(store, 'logs');
     expect(store.getState().logs).toBeUndefined();
   });
 
   it('covers at most 32 nodes, and lists those that it leaves out', () => {
     const store = sampleStore('two-hundred-nodes');
-    send(store, 'move-last');
+    runCommands(store, 'move-last');
     const subject = logSubjectOf(store.getState());
     if (typeof subject === 'string') throw new Error(subject);
     expect(subject.parts).toHaveLength(32);
@@ -87,20 +89,20 @@ describe('the log of the selected row', () => {
   });
 
   it('is closed when its view is left, whichever way', () => {
-    for (const leave of ['back', 'view-tree', 'view-events'] as const) {
-      const { store, effects } = withLines();
-      send(store, 'help', 'back');
+    for (const leaveCommand of ['back', 'view-tree', 'view-events'] as const) {
+      const { store, effects } = openLogWithLines();
+      runCommands(store, 'help', 'back');
       expect(store.getState().logs).toBeDefined();
-      send(store, leave);
+      runCommands(store, leaveCommand);
       expect(store.getState().logs).toBeUndefined();
       expect(effects.at(-1)).toEqual({ kind: 'close-logs' });
     }
   });
 
   it('ignores the log batches of the previous log', () => {
-    const { store } = withLines();
+    const { store } = openLogWithLines();
     const { session } = logsOf(store);
-    send(store, 'back', 'logs');
+    runCommands(store, 'back', 'logs');
     store.dispatch({
       kind: 'logs',
       update: { session, batches: [manyLines('node01', 3)], sources: new Map() },
@@ -111,121 +113,121 @@ describe('the log of the selected row', () => {
 
 describe('scrolling in a log', () => {
   it('pauses the screen when it goes up, counts new lines, and follows again at the end', () => {
-    const { store } = withLines();
-    send(store, 'move-up');
-    expect(footText(store)).toBe('line 99');
+    const { store } = openLogWithLines();
+    runCommands(store, 'move-up');
+    expect(bottomLineText(store)).toBe('line 99');
     hearLogs(store, [{ node: 'node02', entries: [logEntry(5000, 'fresh')], shed: 0 }]);
-    expect(footText(store)).toBe('line 99');
+    expect(bottomLineText(store)).toBe('line 99');
     expect(linesSincePause(logsOf(store))).toBe(1);
-    send(store, 'move-last');
-    expect(footText(store)).toBe('fresh');
+    runCommands(store, 'move-last');
+    expect(bottomLineText(store)).toBe('fresh');
     expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
   it('keeps the screen still while new lines push the shown ones out of the buffer', () => {
-    const { store } = withLines();
-    send(store, 'page-up');
-    const before = footText(store);
+    const { store } = openLogWithLines();
+    runCommands(store, 'page-up');
+    const before = bottomLineText(store);
     for (let round = 0; round < 20; round += 1)
       hearLogs(store, [manyLines('node01', 1000, `flood ${round}`)]);
-    expect(footText(store)).toBe(before);
+    expect(bottomLineText(store)).toBe(before);
     expect(logsOf(store).buffer.rows.length).toBeLessThanOrEqual(8000);
-    send(store, 'pause');
-    expect(footText(store)).toBe('flood 19 1000');
+    runCommands(store, 'pause');
+    expect(bottomLineText(store)).toBe('flood 19 1000');
   });
 
   it('stops at the first page and at the last line', () => {
-    const { store } = withLines();
+    const { store } = openLogWithLines();
     store.dispatch({ kind: 'measured', lines: 21 });
-    send(store, 'move-first');
-    expect(footText(store)).toBe('line 21');
-    send(store, 'move-up');
-    expect(footText(store)).toBe('line 21');
-    send(store, 'move-down');
-    expect(footText(store)).toBe('line 22');
-    for (let press = 0; press < 9; press += 1) send(store, 'page-down');
-    expect(footText(store)).toBe('line 100');
+    runCommands(store, 'move-first');
+    expect(bottomLineText(store)).toBe('line 21');
+    runCommands(store, 'move-up');
+    expect(bottomLineText(store)).toBe('line 21');
+    runCommands(store, 'move-down');
+    expect(bottomLineText(store)).toBe('line 22');
+    for (let press = 0; press < 9; press += 1) runCommands(store, 'page-down');
+    expect(bottomLineText(store)).toBe('line 100');
   });
 
   it('keeps its place when the level filter hides lines', () => {
-    const { store } = withLines(0);
+    const { store } = openLogWithLines(0);
     const entries = Array.from({ length: 90 }, (_, index) =>
       logEntry(index, `line ${index}`, { priority: index % 2 === 0 ? 3 : 6 }),
     );
     hearLogs(store, [{ node: 'node01', entries, shed: 0 }]);
-    for (let press = 0; press < 10; press += 1) send(store, 'move-up');
-    expect(footText(store)).toBe('line 79');
-    send(store, 'logs-level', 'logs-level', 'logs-level', 'logs-level');
+    for (let press = 0; press < 10; press += 1) runCommands(store, 'move-up');
+    expect(bottomLineText(store)).toBe('line 79');
+    runCommands(store, 'logs-level', 'logs-level', 'logs-level', 'logs-level');
     expect(logsOf(store).priority).toBe(3);
-    expect(footText(store)).toBe('line 78');
+    expect(bottomLineText(store)).toBe('line 78');
   });
 });
 
 describe('a search in a log', () => {
-  const typed = (store: AppStore, text: string): void => {
-    send(store, 'filter');
+  const searchFor = (store: AppStore, text: string): void => {
+    runCommands(store, 'filter');
     store.dispatch({ kind: 'text', text });
-    send(store, 'search-keep');
+    runCommands(store, 'search-keep');
   };
-  const foundText = (store: AppStore): string | undefined => {
+  const matchedText = (store: AppStore): string | undefined => {
     const { buffer, matchSeq } = logsOf(store);
     const row = buffer.rows.find(({ seq }) => seq === matchSeq);
     return row?.kind === 'line' ? row.line.text : undefined;
   };
 
   it('finds the last matching line first, then goes up and down', () => {
-    const { store } = withLines();
-    typed(store, 'LINE 3');
-    expect(foundText(store)).toBe('line 39');
-    send(store, 'next-problem');
-    expect(foundText(store)).toBe('line 38');
-    send(store, 'logs-newer', 'logs-newer');
-    expect(foundText(store)).toBe('line 39');
+    const { store } = openLogWithLines();
+    searchFor(store, 'LINE 3');
+    expect(matchedText(store)).toBe('line 39');
+    runCommands(store, 'next-problem');
+    expect(matchedText(store)).toBe('line 38');
+    runCommands(store, 'logs-newer-match', 'logs-newer-match');
+    expect(matchedText(store)).toBe('line 39');
     expect(store.getState().ui.notice?.text).toBe('No line below matches LINE 3');
     const logs = logsOf(store);
-    const at = logRows(logs).findIndex(({ seq }) => seq === logs.matchSeq);
-    expect(bottomRowIndex(logs) - at).toBeGreaterThan(0);
-    expect(bottomRowIndex(logs) - at).toBeLessThanOrEqual(21);
+    const matchIndex = logRows(logs).findIndex(({ seq }) => seq === logs.matchSeq);
+    expect(bottomRowIndex(logs) - matchIndex).toBeGreaterThan(0);
+    expect(bottomRowIndex(logs) - matchIndex).toBeLessThanOrEqual(21);
   });
 
   it('says when no line matches, and does not scroll', () => {
-    const { store } = withLines();
-    typed(store, 'zebra');
+    const { store } = openLogWithLines();
+    searchFor(store, 'zebra');
     expect(store.getState().ui.notice?.text).toBe('No line matches zebra');
     expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
   it('can hide all other lines until it is dropped', () => {
-    const { store } = withLines();
-    typed(store, 'line 10');
-    send(store, 'logs-only');
-    expect(texts(logRows(logsOf(store)))).toEqual(['line 10', 'line 100']);
-    send(store, 'filter', 'search-drop');
+    const { store } = openLogWithLines();
+    searchFor(store, 'line 10');
+    runCommands(store, 'logs-matches-only');
+    expect(rowTexts(logRows(logsOf(store)))).toEqual(['line 10', 'line 100']);
+    runCommands(store, 'filter', 'search-drop');
     expect(logRows(logsOf(store))).toHaveLength(100);
   });
 
   it('does not change the filter of the rows', () => {
-    const { store } = withLines();
-    typed(store, 'line');
+    const { store } = openLogWithLines();
+    searchFor(store, 'line');
     expect(store.getState().ui.filter.text).toBe('');
   });
 });
 
 describe('the content of a log', () => {
   it('switches to the previous boot and back', () => {
-    const { store, effects } = withLines();
-    send(store, 'logs-previous');
+    const { store, effects } = openLogWithLines();
+    runCommands(store, 'logs-previous-boot');
     expect(logsOf(store).buffer.rows).toEqual([]);
-    send(store, 'logs-previous');
-    expect(requests(effects).map(({ mode }) => mode)).toEqual(['boot', 'previous', 'boot']);
-    const sessions = requests(effects).map(({ session }) => session);
+    runCommands(store, 'logs-previous-boot');
+    expect(logRequests(effects).map(({ mode }) => mode)).toEqual(['boot', 'previous', 'boot']);
+    const sessions = logRequests(effects).map(({ session }) => session);
     expect(new Set(sessions).size).toBe(3);
   });
 
-  it('can be the present run on each node whose run id is known and consists of hex digits', () => {
+  it('can be limited to the current invocation, on nodes that report a valid invocation id', () => {
     const store = sampleStore('healthy');
-    const effects = effectsOf(store);
-    const run = 'ab'.repeat(16);
+    const effects = recordEffects(store);
+    const invocationId = 'ab'.repeat(16);
     const unit = (invocation: string) => ({
       ...{ unit: 'chainfire.service', load: 'loaded', active: 'active', sub: 'running', result: 'success' },
       invocation,
@@ -236,16 +238,23 @@ describe('the content of a log', () => {
     });
     store.dispatch({
       kind: 'observed',
-      observations: [snapshot('node01', run), snapshot('node02', '$(reboot)'), snapshot('node03', '')],
+      observations: [
+        snapshot('node01', invocationId),
+        snapshot('node02', '$(reboot)'),
+        snapshot('node03', ''),
+      ],
       nowMs: store.getState().nowMs,
     });
-    send(store, 'logs', 'logs-run');
-    expect(requests(effects).at(-1)).toMatchObject({ mode: 'run', parts: [{ node: 'node01', runs: [run] }] });
-    expect(requests(effects).at(-1)?.parts).toHaveLength(1);
+    runCommands(store, 'logs', 'logs-current-run');
+    expect(logRequests(effects).at(-1)).toMatchObject({
+      mode: 'run',
+      parts: [{ node: 'node01', runs: [invocationId] }],
+    });
+    expect(logRequests(effects).at(-1)?.parts).toHaveLength(1);
   });
 
-  it('is paged as it is shown', () => {
-    const { store, effects } = withLines(0);
+  it('is sent to the pager with the level filter applied', () => {
+    const { store, effects } = openLogWithLines(0);
     hearLogs(store, [
       {
         node: 'node01',
@@ -253,8 +262,8 @@ describe('the content of a log', () => {
         shed: 0,
       },
     ]);
-    send(store, 'logs-level', 'logs-level', 'logs-level');
-    send(store, 'logs-page');
+    runCommands(store, 'logs-level', 'logs-level', 'logs-level');
+    runCommands(store, 'logs-pager');
     expect(effects.at(-1)).toEqual({
       kind: 'page',
       title: 'chainfire',

@@ -1,3 +1,8 @@
+/**
+ * Tests `resolveTarget`, which chooses the targets of a verb from the selected row. The keys move the cursor: `j`
+ * and `k` down and up, `l` into a row, `n` to the next problem, and `2` to the nodes view.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { resolveTarget } from '../../../src/state/resolve-target.ts';
@@ -8,7 +13,7 @@ import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { splitBrain } from '../../helpers/split-brain.ts';
 import { run } from '../demo/shells.ts';
 
-const offerAfter = (situation: Situation, ...chords: readonly string[]) => {
+const restartTargetAfter = (situation: Situation, ...chords: readonly string[]) => {
   const store = sampleStore(situation);
   for (const chord of chords) press(store, [chord]);
   return resolveTarget(store.getState(), 'restart');
@@ -16,16 +21,16 @@ const offerAfter = (situation: Situation, ...chords: readonly string[]) => {
 
 describe('the target of an action', () => {
   it('is the selected instance', () => {
-    expect(offerAfter('quorum-lost', 'l', 'l')).toEqual({
+    expect(restartTargetAfter('quorum-lost', 'l', 'l')).toEqual({
       targets: [instanceTarget('chainfire@node01')],
     });
-    expect(offerAfter('quorum-lost', '2', 'j', 'l')).toEqual({
+    expect(restartTargetAfter('quorum-lost', '2', 'j', 'l')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
     });
   });
 
   it('is the only instance of a service that is not healthy', () => {
-    expect(offerAfter('degraded-dns', 'n')).toEqual({
+    expect(restartTargetAfter('degraded-dns', 'n')).toEqual({
       targets: [instanceTarget('flashdns@node02')],
       note: 'the only one of 3 that is degraded',
     });
@@ -41,25 +46,28 @@ describe('the target of an action', () => {
   });
 
   it('is the only service of a node that is down', () => {
-    expect(offerAfter('quorum-lost', '2', 'j')).toEqual({
+    expect(restartTargetAfter('quorum-lost', '2', 'j')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
       note: 'the only one of 9 that is down',
     });
   });
 
   it('is the only instance that a filter leaves', () => {
-    expect(offerAfter('healthy', '/', ...'iam node02', 'enter')).toMatchObject({
+    expect(restartTargetAfter('healthy', '/', ...'iam node02', 'enter')).toMatchObject({
       targets: [instanceTarget('iam@node02')],
     });
   });
 
-  it('is undecided when several are possible, which are named', () => {
-    expect(offerAfter('quorum-lost')).toEqual({
+  it('includes all candidates, with a note, when several instances qualify', () => {
+    expect(restartTargetAfter('quorum-lost')).toEqual({
       targets: [instanceTarget('chainfire@node02'), instanceTarget('chainfire@node03')],
       note: '2 of 3 are down: node02 and node03',
     });
-    expect(offerAfter('healthy')).toMatchObject({ targets: { length: 3 }, note: 'this row has 3 nodes' });
-    expect(offerAfter('quorum-lost', 'k')).toEqual({ targets: [] });
+    expect(restartTargetAfter('healthy')).toMatchObject({
+      targets: { length: 3 },
+      note: 'this row has 3 nodes',
+    });
+    expect(restartTargetAfter('quorum-lost', 'k')).toEqual({ targets: [] });
   });
 
   it('is explained in the dialog when it was not selected directly', () => {
@@ -78,26 +86,26 @@ describe('the target of an action', () => {
 });
 
 describe('the target of a rerun', () => {
-  const offer = (situation: Situation, ...chords: readonly string[]) => {
+  const rerunTargetAfter = (situation: Situation, ...chords: readonly string[]) => {
     const store = sampleStore(situation);
     for (const chord of chords) press(store, [chord]);
     return resolveTarget(store.getState(), 'rerun');
   };
 
   it('is the selected failed unit or the only one below the row, and undecided among several', () => {
-    expect(offer('quorum-lost', '2', 'j', 'l')).toEqual({
+    expect(rerunTargetAfter('quorum-lost', '2', 'j', 'l')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
     });
-    expect(offer('quorum-lost', '2', 'j')).toEqual({
+    expect(rerunTargetAfter('quorum-lost', '2', 'j')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
       note: 'the only one that failed',
     });
-    expect(offer('quorum-lost')).toEqual({
+    expect(rerunTargetAfter('quorum-lost')).toEqual({
       targets: [],
       note: '2 have failed: chainfire@node02 and chainfire@node03; choose one',
     });
-    expect(offer('healthy')).toEqual({ targets: [], note: 'nothing here has failed' });
-    expect(offer('healthy', 'k')).toEqual({ targets: [] });
+    expect(rerunTargetAfter('healthy')).toEqual({ targets: [], note: 'nothing here has failed' });
+    expect(rerunTargetAfter('healthy', 'k')).toEqual({ targets: [] });
   });
 });
 
@@ -120,12 +128,12 @@ describe('the target of a start', () => {
 describe('the target of a bring-up', () => {
   it('is the node of the selected row, and names the service of that row', () => {
     const store = sampleStore('healthy');
-    const now = () => resolveTarget(store.getState(), 'bring-up');
-    expect(now()).toEqual({ targets: [], note: 'no node has anything to bring up' });
+    const bringUpTarget = () => resolveTarget(store.getState(), 'bring-up');
+    expect(bringUpTarget()).toEqual({ targets: [], note: 'no node has anything to bring up' });
     press(store, ['2']);
-    expect(now()).toEqual({ targets: [{ kind: 'node', node: 'node01' }] });
+    expect(bringUpTarget()).toEqual({ targets: [{ kind: 'node', node: 'node01' }] });
     press(store, ['l']);
-    expect(now()).toEqual({
+    expect(bringUpTarget()).toEqual({
       targets: [{ kind: 'node', node: 'node01' }],
       note: 'the node of chainfire',
     });
@@ -133,18 +141,18 @@ describe('the target of a bring-up', () => {
 
   it('is the only node on which units were not started again, whatever row is selected', () => {
     const { world, store, watch } = watchBoot({ scenario: 'steady' });
-    const leaveBehind = (node: string): void => {
+    const leaveDependantsStopped = (node: string): void => {
       run(world, node, 'systemctl stop chainfire');
       run(world, node, 'systemctl start chainfire');
       watch(world.nowMs + 20_000);
     };
     watch(5000);
-    leaveBehind('node02');
+    leaveDependantsStopped('node02');
     expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
       targets: [{ kind: 'node', node: 'node02' }],
       note: 'the only node that needs it',
     });
-    leaveBehind('node03');
+    leaveDependantsStopped('node03');
     expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
       targets: [],
       note: '2 nodes need it: node02 and node03; choose one',

@@ -1,3 +1,8 @@
+/**
+ * Tests how actions on several targets are requested and controlled. Space marks a row, `r` requests a restart, `p`
+ * pauses or resumes, and `h`, `j` and `l` move the cursor.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { Rollout, RolloutPlan } from '../../../src/model/rollout.ts';
 import { availability, BINDINGS } from '../../../src/state/keys/bindings.ts';
@@ -8,19 +13,20 @@ import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
 
-const asked = (store: AppStore): RolloutPlan | undefined => {
+const dialogPlan = (store: AppStore): RolloutPlan | undefined => {
   const { dialog } = store.getState().ui;
   return dialog?.kind === 'confirm' ? dialog.plan : undefined;
 };
-const nodes = (plan: RolloutPlan | undefined): readonly string[] =>
+const targetNodes = (plan: RolloutPlan | undefined): readonly string[] =>
   plan?.targets.map(({ node }) => node) ?? [];
-const marks = (store: AppStore): readonly string[] => [...store.getState().ui.marks];
+const marksOf = (store: AppStore): readonly string[] => [...store.getState().ui.marks];
 
-const begun = (store: AppStore, change: Partial<Rollout> = {}): Rollout => {
+/** Adds a rolling restart of chainfire to the store, waiting at its health gate. */
+const startRollout = (store: AppStore, overrides: Partial<Rollout> = {}): Rollout => {
   withPlanner(store);
   press(store, ['r']);
-  const plan = asked(store);
-  if (plan === undefined) throw new Error('no rollout is asked about');
+  const plan = dialogPlan(store);
+  if (plan === undefined) throw new Error('no confirmation is open');
   press(store, ['esc']);
   const steps = plan.steps.map((step) => ({ ...step, state: 'waiting' }) as const);
   const rollout: Rollout = {
@@ -29,8 +35,8 @@ const begun = (store: AppStore, change: Partial<Rollout> = {}): Rollout => {
     state: 'gate',
     steps,
     startedAtMs: 0,
-    message: 'w',
-    ...change,
+    message: 'waiting',
+    ...overrides,
   };
   store.dispatch({ kind: 'rollout', rollout });
   return rollout;
@@ -41,15 +47,15 @@ describe('a verb on a service row', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['r']);
-    expect(asked(store)).toMatchObject({ verb: 'restart', name: 'chainfire on 3 nodes', batch: 1 });
-    expect(nodes(asked(store))).toEqual(['node01', 'node02', 'node03']);
+    expect(dialogPlan(store)).toMatchObject({ verb: 'restart', name: 'chainfire on 3 nodes', batch: 1 });
+    expect(targetNodes(dialogPlan(store))).toEqual(['node01', 'node02', 'node03']);
   });
 
   it('applies to the nodes that are down when there are several', () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     press(store, ['r']);
-    expect(nodes(asked(store))).toEqual(['node02', 'node03']);
+    expect(targetNodes(dialogPlan(store))).toEqual(['node02', 'node03']);
   });
 });
 
@@ -58,22 +64,22 @@ describe('marks', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['2', 'l', ' ', 'l', 'j', ' ']);
-    expect(marks(store)).toEqual(['chainfire@node01', 'flaredb@node02']);
+    expect(marksOf(store)).toEqual(['chainfire@node01', 'flaredb@node02']);
     press(store, ['r']);
-    expect(asked(store)).toMatchObject({ name: '2 marked' });
-    expect(asked(store)?.refusals).toEqual([]);
+    expect(dialogPlan(store)).toMatchObject({ name: '2 marked' });
+    expect(dialogPlan(store)?.refusals).toEqual([]);
   });
 
   it('are set on all instances of a row, and removed again', () => {
     const store = sampleStore('healthy');
     press(store, [' ']);
-    expect(marks(store)).toEqual(['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
+    expect(marksOf(store)).toEqual(['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
     press(store, ['l', 'l', ' ']);
-    expect(marks(store)).toEqual(['chainfire@node02', 'chainfire@node03']);
+    expect(marksOf(store)).toEqual(['chainfire@node02', 'chainfire@node03']);
     press(store, ['h', ' ']);
-    expect(marks(store)).toHaveLength(3);
+    expect(marksOf(store)).toHaveLength(3);
     press(store, [' ']);
-    expect(marks(store)).toEqual([]);
+    expect(marksOf(store)).toEqual([]);
   });
 
   it('select a single target, wherever the cursor is', () => {
@@ -101,40 +107,40 @@ describe('marks', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, [' ', 'esc']);
-    expect(marks(store)).toEqual([]);
+    expect(marksOf(store)).toEqual([]);
     press(store, [' ', 'r']);
-    expect(marks(store)).toHaveLength(3);
+    expect(marksOf(store)).toHaveLength(3);
     sayYes(store);
     expect(effects.at(-1)).toMatchObject({ kind: 'run-plan', plan: { name: '3 marked' } });
-    expect(marks(store)).toEqual([]);
+    expect(marksOf(store)).toEqual([]);
   });
 });
 
 describe('a running rollout', () => {
   it('is paused, resumed and aborted from any view', () => {
     const store = sampleStore('healthy');
-    const rollout = begun(store);
-    const steered: string[] = [];
-    store.onEffect((effect) => effect.kind === 'control-rollout' && steered.push(effect.how));
+    const rollout = startRollout(store);
+    const controls: string[] = [];
+    store.onEffect((effect) => effect.kind === 'control-rollout' && controls.push(effect.how));
     press(store, ['p']);
     store.dispatch({ kind: 'rollout', rollout: { ...rollout, pendingRequest: 'pause', state: 'paused' } });
     press(store, ['p']);
     // Resuming sends commands, so a letter alone is not enough.
-    expect(steered).toEqual(['pause']);
+    expect(controls).toEqual(['pause']);
     sayYes(store);
     choose(store, 'cancel');
-    expect(steered).toEqual(['pause', 'resume']);
+    expect(controls).toEqual(['pause', 'resume']);
     sayYes(store);
-    expect(steered).toEqual(['pause', 'resume', 'abort']);
+    expect(controls).toEqual(['pause', 'resume', 'abort']);
     store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'done', endedAtMs: 1 } });
     choose(store, 'cancel');
     press(store, ['p']);
-    expect(steered).toHaveLength(3);
+    expect(controls).toHaveLength(3);
   });
 
   it('prevents quitting the console with q', () => {
     const store = sampleStore('healthy');
-    const rollout = begun(store);
+    const rollout = startRollout(store);
     const quit = BINDINGS.find(({ command, chords }) => command === 'close' && chords.includes('q'));
     if (quit === undefined) throw new Error('no q');
     expect(availability(store.getState(), quit)).toBe(

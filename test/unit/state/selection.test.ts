@@ -1,27 +1,32 @@
+/** Property tests for the cursor and the scroll position of a list whose rows come and go. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cursorIndex, parentOf, scrollToShow } from '../../../src/state/selection.ts';
 
-const names = ['chainfire', 'flaredb', 'iam', 'novanet'];
+const services = ['chainfire', 'flaredb', 'iam', 'novanet'];
 const nodes = ['node01', 'node02', 'node03'];
-const ALL = names.flatMap((name) => [`service:${name}`, ...nodes.map((node) => `instance:${name}@${node}`)]);
+const ALL_ROW_IDS = services.flatMap((name) => [
+  `service:${name}`,
+  ...nodes.map((node) => `instance:${name}@${node}`),
+]);
 /** Generates any rows that a filter can leave, in their order. */
-const rows = fc.subarray(ALL);
+const visibleRowIds = fc.subarray(ALL_ROW_IDS);
 
 describe('the cursor', () => {
   it('is always on a row when there is one', () => {
     fc.assert(
-      fc.property(rows, fc.constantFrom(...ALL), fc.nat(60), (ids, id, index) => {
-        const at = cursorIndex(ids, { id, index });
-        if (ids.length === 0) return at === -1;
-        return at >= 0 && at < ids.length;
+      fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
+        const position = cursorIndex(ids, { id, index });
+        if (ids.length === 0) return position === -1;
+        return position >= 0 && position < ids.length;
       }),
     );
   });
 
   it('stays on its row wherever that row moves', () => {
     fc.assert(
-      fc.property(rows, fc.constantFrom(...ALL), fc.nat(60), (ids, id, index) => {
+      fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         fc.pre(ids.includes(id));
         return ids[cursorIndex(ids, { id, index })] === id;
       }),
@@ -30,7 +35,7 @@ describe('the cursor', () => {
 
   it('moves to the service when the row of its instance is gone', () => {
     fc.assert(
-      fc.property(rows, fc.constantFrom(...ALL), fc.nat(60), (ids, id, index) => {
+      fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         const parent = parentOf(id);
         fc.pre(!ids.includes(id) && parent !== undefined && ids.includes(parent));
         return ids[cursorIndex(ids, { id, index })] === parent;
@@ -45,7 +50,8 @@ describe('the cursor', () => {
 });
 
 describe('the scroll position', () => {
-  const args = [
+  /** Generates the scroll offset, the index of the row, the height of the list, and the number of rows below it. */
+  const scrollCases = [
     fc.integer({ min: -5, max: 50 }),
     fc.nat(40),
     fc.integer({ min: 1, max: 20 }),
@@ -54,8 +60,8 @@ describe('the scroll position', () => {
 
   it('keeps the row visible, and never goes past the end', () => {
     fc.assert(
-      fc.property(...args, (scroll, index, height, extra) => {
-        const count = index + 1 + extra;
+      fc.property(...scrollCases, (scroll, index, height, rowsBelow) => {
+        const count = index + 1 + rowsBelow;
         const top = scrollToShow(scroll, index, height, count);
         expect(top).toBeLessThanOrEqual(index);
         expect(top + height).toBeGreaterThan(index);
@@ -67,8 +73,8 @@ describe('the scroll position', () => {
 
   it('does not change when the row is already visible', () => {
     fc.assert(
-      fc.property(...args, (scroll, index, height, extra) => {
-        const count = index + 1 + extra;
+      fc.property(...scrollCases, (scroll, index, height, rowsBelow) => {
+        const count = index + 1 + rowsBelow;
         const top = scrollToShow(scroll, index, height, count);
         return scrollToShow(top, index, height, count) === top;
       }),

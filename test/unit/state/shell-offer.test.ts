@@ -1,3 +1,8 @@
+/**
+ * Tests on which node the shell command opens, and when it is refused. The keys `j`, `k`, `l` and `n` move the
+ * cursor, and `2` opens the nodes view.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/state/effects.ts';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
@@ -6,7 +11,7 @@ import { choose } from '../../helpers/keys.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { sayYes } from '../../helpers/say-yes.ts';
 
-const offerAfter = (situation: Situation, ...chords: readonly string[]) => {
+const shellNodeAfter = (situation: Situation, ...chords: readonly string[]) => {
   const store = sampleStore(situation);
   for (const chord of chords) press(store, [chord]);
   return resolveShellNode(store.getState());
@@ -14,18 +19,18 @@ const offerAfter = (situation: Situation, ...chords: readonly string[]) => {
 
 describe('a shell', () => {
   it('opens on the node of the selected row', () => {
-    expect(offerAfter('healthy', 'l', 'l')).toEqual({ node: 'node01' });
-    expect(offerAfter('healthy', '2', 'j')).toEqual({ node: 'node02' });
-    expect(offerAfter('healthy', '2', 'j', 'l', 'enter')).toEqual({ node: 'node02' });
+    expect(shellNodeAfter('healthy', 'l', 'l')).toEqual({ node: 'node01' });
+    expect(shellNodeAfter('healthy', '2', 'j')).toEqual({ node: 'node02' });
+    expect(shellNodeAfter('healthy', '2', 'j', 'l', 'enter')).toEqual({ node: 'node02' });
   });
 
   it('opens on the node of the only instance of a service that is not healthy', () => {
-    expect(offerAfter('degraded-dns', 'n')).toEqual({ node: 'node02' });
+    expect(shellNodeAfter('degraded-dns', 'n')).toEqual({ node: 'node02' });
   });
 
   it('is not offered when several nodes are possible', () => {
-    expect(offerAfter('healthy')).toBe('this row has 3 nodes; choose one');
-    expect(offerAfter('healthy', 'k')).toBe('choose a node, or what is on it');
+    expect(shellNodeAfter('healthy')).toBe('this row has 3 nodes; choose one');
+    expect(shellNodeAfter('healthy', 'k')).toBe('choose a node, or what is on it');
   });
 
   it('lets the console ignore all keys until it has ended', () => {
@@ -33,12 +38,12 @@ describe('a shell', () => {
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
     press(store, ['2']);
-    const connections = {
+    const connected = {
       kind: 'connection',
       node: 'node01',
       connection: { state: 'up', sinceMs: 0 },
     } as const;
-    store.dispatch({ kind: 'observed', observations: [connections], nowMs: store.getState().nowMs });
+    store.dispatch({ kind: 'observed', observations: [connected], nowMs: store.getState().nowMs });
     choose(store, 'shell');
     expect(effects).toEqual([]);
     sayYes(store);

@@ -1,3 +1,5 @@
+/** Tests how an idle console saves work: which events need no render, and which nodes are polled at the full rate. */
+
 import { expect, it } from 'vitest';
 import type { AppEvent } from '../../../src/state/events.ts';
 import { nodesAtFullRate } from '../../../src/state/poll-rate.ts';
@@ -6,33 +8,33 @@ import { canSkipRender } from '../../../src/state/should-render.ts';
 import { NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const tick = (afterMs: number): AppEvent => ({ kind: 'tick', nowMs: NOW_MS + afterMs });
-const LINE = { unit: 'iam.service', priority: 6, from: 'unit', text: 'ready', atMs: NOW_MS } as const;
+const LOG_LINE = { unit: 'iam.service', priority: 6, from: 'unit', text: 'ready', atMs: NOW_MS } as const;
 
-it.each<[string, Situation, AppEvent, boolean]>([
-  ['a second of a healthy cluster', 'healthy', tick(1000), true],
-  ['ten seconds of it', 'healthy', tick(10_000), false],
-  ['a second of an outage', 'quorum-lost', tick(1000), false],
-  ['a key', 'healthy', { kind: 'command', command: 'move-down' }, false],
+it.each<[label: string, situation: Situation, event: AppEvent, canSkip: boolean]>([
+  ['is skipped one second later in a healthy cluster', 'healthy', tick(1000), true],
+  ['happens ten seconds later in a healthy cluster', 'healthy', tick(10_000), false],
+  ['happens one second later in an outage', 'quorum-lost', tick(1000), false],
+  ['happens after a key press', 'healthy', { kind: 'command', command: 'move-down' }, false],
   [
-    'a log line',
+    'happens after a new log line',
     'healthy',
     {
       kind: 'observed',
       nowMs: NOW_MS,
-      observations: [{ kind: 'log', node: 'node01', lines: [LINE], dropped: 0 }],
+      observations: [{ kind: 'log', node: 'node01', lines: [LOG_LINE], dropped: 0 }],
     },
     false,
   ],
-])('%s', (_, situation, event, waits) => {
+])('rendering %s', (_, situation, event, canSkip) => {
   const state = sampleStore(situation).getState();
-  expect(canSkipRender(state, reduce(state, event).state)).toBe(waits);
+  expect(canSkipRender(state, reduce(state, event).state)).toBe(canSkip);
 });
 
-it('wakes the nodes of a warning only when it is new', () => {
+it('polls the nodes of a warning at the full rate only when the warning is new', () => {
   const healthy = sampleStore('healthy').getState();
   const [cause] = sampleStore('quorum-lost').getState().cluster.findings;
   const findings = cause ? [{ ...cause, role: 'warning' as const, nodes: ['node02'] }] : [];
-  const warned = { ...healthy, cluster: { ...healthy.cluster, findings } };
-  expect(nodesAtFullRate(warned, healthy)).toEqual(['node02']);
-  expect(nodesAtFullRate(warned, warned)).toEqual([]);
+  const withWarning = { ...healthy, cluster: { ...healthy.cluster, findings } };
+  expect(nodesAtFullRate(withWarning, healthy)).toEqual(['node02']);
+  expect(nodesAtFullRate(withWarning, withWarning)).toEqual([]);
 });

@@ -7,7 +7,8 @@ import { textOf } from '../../helpers/mount.tsx';
 import { askedPlan, withPlanner } from '../../helpers/planner.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const storeWith = (change: Partial<Action>) => {
+/** Returns a store with a restart of chainfire@node01 that began 24 s ago. */
+const storeWithAction = (overrides: Partial<Action>) => {
   const store = sampleStore('healthy');
   withPlanner(store);
   for (const command of ['view-nodes', 'unfold', 'restart'] as const)
@@ -20,14 +21,14 @@ const storeWith = (change: Partial<Action>) => {
     phase: 'running',
     startedAtMs: NOW_MS - 24_000,
     message: 'ssh',
-    ...change,
+    ...overrides,
   };
   store.dispatch({ kind: 'action', action });
   return store;
 };
 
-it('has the words in the rule if they fit whole, and below it otherwise', () => {
-  const state = storeWith({}).getState();
+it('shows the status text in the separator line if it fits, and never truncates it', () => {
+  const state = storeWithAction({}).getState();
   expect(textOf(<ActionStatus />, state)).toBe(
     '─ ◌ restart chainfire@node01  0:24 of about 0:30  command running ── 4 details ─',
   );
@@ -35,20 +36,20 @@ it('has the words in the rule if they fit whole, and below it otherwise', () => 
     expect(textOf(<ActionStatus />, state, { columns })).toMatch(/0:30\s[^…]*command running/u);
 });
 
-it('gives a long outcome three rows', () => {
+it('wraps a long outcome message to three rows', () => {
   const message = 'no leader '.repeat(40).trim();
-  const state = storeWith({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, message }).getState();
-  const row = expect.stringMatching(/^ {3}(?:no|leader) /u);
+  const state = storeWithAction({ phase: 'done', outcome: 'failed', endedAtMs: NOW_MS, message }).getState();
+  const messageRow = expect.stringMatching(/^ {3}(?:no|leader) /u);
   expect(textOf(<ActionStatus />, state).split('\n')).toEqual([
     expect.stringMatching(/^─ ✖ restart chainfire@node01 ─+ esc dismisses {2}4 details ─$/u),
-    row,
-    row,
-    row,
+    messageRow,
+    messageRow,
+    messageRow,
   ]);
 });
 
-it('is left to the events while they show its details', () => {
-  const store = storeWith({});
+it('hides the action status in the events view, which shows the details', () => {
+  const store = storeWithAction({});
   expect(hasActionStatus(store.getState())).toBe(true);
   store.dispatch({ kind: 'command', command: 'view-events' });
   expect(hasActionStatus(store.getState())).toBe(false);

@@ -1,4 +1,4 @@
-/** Checks that the question before an action shows what its answer depends on. */
+/** Tests that the confirmation dialog shows the impact, hazards and command before an action can be confirmed. */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -17,17 +17,17 @@ import { withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { CONTROL_PLANE_FAILS } from '../../helpers/screen-text.ts';
 
-const YES = '\u0019';
-const DOWN = '\u001b[B';
-const RESTART = ['view-nodes', 'unfold', 'restart'] as const;
+const CTRL_Y = '\u0019';
+const ARROW_DOWN = '\u001b[B';
+const RESTART_COMMANDS = ['view-nodes', 'unfold', 'restart'] as const;
 
-const asked = (situation: Situation, commands: readonly Command[]) => {
+const openConfirmation = (situation: Situation, commands: readonly Command[]) => {
   const store = sampleStore(situation);
   withPlanner(store);
   for (const command of commands) store.dispatch({ kind: 'command', command });
   const state = store.getState();
   const { dialog } = state.ui;
-  if (dialog?.kind !== 'confirm') throw new Error('nothing is asked');
+  if (dialog?.kind !== 'confirm') throw new Error('no confirmation is open');
   return { state, dialog };
 };
 
@@ -35,7 +35,7 @@ describe('a confirmation', () => {
   it.each(['healthy', 'node-lost', 'quorum-lost'] as const)(
     'shows the command and the question at any size from 80x24 up: %s',
     (situation) => {
-      const { state, dialog } = asked(situation, RESTART);
+      const { state, dialog } = openConfirmation(situation, RESTART_COMMANDS);
       const recent = [
         'alice restarted chainfire@node02 3 min ago: recovered in 6 s',
         'bob stopped node02 9 min ago',
@@ -48,15 +48,15 @@ describe('a confirmation', () => {
         fc.property(size, fc.boolean(), ({ columns, rows }, ascii) => {
           const { listRows } = frameFor({ columns, rows });
           const theme = createTheme({ ascii, color: 'none' });
-          const shown = textOf(<Confirm dialog={{ ...dialog, recent }} />, state, {
+          const frame = textOf(<Confirm dialog={{ ...dialog, recent }} />, state, {
             columns,
             rows: listRows + 1,
             theme,
           });
-          expect(Math.max(...shown.split('\n').map(width))).toBeLessThanOrEqual(columns);
-          expect(shown).not.toContain('…');
+          expect(Math.max(...frame.split('\n').map(width))).toBeLessThanOrEqual(columns);
+          expect(frame).not.toContain('…');
           // The text as it is read: joined across rows, without the border.
-          const text = shown.replace(/[│|\s]+/gu, ' ');
+          const text = frame.replace(/[│|\s]+/gu, ' ');
           expect(text).toContain('node01$ sudo -n systemctl restart -- chainfire.service');
           expect(text).toMatch(dialog.plan.confirmationText === undefined ? /on node01\?/u : /to continue:/u);
           expect(text).toContain('alice restarted chainfire@node02');
@@ -70,8 +70,8 @@ describe('a confirmation', () => {
     },
   );
 
-  it('is four entries for a safe restart, and tab shows all commands', () => {
-    const { text, press } = mount(createStoreFrom(asked('healthy', RESTART).state));
+  it('has four entries for a safe restart, and shows all commands after Tab', () => {
+    const { text, press } = mount(createStoreFrom(openConfirmation('healthy', RESTART_COMMANDS).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
       'users   No impact is expected.',
       'quorum  holds for chainfire and flaredb: 3 votes now, 2 during the action',
@@ -82,8 +82,8 @@ describe('a confirmation', () => {
     expect(press('\t')).toMatch(/first +ssh node01 .*reset-failed.* runs +ssh node01/su);
   });
 
-  it('keeps users, hazards, votes and the command at 80×24, however much else there is to say', () => {
-    const { state, dialog } = asked('node-lost', RESTART);
+  it('keeps the user impact, hazards, votes and command visible at 80×24 despite many side effects', () => {
+    const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     const effects = Array.from({ length: 20 }, (_, index) => `effect ${index}`);
     const plan = {
       ...dialog.plan,
@@ -99,37 +99,38 @@ describe('a confirmation', () => {
 
   /** Opens a safe restart with these hazards, and waits until a yes would count. */
   const withHazards = (hazards: readonly string[], columns: number, rows: number) => {
-    const { state, dialog } = asked('healthy', RESTART);
+    const { state, dialog } = openConfirmation('healthy', RESTART_COMMANDS);
     const steps = dialog.plan.steps.map((step) => ({ ...step, plan: { ...step.plan, hazards } }));
     const store = createStoreFrom(withUi(state, { dialog: { ...dialog, plan: { ...dialog.plan, steps } } }));
-    const runs: Effect[] = [];
-    store.onEffect((effect) => effect.kind === 'run-plan' && runs.push(effect));
+    const runEffects: Effect[] = [];
+    store.onEffect((effect) => effect.kind === 'run-plan' && runEffects.push(effect));
     const screen = mount(store, columns, rows);
     store.dispatch({ kind: 'quiet' });
-    return { screen, runs };
+    return { screen, runs: runEffects };
   };
 
-  it('accepts a yes only after every hazard and the command were on the screen', () => {
+  it('accepts Ctrl-Y only after every hazard and the command have been displayed', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 40, max: 100 }),
         fc.integer({ min: 15, max: 30 }),
         fc.nat(20),
         (columns, rows, count) => {
-          const marks = Array.from({ length: count }, (_, index) => `<${index}>`);
-          const { screen, runs } = withHazards(
-            marks.map((mark) => `a unit may be stopped for good ${mark}`),
+          const markers = Array.from({ length: count }, (_, index) => `<${index}>`);
+          const { screen, runs: runEffects } = withHazards(
+            markers.map((mark) => `a unit may be stopped for good ${mark}`),
             columns,
             rows,
           );
-          let seen = '';
-          for (let page = 0; page < 100 && runs.length === 0; page += 1) {
-            seen += screen.text();
-            screen.press(YES, DOWN);
+          let displayedText = '';
+          for (let page = 0; page < 100 && runEffects.length === 0; page += 1) {
+            displayedText += screen.text();
+            screen.press(CTRL_Y, ARROW_DOWN);
           }
           screen.unmount();
-          expect(runs).toHaveLength(1);
-          for (const text of [...marks, 'users', 'votes', 'chainfire.service']) expect(seen).toContain(text);
+          expect(runEffects).toHaveLength(1);
+          for (const text of [...markers, 'users', 'votes', 'chainfire.service'])
+            expect(displayedText).toContain(text);
         },
       ),
       {
@@ -143,26 +144,26 @@ describe('a confirmation', () => {
     );
   });
 
-  it('says why a yes does not count yet', () => {
+  it('asks the operator to scroll if Ctrl-Y is pressed before all hazards were displayed', () => {
     const { screen } = withHazards(
       Array.from({ length: 20 }, (_, index) => `hazard ${index}`),
       80,
       24,
     );
-    expect(screen.press(YES)).toContain('Read the rest first: press ↓.');
+    expect(screen.press(CTRL_Y)).toContain('Read the rest first: press ↓.');
   });
 
   it.each([
     [39, 24],
     [80, 14],
-  ])('accepts no yes at %ix%i, where only the verdict is shown', (columns, rows) => {
-    const { screen, runs } = withHazards([], columns, rows);
-    expect(screen.press(YES)).toContain('too small');
-    expect(runs).toEqual([]);
+  ])('cannot be confirmed in a terminal of %ix%i, which is too small to show it', (columns, rows) => {
+    const { screen, runs: runEffects } = withHazards([], columns, rows);
+    expect(screen.press(CTRL_Y)).toContain('too small');
+    expect(runEffects).toEqual([]);
   });
 
-  it('is read aloud whole, with one line for each label', () => {
-    const { state, dialog } = asked('node-lost', RESTART);
+  it('is described in full for a screen reader, with one line for each label', () => {
+    const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     expect(describeDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
       `users, ${CONTROL_PLANE_FAILS}`,
@@ -175,8 +176,8 @@ describe('a confirmation', () => {
     ]);
   });
 
-  it('has no colour of a failure for one that has not happened', () => {
-    const { state, dialog } = asked('healthy', ['view-nodes', 'stop']);
+  it('uses no failure colours for predicted failures', () => {
+    const { state, dialog } = openConfirmation('healthy', ['view-nodes', 'stop']);
     const plain = createTheme({ ascii: false, color: 'none' });
     const red = { color: 'red' };
     const styles = { ...plain.styles, degraded: red, late: red, down: red, blocked: red, alarm: red };

@@ -13,25 +13,26 @@ import { answerOk, failed, NOW_MS, type Situation, sampleStore } from '../../hel
 import { twoLeaders } from '../../helpers/screen-text.ts';
 import { fail, judged, pass, rounds, worldOf } from '../diagnose/world.ts';
 
-const page = (store: AppStore, id: InstanceId): string =>
+const instancePage = (store: AppStore, id: InstanceId): string =>
   textOf(<SubjectPage id={`instance:${id}`} />, store.getState(), { columns: 100 });
 
-const stops = (situation: Situation, id: InstanceId): string =>
-  /If this instance is stopped\n +(.*)/u.exec(page(sampleStore(situation), id))?.[1]?.replace(/\s+/gu, ' ') ??
-  '';
+const stopImpactText = (situation: Situation, id: InstanceId): string =>
+  /If this instance is stopped\n +(.*)/u
+    .exec(instancePage(sampleStore(situation), id))?.[1]
+    ?.replace(/\s+/gu, ' ') ?? '';
 
 describe('the page of an instance', () => {
-  it('keeps the first and the last failing answer after recovery', () => {
+  it('still shows the first and the last error after recovery', () => {
     const store = sampleStore('healthy');
     const { topology, inventory } = store.getState();
     const target = expectedTargets(topology, inventory).find((one) => one.id === 'iam@node02#health');
     if (target === undefined) throw new Error('no such check');
-    const sick: ProbeResult = {
+    const unavailable: ProbeResult = {
       ...failed(NOW_MS + 1000, 'status', '503 Service Unavailable'),
       response: { kind: 'http', status: 503, body: '{"error":"no database"}' },
     };
     const results = [
-      sick,
+      unavailable,
       failed(NOW_MS + 3000, 'refused', 'connect ECONNREFUSED 10.0.0.2:8080'),
       answerOk(target, NOW_MS + 5000, 0),
       answerOk(target, NOW_MS + 7000, 1),
@@ -43,13 +44,13 @@ describe('the page of an instance', () => {
         nowMs: result.atMs,
       });
     }
-    const text = page(store, 'iam@node02');
+    const text = instancePage(store, 'iam@node02');
     expect(text).toContain('failed      14:02:32 to 14:02:34, for 2 s, 4 s ago');
     expect(text).toContain('first error 503 Service Unavailable {"error":"no database"}');
     expect(text).toContain('last error  connect ECONNREFUSED 10.0.0.2:8080');
   });
 
-  it('says so where the service was found on the nodes, and some of this is a guess', () => {
+  it('notes that a discovered service is partly guessed', () => {
     const state = sampleStore('healthy').getState();
     const pageOf = (topology: Topology): string =>
       textOf(<SubjectPage id="service:iam" />, { ...state, topology }, { columns: 100 });
@@ -62,7 +63,7 @@ describe('the page of an instance', () => {
     const { facts } = store.getState();
     const snapshot = facts.units.get('node03');
     const [unit] = snapshot?.units ?? [];
-    if (snapshot === undefined || unit === undefined) throw new Error('no look');
+    if (snapshot === undefined || unit === undefined) throw new Error('the sample has no snapshot');
     const step = {
       ...unit,
       unit: 'flaredb-cluster-join.service',
@@ -82,28 +83,28 @@ describe('the page of an instance', () => {
       ],
       nowMs: NOW_MS,
     });
-    expect(page(store, 'flaredb@node03')).toMatch(
+    expect(instancePage(store, 'flaredb@node03')).toMatch(
       /first boot +flaredb-cluster-join · failed \(failed\) for \d+ s · exit 1 \(exit-code\)/u,
     );
-    expect(page(store, 'flaredb@node02')).not.toContain('first boot');
-    expect(page(store, 'iam@node03')).not.toContain('first boot');
+    expect(instancePage(store, 'flaredb@node02')).not.toContain('first boot');
+    expect(instancePage(store, 'iam@node03')).not.toContain('first boot');
   });
 
-  const withUnit = (id: InstanceId, changes: (unit: UnitFacts) => UnitFacts): string => {
+  const pageWithUnits = (id: InstanceId, changes: (unit: UnitFacts) => UnitFacts): string => {
     const store = sampleStore('healthy');
     const node = id.split('@')[1] ?? '';
     const snapshot = store.getState().facts.units.get(node);
-    if (snapshot === undefined) throw new Error('no look');
+    if (snapshot === undefined) throw new Error('the sample has no snapshot');
     const units = snapshot.units.map(changes);
     store.dispatch({
       kind: 'observed',
       observations: [{ kind: 'units', node, snapshot: { ...snapshot, atMs: NOW_MS, units } }],
       nowMs: NOW_MS,
     });
-    return page(store, id);
+    return instancePage(store, id);
   };
 
-  const NEVER = {
+  const NEVER_STARTED = {
     inactiveExitMs: undefined,
     activeEnterMs: undefined,
     inactiveEnterMs: undefined,
@@ -118,7 +119,7 @@ describe('the page of an instance', () => {
       /repair +systemctl status iam\.service names it/u,
     ],
     [
-      { ...NEVER, active: 'inactive', sub: 'dead', unitFile: 'enabled' },
+      { ...NEVER_STARTED, active: 'inactive', sub: 'dead', unitFile: 'enabled' },
       /repair +journalctl -b \| grep 'ordering cycle'/u,
     ],
     [{ load: 'not-found', active: 'inactive' }, /answers, but its unit is stopped/u],
@@ -129,21 +130,23 @@ describe('the page of an instance', () => {
       { memory: { used: 509 * 1024 ** 2, limit: 512 * 1024 ** 2, high: 500 * 1024 ** 2 } },
       /memory +509 MiB used · limit 512 MiB · slowed down by MemoryHigh=/u,
     ],
-  ])('says what systemd holds against a unit, and the repair: %j', (facts, said) => {
-    const text = withUnit('iam@node02', (unit) =>
+  ])('explains the unit problem %j', (facts, expected) => {
+    const text = pageWithUnits('iam@node02', (unit) =>
       unit.unit === 'iam.service' ? { ...unit, ...facts } : unit,
     );
-    expect(text).toMatch(said);
-    expect(page(sampleStore('healthy'), 'iam@node02')).not.toMatch(/^ +(note|repair|load) /mu);
+    expect(text).toMatch(expected);
+    expect(instancePage(sampleStore('healthy'), 'iam@node02')).not.toMatch(/^ +(note|repair|load) /mu);
   });
 
-  it('shows what stops with the unit, and the remaining votes', () => {
-    expect(stops('healthy', 'fiberlb@node02')).toBe(
+  it('shows which units would stop with the instance, and the remaining votes', () => {
+    expect(stopImpactText('healthy', 'fiberlb@node02')).toBe(
       'No other unit would stop. Safe: 2 of 3 FiberLB instances remain, no user impact.',
     );
-    expect(stops('healthy', 'flaredb@node02')).toContain('iam and 2 first-boot steps would stop too. Safe');
-    expect(stops('node-lost', 'flaredb@node01')).toContain("Breaks FlareDB's quorum: 1 of 3.");
-    expect(stops('quorum-lost', 'chainfire@node02')).toBe('');
+    expect(stopImpactText('healthy', 'flaredb@node02')).toContain(
+      'iam and 2 first-boot steps would stop too. Safe',
+    );
+    expect(stopImpactText('node-lost', 'flaredb@node01')).toContain("Breaks FlareDB's quorum: 1 of 3.");
+    expect(stopImpactText('quorum-lost', 'chainfire@node02')).toBe('');
   });
 });
 
@@ -177,7 +180,7 @@ describe('a preview', () => {
   it.each([
     ['service:chainfire', /When Chainfire fails[\s\S]*About Chainfire/u],
     ['instance:chainfire@node02', /If this instance is stopped[\s\S]*When Chainfire fails/u],
-  ])('of %s has the live facts, and leaves the rest to the opened page', (id, background) => {
+  ])('of %s shows live data, but omits the background sections of the full page', (id, staticSections) => {
     const state = sampleStore('healthy').getState();
     const preview = textOf(
       <Preview>
@@ -185,14 +188,15 @@ describe('a preview', () => {
       </Preview>,
       state,
     );
-    expect(textOf(<SubjectPage id={id} />, state)).toMatch(background);
+    expect(textOf(<SubjectPage id={id} />, state)).toMatch(staticSections);
     expect(preview).toContain('dependants');
     expect(preview).not.toMatch(/If this instance is stopped|When Chainfire fails|About Chainfire/u);
   });
 });
 
 describe('the quorum on the page of a service', () => {
-  const gone = (...nodes: readonly string[]): readonly string[] => {
+  /** Renders the quorum of five members, in which node01 and node02 both lead and these nodes are down. */
+  const quorumLinesWithout = (...nodes: readonly string[]): readonly string[] => {
     const world = rounds(rounds(worldOf(5), 3), 3, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
       if (nodes.includes(target.node)) return fail(atMs, 'refused');
@@ -206,7 +210,7 @@ describe('the quorum on the page of a service', () => {
   };
 
   it('is disputed if it has enough votes but two leaders', () => {
-    expect(gone('node05')).toEqual([
+    expect(quorumLinesWithout('node05')).toEqual([
       '',
       'Quorum',
       'votes       4 of 5, but not from one cluster',
@@ -216,7 +220,7 @@ describe('the quorum on the page of a service', () => {
   });
 
   it('is lost, not disputed, if it has two leaders but too few votes', () => {
-    expect(gone('node03', 'node04', 'node05')).toEqual([
+    expect(quorumLinesWithout('node03', 'node04', 'node05')).toEqual([
       '',
       'Quorum',
       'votes       2 of 5, 3 needed: the quorum is lost',

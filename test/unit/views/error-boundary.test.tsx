@@ -1,4 +1,5 @@
-/** An error while one part of the screen is drawn stays in that part. */
+/** Tests that an error while rendering one part of the screen leaves the rest of the app usable. */
+
 import { expect, it } from 'vitest';
 import type { AppState } from '../../../src/state/state.ts';
 import { createStoreFrom } from '../../../src/state/store.ts';
@@ -8,8 +9,14 @@ import { mount } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
+const CTRL_Y = '\u0019';
+
 /** A copy of `value` that throws when `key` is read, as long as `isBroken` says so. */
-const breaking = <Value extends object>(value: Value, key: keyof Value, isBroken = () => true): Value =>
+const withThrowingField = <Value extends object>(
+  value: Value,
+  key: keyof Value,
+  isBroken = () => true,
+): Value =>
   Object.defineProperty({ ...value }, key, {
     get: () => {
       if (isBroken()) throw new Error('boom\u001b[2J');
@@ -17,11 +24,11 @@ const breaking = <Value extends object>(value: Value, key: keyof Value, isBroken
     },
   });
 
-const healthy = (): AppState => sampleStore('healthy').getState();
+const healthyState = (): AppState => sampleStore('healthy').getState();
 
-it('shows the error of a view in its place, and the keys lead out of it', () => {
-  const state = healthy();
-  const store = createStoreFrom({ ...state, facts: breaking(state.facts, 'changes') });
+it('replaces a view that throws with its error, and still allows switching views', () => {
+  const state = healthyState();
+  const store = createStoreFrom({ ...state, facts: withThrowingField(state.facts, 'changes') });
   // The home view lists the changes, too.
   store.dispatch({ kind: 'command', command: 'view-nodes' });
   const { press } = mount(store, 100);
@@ -40,12 +47,12 @@ it('shows the error of a view in its place, and the keys lead out of it', () => 
   takeDrawErrors();
 });
 
-it('draws a broken header again as soon as it works', () => {
+it('renders the header again once it stops throwing', () => {
   let isBroken = true;
-  const state = healthy();
+  const state = healthyState();
   const store = createStoreFrom({
     ...state,
-    inventory: breaking(state.inventory, 'cluster', () => isBroken),
+    inventory: withThrowingField(state.inventory, 'cluster', () => isBroken),
   });
   const { text } = mount(store);
   expect(text()).toContain('The header could not be drawn: Error: boom');
@@ -56,7 +63,7 @@ it('draws a broken header again as soon as it works', () => {
   expect(text()).not.toContain('could not be drawn');
 });
 
-it('never accepts a yes for a confirmation that could not be drawn', () => {
+it('never runs an action whose confirmation failed to render', () => {
   const store = sampleStore('healthy');
   const effects = withPlanner(store);
   const { press, text } = mount(store, 120);
@@ -70,24 +77,24 @@ it('never accepts a yes for a confirmation that could not be drawn', () => {
       kind: 'planned',
       plan: {
         ...dialog.plan,
-        steps: dialog.plan.steps.map((step) => ({ ...step, plan: breaking(step.plan, 'commands') })),
+        steps: dialog.plan.steps.map((step) => ({ ...step, plan: withThrowingField(step.plan, 'commands') })),
       },
       recent: [],
     });
     expect(text()).toContain('nothing was done: the confirmation could not be drawn');
     store.dispatch({ kind: 'quiet' });
-    press('\u0019');
+    press(CTRL_Y);
   }
   expect(effects.map(({ kind }) => kind)).not.toContain('run-plan');
   expect(takeDrawErrors()).toMatchObject([{ where: 'confirmation' }, { where: 'confirmation' }]);
-  for (const key of ['r', '\u0019']) press(key);
+  for (const key of ['r', CTRL_Y]) press(key);
   expect(effects.map(({ kind }) => kind)).toContain('run-plan');
 });
 
-it('reads the error of a page out, for a screen reader', () => {
+it('reports the render error of a view to the screen reader', () => {
   const store = sampleStore('healthy');
   store.dispatch({ kind: 'command', command: 'impact' });
   const state = store.getState();
-  const lines = describeView({ ...state, cluster: breaking(state.cluster, 'capabilities') });
+  const lines = describeView({ ...state, cluster: withThrowingField(state.cluster, 'capabilities') });
   expect(lines[0]).toContain('The view "Impact" could not be drawn');
 });

@@ -1,4 +1,5 @@
-/** Checks the home view of a cluster that only Prometheus knows. */
+/** Tests the fleet view, which is the home view when the cluster is observed only through Prometheus. */
+
 import { expect, it } from 'vitest';
 import { evaluateFleet } from '../../../src/diagnose/fleet/evaluate-fleet.ts';
 import type { FleetQueryResults } from '../../../src/diagnose/fleet/fleet-types.ts';
@@ -10,10 +11,10 @@ import { sampleStore } from '../../helpers/sample-cluster.ts';
 const state = sampleStore('healthy').getState();
 const RACKS = ['r1', 'r2', 'r3'];
 
-/** Three racks of ten nodes, of which IAM has failed on these in the second rack. */
-const shownWith = (failed: readonly string[], columns = 80): string => {
+/** Renders three racks of ten nodes. IAM has failed on the given nodes, which are in the second rack. */
+const renderFleet = (failedNodes: readonly string[], columns = 80): string => {
   const { topology } = state;
-  const units = failed.map((instance) => ({ instance, rack: 'r2', name: 'iam.service' }));
+  const units = failedNodes.map((instance) => ({ instance, rack: 'r2', name: 'iam.service' }));
   const results: FleetQueryResults = {
     nodes: RACKS.map((rack) => ({ labels: { rack }, value: 10 })),
     units: RACKS.flatMap((rack) =>
@@ -21,7 +22,7 @@ const shownWith = (failed: readonly string[], columns = 80): string => {
     ),
     inactiveUnitList: units.map((labels) => ({ labels, value: 0 })),
     states: units.map((labels) => ({ labels: { ...labels, state: 'failed' }, value: 1 })),
-    queriedNodes: new Set(failed),
+    queriedNodes: new Set(failedNodes),
     isCounted: false,
     silentNodeList: [],
     lostNodeList: [],
@@ -37,21 +38,21 @@ const shownWith = (failed: readonly string[], columns = 80): string => {
   return textOf(<Fleet />, { ...state, fleet: { fleet } }, { columns, rows: 18 });
 };
 
-it('has a mark for each group of each service, and lists the nodes that are not healthy', () => {
-  const text = shownWith(['web7:9100']);
+it('shows a status mark per rack for each service, and lists the unhealthy nodes', () => {
+  const text = renderFleet(['web7:9100']);
   expect(text).toMatch(/SERVICE +STATE +3 GROUPS/u);
   expect(text).toMatch(/◐ iam +29 of 30 work +●◐●/u);
   expect(text).toMatch(/NODE GROUP NOT HEALTHY: 1\n❯✖ web7 r2 +IAM failed/u);
 });
 
 it('says how to open a node if all are healthy', () => {
-  expect(shownWith([])).toContain('No node is known to be unhealthy. / and the name of a node opens it.');
+  expect(renderFleet([])).toContain('No node is known to be unhealthy. / and the name of a node opens it.');
 });
 
-it('keeps its columns as the width grows, and in an outage', () => {
-  const healthy = drawnHeadings((width) => shownWith([], width), /SERVICE/u);
-  const inOutage = (width: number) => shownWith(['web7.a-long-name-of-a-rack.example:9100'], width);
-  expectNoLostColumn(healthy);
-  expect(drawnHeadings(inOutage, /SERVICE/u)).toEqual(healthy);
-  expectNoLostColumn(drawnHeadings(inOutage, /NODE/u));
+it('the fleet tables lose no column as the terminal widens or during an outage', () => {
+  const healthyHeadings = drawnHeadings((width) => renderFleet([], width), /SERVICE/u);
+  const renderOutage = (width: number) => renderFleet(['web7.a-long-name-of-a-rack.example:9100'], width);
+  expectNoLostColumn(healthyHeadings);
+  expect(drawnHeadings(renderOutage, /SERVICE/u)).toEqual(healthyHeadings);
+  expectNoLostColumn(drawnHeadings(renderOutage, /NODE/u));
 });

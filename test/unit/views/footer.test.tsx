@@ -1,3 +1,5 @@
+/** Tests which key hints the footer shows, both live and while viewing recorded history. */
+
 import { expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppState } from '../../../src/state/state.ts';
@@ -16,22 +18,22 @@ const storeOf = (source: 'live' | 'past', topology = worldOf().topology): AppSto
   return createAppStore({ topology, inventory, options, nowMs, mode, timeZone: 0 });
 };
 
-it('offers the keys that travel first in the past, and none that would act', () => {
+it('shows the history navigation keys first, and no action keys, while viewing the past', () => {
   const past = footerOf(storeOf('past').getState());
   expect(past).toMatch(/^ < earlier change {2}> later change/u);
   expect(past).not.toContain('restart');
   const live = footerOf(sampleStore('healthy').getState());
   expect(live).toContain('r restart');
-  expect(live).not.toContain('change before');
+  expect(live).not.toContain('earlier change');
 });
 
-it('says where the past is left: to the end of a replay, or to now', () => {
+it('offers :end in a replay, and :now when there is a live session to return to', () => {
   const replay = storeOf('past').getState();
   expect(footerOf(replay)).toContain(':end');
   expect(footerOf({ ...replay, liveStatus: { verdict: 'ok', sentence: '', running: [] } })).toContain(':now');
 });
 
-it('shows the key for yes from the start, although it does not work at once', () => {
+it('shows Ctrl-Y as locked in a new confirmation, and as available after a pause in typing', () => {
   const store = sampleStore('healthy');
   withPlanner(store);
   for (const key of ['l', 'j', 'r']) press(store, [key]);
@@ -40,12 +42,12 @@ it('shows the key for yes from the start, although it does not work at once', ()
   for (const columns of [40, 80]) expect(mount(store, columns).text()).toMatch(/Ctrl-Y yes/u);
 });
 
-it('names the key of the fix first, while the console can do a step', () => {
+it('shows the fix key first, and only if an automatic fix is available', () => {
   expect(footerOf(sampleStore('quorum-lost').getState())).toMatch(/^ ?F fix/u);
   expect(footerOf(sampleStore('node-lost').getState())).not.toContain('F fix');
 });
 
-it('has only keys that do something here', () => {
+it('shows only the keys that apply in the current state', () => {
   expect(footerOf(sampleStore('healthy').getState(), 200)).toMatch(
     /^ L logs {2}enter open {2}r restart(?!.*(problem|broken|back))/u,
   );

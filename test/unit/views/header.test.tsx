@@ -1,4 +1,5 @@
-/** Tests the top of the screen: every cause has a line, and the program's own error is whole. */
+/** Tests how the header fits the verdict, the causes and their log messages into the available rows. */
+
 import { expect, it } from 'vitest';
 import type { CauseParts } from '../../../src/model/cluster.ts';
 import type { AppState } from '../../../src/state/state.ts';
@@ -9,11 +10,11 @@ import { sampleStore } from '../../helpers/sample-cluster.ts';
 import { FIRST_STEP, pattern } from '../../helpers/screen-text.ts';
 
 const healthy = sampleStore('healthy').getState();
-const ERROR = 'cannot open raft log /var/lib/chainfire/wal-000042: bad magic at offset 4096';
+const LOG_ERROR = 'cannot open raft log /var/lib/chainfire/wal-000042: bad magic at offset 4096';
 
-const cause = (node: number, log?: string): CauseParts => ({
-  id: `failed:iam@node0${node}`,
-  where: `iam on node0${node}`,
+const cause = (nodeNumber: number, log?: string): CauseParts => ({
+  id: `failed:iam@node0${nodeNumber}`,
+  where: `iam on node0${nodeNumber}`,
   why: 'failed, exit 3',
   age: '42 s',
   predatesConsole: true,
@@ -31,8 +32,8 @@ const causeRows = (causes: readonly CauseParts[], rows: number): readonly string
     .filter(Boolean);
 };
 
-it('wraps the error of a program, and cuts nothing while there are rows', () => {
-  expect(causeRows([cause(2, ERROR), cause(3)], 7)).toEqual([
+it('wraps the log message of a cause without truncating it if there are enough rows', () => {
+  expect(causeRows([cause(2, LOG_ERROR), cause(3)], 7)).toEqual([
     '   cause   iam on node02 · failed, exit 3: cannot open raft log',
     '           /var/lib/chainfire/wal-000042: bad magic at offset 4096 · 42 s ago',
     '   cause   iam on node03 · failed, exit 3 · 42 s ago',
@@ -41,18 +42,18 @@ it('wraps the error of a program, and cuts nothing while there are rows', () => 
 
 it('names three causes, and counts the others', () => {
   const rows = causeRows(
-    [1, 2, 3, 4, 5].map((node) => cause(node)),
+    [1, 2, 3, 4, 5].map((nodeNumber) => cause(nodeNumber)),
     7,
   );
   expect(rows).toHaveLength(3);
   expect(rows[2]).toBe('   cause   iam on node03 · failed, exit 3 · 42 s ago · +2 more');
 });
 
-it("drops the words of systemd and the age before the program's own, and never the count of others", () => {
+it('drops the systemd status and the age before truncating a log message, and keeps "+1 more"', () => {
   expect(causeRows([cause(2, '/srv/volumes/plasmacloud/plasmavmc/images is full')], 4)).toEqual([
     '   cause   iam on node02 · /srv/volumes/plasmacloud/plasmavmc/images is full',
   ]);
-  expect(causeRows([cause(2, ERROR), cause(3)], 4)).toEqual([
+  expect(causeRows([cause(2, LOG_ERROR), cause(3)], 4)).toEqual([
     expect.stringMatching(/cannot open .*… · \+1 more$/u),
   ]);
 });
@@ -63,7 +64,7 @@ it('counts the causes that a small terminal has no rows for', () => {
   );
 });
 
-it('lists a milder cause beside the one that broke the quorum, and counts it for scripts', () => {
+it('lists a lesser fault below the cause of a lost quorum, and counts it in the one-line headline', () => {
   const store = sampleStore('quorum-lost');
   expect(mount(store).text()).toMatch(
     /cause {3}chainfire on node02, node03[\s\S]*symptom flashdns on node02/u,
@@ -71,7 +72,7 @@ it('lists a milder cause beside the one that broke the quorum, and counts it for
   expect(store.getState().cluster.headline.cause).toMatch(/\+1 more$/u);
 });
 
-it('tells an operator who comes late what was wrong, and how to see it', () => {
+it('shows an earlier incident with the command that opens it', () => {
   const text = (earlierIncident: AppState['earlierIncident'], columns: number): string =>
     textOf(<StatusLines />, { ...healthy, earlierIncident }, { columns });
   const fromMs = Date.UTC(2026, 10, 23, 3);
@@ -96,12 +97,12 @@ it('wraps a long verdict into a free row, and clips it where a cause needs that 
 
 it('shows the verdict, the impact, a cause and the next step at 80x24, however long the texts are', () => {
   const state = sampleStore('quorum-lost').getState();
-  const causes = [1, 2, 3, 4].map((node) => cause(node, ERROR));
-  const long = (text: string): string => `${text} ${'It goes on and on. '.repeat(9)}`;
+  const causes = [1, 2, 3, 4].map((nodeNumber) => cause(nodeNumber, LOG_ERROR));
+  const lengthen = (text: string): string => `${text} ${'It goes on and on. '.repeat(9)}`;
   const headline = {
     verdict: 'down',
-    sentence: long('IAM is down.'),
-    users: long('Logins fail.'),
+    sentence: lengthen('IAM is down.'),
+    users: lengthen('Logins fail.'),
     causes,
   } as const;
   expect(textOf(<Header rows={6} />, { ...state, cluster: { ...state.cluster, headline } })).toMatch(

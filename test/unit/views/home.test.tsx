@@ -6,11 +6,13 @@ import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
+const CTRL_U = '\u0015';
+
 const cursorRow = (frame: string): string => frame.split('\n').find((line) => line.includes('❯')) ?? '';
 const belowTitle = (frame: string): string => frame.slice(frame.indexOf('\n'));
 
-/** Three polls of a healthy cluster, in which the service is refused on node02, and answers take `latencyMs`. */
-const poll = (store: AppStore, broken?: string, latencyMs = 5): void => {
+/** Dispatches three polls that take `latencyMs`. All checks pass, except those of `failingService` on node02. */
+const poll = (store: AppStore, failingService?: string, latencyMs = 5): void => {
   const { topology, inventory } = store.getState();
   for (let round = 0; round < 3; round++) {
     const nowMs = Math.max(NOW_MS, store.getState().nowMs) + 2000;
@@ -19,7 +21,7 @@ const poll = (store: AppStore, broken?: string, latencyMs = 5): void => {
         kind: 'probe',
         check: target.id,
         result:
-          target.service === broken && target.node === 'node02'
+          target.service === failingService && target.node === 'node02'
             ? failed(nowMs, 'refused', 'refused')
             : answerOk(target, nowMs, latencyMs),
       }),
@@ -29,7 +31,7 @@ const poll = (store: AppStore, broken?: string, latencyMs = 5): void => {
 };
 
 describe('the cursor', () => {
-  it('goes to the cause, with its page below it, and on to the next one', () => {
+  it('follows the failing service automatically, and its details appear below the tree', () => {
     const store = sampleStore('healthy');
     const screen = mount(store, 120, 40);
     expect(cursorRow(screen.text())).toContain('chainfire');
@@ -40,7 +42,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('novanet');
   });
 
-  it('moves on from the cause, and then stays where the operator has put it', () => {
+  it('stops following failures once the operator moves it, until Esc is pressed', () => {
     const store = sampleStore('healthy');
     const screen = mount(store);
     poll(store, 'fiberlb');
@@ -71,7 +73,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('Node node02');
   });
 
-  it('goes to a node that is dead, which is a cross in every row', () => {
+  it('moves to an unreachable node, which the service rows mark with a cross', () => {
     const screen = mount(sampleStore('node-lost'), 120, 40);
     expect(cursorRow(screen.text())).toMatch(/^❯✖ Node node02/u);
     expect(screen.text()).toMatch(/ iam .* ● +✖ no answer +● /u);
@@ -79,12 +81,13 @@ describe('the cursor', () => {
   });
 });
 
-describe('a level', () => {
+describe('a dependency level in the tree', () => {
   it('has only a number if it has no name, and its page opens from the palette', () => {
     const state = sampleStore('healthy').getState();
-    const unnamed = <T extends object>(levels: readonly T[]) => levels.map((one) => ({ ...one, title: '' }));
-    const topology = { ...state.topology, levels: unnamed(state.topology.levels) };
-    const cluster = { ...state.cluster, topology, levels: unnamed(state.cluster.levels) };
+    const withoutTitles = <T extends object>(levels: readonly T[]) =>
+      levels.map((one) => ({ ...one, title: '' }));
+    const topology = { ...state.topology, levels: withoutTitles(state.topology.levels) };
+    const cluster = { ...state.cluster, topology, levels: withoutTitles(state.cluster.levels) };
     const screen = mount(createStoreFrom({ ...state, topology, cluster }));
     const text = screen.text();
     expect(text).toMatch(
@@ -94,18 +97,18 @@ describe('a level', () => {
     expect(screen.press(':', ...'level 2', '\r')).toMatch(/Level 2 +● ok.*Services\s+● iam/su);
   });
 
-  it('folds, keeps its verdict, and opens for whoever looks for a service in it', () => {
+  it('shows its verdict when folded, and unfolds when a filter or the palette finds one of its services', () => {
     const screen = mount(sampleStore('quorum-lost'));
     const folded = screen.press('h', 'h');
     expect(cursorRow(folded)).toBe('❯✖ Level 1 · Foundation ▸ down, 2 services');
     expect(folded).not.toContain('▸ flaredb');
     expect(screen.press('/', 'f', 'l', 'a', 'r')).toContain('▸ flaredb');
-    expect(cursorRow(screen.press('\u0015', '\r', ':', ...'flaredb', '\r'))).toContain('flaredb');
+    expect(cursorRow(screen.press(CTRL_U, '\r', ':', ...'flaredb', '\r'))).toContain('flaredb');
   });
 });
 
 describe('a healthy cluster', () => {
-  it('shows what its services report', () => {
+  it('shows the counts that its services report, such as VMs and volumes', () => {
     expect(mount(sampleStore('healthy')).text()).toMatch(
       /plasmavmc +● ok {2}42 VMs[\s\S]*● ok {2}15 volumes/u,
     );
@@ -114,7 +117,7 @@ describe('a healthy cluster', () => {
   it.each([
     [80, 24],
     [120, 40],
-  ])('is still at %i×%i while latencies change', (columns, rows) => {
+  ])('renders the same screen at %i×%i while latencies change', (columns, rows) => {
     const store = sampleStore('healthy');
     const screen = mount(store, columns, rows);
     // The last of these polls is at a full ten seconds, when the screen is drawn.
@@ -127,7 +130,7 @@ describe('a healthy cluster', () => {
 });
 
 describe('two hundred nodes', () => {
-  it('show the exceptions in ranges, and first when unfolded', () => {
+  it('are summarised as a range of unhealthy nodes, which come first when the service is unfolded', () => {
     const screen = mount(sampleStore('two-hundred-nodes'));
     expect(cursorRow(screen.text())).toMatch(/flashdns .* ◐ node\[062-065\] {2}● 196 ok$/u);
     expect(cursorRow(screen.press('l', 'j'))).toContain('node062');

@@ -1,3 +1,5 @@
+/** Tests the log excerpts on the detail page and in the log pane, and the notes about the ssh data of a node. */
+
 import { describe, expect, it } from 'vitest';
 import type { FeedState, LogLine, Observation } from '../../../src/model/observation.ts';
 import type { AppStore } from '../../../src/state/store.ts';
@@ -9,25 +11,31 @@ import { openScreen } from '../../helpers/frame.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const ID = 'chainfire@node01';
+const INSTANCE_ID = 'chainfire@node01';
 const UNIT = 'chainfire.service';
 const linesOf = (text: string): readonly string[] => (text === '' ? [] : text.split('\n'));
-const tell = (store: AppStore, ...observations: Observation[]): void =>
+const observe = (store: AppStore, ...observations: Observation[]): void =>
   store.dispatch({ kind: 'observed', observations, nowMs: NOW_MS });
-const journal = (state: FeedState): Observation => ({ kind: 'feed', node: 'node01', feed: 'journal', state });
-const line = (index: number, more: Partial<LogLine> = {}): LogLine => ({
-  ...{ unit: UNIT, atMs: NOW_MS + index * 1000, priority: 6, from: 'unit', text: `line ${index}` },
-  ...more,
+const journalState = (state: FeedState): Observation => ({
+  kind: 'feed',
+  node: 'node01',
+  feed: 'journal',
+  state,
 });
-const log = (...lines: readonly LogLine[]): Observation => ({
+const logLine = (index: number, overrides: Partial<LogLine> = {}): LogLine => ({
+  ...{ unit: UNIT, atMs: NOW_MS + index * 1000, priority: 6, from: 'unit', text: `line ${index}` },
+  ...overrides,
+});
+const logBatch = (...lines: readonly LogLine[]): Observation => ({
   kind: 'log',
   node: 'node01',
   lines,
   dropped: 0,
 });
-const section = (store: AppStore, columns = 80): readonly string[] => {
+/** Renders the log section of chainfire@node01. The first two lines are the heading and its margin. */
+const logSectionLines = (store: AppStore, columns = 80): readonly string[] => {
   const state = store.getState();
-  const instance = state.cluster.instances.get(ID);
+  const instance = state.cluster.instances.get(INSTANCE_ID);
   if (instance === undefined) throw new Error('no such instance');
   return linesOf(
     textOf(
@@ -43,19 +51,22 @@ const section = (store: AppStore, columns = 80): readonly string[] => {
 describe('the log of an instance', () => {
   it('shows the last eight lines with their times, the newest at the end', () => {
     const store = sampleStore('healthy');
-    tell(store, log(...Array.from({ length: 20 }, (_, index) => line(index))));
-    const shown = section(store).slice(2);
-    expect(shown).toHaveLength(8);
-    expect(shown[0]).toBe('  14:02:43  line 12');
-    expect(shown.at(-1)).toBe('  14:02:50  line 19');
+    observe(store, logBatch(...Array.from({ length: 20 }, (_, index) => logLine(index))));
+    const displayed = logSectionLines(store).slice(2);
+    expect(displayed).toHaveLength(8);
+    expect(displayed[0]).toBe('  14:02:43  line 12');
+    expect(displayed.at(-1)).toBe('  14:02:50  line 19');
   });
 
   it('colours errors and warnings, and wraps a long error but no ordinary line', async () => {
     const store = sampleStore('healthy');
     const text = 'cannot open the write-ahead log at its end';
-    tell(store, log(line(1, { priority: 3, text }), line(2, { priority: 4 }), line(3, { text })));
+    observe(
+      store,
+      logBatch(logLine(1, { priority: 3, text }), logLine(2, { priority: 4 }), logLine(3, { text })),
+    );
     expect(
-      section(store, 40)
+      logSectionLines(store, 40)
         .slice(2)
         .map((row) => row.trim()),
     ).toEqual([
@@ -67,7 +78,7 @@ describe('the log of an instance', () => {
     const screen = await openScreen(store, 40, 80);
     for (const key of ['2', 'l', '\r']) await screen.press(key);
     const [error, rest, warning, plain] = ['cannot open', 'log at its end', 'line 2', 'ahea…'].map(
-      (words) => screen.find(words).color,
+      (expected) => screen.find(expected).color,
     );
     screen.close();
     expect(rest).toBe(error);
@@ -82,16 +93,20 @@ describe('the log of an instance', () => {
       { state: 'failed', sinceMs: 0, detail: 'no permission to read the journal', remedy: 'add the user' },
       ['No log: no permission to read the journal', 'add the user'],
     ],
-  ] as const)('says why it has no lines: %o', (state, words) => {
+  ] as const)('says why it has no lines: %o', (state, expected) => {
     const store = sampleStore('healthy');
-    tell(store, journal(state));
-    expect(section(store).slice(2)).toEqual(words.map((word) => `  ${word}`));
+    observe(store, journalState(state));
+    expect(logSectionLines(store).slice(2)).toEqual(expected.map((text) => `  ${text}`));
   });
 
   it('keeps its lines when the journal fails, and says so', () => {
     const store = sampleStore('healthy');
-    tell(store, log(line(1)), journal({ state: 'failed', sinceMs: 0, detail: 'gone', remedy: '' }));
-    expect(section(store).slice(2)).toEqual(['  14:02:32  line 1', '  The log stopped: gone']);
+    observe(
+      store,
+      logBatch(logLine(1)),
+      journalState({ state: 'failed', sinceMs: 0, detail: 'gone', remedy: '' }),
+    );
+    expect(logSectionLines(store).slice(2)).toEqual(['  14:02:32  line 1', '  The log stopped: gone']);
   });
 
   it.each([
@@ -108,39 +123,39 @@ describe('the log of an instance', () => {
     ],
     [1_900, 80, []],
   ])(
-    'says when the node clock is clearly off, as the logs view does: %i ms, %i columns',
-    (offMs, columns, words) => {
+    'notes the offset of the node clock only if it is large: %i ms, %i columns',
+    (clockOffsetMs, columns, expected) => {
       const store = sampleStore('healthy');
-      const known = store.getState().facts.units.get('node01');
-      if (known?.monotonicMs === undefined) throw new Error('no look');
-      const snapshot = { ...known, monotonicMs: known.monotonicMs, bootId: '0123abcd-'.repeat(4) };
-      tell(store, { kind: 'units', node: 'node01', snapshot });
+      const original = store.getState().facts.units.get('node01');
+      if (original?.monotonicMs === undefined) throw new Error('the sample has no snapshot');
+      const snapshot = { ...original, monotonicMs: original.monotonicMs, bootId: '0123abcd-'.repeat(4) };
+      observe(store, { kind: 'units', node: 'node01', snapshot });
       const wall = {
-        atUs: (snapshot.atMs + offMs - 60_000) * 1000,
+        atUs: (snapshot.atMs + clockOffsetMs - 60_000) * 1000,
         monotonicUs: (snapshot.monotonicMs - 60_000) * 1000,
         boot: '0123abcd'.repeat(4),
       };
-      tell(store, { kind: 'log', node: 'node01', lines: [line(1)], dropped: 0, wall });
+      observe(store, { kind: 'log', node: 'node01', lines: [logLine(1)], dropped: 0, wall });
       // A batch without clock data does not remove the note.
-      tell(store, log(line(2)));
-      const shown = section(store, columns).slice(2);
-      expect(shown).toEqual([...words, '  14:02:32  line 1', '  14:02:33  line 2']);
+      observe(store, logBatch(logLine(2)));
+      const displayed = logSectionLines(store, columns).slice(2);
+      expect(displayed).toEqual([...expected, '  14:02:32  line 1', '  14:02:33  line 2']);
       // After a reboot, the old clock difference no longer applies.
       const rebooted = { ...snapshot, bootId: 'f'.repeat(32), atMs: snapshot.atMs + 1 };
-      tell(store, { kind: 'units', node: 'node01', snapshot: rebooted });
-      expect(section(store, columns).join()).not.toContain('its clock');
+      observe(store, { kind: 'units', node: 'node01', snapshot: rebooted });
+      expect(logSectionLines(store, columns).join()).not.toContain('its clock');
     },
   );
 
   it('is empty when ssh is down, because the section of the unit says so', () => {
     const store = sampleStore('healthy');
     const failure = { kind: 'timeout', detail: 'timed out', remedy: '' } as const;
-    tell(store, {
+    observe(store, {
       kind: 'connection',
       node: 'node01',
       connection: { state: 'failed', sinceMs: NOW_MS, failure },
     });
-    expect(section(store)).toEqual([]);
+    expect(logSectionLines(store)).toEqual([]);
   });
 });
 
@@ -149,19 +164,19 @@ describe('the tail of several logs', () => {
     const store = sampleStore('healthy');
     const tail = (): string => {
       const state = store.getState();
-      const instances = [...state.cluster.instances.values()].filter(({ id }) => id === ID);
+      const instances = [...state.cluster.instances.values()].filter(({ id }) => id === INSTANCE_ID);
       return textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, state, {
         rows: 2,
       }).trimEnd();
     };
-    tell(store, journal({ state: 'live', sinceMs: 0 }));
-    tell(store, log(line(1), line(2), line(3)));
+    observe(store, journalState({ state: 'live', sinceMs: 0 }));
+    observe(store, logBatch(logLine(1), logLine(2), logLine(3)));
     expect(tail()).toBe(` 14:02:33  node01  line 2\n 14:02:34  node01  line 3`);
   });
 });
 
 describe('the section about the ssh data of a node', () => {
-  const said = (store: AppStore): string[] => {
+  const feedFieldLines = (store: AppStore): string[] => {
     const state = store.getState();
     const node = state.cluster.nodes.get('node01');
     return node === undefined
@@ -170,24 +185,24 @@ describe('the section about the ssh data of a node', () => {
   };
 
   it('is empty when no data is missing', () => {
-    expect(said(sampleStore('healthy'))).toEqual([]);
+    expect(feedFieldLines(sampleStore('healthy'))).toEqual([]);
   });
 
   it('says that data about units and join steps is missing without ssh', () => {
     const store = sampleStore('healthy');
-    tell(store, { kind: 'connection', node: 'node01', connection: { state: 'none' } });
-    expect(said(store)).toEqual(['No ssh: no data about units and join steps.']);
+    observe(store, { kind: 'connection', node: 'node01', connection: { state: 'none' } });
+    expect(feedFieldLines(store)).toEqual(['No ssh: no data about units and join steps.']);
   });
 
   it('lists the current systemd jobs', () => {
     const store = sampleStore('healthy');
     const snapshot = store.getState().facts.units.get('node01');
-    if (snapshot === undefined) throw new Error('no look');
+    if (snapshot === undefined) throw new Error('the sample has no snapshot');
     const job = (id: number, state: 'running' | 'waiting') =>
       ({ id, unit: `u${id}.service`, type: 'start', state }) as const;
     const jobs = [...Array.from({ length: 6 }, (_, id) => job(id, 'running' as const)), job(9, 'waiting')];
-    tell(store, { kind: 'units', node: 'node01', snapshot: { ...snapshot, jobs } });
-    expect(said(store)).toEqual([
+    observe(store, { kind: 'units', node: 'node01', snapshot: { ...snapshot, jobs } });
+    expect(feedFieldLines(store)).toEqual([
       'jobs        6 running: start u0, start u1, start u2, start u3 and 2 more; 1',
       'waiting',
     ]);
@@ -201,8 +216,8 @@ it("leaves plasmatop's own requests and their rejections out of the log pane", (
     'Not Found: /no-such-page-of-plasmatop',
     '<address> - - "GET /health HTTP/1.1" 200 2 ',
   ];
-  tell(store, log(line(0), ...texts.map((text) => line(1, { text }))));
-  const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === ID);
+  observe(store, logBatch(logLine(0), ...texts.map((text) => logLine(1, { text }))));
+  const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === INSTANCE_ID);
   expect(
     linesOf(textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, store.getState())),
   ).toEqual([expect.stringContaining('line 0'), expect.stringContaining('L also shows')]);
@@ -238,8 +253,8 @@ it.each([
   ],
 ])('shows %s in the log pane', (_, texts, expected) => {
   const store = sampleStore('healthy');
-  tell(store, log(...texts.map((text) => line(1, { text }))));
-  const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === ID);
+  observe(store, logBatch(...texts.map((text) => logLine(1, { text }))));
+  const instances = [...store.getState().cluster.instances.values()].filter(({ id }) => id === INSTANCE_ID);
   const text = textOf(<LogTail scope={{ name: '', instances, wholeNodes: [] }} />, store.getState(), {
     rows: 6,
   });

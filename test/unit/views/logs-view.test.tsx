@@ -6,12 +6,12 @@ import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 it('renders only the visible lines, and each of them once', () => {
-  const rendered: number[] = [];
-  const watched = (number: number): LogEntry => {
+  const renderedLines: number[] = [];
+  const trackedEntry = (number: number): LogEntry => {
     const entry = logEntry(number - 5000, `line ${number}.`);
-    // Only a row asks who wrote its line, to choose its tone.
+    // Only the row component reads `from`, to choose a colour, so each read counts as one render.
     const get = () => {
-      rendered.push(number);
+      renderedLines.push(number);
       return 'unit';
     };
     return { ...entry, line: Object.defineProperty({ ...entry.line }, 'from', { get }) };
@@ -19,15 +19,15 @@ it('renders only the visible lines, and each of them once', () => {
   const store = sampleStore('healthy');
   const screen = mount(store);
   screen.press('L');
-  const hear = (entries: readonly LogEntry[]): string => {
-    rendered.length = 0;
+  const receiveEntries = (entries: readonly LogEntry[]): string => {
+    renderedLines.length = 0;
     hearLogs(store, [{ node: 'node01', entries, shed: 0 }], { node01: { state: 'live' } });
     return screen.text();
   };
 
-  const text = hear(Array.from({ length: 3000 }, (_, number) => watched(number)));
+  const text = receiveEntries(Array.from({ length: 3000 }, (_, number) => trackedEntry(number)));
   expect(text).toContain('line 2999.');
-  expect(rendered).toHaveLength(text.match(/line \d+\./gu)?.length ?? 0);
-  expect(hear([watched(3000)])).toContain('line 3000.');
-  expect(rendered).toEqual([3000]);
+  expect(renderedLines).toHaveLength(text.match(/line \d+\./gu)?.length ?? 0);
+  expect(receiveEntries([trackedEntry(3000)])).toContain('line 3000.');
+  expect(renderedLines).toEqual([3000]);
 });

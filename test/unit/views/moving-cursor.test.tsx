@@ -1,4 +1,8 @@
-/** What a move of the cursor renders, and what waits until the cursor rests. */
+/**
+ * Tests that a cursor move renders only the affected rows. The rest of the screen is rendered after a pause in
+ * typing, which the `quiet` event signals.
+ */
+
 import { Box, Text } from 'ink';
 import { render } from 'ink-testing-library';
 import { expect, it, onTestFinished } from 'vitest';
@@ -16,18 +20,21 @@ import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const PLAIN = createTheme({ ascii: false, color: 'none' });
 
-/** A list of the tree's rows below a header that takes the whole state. Both note when they are rendered. */
-const counted = async () => {
+/**
+ * Mounts the tree rows below a header that subscribes to the whole state. `rendersDuring` runs a change, and returns
+ * the components that it rendered and the number of frames.
+ */
+const mountWithRenderLog = async () => {
   const store = sampleStore('healthy');
   const rendered: string[] = [];
-  const note = (name: string) => {
+  const recordRender = (name: string) => {
     rendered.push(name);
     return <Text>{name}</Text>;
   };
-  const Header = () => useAppState() && note('header');
+  const Header = () => useAppState() && recordRender('header');
   const Rows = () => (
     <List items={useSelector(treeRowsOf)} idOf={({ id }) => id}>
-      {({ id }) => note(id)}
+      {({ id }) => recordRender(id)}
     </List>
   );
   const { frames, unmount } = render(
@@ -39,30 +46,30 @@ const counted = async () => {
     </Providers>,
   );
   onTestFinished(unmount);
-  const after = async (change: () => void) => {
-    const before = frames.length;
+  const rendersDuring = async (change: () => void) => {
+    const framesBefore = frames.length;
     rendered.length = 0;
     change();
     await new Promise(setImmediate);
-    return { rendered: [...rendered], frames: frames.length - before };
+    return { rendered: [...rendered], frames: frames.length - framesBefore };
   };
-  await after(() => press(store, ['?', '?']));
-  return { store, after };
+  await rendersDuring(() => press(store, ['?', '?']));
+  return { store, rendersDuring };
 };
 
-it('renders two rows for a move, and all else when the cursor rests', async () => {
-  const { store, after } = await counted();
-  const { rendered } = await after(() => press(store, ['j']));
+it('a cursor move renders only two rows, and the header follows after a pause in typing', async () => {
+  const { store, rendersDuring } = await mountWithRenderLog();
+  const { rendered } = await rendersDuring(() => press(store, ['j']));
   expect(rendered).toEqual(['service:chainfire', 'service:flaredb']);
-  expect((await after(() => store.dispatch({ kind: 'quiet' }))).rendered).toContain('header');
+  expect((await rendersDuring(() => store.dispatch({ kind: 'quiet' }))).rendered).toContain('header');
 });
 
-it('renders all at once for a move among sorted rows, whose order may have changed', async () => {
-  const { store, after } = await counted();
-  await after(() => press(store, ['O']));
+it('a cursor move in a sorted list also renders the header at once', async () => {
+  const { store, rendersDuring } = await mountWithRenderLog();
+  await rendersDuring(() => press(store, ['O']));
   // The first move also removes the notice about columns without figures.
-  await after(() => press(store, ['j']));
-  expect((await after(() => press(store, ['j']))).rendered).toContain('header');
+  await rendersDuring(() => press(store, ['j']));
+  expect((await rendersDuring(() => press(store, ['j']))).rendered).toContain('header');
 });
 
 it('lays out the tree and its panes in one frame', async () => {
@@ -78,15 +85,15 @@ it('lays out the tree and its panes in one frame', async () => {
   expect(frames).toEqual([expect.stringMatching(/chainfire[\s\S]*k8shost/u)]);
 });
 
-it('makes one frame of keys that have piled up', async () => {
-  const { store, after } = await counted();
-  expect(await after(() => press(store, ['j', 'j', 'j']))).toEqual({
+it('renders a single frame for several keys that arrive together', async () => {
+  const { store, rendersDuring } = await mountWithRenderLog();
+  expect(await rendersDuring(() => press(store, ['j', 'j', 'j']))).toEqual({
     rendered: ['service:chainfire', 'service:iam'],
     frames: 1,
   });
 });
 
-it('names the row that a pane still shows, while the keys are those of the new row', () => {
+it('the pane keeps its previous title until typing pauses, but actions apply to the newly selected row', () => {
   const store = sampleStore('quorum-lost');
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));
@@ -105,7 +112,7 @@ it('names the row that a pane still shows, while the keys are those of the new r
   expect(effects).toMatchObject([{ kind: 'plan', request: { target: { node: 'node02' } } }]);
 });
 
-it('draws a change on a node while the cursor is on its way', () => {
+it('renders a new log line at once, even while the cursor is moving', () => {
   const store = sampleStore('healthy');
   const screen = mount(store, 120, 40);
   press(store, ['j']);

@@ -1,4 +1,4 @@
-/** Tests the next steps, in short and as a view. */
+/** Tests the suggested repair steps, both as the short list in the header and as the full view. */
 
 import { expect, it } from 'vitest';
 import type { Observation } from '../../../src/model/observation.ts';
@@ -9,23 +9,24 @@ import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { NEXT_LABEL, pattern, readLogStep, restartStep } from '../../helpers/screen-text.ts';
 import { fail, pass } from '../diagnose/world.ts';
 
-it('say in full what to do, rather than how much it fixes', () => {
+it('shows the whole text of a long step without truncating it', () => {
   const store = sampleStore('quorum-lost');
-  const [last] = store.getState().facts.pushed.get('node02')?.logs.get('chainfire.service')?.slice(-1) ?? [];
-  if (last === undefined) throw new Error('the sample has no log');
+  const [lastLine] =
+    store.getState().facts.pushed.get('node02')?.logs.get('chainfire.service')?.slice(-1) ?? [];
+  if (lastLine === undefined) throw new Error('the sample has no log');
   const text = 'cannot open /var/lib/chainfire/lock: Permission denied';
   store.dispatch({
     kind: 'observed',
-    observations: [{ kind: 'log', node: 'node02', lines: [{ ...last, from: 'unit', text }], dropped: 0 }],
+    observations: [{ kind: 'log', node: 'node02', lines: [{ ...lastLine, from: 'unit', text }], dropped: 0 }],
     nowMs: NOW_MS,
   });
-  const words = 'check its access to /var/lib/chainfire/lock: chainfire on node02';
+  const stepText = 'check its access to /var/lib/chainfire/lock: chainfire on node02';
   expect(textOf(<NextSteps />, store.getState(), { rows: 3 }).split('\n')).toContainEqual(
-    expect.stringContaining(`${NEXT_LABEL}    ${words}`),
+    expect.stringContaining(`${NEXT_LABEL}    ${stepText}`),
   );
 });
 
-it('do not ask for the last resort after the step before it has worked', () => {
+it('explains that the last-resort step applies only when nothing else helps', () => {
   const store = sampleStore('node-lost');
   const targets = [...store.getState().facts.checks.values()].map(({ target }) => target);
   for (let nowMs = NOW_MS + 2000; nowMs <= NOW_MS + 10_000; nowMs += 2000) {
@@ -42,14 +43,14 @@ it('do not ask for the last resort after the step before it has worked', () => {
   expect(screen.text()).toMatch(/ 2 steps.*\. The last resort is for when nothing else helps\./u);
 });
 
-it('lead from a step by hand to the log that it is about', () => {
+it('offers the L key to open the log that a manual step refers to', () => {
   const screen = mount(sampleStore('quorum-lost'));
   screen.press(...palette('next steps'));
   expect(screen.text()).toMatch(/how +manual; L shows the log of chainfire@node02/u);
   expect(screen.text()).toMatch(/^ F fix {2}L logs /mu);
 });
 
-it('say in words what a step fixes, and name the key for all steps', () => {
+it('lists the first two steps with their keys in an outage, and nothing in a healthy cluster', () => {
   const text = textOf(<NextSteps />, sampleStore('quorum-lost').getState(), { columns: 100, rows: 2 });
   expect(text.split('\n')).toEqual([
     expect.stringMatching(

@@ -1,4 +1,5 @@
-/** Checks the nodes view: what is calm, what is loud, and how many nodes are grouped. */
+/** Tests the nodes view: the rows of healthy and failed nodes, and how a large cluster is folded into groups. */
+
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
 import { goTo } from '../../../src/state/palette.ts';
@@ -12,51 +13,53 @@ import { openScreen } from '../../helpers/frame.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 
-const opened = (situation: Situation, ...keys: readonly string[]): AppStore => {
+const GREEN = 0x009e73;
+
+const openNodesView = (situation: Situation, ...keys: readonly string[]): AppStore => {
   const store = sampleStore(situation);
   press(store, ['2', ...keys]);
   return store;
 };
-const shownIn = (store: AppStore): string =>
+const renderNodes = (store: AppStore): string =>
   textOf(<NodesView />, store.getState(), { columns: 120, rows: 30 });
-const names = (state: AppState): readonly string[] =>
+const rowNames = (state: AppState): readonly string[] =>
   nodeRowsOf(state).map((row) => (row.kind === 'group' ? row.name : row.id.replace('node:', '')));
 
 describe('the row of a node', () => {
-  it('has no latency while it is healthy, nor has the page below it', () => {
-    const text = shownIn(opened('healthy'));
+  it('shows no latency while the node is healthy', () => {
+    const text = renderNodes(openNodesView('healthy'));
     expect(text).toMatch(/node02 ● ok +ssh up(?: +●){9}\n/u);
     expect(text).not.toMatch(/\d ms/u);
   });
 
   it('is red if the node is dead, and green if it is healthy', async () => {
-    const screen = await openScreen(opened('node-lost'), 80, 24);
+    const screen = await openScreen(openNodesView('node-lost'), 80, 24);
     expect(screen.text()).toMatch(/node02 ✖ no reply ssh fails(?: +✖){9}\n/u);
     expect(screen.find('✖ ✖').color).toBe(screen.find('✖ no reply').color);
     expect(screen.find('✖ ✖').color).not.toBe(screen.find('NODE').color);
-    const last = screen.lines().findIndex((line) => line.startsWith(' node03'));
-    expect(screen.cell(last, 8)).toMatchObject({ text: '●', color: 0x009e73 });
+    const node03Line = screen.lines().findIndex((line) => line.startsWith(' node03'));
+    expect(screen.cell(node03Line, 8)).toMatchObject({ text: '●', color: GREEN });
     screen.close();
   });
 
   it('stays unknown until the node has answered', () => {
-    expect(shownIn(opened('unseen'))).toMatch(/node02 \? unknown/u);
-    expect(shownIn(opened('unseen'))).not.toContain('✖');
+    expect(renderNodes(openNodesView('unseen'))).toMatch(/node02 \? unknown/u);
+    expect(renderNodes(openNodesView('unseen'))).not.toContain('✖');
   });
 });
 
-describe('many nodes', () => {
-  it('begin with the exceptions, in ranges, and the healthy rest is one row', () => {
-    const store = opened('two-hundred-nodes');
-    expect(names(store.getState())).toEqual(['node[062-065]', '196 others']);
+describe('the nodes view of a large cluster', () => {
+  it('lists unhealthy nodes first as ranges, and all healthy nodes in one row', () => {
+    const store = openNodesView('two-hundred-nodes');
+    expect(rowNames(store.getState())).toEqual(['node[062-065]', '196 others']);
     expect(rowText(store.getState())).toMatch(/^node\[062-065\] degraded flashdns/u);
   });
 
-  it('unfold and fold, and a group is no target of an action', () => {
-    const store = opened('two-hundred-nodes', 'r');
+  it('unfolds and folds groups, and refuses an action on a group row', () => {
+    const store = openNodesView('two-hundred-nodes', 'r');
     expect(store.getState().ui.notice?.text).toContain('choose one node');
     press(store, ['enter']);
-    expect(names(store.getState())).toEqual([
+    expect(rowNames(store.getState())).toEqual([
       'node[062-065]',
       'node062',
       'node063',
@@ -65,34 +68,34 @@ describe('many nodes', () => {
       '196 others',
     ]);
     press(store, ['h', 'j', 'l']);
-    expect(names(store.getState())).toHaveLength(198);
+    expect(rowNames(store.getState())).toHaveLength(198);
   });
 
-  it('can be selected and marked one by one, and a folded group tells of its marks', () => {
-    const store = opened('forty-nodes', 'enter', 'j', 'j', ' ');
+  it('allows marking a single node, and shows the mark on its folded group', () => {
+    const store = openNodesView('forty-nodes', 'enter', 'j', 'j', ' ');
     expect(selectedSubject(store.getState())).toBe('node:node23');
     expect(new Set(markedTargets(store.getState()).map(({ node }) => node))).toEqual(new Set(['node23']));
     press(store, ['g', 'enter']);
-    expect(shownIn(store)).toMatch(/▸ ✖◆ node\[07,23\]/u);
+    expect(renderNodes(store)).toMatch(/▸ ✖◆ node\[07,23\]/u);
   });
 
-  it('are found inside a folded group by the filter, and by a jump', () => {
-    const store = opened('two-hundred-nodes');
-    const there = goTo(store.getState(), 'node:node118');
-    expect(names(there)).toEqual(['node[062-065]', '196 others', 'node118']);
-    expect(selectedSubject(there)).toBe('node:node118');
+  it('reveals a node in a folded group through the filter or a jump', () => {
+    const store = openNodesView('two-hundred-nodes');
+    const afterJump = goTo(store.getState(), 'node:node118');
+    expect(rowNames(afterJump)).toEqual(['node[062-065]', '196 others', 'node118']);
+    expect(selectedSubject(afterJump)).toBe('node:node118');
     press(store, ['/', ...'node118', 'enter']);
     expect(selectedSubject(store.getState())).toBe('node:node118');
   });
 
-  it('keep the cursor on a node that recovers', () => {
-    const state = opened('forty-nodes', 'enter', 'j').getState();
+  it('keeps the cursor on a node that recovers', () => {
+    const state = openNodesView('forty-nodes', 'enter', 'j').getState();
     const healthy = state.cluster.nodes.get('node08');
     if (healthy === undefined) throw new Error('no such node');
     const nodes = new Map(state.cluster.nodes).set('node07', { ...healthy, name: 'node07' });
     const instances = new Map([...state.cluster.instances].filter(([, { node }]) => node !== 'node07'));
     const recovered = { ...state, cluster: { ...state.cluster, nodes, instances } };
-    expect(names(recovered)).toEqual(['node23', '39 others', 'node07']);
+    expect(rowNames(recovered)).toEqual(['node23', '39 others', 'node07']);
     expect(selectedSubject(recovered)).toBe('node:node07');
   });
 });

@@ -1,4 +1,4 @@
-/** Tests the newest events beside another view. */
+/** Tests the short list of recent changes, and how the full events view merges changes with faults. */
 
 import { expect, it } from 'vitest';
 import { EventsView } from '../../../src/views/events/events-view.tsx';
@@ -6,31 +6,35 @@ import { RecentChanges, recentChangesOf } from '../../../src/views/report/recent
 import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
-it('fill the given rows with changes, without ages', () => {
+it('the list of recent changes fills the given rows, each with a clock time and a verdict', () => {
   const rows = textOf(<RecentChanges lines={3} />, sampleStore('quorum-lost').getState()).split('\n');
   expect(rows).toHaveLength(3);
   for (const row of rows) expect(row).toMatch(/^ \d\d:\d\d {2}[a-z]\S+ [✖⊘◐] [a-z]+ /u);
 });
 
-it('the whole view has the changes between the faults, and says whose journal is missing', () => {
+it('the events view sorts file changes among the faults, and names a node with an unreadable journal', () => {
   const state = sampleStore('quorum-lost').getState();
-  const file = { kind: 'file', path: '/etc/iam/iam.toml', atMs: (state.events[0]?.atMs ?? 0) - 1 } as const;
+  const fileChange = {
+    kind: 'file',
+    path: '/etc/iam/iam.toml',
+    atMs: (state.events[0]?.atMs ?? 0) - 1,
+  } as const;
   const changes = new Map([
-    ['node01', { atMs: 0, hasJournal: true, changes: [file] }],
-    ['node02', { atMs: 0, hasJournal: false, changes: [file] }],
+    ['node01', { atMs: 0, hasJournal: true, changes: [fileChange] }],
+    ['node02', { atMs: 0, hasJournal: false, changes: [fileChange] }],
   ]);
-  const spot = {
+  const blindSpot = {
     subject: 'changes',
     why: 'no permission to read the journal',
     remedy: '',
     hides: 'changes',
   } as const;
-  const blindSpots = new Map([['node02', [spot]]]);
+  const blindSpots = new Map([['node02', [blindSpot]]]);
   const text = textOf(<EventsView />, { ...state, facts: { ...state.facts, changes, blindSpots } });
   expect(text).toContain('Cannot read on node02: changes (no permission to read the journal).');
   expect(text).toMatch(/blocked[\s\S]*node01, node02 +› file +\/etc\/iam\/iam\.toml[\s\S]*down/u);
 });
 
-it('leave out first results', () => {
+it('the list of recent changes omits the initial check results', () => {
   expect(recentChangesOf(sampleStore('healthy').getState())).toEqual([]);
 });

@@ -1,15 +1,17 @@
+/** Tests measuring, clipping and wrapping of text by terminal columns, including wide and combining characters. */
+
 import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { clip, clipAtClause, width, wrap } from '../../../src/views/text.ts';
 
-const word = fc.string({
+const mixedWidthText = fc.string({
   unit: fc.constantFrom('a', 'Z', '7', ' ', '障', '害', 'é', 'e\u0301', '●', '…', '👍'),
 });
 
 describe('width', () => {
   it('equals the columns that the terminal uses, also on the fast path', () => {
-    fc.assert(fc.property(word, (text) => width(text) === stringWidth(text)));
+    fc.assert(fc.property(mixedWidthText, (text) => width(text) === stringWidth(text)));
     fc.assert(
       fc.property(
         fc.string({ unit: fc.constantFrom(...'az09 ●◐◌◔✖⊘·▸▾❯─│–…▏▁▂▃▄▅▆▇█┌┐└┘├━┄→✓') }),
@@ -22,15 +24,17 @@ describe('width', () => {
 });
 
 describe('clip', () => {
-  it('never take more columns than there are', () => {
-    fc.assert(fc.property(word, fc.nat(30), (text, columns) => width(clip(text, columns)) <= columns));
+  it('never exceeds the given columns', () => {
+    fc.assert(
+      fc.property(mixedWidthText, fc.nat(30), (text, columns) => width(clip(text, columns)) <= columns),
+    );
   });
 
-  it('leave text that fits unchanged', () => {
-    fc.assert(fc.property(word, (text) => clip(text, width(text)) === text));
+  it('leaves text that fits unchanged', () => {
+    fc.assert(fc.property(mixedWidthText, (text) => clip(text, width(text)) === text));
   });
 
-  it('mark a cut, unless only blanks are cut', () => {
+  it('ends clipped text with an ellipsis, unless only spaces were removed', () => {
     expect(clip('chainfire', 6)).toBe('chain…');
     expect(clip('chain      ', 6)).toBe('chain ');
     expect(clip('障害が発生', 5)).toBe('障害…');
@@ -40,7 +44,7 @@ describe('clip', () => {
 describe('wrap', () => {
   it('keeps every word and makes no line too long', () => {
     fc.assert(
-      fc.property(word, fc.integer({ min: 2, max: 30 }), (text, columns) => {
+      fc.property(mixedWidthText, fc.integer({ min: 2, max: 30 }), (text, columns) => {
         const lines = wrap(text, columns);
         expect(lines.every((line) => width(line) <= columns)).toBe(true);
         expect(lines.join('').replaceAll(' ', '')).toBe(text.replaceAll(' ', ''));
@@ -66,7 +70,7 @@ describe('clipAtClause', () => {
   });
 
   it('is never wider than the columns', () => {
-    const clauses = fc.array(word).map((parts) => parts.join(', '));
+    const clauses = fc.array(mixedWidthText).map((parts) => parts.join(', '));
     fc.assert(
       fc.property(clauses, fc.nat(30), (text, columns) => width(clipAtClause(text, columns)) <= columns),
     );

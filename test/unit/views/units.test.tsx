@@ -1,4 +1,4 @@
-/** Tests the view of all units with the answers of a real node, which has no memory controller. */
+/** Tests the view of all systemd units, using output recorded on a real node that has no memory controller. */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -13,21 +13,36 @@ import { createAppStore } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { worldOf } from '../diagnose/world.ts';
 
-const read = (name: string): string =>
+const MAX_UNITS = 2000;
+
+const readFixture = (name: string): string =>
   readFileSync(new URL(`../../fixtures/systemd/unit-list-${name}.out`, import.meta.url), 'utf8');
-const ANSWER = read('bookworm');
-const FILES =
+const RECORDED_OUTPUT = readFixture('bookworm');
+const UNIT_FILES_OUTPUT =
   'UNIT FILE     STATE   PRESET\netcd.service  enabled enabled\nspare.service disabled enabled\nspare@.service disabled enabled\n';
 
-const listOf = (stdout = ANSWER, most = 2000, last?: UnitList): Promise<UnitList> => {
-  const answer = (text: string) => async () => ({ ok: true, truncated: false, exitCode: 0, stdout: text });
-  const run = (words: string[]) => answer(words[0] === 'ps' ? read('rss') : FILES)();
-  const connection = { runLine: answer(stdout), run } as unknown as SshConnection;
-  const clock = { ...systemClock, monotonic: () => (last ? last.atMs + 5000 : 0) };
-  return readUnitList({ shell: shellOn(connection), maxUnits: most, lastList: last, clock });
+/** Runs the real collector on this output through a fake connection, 5 s after the previous list if there is one. */
+const readList = (
+  stdout = RECORDED_OUTPUT,
+  maxUnits = MAX_UNITS,
+  previousList?: UnitList,
+): Promise<UnitList> => {
+  const respondWith = (text: string) => async () => ({
+    ok: true,
+    truncated: false,
+    exitCode: 0,
+    stdout: text,
+  });
+  const run = (argv: string[]) => respondWith(argv[0] === 'ps' ? readFixture('rss') : UNIT_FILES_OUTPUT)();
+  const connection = { runLine: respondWith(stdout), run } as unknown as SshConnection;
+  const clock = { ...systemClock, monotonic: () => (previousList ? previousList.atMs + 5000 : 0) };
+  return readUnitList({ shell: shellOn(connection), maxUnits, lastList: previousList, clock });
 };
 
-const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, options } = worldOf(4)) => {
+const openUnitsView = (
+  lists: Readonly<Record<string, UnitList>>,
+  { topology, inventory, options } = worldOf(4),
+) => {
   const store = createAppStore({
     ...{ topology, inventory, options, nowMs: Date.parse('2026-12-26T13:10:55Z'), timeZone: 0 },
     mode: { readOnly: false, source: 'live' },
@@ -39,18 +54,18 @@ const open = (lists: Readonly<Record<string, UnitList>>, { topology, inventory, 
   const observations = Object.keys(lists).map((node) => ({ kind: 'connection', node, connection }) as const);
   store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
   const { press } = mount(store);
-  return { store, effects, press, first: press('3') };
+  return { store, effects, press, firstFrame: press('3') };
 };
 
-it('shows the failed first, folds equal units, sorts, and names the nodes that it lacks', async () => {
-  const list = await listOf();
-  const { first, press } = open({
+it('lists failed units first, groups equal units, sorts, filters, and names the nodes without data', async () => {
+  const list = await readList();
+  const { firstFrame, press } = openUnitsView({
     node01: list,
     node02: list,
     node03: { units: [], atMs: 0, failure: 'no answer' },
   });
-  expect(first).toMatch(/SINCE\n.✖ backup +failed +node\[01-02\] +7 s/u);
-  expect(first.replace(/\s+/gu, ' ')).toContain(
+  expect(firstFrame).toMatch(/SINCE\n.✖ backup +failed +node\[01-02\] +7 s/u);
+  expect(firstFrame.replace(/\s+/gu, ' ')).toContain(
     'summed from the processes on these nodes: node01, node02 · no answer: node03 · not connected: node04',
   );
   expect(press('O')).toMatch(/SINCE\n.● patroni@15-shop +running +node\[01-02\] +273 MiB/u);
@@ -60,17 +75,20 @@ it('shows the failed first, folds equal units, sorts, and names the nodes that i
   expect(timers).toMatch(/soon\.timer +next in 1 h/u);
 });
 
-it('takes the memory from systemd where it counts any, and the CPU from two answers', async () => {
-  const later = ANSWER.replace('[not set]\nCPUUsageNSec=1281009000', '4096\nCPUUsageNSec=3781009000');
-  const { units, isRss } = await listOf(later, 2000, await listOf());
+it('uses the memory accounting of systemd if available, and derives CPU usage from two readings', async () => {
+  const laterOutput = RECORDED_OUTPUT.replace(
+    '[not set]\nCPUUsageNSec=1281009000',
+    '4096\nCPUUsageNSec=3781009000',
+  );
+  const { units, isRss } = await readList(laterOutput, MAX_UNITS, await readList());
   expect(isRss).toBe(false);
   expect(units.filter(({ bytes }) => bytes !== undefined)).toMatchObject([
     { unit: 'etcd.service', bytes: 4096, cpu: [50] },
   ]);
 });
 
-it('keeps the failed and the largest of too many units', async () => {
-  const { units, isTruncated } = await listOf(ANSWER, 2);
+it('keeps the failed and the largest units when the list exceeds its limit', async () => {
+  const { units, isTruncated } = await readList(RECORDED_OUTPUT, 2);
   expect([isTruncated, ...units.map(({ unit }) => unit)]).toEqual([
     true,
     'backup.service',
@@ -78,48 +96,55 @@ it('keeps the failed and the largest of too many units', async () => {
   ]);
 });
 
-it('sends no hostile name anywhere', async () => {
-  const { effects, press } = open({
-    node01: await listOf(ANSWER.replace('backup.service', '$(id).service')),
+it('refuses an action on a unit whose name contains shell syntax', async () => {
+  const { effects, press } = openUnitsView({
+    node01: await readList(RECORDED_OUTPUT.replace('backup.service', '$(id).service')),
   });
   expect(press('r')).toContain('is not supported for actions');
   expect(effects).toEqual([]);
 });
 
-it('acts on the nodes of the row, not on all of the service', async () => {
-  const list = await listOf(ANSWER.replace('backup.service', 'iam.service'));
-  const { store, effects, press } = open({ node02: list, node03: list });
-  const own = { name: 'x', services: ['iam'], run: ['x'], changes: true, reboots: false, timeoutMs: 1 };
+it('targets only the nodes of the selected row, not all nodes of the service', async () => {
+  const list = await readList(RECORDED_OUTPUT.replace('backup.service', 'iam.service'));
+  const { store, effects, press } = openUnitsView({ node02: list, node03: list });
+  const customCommand = {
+    name: 'x',
+    services: ['iam'],
+    run: ['x'],
+    changes: true,
+    reboots: false,
+    timeoutMs: 1,
+  };
   const nodesOf = (oneNode: boolean) =>
-    customCommandTargets(store.getState(), { ...own, oneNode }).map(({ node }) => node);
+    customCommandTargets(store.getState(), { ...customCommand, oneNode }).map(({ node }) => node);
   expect([nodesOf(false), nodesOf(true)]).toEqual([['node02', 'node03'], ['node02']]);
   press('r');
   expect(effects).toMatchObject([{ request: { targets: [{ node: 'node02' }, { node: 'node03' }] } }]);
 });
 
-it('does not act on the siblings of a unit', async () => {
+it('refuses an action on a unit that is one of several units of a service', async () => {
   const world = worldOf(4);
   const services = world.topology.services.map((one) =>
     one.name === 'iam' ? { ...one, moreUnits: ['backup.service'] } : one,
   );
-  const { effects, press } = open(
-    { node01: await listOf() },
+  const { effects, press } = openUnitsView(
+    { node01: await readList() },
     { ...world, topology: { ...world.topology, services } },
   );
   expect(press('r')).toContain('one of several units of iam');
   expect(effects).toEqual([]);
 });
 
-it('does not begin to watch an ignored unit', async () => {
+it('refuses an action on a unit that matches ignoreUnits', async () => {
   const world = worldOf(4);
   const options = { ...world.options, ignoredUnits: ['back*.service'] };
-  const { effects, press } = open({ node01: await listOf() }, { ...world, options });
+  const { effects, press } = openUnitsView({ node01: await readList() }, { ...world, options });
   expect(press('r')).toContain('ignoreUnits');
   expect(effects).toEqual([]);
 });
 
 it('lists a unit that is installed and not loaded, but no template', async () => {
-  const { units } = await listOf(ANSWER, 2000, await listOf());
+  const { units } = await readList(RECORDED_OUTPUT, MAX_UNITS, await readList());
   expect(units.filter(({ unit }) => /^(spare|etcd)/u.test(unit))).toMatchObject([
     { unit: 'etcd.service', active: 'active' },
     { unit: 'spare.service', active: 'inactive', isWatchable: true },

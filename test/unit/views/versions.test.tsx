@@ -44,12 +44,12 @@ it('names the node that needs a reboot, with the evidence', () => {
   expect(text).not.toMatch(/^ node01/mu);
 });
 
-it('forgets both as soon as the unit has restarted and the node has booted', () => {
+it('clears the restart and reboot notices once the unit has restarted and the node has rebooted', () => {
   expect(afterUpgrade({ bootId: 'earlier', invocation: 'earlier' }).screen.text()).not.toMatch(
     /needs a|reboot/u,
   );
 });
 
-it('says that the filter may miss something while nodes are not read', () => {
+it('warns that the restart filter is incomplete while the versions of some nodes have not been read', () => {
   expect(mount(sampleStore('healthy'), 120, 40).press('/', ...'restart')).toContain('3 nodes not read');
 });

@@ -1,4 +1,5 @@
-/** Checks that pages tell hypothetical failures in text only: the failure colours are for current failures. */
+/** Tests that hypothetical failures are shown without the failure colours, which are reserved for real failures. */
+
 import type { ReactNode } from 'react';
 import { describe, expect, it } from 'vitest';
 import { createTheme, type Tone } from '../../../src/hooks/screen/theme.ts';
@@ -10,33 +11,33 @@ import { textOf } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const PLAIN = createTheme({ ascii: false, color: 'none' });
-const OF_FAILURES: readonly Tone[] = ['degraded', 'late', 'down', 'blocked', 'alarm'];
+const FAILURE_TONES: readonly Tone[] = ['degraded', 'late', 'down', 'blocked', 'alarm'];
 
-/** The text, and the failure tones whose styles were asked for. */
-const drawn = (node: ReactNode, state: AppState) => {
-  const used = new Set<Tone>();
+/** Returns the rendered text, and the failure tones that the render used. */
+const renderWithTones = (node: ReactNode, state: AppState) => {
+  const usedTones = new Set<Tone>();
   const styles = new Proxy(PLAIN.styles, {
     get: (all, tone: Tone) => {
-      used.add(tone);
+      usedTones.add(tone);
       return all[tone];
     },
   });
   const text = textOf(node, state, { columns: 100, theme: { ...PLAIN, styles } });
-  return { text, failureTones: OF_FAILURES.filter((tone) => used.has(tone)) };
+  return { text, failureTones: FAILURE_TONES.filter((tone) => usedTones.has(tone)) };
 };
 
 describe('the colours of failures', () => {
   it('are on the page of a service that has failed', () => {
     const state = sampleStore('quorum-lost').getState();
-    expect(drawn(<SubjectPage id="service:chainfire" />, state).failureTones).toContain('down');
+    expect(renderWithTones(<SubjectPage id="service:chainfire" />, state).failureTones).toContain('down');
   });
 
-  it('are not in the impact of a service', () => {
+  it('are not used in the section that describes the impact if a service fails', () => {
     const state = sampleStore('healthy').getState();
     const sections = state.topology.services.map((service) => (
       <ImpactSections key={service.name} service={service} />
     ));
-    const { text, failureTones } = drawn(sections, state);
+    const { text, failureTones } = renderWithTones(sections, state);
     expect(text).toMatch(/When Chainfire fails everywhere\n lost +Total cluster failure/u);
     expect(failureTones).toEqual([]);
   });
@@ -44,7 +45,7 @@ describe('the colours of failures', () => {
   it('are not in the what-if view of a healthy cluster', () => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'command', command: 'what-if' });
-    const { text, failureTones } = drawn(<WhatIfView />, store.getState());
+    const { text, failureTones } = renderWithTones(<WhatIfView />, store.getState());
     expect(text).toContain('What if chainfire stopped everywhere?  harm');
     expect(text).toMatch(/New VMs +works → lost/u);
     expect(failureTones).toEqual([]);

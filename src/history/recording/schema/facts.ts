@@ -90,7 +90,7 @@ export const memorySchema = z.object({
       raftSinceMs: optionalNumber,
       clusterSize: optionalNumber,
       replica: replicaSchema.optional(),
-      provenMs: optionalNumber,
+      healthyRunStartMs: optionalNumber,
       wasNeverEnabled: z.boolean().optional(),
     }),
   ),
@@ -120,7 +120,7 @@ export const memorySchema = z.object({
         z.object({
           name: z.string(),
           unit: z.string(),
-          state: z.enum(['failed', 'late', 'left-behind', 'held']),
+          state: z.enum(['failed', 'late', 'not-started', 'held']),
           sinceMs: number,
         }),
       ),

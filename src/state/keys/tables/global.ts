@@ -110,7 +110,7 @@ export const GLOBAL_KEYS = [
   },
   {
     chords: ['<'],
-    command: 'change-before',
+    command: 'previous-change',
     kind: 'move',
     scopes: CLUSTER_VIEWS,
     title: 'earlier change',
@@ -119,12 +119,12 @@ export const GLOBAL_KEYS = [
     enabled: needsRecording,
     run: (state) => {
       const event = selectedEvent(state);
-      return goToTime(event === undefined ? 'change-before' : { beforeMs: event.atMs })(state);
+      return goToTime(event === undefined ? 'previous-change' : { beforeMs: event.atMs })(state);
     },
   },
   {
     chords: ['>'],
-    command: 'change-after',
+    command: 'next-change',
     kind: 'move',
     scopes: CLUSTER_VIEWS,
     title: 'later change',
@@ -132,17 +132,17 @@ export const GLOBAL_KEYS = [
     footer: 'past',
     past: true,
     enabled: needsPast,
-    run: goToTime('change-after'),
+    run: goToTime('next-change'),
   },
   {
     chords: [],
-    command: 'beginning',
+    command: 'incident-start',
     scopes: CLUSTER_VIEWS,
     title: 'how it began',
     help: 'Show what came first: the moment when the present trouble began, or the last one. {change-after} then shows what followed, change by change.',
     footer: 'past',
     enabled: needsRecording,
-    run: goToTime('beginning'),
+    run: goToTime('incident-start'),
   },
   {
     chords: [],

@@ -96,7 +96,7 @@ export const LOGS_KEYS = [
   }),
   logsKey({
     chords: ['N'],
-    command: 'logs-newer',
+    command: 'logs-newer-match',
     title: 'newer match',
     help: 'Go to the next match below (newer).',
     enabled: needsSearch,
@@ -104,7 +104,7 @@ export const LOGS_KEYS = [
   }),
   logsKey({
     chords: ['&'],
-    command: 'logs-only',
+    command: 'logs-matches-only',
     title: 'only matches',
     help: 'Show only the lines that match the search, or all lines again.',
     footer: true,
@@ -114,7 +114,7 @@ export const LOGS_KEYS = [
   }),
   logsKey({
     chords: [],
-    command: 'logs-previous',
+    command: 'logs-previous-boot',
     title: 'previous boot',
     help: 'Show the end of the previous boot, or follow this boot again.',
     footer: true,
@@ -126,7 +126,7 @@ export const LOGS_KEYS = [
   }),
   logsKey({
     chords: [],
-    command: 'logs-run',
+    command: 'logs-current-run',
     title: 'this run',
     help: "Show only the current run of each unit, with systemd's messages about it, or the whole boot again.",
     footer: true,
@@ -146,7 +146,7 @@ export const LOGS_KEYS = [
   }),
   logsKey({
     chords: [],
-    command: 'logs-page',
+    command: 'logs-pager',
     title: 'pager',
     help: 'Open the shown lines, uncut, in $PAGER.',
     footer: true,

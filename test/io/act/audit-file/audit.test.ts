@@ -1,3 +1,7 @@
+/**
+ * Tests the audit log writer on real files: permissions, unsafe paths, a full disk, and the copy to the system log.
+ */
+
 import { spawnSync } from 'node:child_process';
 import {
   appendFileSync,
@@ -26,7 +30,7 @@ afterEach(() => {
   for (const cleanup of cleanups.splice(0).reverse()) cleanup();
 });
 
-const directory = (): string => {
+const tempDirectory = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'pt-audit-'));
   cleanups.push(() => rmSync(path, { recursive: true, force: true }));
   return path;
@@ -34,7 +38,7 @@ const directory = (): string => {
 
 const user = { name: 'ops', sudoUser: 'alice', sshConnection: '10.0.0.9 51000 10.0.0.1 22' };
 
-const common = {
+const commonFields = {
   ts: '2026-11-23T09:41:08.000Z',
   id: 'j1',
   cluster: 'prod',
@@ -49,15 +53,15 @@ const common = {
 } as const;
 const intent: AuditRecord = {
   phase: 'intent',
-  ...common,
+  ...commonFields,
   propagatesTo: ['flaredb.service'],
   starts: [],
   expectedMs: 10_000,
-  before: { 'chainfire.service': 'a1b2' },
+  previousRuns: { 'chainfire.service': 'a1b2' },
   reason: 'it leaks',
 };
 const outcome: AuditRecord = {
-  ...common,
+  ...commonFields,
   phase: 'outcome',
   outcome: 'succeeded',
   message: 'recovered in 6 s',
@@ -73,7 +77,7 @@ const recordsIn = (file: string): Record<string, unknown>[] =>
 
 describe('the audit writer', () => {
   it('appends one JSON line per record to a private file in a private directory', async () => {
-    const file = join(directory(), 'state', 'plasmatop', 'audit.jsonl');
+    const file = join(tempDirectory(), 'state', 'plasmatop', 'audit.jsonl');
     const audit = openAudit(file, user);
     const written = { host: hostname(), pid: process.pid, pidStart: thisProcess().start };
     expect(await audit.write(intent)).toEqual({ ok: true });
@@ -87,19 +91,21 @@ describe('the audit writer', () => {
   });
 
   it('keeps existing lines, and does not mix the lines of two writers', async () => {
-    const file = join(directory(), 'audit.jsonl');
+    const file = join(tempDirectory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"old"}\n');
-    const one = openAudit(file, user);
-    const two = await openAudit(file, user);
+    const firstWriter = openAudit(file, user);
+    const secondWriter = await openAudit(file, user);
     const records = Array.from({ length: 40 }, (_, index) => ({ ...intent, id: `j${index}` }));
-    await Promise.all(records.map((record, index) => (index % 2 === 0 ? one : two).write(record)));
+    await Promise.all(
+      records.map((record, index) => (index % 2 === 0 ? firstWriter : secondWriter).write(record)),
+    );
     const ids = recordsIn(file).map((record) => record.id);
     expect(ids[0]).toBe('old');
     expect(new Set(ids)).toEqual(new Set(['old', ...records.map((record) => record.id)]));
   });
 
   it('starts a new line after a partial line that a crash left', async () => {
-    const file = join(directory(), 'audit.jsonl');
+    const file = join(tempDirectory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"torn","ve');
     const audit = openAudit(file, user);
     await audit.write(intent);
@@ -110,7 +116,7 @@ describe('the audit writer', () => {
   });
 
   it('creates the file again after it was removed', async () => {
-    const base = directory();
+    const base = tempDirectory();
     const file = join(base, 'audit.jsonl');
     const audit = openAudit(file, user);
     await audit.write(intent);
@@ -129,7 +135,7 @@ describe('the audit writer', () => {
   });
 
   it('reports a missing write permission', async () => {
-    const base = directory();
+    const base = tempDirectory();
     chmodSync(base, 0o555);
     const isRoot = process.getuid?.() === 0;
     // Root can write anywhere, so the test switches to another user.
@@ -146,7 +152,7 @@ describe('the audit writer', () => {
   });
 
   it('reports a path that is a directory', async () => {
-    const audit = openAudit(directory(), user);
+    const audit = openAudit(tempDirectory(), user);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
       remedy: expect.stringContaining('names a directory'),
@@ -154,7 +160,7 @@ describe('the audit writer', () => {
   });
 
   it('writes again once a missing directory is back', async () => {
-    const base = directory();
+    const base = tempDirectory();
     const file = join(base, 'gone', 'audit.jsonl');
     const audit = openAudit(file, user);
     expect(await audit.write(intent)).toEqual({ ok: true });
@@ -169,7 +175,7 @@ describe('an unsafe audit path', () => {
   const isRoot = process.getuid?.() === 0;
 
   it('is refused when it is a symbolic link, whose target stays unchanged', async () => {
-    const base = directory();
+    const base = tempDirectory();
     writeFileSync(join(base, 'elsewhere'), 'precious\n');
     symlinkSync(join(base, 'elsewhere'), join(base, 'audit.jsonl'));
     const audit = openAudit(join(base, 'audit.jsonl'), user);
@@ -182,7 +188,7 @@ describe('an unsafe audit path', () => {
   });
 
   it('is refused when every user can write to the file', async () => {
-    const file = join(directory(), 'audit.jsonl');
+    const file = join(tempDirectory(), 'audit.jsonl');
     writeFileSync(file, '');
     chmodSync(file, 0o666);
     const audit = openAudit(file, user);
@@ -196,7 +202,7 @@ describe('an unsafe audit path', () => {
   });
 
   it('is refused when every user can replace the file in its directory', async () => {
-    const base = directory();
+    const base = tempDirectory();
     const audit = openAudit(join(base, 'audit.jsonl'), user);
     chmodSync(base, 0o777);
     expect(await audit.write(intent)).toMatchObject({
@@ -208,7 +214,7 @@ describe('an unsafe audit path', () => {
   });
 
   it.runIf(isRoot)("is refused when it is another user's file, unless a group can write to it", async () => {
-    const file = join(directory(), 'audit.jsonl');
+    const file = join(tempDirectory(), 'audit.jsonl');
     writeFileSync(file, '', { mode: 0o600 });
     chownSync(file, 4711, 4711);
     const audit = openAudit(file, user);
@@ -223,7 +229,7 @@ describe('an unsafe audit path', () => {
   it.runIf(isRoot)(
     "is refused in another user's directory, unless a group can write to the file",
     async () => {
-      const base = directory();
+      const base = tempDirectory();
       const audit = openAudit(join(base, 'audit.jsonl'), user);
       expect(await audit.write(intent)).toEqual({ ok: true });
       chownSync(base, 4711, 4711);
@@ -238,8 +244,9 @@ describe('an unsafe audit path', () => {
 });
 
 describe('a full disk', () => {
-  const mounted = (): string | undefined => {
-    const base = directory();
+  /** Mounts a 64 KiB tmpfs and returns its path, or undefined without the right to mount. */
+  const mountSmallDisk = (): string | undefined => {
+    const base = tempDirectory();
     const result = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'tmpfs', base], { stdio: 'ignore' });
     if (result.status !== 0) return undefined;
     cleanups.push(() => spawnSync('umount', ['-l', base]));
@@ -247,7 +254,7 @@ describe('a full disk', () => {
   };
 
   it('is reported, also during a rotation, and no partial line damages a later record', async (context) => {
-    const base = mounted();
+    const base = mountSmallDisk();
     if (base === undefined) context.skip('only root can mount a small disk');
     const file = join(base ?? '', 'audit.jsonl');
     const audit = openAudit(file, user, { maxSize: 16_384 });
@@ -260,41 +267,41 @@ describe('a full disk', () => {
     }
     expect(written).toBeLessThan(400);
     expect(existsSync(`${file}.1`)).toBe(true);
-    const all = (): string[] =>
+    const readAllLines = (): string[] =>
       readdirSync(base ?? '')
         .filter((name) => /^audit\.jsonl(\.\d+)?$/u.test(name))
         .flatMap((name) => readFileSync(join(base ?? '', name), 'utf8').split('\n'));
     rmSync(`${file}.1`);
     expect(await audit.write({ ...intent, id: 'after' })).toEqual({ ok: true });
-    const whole = all().filter((line) => line.endsWith('}'));
-    for (const line of whole) expect(() => JSON.parse(line) as unknown).not.toThrow();
-    expect(whole.some((line) => line.includes('"after"'))).toBe(true);
+    const completeLines = readAllLines().filter((line) => line.endsWith('}'));
+    for (const line of completeLines) expect(() => JSON.parse(line) as unknown).not.toThrow();
+    expect(completeLines.some((line) => line.includes('"after"'))).toBe(true);
   });
 });
 
 describe('the system log', () => {
   /** Puts a fake `logger` first on the PATH for the rest of the test. */
   const fakeLogger = (script: string): string => {
-    const base = directory();
+    const base = tempDirectory();
     writeFileSync(join(base, 'logger'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-    const before = process.env.PATH;
-    process.env.PATH = `${base}:${before}`;
+    const originalPath = process.env.PATH;
+    process.env.PATH = `${base}:${originalPath}`;
     cleanups.push(() => {
-      process.env.PATH = before;
+      process.env.PATH = originalPath;
     });
     return base;
   };
 
   it('gets each record in order, as arguments without a shell, cut to 1 KiB', async () => {
-    const out = join(directory(), 'out');
+    const out = join(tempDirectory(), 'out');
     fakeLogger(`for word; do printf '%s\\n' "$word" >> ${out}; done`);
-    const audit = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
+    const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, { syslog: true });
     await audit.write({ ...intent, reason: '$(touch /tmp/pt-owned) `id` "; \u001b[2J' });
     await audit.write({ ...outcome, message: 'ä'.repeat(900) });
     const lines = await waitFor(() => {
-      const read = readFileSync(out, 'utf8').split('\n');
-      expect(read).toHaveLength(13);
-      return read;
+      const loggedLines = readFileSync(out, 'utf8').split('\n');
+      expect(loggedLines).toHaveLength(13);
+      return loggedLines;
     });
     expect(lines.slice(0, 5)).toEqual(['-t', 'plasmatop', '-p', 'authpriv.notice', '--']);
     expect(lines[5]).toMatch(
@@ -308,32 +315,32 @@ describe('the system log', () => {
     expect(Buffer.byteLength(lines[11] ?? '')).toBeLessThanOrEqual(1024);
   });
 
-  it('has received every record once the audit is settled', async () => {
-    const out = join(directory(), 'out');
+  it('has received every record when settled() resolves', async () => {
+    const out = join(tempDirectory(), 'out');
     fakeLogger(`sleep 0.1; echo line >> ${out}`);
-    const audit = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
+    const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, { syslog: true });
     await audit.write(intent);
     await audit.write(outcome);
     await audit.settled();
     expect(readFileSync(out, 'utf8')).toBe('line\nline\n');
   });
 
-  it('can fail: the problem is reported, and the write still succeeds', async () => {
+  it('may fail without failing the audit write, and the problem is reported', async () => {
     fakeLogger('echo no socket >&2; exit 1');
-    const told: string[] = [];
-    const audit = openAudit(join(directory(), 'audit.jsonl'), user, {
+    const problems: string[] = [];
+    const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, {
       syslog: true,
-      onProblem: (message) => told.push(message),
+      onProblem: (message) => problems.push(message),
     });
     expect(await audit.write(intent)).toEqual({ ok: true });
-    await waitFor(() => expect(told).toEqual(['not in the system log: no socket']));
+    await waitFor(() => expect(problems).toEqual(['not in the system log: no socket']));
   });
 
   it('gets no record that could not be written to the file', async () => {
     const base = fakeLogger('echo "$@" >> "$(dirname "$0")/out"');
     const audit = openAudit('/dev/full', user, { syslog: true });
     expect(await audit.write(intent)).toMatchObject({ ok: false });
-    const other = openAudit(join(directory(), 'audit.jsonl'), user, { syslog: true });
+    const other = openAudit(join(tempDirectory(), 'audit.jsonl'), user, { syslog: true });
     await other.write({ ...intent, id: 'second' });
     const out = await waitFor(() => readFileSync(join(base, 'out'), 'utf8'));
     expect(out).not.toContain('id=j1');
@@ -342,18 +349,18 @@ describe('the system log', () => {
 
 describe('a record that must be written once', () => {
   it('is written by only one of three concurrent writers', async () => {
-    const file = join(directory(), 'audit.jsonl');
+    const file = join(tempDirectory(), 'audit.jsonl');
     const audits = await Promise.all([openAudit(file, user), openAudit(file, user), openAudit(file, user)]);
     const isDue = async (): Promise<boolean> =>
       !existsSync(file) || !recordsIn(file).some((record) => record.phase === 'outcome');
-    const ends = await Promise.all(audits.map((audit) => audit.writeOnce(outcome, isDue)));
+    const results = await Promise.all(audits.map((audit) => audit.writeOnce(outcome, isDue)));
     expect(recordsIn(file)).toHaveLength(1);
-    expect(ends.filter((end) => end === 'done-already')).toHaveLength(2);
+    expect(results.filter((result) => result === 'done-already')).toHaveLength(2);
   });
 });
 
 describe('an audit line', () => {
-  it('is one line of valid JSON, which no text in it can forge', () => {
+  it('stays one line of valid JSON, whatever control characters its fields contain', () => {
     const text = fc.string({
       unit: fc.oneof(
         fc.constantFrom('\n', '\r', '\u2028', '\u001b', '"', '\\', '}'),

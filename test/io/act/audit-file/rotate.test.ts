@@ -24,13 +24,13 @@ afterEach(() => {
   for (const cleanup of cleanups.splice(0).reverse()) cleanup();
 });
 
-const auditFile = (): string => {
+const tempAuditFile = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'pt-rotate-'));
   cleanups.push(() => rmSync(path, { recursive: true, force: true }));
   return join(path, 'audit.jsonl');
 };
 
-const record = (id: string): AuditRecord => ({
+const intentRecord = (id: string): AuditRecord => ({
   phase: 'intent',
   id,
   ts: '2026-11-23T09:41:08.000Z',
@@ -46,7 +46,7 @@ const record = (id: string): AuditRecord => ({
   propagatesTo: [],
   starts: [],
   expectedMs: 0,
-  before: {},
+  previousRuns: {},
 });
 
 const MAX_SIZE = 2000;
@@ -72,15 +72,16 @@ const idsIn = (file: string): string[] =>
         .map((line) => (JSON.parse(line) as { id: string }).id),
     );
 
-type Writing = {
+type WriterProcess = {
   readonly acknowledged: string[];
   readonly kill: () => void;
   readonly done: Promise<void>;
   /** Resolves when `count` records are acknowledged or the process has ended. */
-  readonly told: (count: number) => Promise<void>;
+  readonly untilAcknowledged: (count: number) => Promise<void>;
 };
 
-const writer = (file: string, name: string, count: number, keep = 1000): Writing => {
+/** Starts a process that appends `count` records and prints the id of each one that it has written. */
+const startWriter = (file: string, name: string, count: number, keep = 1000): WriterProcess => {
   const program = join(import.meta.dirname, '../../../helpers/audit-writer.ts');
   const child = spawn(
     process.execPath,
@@ -104,7 +105,7 @@ const writer = (file: string, name: string, count: number, keep = 1000): Writing
     acknowledged,
     kill: () => child.kill('SIGKILL'),
     done,
-    told: (wanted) =>
+    untilAcknowledged: (wanted) =>
       new Promise((resolve) => {
         const check = (): void => {
           if (acknowledged.length < wanted) return;
@@ -120,10 +121,10 @@ const writer = (file: string, name: string, count: number, keep = 1000): Writing
 
 describe('a full audit file', () => {
   it('is renamed to .1, the old .1 to .2, and no file exceeds the size limit', async () => {
-    const file = auditFile();
+    const file = tempAuditFile();
     const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 100 });
     const ids = Array.from({ length: 60 }, (_, index) => `j${index}`);
-    for (const id of ids) expect(await audit.write(record(id))).toEqual({ ok: true });
+    for (const id of ids) expect(await audit.write(intentRecord(id))).toEqual({ ok: true });
     expect(idsIn(file)).toEqual(ids);
     expect(filesOf(file).length).toBeGreaterThan(5);
     for (const path of filesOf(file)) {
@@ -133,21 +134,21 @@ describe('a full audit file', () => {
     expect(existsSync(`${file}.lock`)).toBe(false);
   });
 
-  it('leaves only the newest old files, as many as are configured', async () => {
-    const file = auditFile();
+  it('is rotated with only the configured number of old files kept', async () => {
+    const file = tempAuditFile();
     const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
     const ids = Array.from({ length: 60 }, (_, index) => `j${index}`);
-    for (const id of ids) await audit.write(record(id));
+    for (const id of ids) await audit.write(intentRecord(id));
     expect(filesOf(file).map((path) => path.slice(file.length))).toEqual(['', '.1', '.2', '.3']);
     expect(idsIn(file)).toEqual(ids.slice(-idsIn(file).length));
   });
 
   it('passes its permissions on to the new file', async () => {
-    const file = auditFile();
+    const file = tempAuditFile();
     writeFileSync(file, `${JSON.stringify({ id: 'old', text: 'x'.repeat(MAX_SIZE) })}\n`, { mode: 0o600 });
     chmodSync(file, 0o660);
     const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
-    await audit.write(record('j1'));
+    await audit.write(intentRecord('j1'));
     expect(statSync(file).mode & 0o777).toBe(0o660);
     expect(idsIn(file)).toEqual(['old', 'j1']);
   });
@@ -155,7 +156,7 @@ describe('a full audit file', () => {
   it.runIf(process.getuid?.() === 0)(
     'keeps its group when another member of the group rotates it',
     async () => {
-      const file = auditFile();
+      const file = tempAuditFile();
       const owner = 41_111;
       const member = 42_222;
       const group = 45_555;
@@ -174,8 +175,16 @@ describe('a full audit file', () => {
       ]);
       const file = ${JSON.stringify(file)};
       console.log(await rotate(file, statSync(file).ino, { maxSize: 1, keep: 3 }, systemClock));`;
-      const words = ['--reuid', `${member}`, '--regid', `${member}`, '--groups', `${member},${group}`, '--'];
-      const asMember = [...words, process.execPath, '--input-type=module', '-e', code];
+      const setprivArgs = [
+        '--reuid',
+        `${member}`,
+        '--regid',
+        `${member}`,
+        '--groups',
+        `${member},${group}`,
+        '--',
+      ];
+      const asMember = [...setprivArgs, process.execPath, '--input-type=module', '-e', code];
       const { stdout, stderr } = spawnSync('setpriv', asMember, { encoding: 'utf8' });
       expect({ stdout, stderr }).toMatchObject({ stdout: 'rotated\n' });
       expect(statSync(`${file}.1`)).toMatchObject({ uid: owner, gid: group });
@@ -185,42 +194,42 @@ describe('a full audit file', () => {
   );
 
   it('loses no record when an earlier rotation was killed half way', async () => {
-    const file = auditFile();
+    const file = tempAuditFile();
     const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
-    for (const id of ['a', 'b', 'c', 'd']) await audit.write(record(id));
+    for (const id of ['a', 'b', 'c', 'd']) await audit.write(intentRecord(id));
     // The state after a kill while the old files were renumbered.
     renameSync(`${file}.1`, `${file}.moved`);
     renameSync(`${file}.2`, `${file}.4`);
     linkSync(`${file}.3`, `${file}.2`);
     renameSync(`${file}.moved`, `${file}.1`);
-    await audit.write(record('e'));
+    await audit.write(intentRecord('e'));
     expect(new Set(idsIn(file))).toEqual(new Set(['a', 'b', 'c', 'd', 'e']));
     // The state after a kill when the file has its new name and still the old one.
     linkSync(file, `${file}.0`);
     renameSync(`${file}.0`, `${file}.99`);
-    await audit.write(record('f'));
+    await audit.write(intentRecord('f'));
     expect(new Set(idsIn(file))).toEqual(new Set(['a', 'b', 'c', 'd', 'e', 'f']));
     expect(existsSync(`${file}.new`)).toBe(false);
   });
 
   it('is rotated although an ended process has left its lock file', async () => {
-    const file = auditFile();
-    const gone = await new Promise<number>((resolve) => {
+    const file = tempAuditFile();
+    const exitedPid = await new Promise<number>((resolve) => {
       const child = spawn('true');
       child.once('exit', () => resolve(child.pid ?? 0));
     });
-    writeFileSync(`${file}.lock`, `${gone}  ${hostname()}\n`);
+    writeFileSync(`${file}.lock`, `${exitedPid}  ${hostname()}\n`);
     const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
-    for (const id of ['a', 'b']) await audit.write(record(id));
+    for (const id of ['a', 'b']) await audit.write(intentRecord(id));
     expect(filesOf(file)).toHaveLength(2);
     expect(existsSync(`${file}.lock`)).toBe(false);
   });
 
   it('is not rotated while another process holds the lock, and still takes records', async () => {
-    const file = auditFile();
+    const file = tempAuditFile();
     writeFileSync(`${file}.lock`, `${process.pid}  ${hostname()}\n`);
     const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
-    for (const id of ['a', 'b']) expect(await audit.write(record(id))).toEqual({ ok: true });
+    for (const id of ['a', 'b']) expect(await audit.write(intentRecord(id))).toEqual({ ok: true });
     expect(filesOf(file)).toHaveLength(1);
     expect(idsIn(file)).toEqual(['a', 'b']);
     expect(existsSync(`${file}.lock`)).toBe(true);
@@ -229,14 +238,14 @@ describe('a full audit file', () => {
 
 describe('several processes that write at once', () => {
   it('lose, repeat and split no record', async () => {
-    const file = auditFile();
-    const writers = ['a', 'b', 'c', 'd'].map((name) => writer(file, name, 80));
+    const file = tempAuditFile();
+    const writers = ['a', 'b', 'c', 'd'].map((name) => startWriter(file, name, 80));
     await Promise.all(writers.map(({ done }) => done));
     const ids = idsIn(file);
     expect(ids).toHaveLength(320);
     for (const [index, name] of ['a', 'b', 'c', 'd'].entries()) {
-      const own = ids.filter((id) => id.startsWith(`${name}-`));
-      expect(new Set(own).size).toBe(80);
+      const writerIds = ids.filter((id) => id.startsWith(`${name}-`));
+      expect(new Set(writerIds).size).toBe(80);
       expect(writers[index]?.acknowledged).toEqual(Array.from({ length: 80 }, (_, n) => `${name}-${n}`));
     }
     for (const path of filesOf(file)) expect(statSync(path).size).toBeLessThanOrEqual(MAX_SIZE + 4 * 600);
@@ -244,19 +253,19 @@ describe('several processes that write at once', () => {
   }, 60_000);
 
   it('keep every acknowledged record when some are killed with kill -9, and rotation continues', async () => {
-    const file = auditFile();
-    const kept = writer(file, 'kept', 150);
-    const killed: Writing[] = [];
+    const file = tempAuditFile();
+    const kept = startWriter(file, 'kept', 150);
+    const killed: WriterProcess[] = [];
     for (let round = 0; round < 8; round += 1) {
-      const one = writer(file, `k${round}`, 10_000);
+      const one = startWriter(file, `k${round}`, 10_000);
       killed.push(one);
-      await one.told(3 + round * 3);
+      await one.untilAcknowledged(3 + round * 3);
       one.kill();
       await one.done;
     }
     await kept.done;
     const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 1000 });
-    for (let number = 0; number < 10; number += 1) await audit.write(record(`last-${number}`));
+    for (let number = 0; number < 10; number += 1) await audit.write(intentRecord(`last-${number}`));
     const ids = idsIn(file);
     expect(new Set(ids).size).toBe(ids.length);
     for (const { acknowledged } of [kept, ...killed]) {

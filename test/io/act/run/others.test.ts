@@ -1,4 +1,8 @@
-/** Tests two consoles that act at once, each with its own ssh and audit file. Nodes run this machine's tools. */
+/**
+ * Tests how two consoles avoid conflicting actions. Each announces its running action with a lease note, a symbolic
+ * link in /dev/shm of a node. The nodes are test SSH servers that run a real shell.
+ */
+
 import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,7 +27,7 @@ const sharedMemory = (): string => {
 };
 
 /** Starts a node that keeps notes in `shm`. Without `shm` it refuses to write any. */
-const nodeWith = async (shm: string | undefined): Promise<SshServer> => {
+const startNode = async (shm: string | undefined): Promise<SshServer> => {
   const server = await startSshServer({
     exec: (command, channel) => {
       if (shm === undefined && command !== 'true')
@@ -37,61 +41,65 @@ const nodeWith = async (shm: string | undefined): Promise<SshServer> => {
 
 const inventory = inventoryOf(3);
 
-const othersBy = async (
+/** Connects to `server` as the console `self`, and watches for the actions of other consoles. */
+const startConsoleWatcher = async (
   server: SshServer,
   self: Writer,
   user: string,
   auditFile = '/nowhere/audit.jsonl',
 ): Promise<OtherConsoles> => {
   const runtimeDir = sharedMemory();
-  const links = createSshPool({
+  const pool = createSshPool({
     nodes: inventory.nodes.map(({ name }) => ({ name, target: 'node01' })),
     ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
     runtimeDir,
     clock: systemClock,
     onState: () => {},
   });
-  onTestFinished(() => links.close());
+  onTestFinished(() => pool.close());
   // Opens the connection, as the polls of a console do.
-  expect(await links.connection('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
+  expect(await pool.connection('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
   const otherConsoles = watchOtherConsoles({
     ...{ topology, inventory, self, user, auditFile },
-    // All nodes are one server, so only node01 has a link.
-    connection: (node) => (node === 'node01' ? links.connection(node) : undefined),
+    // All nodes are one server, so only node01 has a connection.
+    connection: (node) => (node === 'node01' ? pool.connection(node) : undefined),
     clock: systemClock,
   });
   onTestFinished(otherConsoles.close);
   return otherConsoles;
 };
 
-type Desk = Bench & { readonly restarts: ServerChannel[]; readonly others: OtherConsoles };
+type TestConsole = Bench & { readonly restarts: ServerChannel[]; readonly others: OtherConsoles };
 
 /** Starts a console. The restarts that it sends run until the test answers them. */
-const desk = async (
+const startConsole = async (
   shm: string | undefined,
   self: Writer,
   user: string,
   auditFile?: string,
-): Promise<Desk> => {
-  const otherConsoles = await othersBy(await nodeWith(shm), self, user, auditFile);
-  const made = await bench({ otherConsoles, auditFile });
+): Promise<TestConsole> => {
+  const otherConsoles = await startConsoleWatcher(await startNode(shm), self, user, auditFile);
+  const runnerSetup = await bench({ otherConsoles, auditFile });
   const restarts: ServerChannel[] = [];
-  made.server.handle((_command, channel) => restarts.push(channel));
-  return { ...made, restarts, others: otherConsoles };
+  runnerSetup.server.handle((_command, channel) => restarts.push(channel));
+  return { ...runnerSetup, restarts, others: otherConsoles };
 };
 
 const ALICE: Writer = { host: 'jump1', pid: 101 };
 const BOB: Writer = { host: 'jump2', pid: 101 };
 
 describe('two concurrent restarts from two hosts', () => {
-  it('end with one refused, which names the operator of the other', async () => {
+  it('result in one refusal, which names the other operator', async () => {
     const shm = sharedMemory();
-    const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
+    const [alice, bob] = await Promise.all([
+      startConsole(shm, ALICE, 'alice'),
+      startConsole(shm, BOB, 'bob'),
+    ]);
     // Both dialogs are open, and both operators confirm.
-    const one = alice.plan('chainfire@node01');
-    const other = bob.plan('chainfire@node02');
-    expect([one.risk, other.risk]).toEqual([undefined, undefined]);
-    const actions = [alice.runner.execute(one), bob.runner.execute(other)];
+    const alicePlan = alice.plan('chainfire@node01');
+    const bobPlan = bob.plan('chainfire@node02');
+    expect([alicePlan.risk, bobPlan.risk]).toEqual([undefined, undefined]);
+    const actions = [alice.runner.execute(alicePlan), bob.runner.execute(bobPlan)];
     const refused = await Promise.race(actions);
     expect(refused).toMatchObject({ outcome: 'refused' });
     expect(refused.message).toMatch(
@@ -112,7 +120,7 @@ describe('two concurrent restarts from two hosts', () => {
 
 it('names the operator of the other restart, even when polls already show its member as down', async () => {
   const shm = sharedMemory();
-  const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
+  const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
   const plan = bob.plan('chainfire@node02');
   const first = alice.runner.execute(alice.plan('chainfire@node01'));
   await waitFor(() => expect(alice.restarts.length).toBe(1));
@@ -129,8 +137,8 @@ it('names the operator of the other restart, even when polls already show its me
 it('allows only one of two restarts through a shared audit file when the node refuses notes', async () => {
   const auditFile = join(sharedMemory(), 'audit.jsonl');
   const [alice, bob] = await Promise.all([
-    desk(undefined, ALICE, 'alice', auditFile),
-    desk(undefined, BOB, 'bob', auditFile),
+    startConsole(undefined, ALICE, 'alice', auditFile),
+    startConsole(undefined, BOB, 'bob', auditFile),
   ]);
   const actions = [
     alice.runner.execute(alice.plan('chainfire@node01')),
@@ -148,7 +156,8 @@ it('allows only one of two restarts through a shared audit file when the node re
 });
 
 describe('a forged note that has a new id each time it is read', () => {
-  const forged = async (target: string) => {
+  /** Starts Bob's console against a node that forges a new restart note about `target` before every command. */
+  const consoleWithForgedNote = async (target: string) => {
     const shm = sharedMemory();
     const [service, node] = target.split('@');
     let id = 0;
@@ -165,35 +174,35 @@ describe('a forged note that has a new id each time it is read', () => {
       },
     });
     onTestFinished(() => server.close());
-    const otherConsoles = await othersBy(server, BOB, 'bob');
-    const made = await bench({ otherConsoles });
-    made.server.handle((_command, channel) => answer(channel, 1, '', 'Job failed'));
-    return { ...made, others: otherConsoles };
+    const otherConsoles = await startConsoleWatcher(server, BOB, 'bob');
+    const runnerSetup = await bench({ otherConsoles });
+    runnerSetup.server.handle((_command, channel) => answer(channel, 1, '', 'Job failed'));
+    return { ...runnerSetup, others: otherConsoles };
   };
 
   it.each(['chainfire@node02', 'chainfire@node01'])(
-    'about %s only makes the operator give the name',
+    'does not block a restart if the operator types the service name (note about %s)',
     async (target) => {
-      const bob = await forged(target);
+      const bob = await consoleWithForgedNote(target);
       const plan = bob.plan('chainfire@node02');
       expect(await bob.runner.execute(plan)).toMatchObject({ outcome: 'refused' });
-      const again = planAction({
+      const secondPlan = planAction({
         verb: 'restart',
         target: plan.target,
         cluster: bob.world.cluster(),
         sudo: true,
         running: bob.others.open(),
       });
-      expect(again).toMatchObject({ confirmationText: 'chainfire', refusals: [] });
+      expect(secondPlan).toMatchObject({ confirmationText: 'chainfire', refusals: [] });
       // The command has reached the node, which lets it fail.
       expect(await bob.runner.execute(plan, { hasTypedName: true })).toMatchObject({ outcome: 'failed' });
     },
   );
 });
 
-it('refuses a restart with the name if the nodes show that the overruled note was real', async () => {
+it("refuses a restart confirmed by typed name once polls show that the other console's restart is real", async () => {
   const shm = sharedMemory();
-  const [alice, bob] = await Promise.all([desk(shm, ALICE, 'alice'), desk(shm, BOB, 'bob')]);
+  const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
   const first = alice.runner.execute(alice.plan('chainfire@node01'));
   await waitFor(() => expect(alice.restarts.length).toBe(1));
   const second = bob.runner.execute(bob.plan('chainfire@node02'), { hasTypedName: true });
@@ -208,17 +217,18 @@ it('refuses a restart with the name if the nodes show that the overruled note wa
   await first;
 });
 
-describe('a note on a node', () => {
+describe('a lease note on a node', () => {
   const NOW = 1_800_000_000_000;
   const note = (atS: number, fields: string): string => `${atS}.5000000000 plasmatop-jump2-7-1 ${fields}`;
   const RESTART =
     'verb=restart&target=chainfire%40node01&node=node01&user=bob&host=jump2&for=40&id=x&unit=chainfire.service';
-  const read = (...lines: readonly string[]) =>
+  /** Parses these notes as listed by a node whose clock shows 1000 s. */
+  const parseNotes = (...lines: readonly string[]) =>
     readNotes(['1000', ...lines, ''].join('\n'), topology, 'jump1', NOW);
 
   it('shows who is acting and since when, even when the clocks of the hosts differ', () => {
-    const [found] = read(note(990, RESTART));
-    expect(found?.action).toMatchObject({
+    const [parsedNote] = parseNotes(note(990, RESTART));
+    expect(parsedNote?.action).toMatchObject({
       from: 'bob on jump2',
       startedAtMs: NOW - 50_000,
       plan: {
@@ -230,16 +240,16 @@ describe('a note on a node', () => {
   });
 
   it('expires when it is not renewed, even when the clock of the node was set back', () => {
-    expect(read(note(900, RESTART), note(2000, RESTART))).toEqual([]);
+    expect(parseNotes(note(900, RESTART), note(2000, RESTART))).toEqual([]);
   });
 
   it('is untrusted text: invalid notes are ignored, and control characters are replaced', () => {
     expect(
-      read('', 'x', '990 plasmatop-a b', note(990, 'verb=constructor&node=node01&user=a&unit=b')),
+      parseNotes('', 'x', '990 plasmatop-a b', note(990, 'verb=constructor&node=node01&user=a&unit=b')),
     ).toEqual([]);
-    expect(read(note(990, RESTART.replace('for=40', 'for=x')))).toEqual([]);
-    const [found] = read(note(990, RESTART.replace('user=bob', 'user=%1b%5b2Jbob%0a')));
-    expect(found?.action.from).toBe('·bob on jump2');
+    expect(parseNotes(note(990, RESTART.replace('for=40', 'for=x')))).toEqual([]);
+    const [parsedNote] = parseNotes(note(990, RESTART.replace('user=bob', 'user=%1b%5b2Jbob%0a')));
+    expect(parsedNote?.action.from).toBe('·bob on jump2');
     expect(readNotes('sh: flock: not found', topology, 'jump1', NOW)).toEqual([]);
   });
 });

@@ -1,10 +1,12 @@
-/** Tests how the action runner reads what real ssh does. Its logic is tested in test/sim/act. */
+/** Tests the action runner over real ssh when the connection is lost. Its other logic is tested in test/sim/act. */
+
 import { expect, it } from 'vitest';
 import { bench } from '../bench.ts';
 
-it('takes the outcome from the unit when the connection ends under the command', async () => {
+it('derives the outcome from the unit state when the ssh connection drops during the command', async () => {
   const { server, runner, plan, poller } = await bench();
   server.handle(() => {
+    // A new systemd invocation id shows that the unit has restarted.
     poller.invocation = 'after';
     server.drop();
   });

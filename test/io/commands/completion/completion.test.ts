@@ -1,3 +1,5 @@
+/** Runs the generated bash completion script in a real bash. */
+
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { completionScripts } from '../../../../src/commands/completion.ts';

@@ -1,4 +1,7 @@
-/** A live console that shows the past: what it records is real, and so are the keys. */
+/**
+ * Tests browsing recorded history from a live console, with a real recording on disk and key presses. `<` and `>`
+ * step to the previous and next change.
+ */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -61,21 +64,21 @@ const openConsole = () => {
   return {
     ...{ store, screen, effects },
     /**
-     * Two seconds pass, and these instances refuse connections, or these nodes are silent. "only node02": the others are
-     * not asked.
+     * Advances the clock by 2 s and records one poll. Each argument is a fault: "iam@node02" refuses connections,
+     * "node02" times out, and "only node02" times out while the other nodes are not polled.
      */
-    poll: (...down: readonly string[]): void => {
+    poll: (...faults: readonly string[]): void => {
       nowMs += 2000;
-      const asked = targets.filter(({ node }) =>
-        down.every((word) => !word.startsWith('only') || word === `only ${node}`),
+      const polledTargets = targets.filter(({ node }) =>
+        faults.every((fault) => !fault.startsWith('only') || fault === `only ${node}`),
       );
-      const observations = asked.map(
+      const observations = polledTargets.map(
         (target): Observation => ({
           kind: 'probe',
           check: target.id,
-          result: down.some((word) => word.endsWith(` ${target.node}`) || word === target.node)
+          result: faults.some((fault) => fault.endsWith(` ${target.node}`) || fault === target.node)
             ? fail(nowMs, 'timeout')
-            : down.includes(target.instance)
+            : faults.includes(target.instance)
               ? fail(nowMs, 'refused')
               : pass(target, nowMs),
         }),
@@ -94,220 +97,227 @@ const openConsole = () => {
 
 type Console = ReturnType<typeof openConsole>;
 
-const shownAt = ({ screen }: Console): number | 'now' => {
+/** Returns the displayed moment in ms since START, or 'now' in the live view. */
+const displayedTime = ({ screen }: Console): number | 'now' => {
   const { mode, nowMs } = screen.getState();
   return mode.source === 'past' ? nowMs - START : 'now';
 };
 
-/** Two polls show that a service is down: it was healthy until 6 s, and iam is down from 10 s on, flashdns from 14 s. */
-const incident = async (): Promise<Console> => {
-  const one = openConsole();
-  for (let count = 0; count < 3; count += 1) one.poll();
-  one.poll('iam@node02');
-  one.poll('iam@node02');
-  one.poll('iam@node02', 'flashdns@node03');
-  one.poll('iam@node02', 'flashdns@node03');
-  const { nowMs } = one.store.getState();
+/** Opens a console and records an incident: healthy until 6 s, iam down from 10 s, flashdns down from 14 s. */
+const consoleAfterIncident = async (): Promise<Console> => {
+  const session = openConsole();
+  for (let count = 0; count < 3; count += 1) session.poll();
+  session.poll('iam@node02');
+  session.poll('iam@node02');
+  session.poll('iam@node02', 'flashdns@node03');
+  session.poll('iam@node02', 'flashdns@node03');
+  const { nowMs } = session.store.getState();
   // A change reaches the disk a moment later.
   await expect.poll(async () => (await openRecording([directory]).catch(() => undefined))?.toMs).toBe(nowMs);
-  return one;
+  return session;
 };
 
 describe('a live console', () => {
-  test('steps back before each change, forward again, and arrives in the present', async () => {
-    const one = await incident();
-    const changes = [...new Set(one.store.getState().events.map(({ atMs }) => atMs - START))];
+  test('steps back with < to just before each change, and forward with > until the live view', async () => {
+    const session = await consoleAfterIncident();
+    const changes = [...new Set(session.store.getState().events.map(({ atMs }) => atMs - START))];
     const [last = 0, before = 0] = changes;
-    one.press('<');
-    await expect.poll(() => shownAt(one)).toBe(last - 2000);
-    one.press('<');
-    await expect.poll(() => shownAt(one)).toBe(before - 2000);
-    one.press('>');
-    await expect.poll(() => shownAt(one)).toBe(before);
-    one.press('>');
-    await expect.poll(() => shownAt(one)).toBe(last);
-    one.press('>');
-    await expect.poll(() => shownAt(one)).toBe('now');
-    await one.close();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).toBe(last - 2000);
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).toBe(before - 2000);
+    session.press('>');
+    await expect.poll(() => displayedTime(session)).toBe(before);
+    session.press('>');
+    await expect.poll(() => displayedTime(session)).toBe(last);
+    session.press('>');
+    await expect.poll(() => displayedTime(session)).toBe('now');
+    await session.close();
   });
 
-  test('takes one step at a time, even if a key is held down', async () => {
-    const one = await incident();
-    for (const key of [':', ...'how it began', 'enter']) one.press(key);
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    const began = shownAt(one);
-    for (let count = 0; count < 20; count += 1) one.press('>');
-    await expect.poll(() => shownAt(one)).not.toBe(began);
-    expect(shownAt(one)).not.toBe('now');
-    await one.close();
+  test('takes one history step at a time when > is held down', async () => {
+    const session = await consoleAfterIncident();
+    for (const key of [':', ...'how it began', 'enter']) session.press(key);
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    const incidentStart = displayedTime(session);
+    for (let count = 0; count < 20; count += 1) session.press('>');
+    await expect.poll(() => displayedTime(session)).not.toBe(incidentStart);
+    expect(displayedTime(session)).not.toBe('now');
+    await session.close();
   });
 
-  test('shows how the trouble began, and lists what followed', async () => {
-    const one = await incident();
-    for (const key of [':', ...'how it began', 'enter']) one.press(key);
-    await expect.poll(() => shownAt(one)).toBeTypeOf('number');
-    const { ui, cluster } = one.screen.getState();
+  test('jumps to the first change of the incident on ":how it began", and lists the later events', async () => {
+    const session = await consoleAfterIncident();
+    for (const key of [':', ...'how it began', 'enter']) session.press(key);
+    await expect.poll(() => displayedTime(session)).toBeTypeOf('number');
+    const { ui, cluster } = session.screen.getState();
     expect(ui.notice?.text).toMatch(/^iam@node02 changed first: down/u);
     expect(cluster.instances.get('flashdns@node03')?.verdict).toBe('ok');
     await expect
-      .poll(() => one.screen.getState().laterEvents.map(({ subject }) => subject))
+      .poll(() => session.screen.getState().laterEvents.map(({ subject }) => subject))
       .toContainEqual({ kind: 'instance', service: 'flashdns', node: 'node03' });
-    await one.close();
+    await session.close();
   });
 
-  test('names a node as the first although its silence was not certain at first', async () => {
-    const one = openConsole();
-    for (let count = 0; count < 3; count += 1) one.poll();
-    for (let count = 0; count < 2; count += 1) one.poll('only node02');
-    expect(one.store.getState().cluster.verdict).toBe('unknown');
-    one.poll('node02');
-    const { nowMs, events } = one.store.getState();
+  test('names an unreachable node as the first change although its verdict was initially unknown', async () => {
+    const session = openConsole();
+    for (let count = 0; count < 3; count += 1) session.poll();
+    for (let count = 0; count < 2; count += 1) session.poll('only node02');
+    expect(session.store.getState().cluster.verdict).toBe('unknown');
+    session.poll('node02');
+    const { nowMs, events } = session.store.getState();
     expect(events.map(({ reason }) => reason).join()).not.toContain('no answer, trying again');
     await expect
       .poll(async () => (await openRecording([directory]).catch(() => undefined))?.toMs)
       .toBe(nowMs);
-    for (const key of [':', ...'how it began', 'enter']) one.press(key);
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    expect(one.screen.getState().ui.notice?.text).toMatch(/^node02 changed first: down, unreachable/u);
-    await one.close();
+    for (const key of [':', ...'how it began', 'enter']) session.press(key);
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    expect(session.screen.getState().ui.notice?.text).toMatch(/^node02 changed first: down, unreachable/u);
+    await session.close();
   });
 
-  test('names nothing as the first if it was broken before the recording', async () => {
-    const one = openConsole();
-    for (let count = 0; count < 2; count += 1) one.poll('iam@node02', 'flashdns@node03');
-    const { nowMs } = one.store.getState();
+  test('names no first change if the fault is older than the recording', async () => {
+    const session = openConsole();
+    for (let count = 0; count < 2; count += 1) session.poll('iam@node02', 'flashdns@node03');
+    const { nowMs } = session.store.getState();
     await expect
       .poll(async () => (await openRecording([directory]).catch(() => undefined))?.toMs)
       .toBe(nowMs);
-    for (const key of [':', ...'how it began', 'enter']) one.press(key);
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    expect(one.screen.getState().ui.notice?.text).toBe('the fault is older than the recording');
-    await one.close();
+    for (const key of [':', ...'how it began', 'enter']) session.press(key);
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    expect(session.screen.getState().ui.notice?.text).toBe('the fault is older than the recording');
+    await session.close();
   });
 
-  test('goes on observing, tells how it is now, and keeps the view on the way back', async () => {
-    const one = await incident();
-    one.press('<');
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    const shown = one.screen.getState().cluster;
-    one.press('2');
-    one.poll();
-    one.poll();
-    expect(one.store.getState().cluster.verdict).toBe('ok');
-    expect(one.screen.getState()).toMatchObject({ cluster: shown, liveStatus: { verdict: 'ok' } });
-    choose(one.screen, 'now');
-    expect(shownAt(one)).toBe('now');
-    expect(one.screen.getState()).toBe(one.store.getState());
-    expect(one.screen.getState().ui.stack.at(-1)?.view).toBe('nodes');
-    await one.close();
+  test('keeps updating the live status while showing history, and keeps the open view on returning to live', async () => {
+    const session = await consoleAfterIncident();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    const pastCluster = session.screen.getState().cluster;
+    session.press('2');
+    session.poll();
+    session.poll();
+    expect(session.store.getState().cluster.verdict).toBe('ok');
+    expect(session.screen.getState()).toMatchObject({ cluster: pastCluster, liveStatus: { verdict: 'ok' } });
+    choose(session.screen, 'now');
+    expect(displayedTime(session)).toBe('now');
+    expect(session.screen.getState()).toBe(session.store.getState());
+    expect(session.screen.getState().ui.stack.at(-1)?.view).toBe('nodes');
+    await session.close();
   });
 
-  test('does not quit from the past while an action runs, and tells how it ends', async () => {
-    const one = await incident();
-    one.press('<');
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    const { topology, inventory, cluster, facts, options } = one.store.getState();
+  test('does not quit from the history view while an action runs, and shows the outcome of the action', async () => {
+    const session = await consoleAfterIncident();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    const { topology, inventory, cluster, facts, options } = session.store.getState();
     const input = { topology, inventory, cluster, facts, options, sudo: true };
     const plan = planRestart({ ...input, instance: 'iam@node02' });
     const action: Action = { id: '1', plan, phase: 'running', startedAtMs: START, message: '' };
-    one.store.dispatch({ kind: 'action', action });
-    one.press('q');
-    expect(one.screen.getState().ui.notice?.text).toMatch(/iam@node02 is still running/u);
-    const ended: Action = { ...action, phase: 'done', outcome: 'succeeded', message: 'recovered in 12 s' };
-    one.store.dispatch({ kind: 'action', action: ended });
-    expect(one.screen.getState().ui.notice?.text).toBe('now: restart iam@node02: recovered in 12 s');
-    choose(one.screen, 'now');
-    expect(actionsOf(one.screen.getState().rollouts)).toEqual([ended]);
-    await one.close();
+    session.store.dispatch({ kind: 'action', action });
+    session.press('q');
+    expect(session.screen.getState().ui.notice?.text).toMatch(/iam@node02 is still running/u);
+    const finishedAction: Action = {
+      ...action,
+      phase: 'done',
+      outcome: 'succeeded',
+      message: 'recovered in 12 s',
+    };
+    session.store.dispatch({ kind: 'action', action: finishedAction });
+    expect(session.screen.getState().ui.notice?.text).toBe('now: restart iam@node02: recovered in 12 s');
+    choose(session.screen, 'now');
+    expect(actionsOf(session.screen.getState().rollouts)).toEqual([finishedAction]);
+    await session.close();
   });
 
-  test('returns with esc from the home view', async () => {
-    const one = await incident();
-    one.press('<');
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    one.press('4');
-    one.press('esc');
-    expect(shownAt(one)).not.toBe('now');
-    one.press('esc');
-    expect(shownAt(one)).toBe('now');
-    await one.close();
+  test('leaves history when Esc is pressed in the home view', async () => {
+    const session = await consoleAfterIncident();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    session.press('4');
+    session.press('esc');
+    expect(displayedTime(session)).not.toBe('now');
+    session.press('esc');
+    expect(displayedTime(session)).toBe('now');
+    await session.close();
   });
 
-  test('comes back to the past if an Esc was the beginning of another key', async () => {
-    const one = await incident();
-    one.press('<');
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    const before = one.screen.getState();
-    one.press('esc');
-    expect(shownAt(one)).toBe('now');
-    one.screen.dispatch({ kind: 'esc-undone', before });
-    await expect.poll(() => shownAt(one)).toBe(before.nowMs - START);
-    await one.close();
+  test('returns to history when an Esc turns out to be the start of an escape sequence', async () => {
+    const session = await consoleAfterIncident();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    const before = session.screen.getState();
+    session.press('esc');
+    expect(displayedTime(session)).toBe('now');
+    session.screen.dispatch({ kind: 'esc-undone', before });
+    await expect.poll(() => displayedTime(session)).toBe(before.nowMs - START);
+    await session.close();
   });
 
-  test('keeps what is typed into the palette while the present comes by itself', async () => {
-    const one = await incident();
-    one.press('<');
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    const before = shownAt(one);
-    one.press('>');
-    await expect.poll(() => shownAt(one)).not.toBe(before);
-    one.press('>');
-    for (const key of [':', 'r', 'q']) one.press(key);
-    await expect.poll(() => shownAt(one)).toBe('now');
-    expect(one.screen.getState().ui.palette?.text).toBe('rq');
-    await one.close();
+  test('keeps the palette text when a pending history step switches to the live view', async () => {
+    const session = await consoleAfterIncident();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    const before = displayedTime(session);
+    session.press('>');
+    await expect.poll(() => displayedTime(session)).not.toBe(before);
+    session.press('>');
+    for (const key of [':', 'r', 'q']) session.press(key);
+    await expect.poll(() => displayedTime(session)).toBe('now');
+    expect(session.screen.getState().ui.palette?.text).toBe('rq');
+    await session.close();
   });
 
-  test('changes nothing from the past, whatever key is pressed', async () => {
-    const one = await incident();
-    one.press('<');
-    await expect.poll(() => shownAt(one)).not.toBe('now');
-    const before = one.effects.length;
-    const acting = BINDINGS.filter(({ risk }) => risk);
-    expect(acting.length).toBeGreaterThan(8);
-    for (const { chords, command } of acting) {
+  test('refuses every action key while showing history', async () => {
+    const session = await consoleAfterIncident();
+    session.press('<');
+    await expect.poll(() => displayedTime(session)).not.toBe('now');
+    const before = session.effects.length;
+    const actionBindings = BINDINGS.filter(({ risk }) => risk);
+    expect(actionBindings.length).toBeGreaterThan(8);
+    for (const { chords, command } of actionBindings) {
       for (const chord of chords) {
-        const found = resolve(one.screen.getState(), chord);
-        if ('command' in found && found.command === command) expect(found.kind).toBe('refused');
-        one.press(chord);
-        expect(one.screen.getState().ui.dialog).toBeUndefined();
+        const resolution = resolve(session.screen.getState(), chord);
+        if ('command' in resolution && resolution.command === command)
+          expect(resolution.kind).toBe('refused');
+        session.press(chord);
+        expect(session.screen.getState().ui.dialog).toBeUndefined();
       }
     }
-    // Even an effect of the past reaches nothing that acts.
-    one.screen.dispatch({ kind: 'command', command: 'restart' });
-    expect(one.effects).toHaveLength(before);
-    await one.close();
+    // A command that is dispatched directly has no effect either.
+    session.screen.dispatch({ kind: 'command', command: 'restart' });
+    expect(session.effects).toHaveLength(before);
+    await session.close();
   });
 
-  test('finds the last trouble in what was recorded, and names it like the report', async () => {
-    const one = openConsole();
+  test('finds the last recorded incident, and summarizes it with the same sentence as the report', async () => {
+    const session = openConsole();
     const [chainfire, flaredb] = ['chainfire', 'flaredb'].map((name) => [`${name}@node02`, `${name}@node03`]);
-    for (let count = 0; count < 3; count += 1) one.poll();
-    for (let count = 0; count < 3; count += 1) one.poll('chainfire@node03', ...(flaredb ?? []));
-    for (let count = 0; count < 4; count += 1) one.poll(...(chainfire ?? []), ...(flaredb ?? []));
-    for (let count = 0; count < 3; count += 1) one.poll();
-    const { nowMs, events } = one.store.getState();
-    await one.close();
-    const [end, began] = events.filter(({ subject }) => subject.kind === 'cluster');
+    for (let count = 0; count < 3; count += 1) session.poll();
+    for (let count = 0; count < 3; count += 1) session.poll('chainfire@node03', ...(flaredb ?? []));
+    for (let count = 0; count < 4; count += 1) session.poll(...(chainfire ?? []), ...(flaredb ?? []));
+    for (let count = 0; count < 3; count += 1) session.poll();
+    const { nowMs, events } = session.store.getState();
+    await session.close();
+    const [end, incidentStart] = events.filter(({ subject }) => subject.kind === 'cluster');
     const recording = await openRecording([directory]);
     const { add, finish } = createIncident();
     for await (const moment of recording.moments()) add(moment.cluster);
-    const trouble = await findLastIncident(recording, nowMs);
-    expect(trouble).toMatchObject({ toMs: end?.atMs, sentence: finish()?.worst.sentence });
-    expect(trouble?.fromMs).toBeLessThanOrEqual(began?.atMs ?? 0);
-    expect(trouble?.sentence).toMatch(pattern`^${lostQuorum('Chainfire')}`);
+    const lastIncident = await findLastIncident(recording, nowMs);
+    expect(lastIncident).toMatchObject({ toMs: end?.atMs, sentence: finish()?.worst.sentence });
+    expect(lastIncident?.fromMs).toBeLessThanOrEqual(incidentStart?.atMs ?? 0);
+    expect(lastIncident?.sentence).toMatch(pattern`^${lostQuorum('Chainfire')}`);
   });
 
-  test('says why there is no past', async () => {
-    const one = openConsole();
-    one.press('<');
-    await expect.poll(() => one.screen.getState().ui.notice?.text).toMatch(/there is no recording/u);
-    const { topology, inventory, options } = one.store.getState();
+  test('shows why history is unavailable when there is no recording or recording is off', async () => {
+    const session = openConsole();
+    session.press('<');
+    await expect.poll(() => session.screen.getState().ui.notice?.text).toMatch(/there is no recording/u);
+    const { topology, inventory, options } = session.store.getState();
     const mode = { readOnly: false, source: 'live', unrecorded: 'recording is off' } as const;
-    one.store.dispatch({ kind: 'configured', topology, inventory, options, mode });
-    one.press('<');
-    expect(one.screen.getState().ui.notice?.text).toBe('recording is off');
-    await one.close();
+    session.store.dispatch({ kind: 'configured', topology, inventory, options, mode });
+    session.press('<');
+    expect(session.screen.getState().ui.notice?.text).toBe('recording is off');
+    await session.close();
   });
 });

@@ -4,14 +4,16 @@ import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
+import { exporterHealth } from '../../../../src/commands/metrics/health.ts';
 import { serveMetrics } from '../../../../src/commands/metrics/server.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 
-const serve = async () => {
+const startMetricsServer = async (dataAgeMs?: number) => {
   const listening = await serveMetrics({
     address: { host: '127.0.0.1', port: 0 },
     clock: systemClock,
     contentType: 'text/plain',
+    health: () => exporterHealth(dataAgeMs),
     text: () => Promise.resolve('metrics\n'),
   });
   if (!listening.ok) throw new Error(`not listening: ${listening.code}`);
@@ -26,7 +28,7 @@ const serve = async () => {
 };
 
 it('serves no other path than the documented ones, and no method that writes', async () => {
-  const { url } = await serve();
+  const { url } = await startMetricsServer();
   for (const path of ['/', '/metrics/', '/metricsx', '//metrics', '/..%2fmetrics'])
     expect((await fetch(`${url}${path}`)).status, path).toBe(404);
   for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS']) {
@@ -41,7 +43,7 @@ it.each([
   [431, `GET /metrics HTTP/1.1\r\nhost: x\r\nx: ${'y'.repeat(10_000)}\r\n\r\n`],
   [408, 'GET /metrics HTTP/1.1\r\nhost: x\r\n'],
 ])('refuses a malformed, large or slow request with %d, and serves the next one', async (status, request) => {
-  const { open, scrape } = await serve();
+  const { open, scrape } = await startMetricsServer();
   const socket = open();
   socket.write(request);
   expect(await text(socket)).toContain(`HTTP/1.1 ${status} `);
@@ -49,15 +51,15 @@ it.each([
 });
 
 it('accepts at most 32 connections, and serves again when they are closed', async () => {
-  const { open, scrape } = await serve();
+  const { open, scrape } = await startMetricsServer();
   const sockets = Array.from({ length: 40 }, () => open().on('error', () => {}));
   await expect.poll(() => sockets.filter((socket) => !socket.destroyed).length).toBe(32);
   for (const socket of sockets) socket.destroy();
   await expect.poll(scrape).toBe('metrics\n');
 });
 
-it('goes on after errors of its own, as when file descriptors run out', async () => {
-  const { scrape } = await serve();
+it('keeps serving after accept errors such as running out of file descriptors', async () => {
+  const { scrape } = await startMetricsServer();
   let server: Server | undefined;
   const onRequest = (message: unknown): void => {
     ({ server } = message as { readonly server: Server });
@@ -67,4 +69,14 @@ it('goes on after errors of its own, as when file descriptors run out', async ()
   for (const code of ['ENFILE', 'EMFILE'])
     expect(server?.emit('error', Object.assign(new Error(`accept ${code}`), { code }))).toBe(true);
   expect(await scrape()).toBe('metrics\n');
+});
+
+it.each([
+  [undefined, 503, 'no data yet\n'],
+  [60_000, 200, 'ok\n'],
+  [60_001, 503, 'no data for a minute\n'],
+])('responds to /healthz at a data age of %s ms with %d', async (dataAgeMs, status, body) => {
+  const { url } = await startMetricsServer(dataAgeMs);
+  const response = await fetch(`${url}/healthz`);
+  expect([response.status, await response.text()]).toEqual([status, body]);
 });

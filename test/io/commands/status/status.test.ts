@@ -15,22 +15,23 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const service = (name: string, check: string): string => `
+const serviceYaml = (name: string, check: string): string => `
   - name: ${name}
     title: ${name}
     level: 1
-    purpose: is asked
+    purpose: test service
     unit: ${name}.service
     type: simple
     start: 5s
     checks: [{ id: health, ${check} }]`;
 
+/** Runs `status --json` with these files. Returns the parsed JSON, or else the error text. */
 const statusOf = async (config: string, topology: string) => {
   writeFileSync(join(directory, 'topology.yaml'), topology);
   writeFileSync(join(directory, 'plasmatop.yaml'), config);
-  let said = '';
+  let output = '';
   const write = (text: string): boolean => {
-    said += text;
+    output += text;
     return true;
   };
   const context = {
@@ -45,13 +46,13 @@ const statusOf = async (config: string, topology: string) => {
     stopped: new AbortController().signal,
   } as unknown as CommandContext;
   await command.run(context);
-  return said.startsWith('{') ? JSON.parse(said) : said;
+  return output.startsWith('{') ? JSON.parse(output) : output;
 };
 
-test('a service that hangs is down, although another one on its node answers', async () => {
-  const well = await servers.tcp(() => {});
-  const hangs = await servers.tcp(() => {});
-  const told = await statusOf(
+test('reports a hanging service as down although another service on its node responds', async () => {
+  const healthy = await servers.tcp(() => {});
+  const hanging = await servers.tcp(() => {});
+  const status = await statusOf(
     `cluster: test
 topology: topology.yaml
 ssh: { enabled: false }
@@ -62,12 +63,12 @@ nodes: [{ name: node01, address: 127.0.0.1 }]
 title: Test
 levels: [{ number: 1, title: Base, description: all }]
 capabilities: []
-services:${service('well', `kind: tcp, port: ${well.port}`)}${service('hangs', `kind: https, port: ${hangs.port}, path: /, text: ok`)}
+services:${serviceYaml('healthy', `kind: tcp, port: ${healthy.port}`)}${serviceYaml('hangs', `kind: https, port: ${hanging.port}, path: /, text: ok`)}
 `,
   );
-  expect(told).toMatchObject({
+  expect(status).toMatchObject({
     instances: [
-      { id: 'well@node01', verdict: 'ok' },
+      { id: 'healthy@node01', verdict: 'ok' },
       { id: 'hangs@node01', verdict: 'down', reason: 'timeout' },
     ],
   });

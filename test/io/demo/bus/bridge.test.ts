@@ -8,7 +8,8 @@ import { busLabel } from '../../../../src/observe/systemd/dbus/message.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 import { ssh, startTestDemo } from '../demos.ts';
 
-type Heard = {
+type ReceivedSignals = {
+  /** The job signals, such as "JobRemoved iam.service done". */
   readonly jobs: readonly string[];
   /** For each ended job, the last reported state of its unit. */
   readonly ends: readonly string[];
@@ -17,67 +18,67 @@ type Heard = {
 };
 
 /** Connects the console's bus client through the system's OpenSSH client and waits until it is live. */
-const listen = async (demo: Demo, node: string) => {
+const subscribeToBus = async (demo: Demo, node: string) => {
   const child = spawn('ssh', ['-F', demo.sshConfigFile, '-o', 'BatchMode=yes', node, 'systemd-stdio-bridge']);
   onTestFinished(() => void child.kill());
   const jobs: string[] = [];
   const ends: string[] = [];
   const states = new Map<string, string[]>();
-  const hear = ({ path = '', member, body }: Message): void => {
-    const [first, second, third, result] = body() as readonly unknown[];
+  const recordSignal = ({ path = '', member, body }: Message): void => {
+    // PropertiesChanged carries (interface, properties); a job signal carries (id, path, unit, result).
+    const [interfaceName, properties, jobUnit, result] = body() as readonly unknown[];
     if (member !== 'PropertiesChanged') {
-      jobs.push(`${member} ${third}${result === undefined ? '' : ` ${result}`}`);
-      const known = states.get(busLabel(String(third)))?.at(-1);
-      if (member === 'JobRemoved') ends.push(`${third} ${known}`);
+      jobs.push(`${member} ${jobUnit}${result === undefined ? '' : ` ${result}`}`);
+      const lastState = states.get(busLabel(String(jobUnit)))?.at(-1);
+      if (member === 'JobRemoved') ends.push(`${jobUnit} ${lastState}`);
       return;
     }
-    if (first !== 'org.freedesktop.systemd1.Unit') return;
+    if (interfaceName !== 'org.freedesktop.systemd1.Unit') return;
     const dict = new Map(
-      (second as [string, [unknown, [unknown]]][]).map(([key, variant]) => [key, variant[1][0]]),
+      (properties as [string, [unknown, [unknown]]][]).map(([key, variant]) => [key, variant[1][0]]),
     );
     const unit = path.slice(path.lastIndexOf('/') + 1);
-    const seen = states.get(unit) ?? [];
+    const stateHistory = states.get(unit) ?? [];
     const state = `${dict.get('ActiveState')}/${dict.get('SubState')}`;
-    if (seen.at(-1) !== state) seen.push(state);
-    states.set(unit, seen);
+    if (stateHistory.at(-1) !== state) stateHistory.push(state);
+    states.set(unit, stateHistory);
   };
   const ended = new Promise<number | null>((resolve) => child.on('close', resolve));
-  const heard: Heard = { jobs, ends, states };
+  const signals: ReceivedSignals = { jobs, ends, states };
   await new Promise<void>((resolve, reject) => {
     const client = new BusClient({
       write: (bytes) => child.stdin.write(bytes),
       onLive: resolve,
-      onSignal: hear,
+      onSignal: recordSignal,
     });
     child.stdout.on('data', (chunk: Buffer) => client.feed(chunk));
     child.on('close', (code) => reject(new Error(`the bridge ended with ${code}`)));
   });
-  return { heard, ended, child };
+  return { signals, ended, child };
 };
 
 test('the system bus reports a stop as a real systemd does', async () => {
   const demo = await startTestDemo();
-  const { heard } = await listen(demo, 'node02');
-  const stopped = ssh(demo, ['node02', 'sudo -n systemctl stop iam.service']);
-  await waitFor(() => expect(heard.states.get('iam_2eservice')).toEqual(['deactivating/stop-sigterm']));
+  const { signals } = await subscribeToBus(demo, 'node02');
+  const stopCommand = ssh(demo, ['node02', 'sudo -n systemctl stop iam.service']);
+  await waitFor(() => expect(signals.states.get('iam_2eservice')).toEqual(['deactivating/stop-sigterm']));
   demo.advanceTo(demo.world.nowMs + 1000);
-  await stopped;
+  await stopCommand;
   await waitFor(() =>
-    expect(heard.states.get('iam_2eservice')).toEqual(['deactivating/stop-sigterm', 'inactive/dead']),
+    expect(signals.states.get('iam_2eservice')).toEqual(['deactivating/stop-sigterm', 'inactive/dead']),
   );
-  expect(heard.jobs).toContain('JobNew iam.service');
-  await waitFor(() => expect(heard.jobs).toContain('JobRemoved iam.service done'));
-  // The state of the unit comes first. With only the end of the job, a client would think that no job starts the unit
-  // any more.
-  expect(heard.ends).toContain('iam.service inactive/dead');
+  expect(signals.jobs).toContain('JobNew iam.service');
+  await waitFor(() => expect(signals.jobs).toContain('JobRemoved iam.service done'));
+  // The unit state must arrive before JobRemoved, or a client would see a stale state without a job.
+  expect(signals.ends).toContain('iam.service inactive/dead');
   // Only what changed is sent.
-  expect(heard.states.has('chainfire_2eservice')).toBe(false);
+  expect(signals.states.has('chainfire_2eservice')).toBe(false);
 });
 
 test('the system bus reports which jobs ended because a dependency failed', async () => {
   const demo = await startTestDemo();
   const { world } = demo;
-  const { heard } = await listen(demo, 'node03');
+  const { signals } = await subscribeToBus(demo, 'node03');
   world.inject({
     ...{ kind: 'exits', node: 'node03', unit: 'chainfire.service', code: 3, line: 'store broken' },
     ...{ afterMs: 100, kills: false, heals: { by: 'reset-failed' } },
@@ -85,16 +86,16 @@ test('the system bus reports which jobs ended because a dependency failed', asyn
   world.request('node03', 'restart', 'chainfire.service');
   demo.advanceTo(world.nowMs + 5000);
   demo.advanceTo(world.nowMs + 10_000);
-  await waitFor(() => expect(heard.jobs).toContain('JobRemoved flaredb.service dependency'));
-  expect(heard.jobs).toContain('JobRemoved chainfire.service failed');
+  await waitFor(() => expect(signals.jobs).toContain('JobRemoved flaredb.service dependency'));
+  expect(signals.jobs).toContain('JobRemoved chainfire.service failed');
 });
 
 test('the bridge ends when the client disconnects, and when its node reboots', async () => {
   const demo = await startTestDemo();
-  const { ended, child } = await listen(demo, 'node01');
+  const { ended, child } = await subscribeToBus(demo, 'node01');
   child.stdin.end();
   expect(await ended).toBe(0);
-  const second = await listen(demo, 'node01');
+  const second = await subscribeToBus(demo, 'node01');
   demo.world.inject({ kind: 'vanish', node: 'node01' });
   demo.world.clearFaults();
   demo.advanceTo(demo.world.nowMs + 60_000);

@@ -1,4 +1,5 @@
-/** The demo's ssh servers, reached with the system's own OpenSSH client. */
+/** Tests the simulated SSH servers of the demo with the system's OpenSSH client. */
+
 import { spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -26,7 +27,7 @@ test('a command returns its exit code, stdout and stderr', async () => {
 
 test('a restart returns when its job is done, while dependents are still starting', async () => {
   const demo = await startTestDemo();
-  const ran = ssh(demo, [
+  const restart = ssh(demo, [
     'node02',
     'sudo -n systemctl restart -- chainfire.service && systemctl is-active flaredb',
   ]);
@@ -35,7 +36,7 @@ test('a restart returns when its job is done, while dependents are still startin
   demo.advanceTo(world.nowMs + 5000);
   expect(stateOf(world, 'node02', 'chainfire.service')).toBe('activating/start');
   demo.advanceTo(world.nowMs + 7000);
-  expect(await ran).toEqual({ code: 3, out: 'activating\n', err: '' });
+  expect(await restart).toEqual({ code: 3, out: 'activating\n', err: '' });
   demo.advanceTo(world.nowMs + 40_000);
   expect(stateOf(world, 'node02', 'iam-initial-setup.service')).toBe('active/exited');
 });
@@ -62,7 +63,7 @@ test('many sessions share one connection', async () => {
   const client = ['-o', 'ControlMaster=no', '-o', 'ProxyCommand=false', ...control, 'node01'];
   await waitFor(async () => expect((await ssh(demo, [...client, 'true'])).code).toBe(0));
   const replies = await Promise.all(
-    ['1', '2', '3', '4', '5', '6'].map((word) => ssh(demo, [...client, `echo ${word}`])),
+    ['1', '2', '3', '4', '5', '6'].map((text) => ssh(demo, [...client, `echo ${text}`])),
   );
   expect(replies.map(({ out }) => out)).toEqual(['1\n', '2\n', '3\n', '4\n', '5\n', '6\n']);
 });
@@ -82,10 +83,23 @@ test('journalctl -f streams until the client leaves', async () => {
   expect(child.exitCode).toBeNull();
 });
 
-test('a client notices that a node is gone only because it stops answering', async () => {
+test('a lost node keeps the connection open, so the client fails only by keepalive timeout', async () => {
   const demo = await startTestDemo({ scenario: 'node-loss' });
-  const alive = ['-o', 'ServerAliveInterval=1', '-o', 'ServerAliveCountMax=1', '-o', 'LogLevel=INFO'];
-  const child = spawn('ssh', ['-F', demo.sshConfigFile, ...alive, 'node02', 'journalctl -f -u iam']);
+  const keepAliveOptions = [
+    '-o',
+    'ServerAliveInterval=1',
+    '-o',
+    'ServerAliveCountMax=1',
+    '-o',
+    'LogLevel=INFO',
+  ];
+  const child = spawn('ssh', [
+    '-F',
+    demo.sshConfigFile,
+    ...keepAliveOptions,
+    'node02',
+    'journalctl -f -u iam',
+  ]);
   onTestFinished(() => void child.kill());
   let out = '';
   let err = '';
@@ -104,19 +118,19 @@ test('a client notices that a node is gone only because it stops answering', asy
 test('only the key of the demo may log in, and the host key is checked', async () => {
   const [demo, other] = await Promise.all([startTestDemo(), startTestDemo()]);
   const config = await readFile(demo.sshConfigFile, 'utf8');
-  const stranger = join(demo.directory, 'stranger_config');
-  await writeFile(stranger, config.replace(join(demo.directory, 'id_'), join(other.directory, 'id_')));
-  const refused = await ssh({ ...demo, sshConfigFile: stranger }, ['node01', 'true']);
+  const wrongKeyConfig = join(demo.directory, 'stranger_config');
+  await writeFile(wrongKeyConfig, config.replace(join(demo.directory, 'id_'), join(other.directory, 'id_')));
+  const refused = await ssh({ ...demo, sshConfigFile: wrongKeyConfig }, ['node01', 'true']);
   expect(refused.code).toBe(255);
   expect(refused.err).toContain('Permission denied (publickey)');
-  const unknown = await ssh(demo, [
+  const wrongHostKey = await ssh(demo, [
     '-o',
     `UserKnownHostsFile=${join(other.directory, 'known_hosts')}`,
     'node01',
     'true',
   ]);
-  expect(unknown.code).toBe(255);
-  expect(unknown.err).toContain('HOST IDENTIFICATION HAS CHANGED');
+  expect(wrongHostKey.code).toBe(255);
+  expect(wrongHostKey.err).toContain('HOST IDENTIFICATION HAS CHANGED');
 });
 
 test('a login without a terminal runs the lines of its input', async () => {

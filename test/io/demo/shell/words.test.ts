@@ -5,21 +5,23 @@ import { describe, expect, test } from 'vitest';
 import { parseScript } from '../../../../src/demo/shell/parse-script.ts';
 import { remoteCommand, remoteSequence } from '../../../../src/model/text/shell-quote.ts';
 
-const wordsOf = (script: string): readonly (readonly string[])[] => {
+const parseArgvs = (script: string): readonly (readonly string[])[] => {
   const parsed = parseScript(script);
   if (!parsed.ok) throw new Error(parsed.message);
   return parsed.commands.map((command) => command.argv);
 };
 
-const text = fc.string({ unit: 'binary', maxLength: 12 }).map((each) => each.replaceAll('\0', ''));
+const arbitraryArgument = fc
+  .string({ unit: 'binary', maxLength: 12 })
+  .map((each) => each.replaceAll('\0', ''));
 
 describe('parseScript', () => {
-  test('returns exactly the words that were quoted', () => {
+  test('recovers exactly the arguments that remoteSequence quoted', () => {
     fc.assert(
       fc.property(
-        fc.array(fc.array(text, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 }),
+        fc.array(fc.array(arbitraryArgument, { minLength: 1, maxLength: 4 }), { minLength: 1, maxLength: 4 }),
         (commands) => {
-          expect(wordsOf(remoteSequence(commands))).toEqual(commands);
+          expect(parseArgvs(remoteSequence(commands))).toEqual(commands);
         },
       ),
     );
@@ -46,17 +48,17 @@ describe('parseScript', () => {
         const parsed = parseScript(`printf "%s\\n" ${line}`);
         fc.pre(parsed.ok && parsed.commands.length === 1);
         // printf reuses its format, and prints it once without arguments.
-        const words = parsed.ok ? (parsed.commands[0]?.argv.slice(2) ?? []) : [];
-        const ours = words.length === 0 ? '\n' : `${words.join('\n')}\n`;
+        const args = parsed.ok ? (parsed.commands[0]?.argv.slice(2) ?? []) : [];
+        const expectedOutput = args.length === 0 ? '\n' : `${args.join('\n')}\n`;
         expect(
           execFileSync('/bin/sh', ['-c', `printf "%s\\n" ${line}`], { encoding: 'utf8', stdio: 'pipe' }),
-        ).toBe(ours);
+        ).toBe(expectedOutput);
       }),
       { numRuns: 60 },
     );
   });
 
-  test('reads how commands are joined', () => {
+  test('parses the operators &&, ||, ; and newline between commands', () => {
     const parsed = parseScript('true && echo yes || echo no; hostname\nuptime');
     expect(parsed.ok && parsed.commands.map(({ operator, argv }) => [operator, argv[0]])).toEqual([
       [';', 'true'],
@@ -67,7 +69,7 @@ describe('parseScript', () => {
     ]);
   });
 
-  test('knows the usual redirections', () => {
+  test('parses redirections to /dev/null and 2>&1', () => {
     const parsed = parseScript('systemctl status x 2>/dev/null; cat y 2>&1; echo z >/dev/null');
     expect(parsed.ok && parsed.commands.map(({ stdout, stderr }) => [stdout, stderr])).toEqual([
       ['out', 'null'],
@@ -94,6 +96,6 @@ describe('parseScript', () => {
   });
 
   test('finds no command in an empty remoteCommand', () => {
-    expect(wordsOf(remoteCommand([]))).toEqual([]);
+    expect(parseArgvs(remoteCommand([]))).toEqual([]);
   });
 });

@@ -1,4 +1,8 @@
-/** Recordings on a real disk: written, cut short, damaged, foreign, and written by two consoles at once. */
+/**
+ * Tests recordings on a real disk: reading, retention, clock changes, damaged files and concurrent consoles.
+ * `poll(downInstances, elapsedMs)` records one moment, by default 2 s after the previous one.
+ */
+
 import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -23,16 +27,16 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 const openConsole = (options: Partial<RecorderOptions> = {}, world?: World, startMs?: number) =>
   recordingConsole({ directory, ...options }, world, startMs);
 
-const all = async <T>(items: AsyncIterable<T>): Promise<T[]> => {
-  const found: T[] = [];
-  for await (const item of items) found.push(item);
-  return found;
+const toArray = async <T>(items: AsyncIterable<T>): Promise<T[]> => {
+  const collected: T[] = [];
+  for await (const item of items) collected.push(item);
+  return collected;
 };
 const files = (): string[] => readdirSync(directory).sort();
 const timesOf = (moments: readonly Moment[]): number[] => moments.map(({ nowMs }) => nowMs - START);
 
 describe('a recording on disk', () => {
-  test('is private, and gives back every moment, every change and any moment between', async () => {
+  test('has mode 0600, and replays every moment and change, or the state at a given time', async () => {
     const { poll, close, states } = openConsole();
     for (let minute = 0; minute < 25; minute += 1) poll(minute > 12 ? ['iam@node02'] : [], 60_000);
     await close();
@@ -41,19 +45,19 @@ describe('a recording on disk', () => {
 
     const recording = await openRecording([directory]);
     expect(recording).toMatchObject({ cluster: 'test', toMs: START + 25 * 60_000, problems: [] });
-    const moments = await all(recording.moments());
+    const moments = await toArray(recording.moments());
     expect(moments.map(({ cluster }) => judgementOf(cluster))).toEqual(
       states.map(({ cluster }) => judgementOf(cluster)),
     );
-    expect(await all(recording.changes())).toEqual(states.at(-1)?.events.toReversed());
+    expect(await toArray(recording.changes())).toEqual(states.at(-1)?.events.toReversed());
     const middle = await recording.at(START + 14.5 * 60_000);
     expect(middle && judgementOf(middle.cluster)).toEqual(judgementOf((states[13] as AppState).cluster));
     expect(await recording.at(START)).toBeUndefined();
-    const some = await all(recording.moments({ fromMs: START + 600_000, toMs: START + 720_000 }));
-    expect(timesOf(some)).toEqual([600_000, 660_000, 720_000]);
+    const selection = await toArray(recording.moments({ fromMs: START + 600_000, toMs: START + 720_000 }));
+    expect(timesOf(selection)).toEqual([600_000, 660_000, 720_000]);
   });
 
-  test('tells when something had changed last, and when it changes next, over quiet hours', async () => {
+  test('finds the previous and the next change across hours without changes', async () => {
     const { poll, close } = openConsole();
     const MINUTE = 60_000;
     /** Down for the second and third minute of each of these hours. */
@@ -63,74 +67,77 @@ describe('a recording on disk', () => {
     }
     await close();
     const recording = await openRecording([directory]);
-    const changes = new Set((await all(recording.changes())).map(({ atMs }) => (atMs - START) / MINUTE));
+    const changes = new Set((await toArray(recording.changes())).map(({ atMs }) => (atMs - START) / MINUTE));
     expect([...changes]).toEqual([1, 63, 64, 363, 364]);
-    const at = (minute: number): number => START + minute * MINUTE;
-    const found = async (some: AsyncGenerator<{ readonly atMs: number }>): Promise<number | undefined> => {
-      const atMs = (await some.next()).value?.atMs;
+    const timeAtMinute = (minute: number): number => START + minute * MINUTE;
+    const firstChangeMinute = async (
+      selection: AsyncGenerator<{ readonly atMs: number }>,
+    ): Promise<number | undefined> => {
+      const atMs = (await selection.next()).value?.atMs;
       return atMs === undefined ? undefined : (atMs - START) / MINUTE;
     };
     for (const minute of [0, 1, 30, 62, 63, 64, 200, 362, 363, 400, 480]) {
       const order = [...changes];
-      expect(await found(recording.changesNewestFirst(at(minute)))).toBe(
-        order.findLast((one) => one <= minute),
+      expect(await firstChangeMinute(recording.changesNewestFirst(timeAtMinute(minute)))).toBe(
+        order.findLast((changeMinute) => changeMinute <= minute),
       );
-      expect(await found(recording.changes({ fromMs: at(minute) + 1 }))).toBe(
-        order.find((one) => one > minute),
+      expect(await firstChangeMinute(recording.changes({ fromMs: timeAtMinute(minute) + 1 }))).toBe(
+        order.find((changeMinute) => changeMinute > minute),
       );
     }
-    // Of the files in between, none is needed.
+    // The files in between must not be read, so damaging them has no effect.
     for (const name of files().slice(20, 60)) writeFileSync(join(directory, name), gzipSync('not\nours\n'));
-    const back: number[] = [];
-    for await (const { atMs } of recording.changesNewestFirst(at(363))) back.push((atMs - START) / MINUTE);
-    expect([...new Set(back)]).toEqual([363, 64, 63, 1]);
+    const minutesNewestFirst: number[] = [];
+    for await (const { atMs } of recording.changesNewestFirst(timeAtMinute(363)))
+      minutesNewestFirst.push((atMs - START) / MINUTE);
+    expect([...new Set(minutesNewestFirst)]).toEqual([363, 64, 63, 1]);
     expect(recording.problems).toEqual([]);
   });
 
-  test('can be read while it is written, and so after its console was killed', async () => {
+  test('can be read while it is still being written', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 3; count += 1) poll([], 5000);
-    const known: FileSummaryCache = new Map();
+    const cache: FileSummaryCache = new Map();
     const read = async (): Promise<number[]> =>
-      timesOf(await all((await openRecording([directory], { cache: known })).moments()));
+      timesOf(await toArray((await openRecording([directory], { cache })).moments()));
     await expect.poll(() => read().catch(() => [])).toEqual([5000, 10_000, 15_000]);
     poll([], 5000);
     await expect.poll(read).toEqual([5000, 10_000, 15_000, 20_000]);
     await close();
   });
 
-  test('is read up to where it was cut off', async () => {
+  test('is readable up to the point of truncation', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 5; count += 1) poll();
     await close();
     const path = join(directory, files()[0] ?? '');
-    const whole = readFileSync(path);
-    writeFileSync(path, whole.subarray(0, whole.length - 40));
+    const content = readFileSync(path);
+    writeFileSync(path, content.subarray(0, content.length - 40));
     const recording = await openRecording([path]);
-    const times = timesOf(await all(recording.moments()));
+    const times = timesOf(await toArray(recording.moments()));
     expect(times.length).toBeGreaterThan(0);
     expect(times).toEqual([2000, 4000, 6000, 8000].slice(0, times.length));
     expect(recording.problems).toEqual([]);
   });
 
-  test('is read once where two consoles wrote at the same time', async () => {
+  test("uses only one console's moments for a period that two consoles recorded", async () => {
     const first = openConsole();
     const second = openConsole({ pid: 2 }, worldOf(), START + 3000);
     for (let count = 0; count < 3; count += 1) first.poll();
     for (let count = 0; count < 4; count += 1) second.poll();
     await Promise.all([first.close(), second.close()]);
     const recording = await openRecording([directory]);
-    expect(timesOf(await all(recording.moments()))).toEqual([2000, 4000, 6000, 7000, 9000, 11_000]);
+    expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000, 6000, 7000, 9000, 11_000]);
   });
 
-  test('has what one console saw while another was suspended', async () => {
+  test('fills the gap of a suspended console with the moments of another console', async () => {
     const suspended = openConsole();
     const second = openConsole({ pid: 2 }, worldOf(), START + 1000);
     suspended.poll();
     for (let count = 0; count < 4; count += 1) second.poll([], 600_000);
     suspended.poll([], 3_600_000);
     await Promise.all([suspended.close(), second.close()]);
-    const times = timesOf(await all((await openRecording([directory])).moments()));
+    const times = timesOf(await toArray((await openRecording([directory])).moments()));
     expect(times).toEqual([2000, 601_000, 1_201_000, 1_801_000, 2_401_000, 3_602_000]);
   });
 
@@ -141,37 +148,37 @@ describe('a recording on disk', () => {
     poll();
     await close();
     const recording = await openRecording([directory]);
-    expect(await all(recording.moments({ fromMs: START }))).toHaveLength(3);
-    expect(await all(recording.moments())).toHaveLength(5);
+    expect(await toArray(recording.moments({ fromMs: START }))).toHaveLength(3);
+    expect(await toArray(recording.moments())).toHaveLength(5);
   });
 
-  test('loses nothing by a clock that is years ahead, and then right again', async () => {
-    const YEARS = 10 * 365 * 24 * 3_600_000;
+  test('keeps all files when the clock jumps years ahead and back, and skips the future ones when reading', async () => {
+    const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
     const { poll, close } = openConsole();
-    const started = async (afterMs = 300_000): Promise<void> => {
+    const pollIntoNewFile = async (afterMs = 300_000): Promise<void> => {
       const before = files().length;
       poll([], afterMs);
       await expect.poll(() => files().length).toBe(before + 1);
     };
-    await started();
-    await started();
-    await started(YEARS);
-    for (let count = 0; count < 3; count += 1) await started();
-    await started(-YEARS);
-    await started();
+    await pollIntoNewFile();
+    await pollIntoNewFile();
+    await pollIntoNewFile(TEN_YEARS_MS);
+    for (let count = 0; count < 3; count += 1) await pollIntoNewFile();
+    await pollIntoNewFile(-TEN_YEARS_MS);
+    await pollIntoNewFile();
     await close();
-    const ahead = files().filter((name) => (readFileName(name)?.startMs ?? 0) >= START + YEARS);
-    expect([ahead.length, files().length]).toEqual([4, 8]);
+    const futureFiles = files().filter((name) => (readFileName(name)?.startMs ?? 0) >= START + TEN_YEARS_MS);
+    expect([futureFiles.length, files().length]).toEqual([4, 8]);
     const nowMs = START + 10 * 300_000;
     const recording = await openRecording([directory], { nowMs });
     expect(recording.problems).toEqual([expect.stringContaining('the clock of this host was wrong')]);
-    const times = timesOf(await all(recording.moments()));
+    const times = timesOf(await toArray(recording.moments()));
     expect(times).toEqual([300_000, 600_000, 1_500_000, 1_800_000]);
-    // If nothing else is there, this clock may be the wrong one.
-    expect((await openRecording([directory], { nowMs: START - YEARS })).toMs).toBe(START + 1_800_000);
+    // If all files are in the future, the current clock may be the wrong one, so they are read.
+    expect((await openRecording([directory], { nowMs: START - TEN_YEARS_MS })).toMs).toBe(START + 1_800_000);
   });
 
-  test('keeps so many hours of recording, by whatever clock', async () => {
+  test('deletes files beyond the configured number of hours', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 1, megabytes: 200 }) });
     for (let count = 0; count < 40; count += 1) {
       const [newest] = files().slice(-1);
@@ -184,7 +191,7 @@ describe('a recording on disk', () => {
     await close();
   });
 
-  test('keeps the newest where the clock was set back and space is short', async () => {
+  test('keeps the last written files at the size limit after the clock was set back', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.05 }) });
     for (let count = 0; count < 4; count += 1) poll([], 301_000);
     await expect.poll(() => files().length).toBe(4);
@@ -201,7 +208,7 @@ describe('a recording on disk', () => {
     await close();
   });
 
-  test('takes no more space and no more time than allowed', async () => {
+  test('deletes old files to stay near the size limit', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.02 }) });
     for (let count = 0; count < 12; count += 1) {
       poll([], 601_000);
@@ -215,7 +222,7 @@ describe('a recording on disk', () => {
     await expect.poll(() => files().reduce((sum, name) => sum + sizeOf(name), 0)).toBeLessThan(30_000);
   });
 
-  test('stops and says so once if it cannot be written', async () => {
+  test('stops and reports the reason once if its directory cannot be created', async () => {
     const blocked = join(directory, 'file');
     writeFileSync(blocked, '');
     const { poll, close, stopped, states } = openConsole({ directory: join(blocked, 'recordings') });
@@ -228,7 +235,7 @@ describe('a recording on disk', () => {
   });
 });
 
-describe('a file that is not good', () => {
+describe('a damaged or foreign recording file', () => {
   const record = async (): Promise<{ readonly path: string; readonly lines: string[] }> => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 4; count += 1) poll(count === 2 ? ['iam@node01'] : []);
@@ -236,16 +243,16 @@ describe('a file that is not good', () => {
     const path = join(directory, files()[0] ?? '');
     return { path, lines: gunzipSync(readFileSync(path)).toString().split('\n').slice(0, -1) };
   };
-  const put = (path: string, lines: readonly string[]): void =>
+  const writeRecording = (path: string, lines: readonly string[]): void =>
     writeFileSync(path, gzipSync(`${lines.join('\n')}\n`));
 
   test('is refused with the reason', async () => {
     await expect(openRecording([directory])).rejects.toThrow('there is no recording');
     const { path, lines } = await record();
     const [header = '', ...rest] = lines;
-    put(path, [header.replace(/"version":\d+/u, '"version":9'), ...rest]);
+    writeRecording(path, [header.replace(/"version":\d+/u, '"version":9'), ...rest]);
     await expect(openRecording([path])).rejects.toThrow('another version of plasmatop wrote it');
-    put(path, ['{"format":"other"}', ...rest]);
+    writeRecording(path, ['{"format":"other"}', ...rest]);
     await expect(openRecording([path])).rejects.toThrow('not a plasmatop recording');
     writeFileSync(path, 'plain text');
     await expect(openRecording([path])).rejects.toThrow('it is damaged, or not a recording');
@@ -261,22 +268,22 @@ describe('a file that is not good', () => {
 
   test('is read up to the damage', async () => {
     const { path, lines } = await record();
-    put(path, [...lines.slice(0, 4), '{"t":"soon"}', ...lines.slice(4)]);
+    writeRecording(path, [...lines.slice(0, 4), '{"t":"soon"}', ...lines.slice(4)]);
     const recording = await openRecording([path]);
-    expect(timesOf(await all(recording.moments()))).toEqual([2000, 4000]);
+    expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000]);
     expect(recording.problems).toEqual([expect.stringContaining('t: Invalid input')]);
     expect((await recording.at(START + 8000))?.nowMs).toBe(START + 4000);
   });
 
-  test('brings no control characters to the screen', async () => {
+  test('has its control characters removed when read', async () => {
     const { path, lines } = await record();
-    put(
+    writeRecording(
       path,
       lines.map((line) =>
         line.replaceAll('connection refused', 'x').replaceAll('"refused"}', '"\\u001b[2Jgone\\n"}'),
       ),
     );
-    const moments = await all((await openRecording([path])).moments());
+    const moments = await toArray((await openRecording([path])).moments());
     const { lastFailure } = moments[2]?.facts.checks.get('iam@node01#health') ?? {};
     expect(lastFailure?.ok === false && lastFailure.failure.detail).toBe('·gone');
     expect(JSON.stringify(moments.map(({ changes }) => changes))).not.toMatch(/\\u001b/u);
@@ -285,7 +292,7 @@ describe('a file that is not good', () => {
   test.each([
     ['another name', { id: 'a', cluster: 'renamed' }, true],
     ['another id', { id: 'b' }, false],
-  ])('of a cluster with %s is told by the id', async (_, change, isSame) => {
+  ])('is matched to its cluster by id, not by name: %s', async (_, change, isSame) => {
     const world = worldOf();
     for (const [pid, identity] of [{ id: 'a' }, change].entries()) {
       const { poll, close } = openConsole(
@@ -299,7 +306,7 @@ describe('a file that is not good', () => {
     expect(problems).toEqual(isSame ? [] : expect.stringContaining('several clusters'));
   });
 
-  test('of another cluster is refused beside ours', async () => {
+  test('is refused when it is from another cluster than the rest of the directory', async () => {
     await record();
     const foreign = worldOf();
     const { poll, close } = openConsole(

@@ -1,4 +1,5 @@
-/** A recording on a small disk that is full, and later is not, and on one that is read-only. */
+/** Tests recording on a 4 MB tmpfs that is full or read-only. The tests are skipped without the right to mount. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,7 +13,7 @@ import { recordingConsole } from '../../../unit/history/recording/recording-cons
 const MEGABYTE = 1_000_000;
 
 /** A disk of 4 MB; undefined where it cannot be mounted. */
-const smallDisk = (...options: readonly string[]): string | undefined => {
+const mountSmallDisk = (...options: readonly string[]): string | undefined => {
   const directory = mkdtempSync(join(tmpdir(), 'plasmatop-full-'));
   onTestFinished(() => {
     spawnSync('umount', ['-l', directory]);
@@ -30,7 +31,7 @@ const smallDisk = (...options: readonly string[]): string | undefined => {
 };
 
 /** Writes until nothing more fits. */
-const fill = (directory: string): string => {
+const fillDisk = (directory: string): string => {
   const path = join(directory, 'of-somebody-else');
   try {
     writeFileSync(path, Buffer.alloc(8 * MEGABYTE));
@@ -40,7 +41,8 @@ const fill = (directory: string): string => {
   return path;
 };
 
-const putOld = (directory: string, minutesAgo: number): string => {
+/** Writes a 0.8 MB recording of this age, and returns its file name. */
+const writeOldRecording = (directory: string, minutesAgo: number): string => {
   const startMs = START - minutesAgo * 60_000;
   const name = fileName({ startMs, writer: 'old', number: 1000 - minutesAgo });
   writeFileSync(join(directory, name), Buffer.alloc(0.8 * MEGABYTE));
@@ -48,11 +50,11 @@ const putOld = (directory: string, minutesAgo: number): string => {
   return name;
 };
 
-test('the oldest recordings make room, but those of the last hour stay', async (context) => {
-  const directory = smallDisk();
+test('a full disk deletes the oldest recordings, but keeps those of the last hour', async (context) => {
+  const directory = mountSmallDisk();
   if (directory === undefined) return context.skip('only root can mount a small disk');
-  const old = [300, 200, 30].map((minutes) => putOld(directory, minutes));
-  fill(directory);
+  const oldFiles = [300, 200, 30].map((minutes) => writeOldRecording(directory, minutes));
+  fillDisk(directory);
   const { poll, close, news, stopped } = recordingConsole({ directory });
   await expect
     .poll(() => {
@@ -61,21 +63,21 @@ test('the oldest recordings make room, but those of the last hour stay', async (
     })
     .toEqual(['the disk is full: the oldest recordings were deleted']);
   const files = readdirSync(directory);
-  expect(old.filter((name) => files.includes(name))).toEqual(old.slice(2));
+  expect(oldFiles.filter((name) => files.includes(name))).toEqual(oldFiles.slice(2));
   poll();
   poll();
   await close();
   expect(stopped).toEqual([]);
-  rmSync(join(directory, old[2] ?? ''));
+  rmSync(join(directory, oldFiles[2] ?? ''));
   const recording = await openRecording([directory]);
   expect((await recording.at(recording.toMs))?.cluster.verdict).toBe('ok');
 });
 
-test('recording waits where nothing can be deleted, and goes on by itself', async (context) => {
-  const directory = smallDisk();
+test('recording pauses on a full disk if nothing can be deleted, and resumes when space is freed', async (context) => {
+  const directory = mountSmallDisk();
   if (directory === undefined) return context.skip('only root can mount a small disk');
-  const kept = putOld(directory, 30);
-  const filler = fill(directory);
+  const recentFile = writeOldRecording(directory, 30);
+  const filler = fillDisk(directory);
   const { poll, close, news, stopped } = recordingConsole({ directory });
   const pollUntil = (wanted: readonly string[]): Promise<void> =>
     expect
@@ -84,19 +86,19 @@ test('recording waits where nothing can be deleted, and goes on by itself', asyn
         return news;
       })
       .toEqual(wanted);
-  const waits = 'the disk is full: recording waits until there is space';
-  await pollUntil([waits]);
-  expect(readdirSync(directory)).toContain(kept);
+  const pausedNotice = 'the disk is full: recording waits until there is space';
+  await pollUntil([pausedNotice]);
+  expect(readdirSync(directory)).toContain(recentFile);
   rmSync(filler);
-  await pollUntil([waits, 'there is space again: recording continues']);
+  await pollUntil([pausedNotice, 'there is space again: recording continues']);
   await close();
   expect(stopped).toEqual([]);
-  rmSync(join(directory, kept));
+  rmSync(join(directory, recentFile));
   expect((await openRecording([directory])).toMs).toBeGreaterThan(START);
 });
 
 test('a read-only disk is named as the reason why nothing is recorded', async (context) => {
-  const directory = smallDisk('ro');
+  const directory = mountSmallDisk('ro');
   if (directory === undefined) return context.skip('only root can mount a small disk');
   const { poll, close, stopped } = recordingConsole({
     directory: join(directory, 'plasmatop', 'recordings'),

@@ -1,3 +1,5 @@
+/** Tests shell quoting and the displayed ssh command lines, using a real /bin/sh to split them again. */
+
 import { execFileSync } from 'node:child_process';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -9,12 +11,12 @@ import {
 } from '../../../../src/model/text/shell-quote.ts';
 
 /** The words that a real shell passes to printf for this line. */
-const wordsOf = (line: string): string[] =>
+const splitWithShell = (line: string): string[] =>
   execFileSync('/bin/sh', ['-c', `printf '%s\\0' ${line}`], { encoding: 'utf8' })
     .split('\0')
     .slice(0, -1);
 
-const words = fc.array(
+const arbitraryArgv = fc.array(
   fc
     .oneof(
       fc.string({ unit: 'grapheme' }),
@@ -56,8 +58,8 @@ describe('shellQuote', () => {
 
   it('keeps any words intact in a real /bin/sh', () => {
     fc.assert(
-      fc.property(words, (list) => {
-        expect(wordsOf(remoteCommand(list))).toEqual(list);
+      fc.property(arbitraryArgv, (argv) => {
+        expect(splitWithShell(remoteCommand(argv))).toEqual(argv);
       }),
       { numRuns: 150 },
     );
@@ -72,7 +74,7 @@ describe('remoteSequence', () => {
 });
 
 describe('sshCommandLine', () => {
-  it('looks like a command that an operator types', () => {
+  it('formats a plain command without quotes, as an operator would type it', () => {
     expect(
       sshCommandLine({ name: 'node02' }, ['sudo', '-n', 'systemctl', 'restart', '--', 'chainfire.service']),
     ).toBe('ssh node02 -- sudo -n systemctl restart -- chainfire.service');
@@ -90,7 +92,7 @@ describe('sshCommandLine', () => {
       'ssh -F /etc/plasmatop/ssh_config -l ops -oPort=2222 node02 -- sudo -n systemctl restart -- chainfire.service',
     );
     const spaced = { configFile: '/home/o ps/ssh_config', options: ['SetEnv=A="b c"'] };
-    expect(wordsOf(sshCommandLine({ name: 'node02' }, ['true'], spaced))).toEqual([
+    expect(splitWithShell(sshCommandLine({ name: 'node02' }, ['true'], spaced))).toEqual([
       'ssh',
       '-F',
       '/home/o ps/ssh_config',
@@ -102,14 +104,14 @@ describe('sshCommandLine', () => {
   });
 
   it('quotes twice, for the local and the remote shell', () => {
-    const list = ['systemctl', 'restart', '--', 'a\\x2db.service'];
-    const line = sshCommandLine({ name: 'node02' }, list);
-    const [, , , remote] = wordsOf(line);
-    expect(wordsOf(remote ?? '')).toEqual(list);
+    const argv = ['systemctl', 'restart', '--', 'a\\x2db.service'];
+    const line = sshCommandLine({ name: 'node02' }, argv);
+    const [, , , remote] = splitWithShell(line);
+    expect(splitWithShell(remote ?? '')).toEqual(argv);
   });
 });
 
-it('shows the jump host of a node, without which its address may be another machine', () => {
+it('sshCommandLine includes the ProxyJump option of a node', () => {
   const node = { name: 'db', ssh: '10.0.0.5', sshOptions: ['ProxyJump=gate'] };
   expect(sshCommandLine(node, ['true'], { options: ['Port=2'] })).toBe(
     'ssh -oProxyJump=gate -oPort=2 10.0.0.5 -- true',

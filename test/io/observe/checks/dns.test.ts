@@ -1,3 +1,5 @@
+/** Tests the DNS probe against local UDP servers, and its response parser with random bytes. */
+
 import { type Answer, decode, encode, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -12,20 +14,23 @@ import { dnsSpec, target } from '../../../unit/observe/checks/target.ts';
 const servers = createServers();
 const proberWith = (timeoutMs = 5000) =>
   createProber({ tls: { insecure: false }, timeoutMs, clock: systemClock, random: Math.random });
-const look = (to: CheckTarget, timeoutMs?: number): Promise<ProbeResult> =>
-  proberWith(timeoutMs).probe(to, new AbortController().signal);
+const probe = (checkTarget: CheckTarget, timeoutMs?: number): Promise<ProbeResult> =>
+  proberWith(timeoutMs).probe(checkTarget, new AbortController().signal);
 const failureOf = (result: ProbeResult): string =>
   result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;
 
-const a = (data: string, name = 'health.local'): Answer => ({ type: 'A', name, ttl: 1, data });
+const aRecord = (data: string, name = 'health.local'): Answer => ({ type: 'A', name, ttl: 1, data });
 /** The answer to a query, with the rcode in the low bits of the flags. */
-const answerTo = (query: Buffer, answers: Answer[], over: Partial<Packet> = {}): Buffer => {
+const responseTo = (query: Buffer, answers: Answer[], overrides: Partial<Packet> = {}): Buffer => {
   const { id, questions } = decode(query);
-  return encode({ type: 'response', id: id ?? 0, questions: questions ?? [], answers, ...over });
+  return encode({ type: 'response', id: id ?? 0, questions: questions ?? [], answers, ...overrides });
 };
-const serve = async (respond: (query: Buffer) => readonly Buffer[], host?: string): Promise<number> => {
+const startDnsServer = async (
+  respond: (query: Buffer) => readonly Buffer[],
+  host?: string,
+): Promise<number> => {
   const { port } = await servers.udp((query, reply) => {
-    for (const answer of respond(query)) reply(answer);
+    for (const response of respond(query)) reply(response);
   }, host);
   return port;
 };
@@ -35,37 +40,37 @@ afterEach(() => servers.closeAll());
 describe('the DNS probe', () => {
   it.each(['127.0.0.1', '::1', 'localhost'])('finds the address through a server at %s', async (host) => {
     const ids = new Set<number | undefined>();
-    const port = await serve(
+    const port = await startDnsServer(
       (query) => {
         const { id, questions } = decode(query);
         ids.add(id);
         expect(questions).toEqual([{ type: 'A', class: 'IN', name: 'health.local' }]);
         return [
-          answerTo(query, [
+          responseTo(query, [
             { type: 'CNAME', name: 'health.local', data: 'h.local' },
-            a('10.0.0.1'),
-            a('127.0.0.1'),
+            aRecord('10.0.0.1'),
+            aRecord('127.0.0.1'),
           ]),
         ];
       },
       host === '::1' ? host : '127.0.0.1',
     );
-    const result = await look(target(port, dnsSpec(), { host }));
+    const result = await probe(target(port, dnsSpec(), { host }));
     expect(result).toMatchObject({
       ok: true,
       response: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
     });
     expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
     expect(result.phases.dnsMs === undefined).toBe(host !== 'localhost');
-    for (let i = 0; i < 5; i += 1) await look(target(port, dnsSpec(), { host }));
+    for (let i = 0; i < 5; i += 1) await probe(target(port, dnsSpec(), { host }));
     expect(ids.size).toBeGreaterThan(2);
   });
 
   it('ignores the case of names, and a final dot', async () => {
-    const port = await serve((query) => [
-      answerTo(query, [a('127.0.0.1')], { questions: [{ type: 'A', name: 'HEALTH.Local' }] }),
+    const port = await startDnsServer((query) => [
+      responseTo(query, [aRecord('127.0.0.1')], { questions: [{ type: 'A', name: 'HEALTH.Local' }] }),
     ]);
-    expect(failureOf(await look(target(port, dnsSpec({ query: 'health.local.' }))))).toBe('none');
+    expect(failureOf(await probe(target(port, dnsSpec({ query: 'health.local.' }))))).toBe('none');
   });
 
   it.each([
@@ -75,115 +80,128 @@ describe('the DNS probe', () => {
     [5, 'REFUSED'],
     [11, 'RCODE_11'],
   ])('reports rcode %i as %s', async (rcode, name) => {
-    const port = await serve((query) => [answerTo(query, [], { flags: rcode })]);
-    const result = await look(target(port, dnsSpec()));
+    const port = await startDnsServer((query) => [responseTo(query, [], { flags: rcode })]);
+    const result = await probe(target(port, dnsSpec()));
     expect(failureOf(result)).toBe(`status: ${name}`);
     expect(result.response).toEqual({ kind: 'dns', rcode: name, addresses: [] });
-    const bare = await serve((query) => [answerTo(query, [], { flags: rcode, questions: [] })]);
-    expect(failureOf(await look(target(bare, dnsSpec())))).toBe(`status: ${name}`);
+    const noQuestionPort = await startDnsServer((query) => [
+      responseTo(query, [], { flags: rcode, questions: [] }),
+    ]);
+    expect(failureOf(await probe(target(noQuestionPort, dnsSpec())))).toBe(`status: ${name}`);
   });
 
-  it('reports what it got instead of the expected address', async () => {
-    const wrong = await serve((query) => [answerTo(query, [a('10.0.0.9'), a('10.0.0.8')])]);
-    expect(failureOf(await look(target(wrong, dnsSpec())))).toBe(
+  it('reports the returned records when the expected address is missing', async () => {
+    const wrongAddressPort = await startDnsServer((query) => [
+      responseTo(query, [aRecord('10.0.0.9'), aRecord('10.0.0.8')]),
+    ]);
+    expect(failureOf(await probe(target(wrongAddressPort, dnsSpec())))).toBe(
       'body: health.local is 10.0.0.9, 10.0.0.8, expected 127.0.0.1',
     );
-    const none = await serve((query) => [
-      answerTo(query, [{ type: 'TXT', name: 'health.local', data: 'hi' }]),
+    const noAddressPort = await startDnsServer((query) => [
+      responseTo(query, [{ type: 'TXT', name: 'health.local', data: 'hi' }]),
     ]);
-    expect(failureOf(await look(target(none, dnsSpec())))).toBe(
+    expect(failureOf(await probe(target(noAddressPort, dnsSpec())))).toBe(
       'body: health.local is no address, expected 127.0.0.1',
     );
-    const alias = await serve((query) => [
-      answerTo(query, [{ type: 'CNAME', name: 'health.local', data: 'h.\u001b[2Jlocal' }]),
+    const aliasPort = await startDnsServer((query) => [
+      responseTo(query, [{ type: 'CNAME', name: 'health.local', data: 'h.\u001b[2Jlocal' }]),
     ]);
-    expect(failureOf(await look(target(alias, dnsSpec())))).toBe(
+    expect(failureOf(await probe(target(aliasPort, dnsSpec())))).toBe(
       'body: health.local is an alias without an address, h.·local, expected 127.0.0.1',
     );
-    const cut = await serve((query) => [answerTo(query, [], { flags: TRUNCATED_RESPONSE })]);
-    expect(failureOf(await look(target(cut, dnsSpec())))).toBe(
+    const truncatedPort = await startDnsServer((query) => [
+      responseTo(query, [], { flags: TRUNCATED_RESPONSE }),
+    ]);
+    expect(failureOf(await probe(target(truncatedPort, dnsSpec())))).toBe(
       'body: health.local is no address, expected 127.0.0.1 (truncated answer)',
     );
   });
 
-  it('waits for its own answer among those to other questions', async () => {
-    const port = await serve((query) => {
+  it('ignores responses whose id or question does not match the query', async () => {
+    const port = await startDnsServer((query) => {
       const id = decode(query).id ?? 0;
       return [
-        answerTo(query, [a('6.6.6.6')], { id: id ^ 1 }),
-        answerTo(query, [a('6.6.6.6')], { questions: [{ type: 'A', name: 'other.local' }] }),
-        answerTo(query, [a('6.6.6.6')], { questions: [{ type: 'AAAA', name: 'health.local' }] }),
-        answerTo(query, [a('6.6.6.6')], { questions: [] }),
+        responseTo(query, [aRecord('6.6.6.6')], { id: id ^ 1 }),
+        responseTo(query, [aRecord('6.6.6.6')], { questions: [{ type: 'A', name: 'other.local' }] }),
+        responseTo(query, [aRecord('6.6.6.6')], { questions: [{ type: 'AAAA', name: 'health.local' }] }),
+        responseTo(query, [aRecord('6.6.6.6')], { questions: [] }),
         Buffer.from('x'),
-        answerTo(query, [a('127.0.0.1')]),
+        responseTo(query, [aRecord('127.0.0.1')]),
       ];
     });
-    expect(failureOf(await look(target(port, dnsSpec())))).toBe('none');
+    expect(failureOf(await probe(target(port, dnsSpec())))).toBe('none');
   });
 
-  it('reports a server that answers only other questions', async () => {
-    const port = await serve((query) => [
-      answerTo(query, [a('127.0.0.1')], { id: ((decode(query).id ?? 0) + 1) & 0xffff }),
+  it('reports a protocol failure if no response matches the query', async () => {
+    const port = await startDnsServer((query) => [
+      responseTo(query, [aRecord('127.0.0.1')], { id: ((decode(query).id ?? 0) + 1) & 0xffff }),
       Buffer.from('not DNS at all'),
     ]);
-    expect(failureOf(await look(target(port, dnsSpec()), 300))).toBe(
+    expect(failureOf(await probe(target(port, dnsSpec()), 300))).toBe(
       'protocol: 2 answers, none to the question asked',
     );
   });
 
   it.each([1, 2, 3])('reports an answer whose last %i bytes are missing', async (missing) => {
-    const port = await serve((query) => [answerTo(query, [a('127.0.0.1')]).subarray(0, -missing)]);
-    expect(failureOf(await look(target(port, dnsSpec())))).toBe(
+    const port = await startDnsServer((query) => [
+      responseTo(query, [aRecord('127.0.0.1')]).subarray(0, -missing),
+    ]);
+    expect(failureOf(await probe(target(port, dnsSpec())))).toBe(
       `protocol: an answer cut short after ${58 - missing} bytes`,
     );
   });
 
-  it('reports garbage under the right id, and a question that comes back', async () => {
-    const garbage = await serve((query) => [Buffer.concat([query.subarray(0, 2), Buffer.alloc(40, 0xff)])]);
-    expect(failureOf(await look(target(garbage, dnsSpec())))).toBe('protocol: 42 bytes that are not DNS');
-    const echo = await serve((query) => [query]);
-    expect(failureOf(await look(target(echo, dnsSpec())))).toBe(
+  it('reports a protocol failure for garbage with a matching id, and for an echoed query', async () => {
+    const garbage = await startDnsServer((query) => [
+      Buffer.concat([query.subarray(0, 2), Buffer.alloc(40, 0xff)]),
+    ]);
+    expect(failureOf(await probe(target(garbage, dnsSpec())))).toBe('protocol: 42 bytes that are not DNS');
+    const echo = await startDnsServer((query) => [query]);
+    expect(failureOf(await probe(target(echo, dnsSpec())))).toBe(
       'protocol: the query was echoed instead of answered',
     );
   });
 
   it('reports a refused connection at once if nothing listens', async () => {
     const port = await servers.closedPort();
-    expect(failureOf(await look(target(port, dnsSpec()), 600_000))).toMatch(/^refused: .*ECONNREFUSED/);
+    expect(failureOf(await probe(target(port, dnsSpec()), 600_000))).toMatch(/^refused: .*ECONNREFUSED/);
   });
 
   it('reports why an address is unreachable', async () => {
     // Linux does not connect to a broadcast address unless asked for broadcasts; elsewhere there is no route.
-    const result = await look(target(53, dnsSpec(), { host: '255.255.255.255' }), 600_000);
+    const result = await probe(target(53, dnsSpec(), { host: '255.255.255.255' }), 600_000);
     expect(failureOf(result)).toMatch(/^(?:\w+): .*(?:EACCES|ENETUNREACH|EHOSTUNREACH)/);
   });
 
   it('gives up after its timeout, and at once when it is stopped', async () => {
     const controller = new AbortController();
     const { port } = await servers.udp(() => controller.abort());
-    expect(failureOf(await look(target(port, dnsSpec()), 300))).toBe('timeout: no answer within 300 ms');
-    const own = await look(target(port, dnsSpec({ timeoutMs: 250 })), 600_000);
-    expect(failureOf(own)).toBe('timeout: no answer within 250 ms');
-    const fresh = new AbortController();
-    const other = await servers.udp(() => fresh.abort());
-    const stopped = await proberWith(600_000).probe(target(other.port, dnsSpec()), fresh.signal);
-    expect(failureOf(stopped)).toBe('timeout: stopped before it was answered');
+    expect(failureOf(await probe(target(port, dnsSpec()), 300))).toBe('timeout: no answer within 300 ms');
+    const checkTimeoutResult = await probe(target(port, dnsSpec({ timeoutMs: 250 })), 600_000);
+    expect(failureOf(checkTimeoutResult)).toBe('timeout: no answer within 250 ms');
+    const secondController = new AbortController();
+    const other = await servers.udp(() => secondController.abort());
+    const abortedResult = await proberWith(600_000).probe(
+      target(other.port, dnsSpec()),
+      secondController.signal,
+    );
+    expect(failureOf(abortedResult)).toBe('timeout: stopped before it was answered');
   });
 
   it('fails if the host has no address, or if the question is too long', async () => {
-    expect(failureOf(await look(target(53, dnsSpec(), { host: 'no-such-host.invalid' })))).toMatch(/^dns: /);
-    const port = await serve(() => []);
-    expect((await look(target(port, dnsSpec({ query: 'x'.repeat(600) })), 300)).ok).toBe(false);
+    expect(failureOf(await probe(target(53, dnsSpec(), { host: 'no-such-host.invalid' })))).toMatch(/^dns: /);
+    const port = await startDnsServer(() => []);
+    expect((await probe(target(port, dnsSpec({ query: 'x'.repeat(600) })), 300)).ok).toBe(false);
   });
 });
 
-describe('readDnsAnswer', () => {
-  it('never throws, and takes no random bytes for the expected address', () => {
+describe('readDnsResponse', () => {
+  it('never throws on random bytes, and never accepts them as the expected address', () => {
     const spec = dnsSpec();
     fc.assert(
-      fc.property(fc.uint8Array({ maxLength: 120 }), fc.boolean(), (bytes, ours) => {
+      fc.property(fc.uint8Array({ maxLength: 120 }), fc.boolean(), (bytes, hasMatchingId) => {
         const message = Buffer.from(bytes);
-        if (ours && message.length > 1) message.writeUInt16BE(7, 0);
+        if (hasMatchingId && message.length > 1) message.writeUInt16BE(7, 0);
         const reading = readDnsResponse(message, 7, spec);
         if (reading !== undefined) expect(reading.failure).toBeDefined();
       }),
@@ -191,17 +209,17 @@ describe('readDnsAnswer', () => {
     );
   });
 
-  it('gives an answer or a failure for any damaged answer', () => {
+  it('returns a response or a failure, without throwing, for corrupted messages', () => {
     const query = encode({ type: 'query', id: 7, questions: [{ type: 'A', name: 'health.local' }] });
-    const good = answerTo(query, [a('127.0.0.1')]);
+    const validResponse = responseTo(query, [aRecord('127.0.0.1')]);
     fc.assert(
       fc.property(
-        fc.nat(good.length - 1),
+        fc.nat(validResponse.length - 1),
         fc.integer({ min: 0, max: 255 }),
-        fc.nat(good.length),
-        (at, byte, length) => {
-          const message = Buffer.from(good);
-          message[at] = byte;
+        fc.nat(validResponse.length),
+        (offset, byte, length) => {
+          const message = Buffer.from(validResponse);
+          message[offset] = byte;
           const reading = readDnsResponse(message.subarray(0, length), 7, dnsSpec());
           if (reading !== undefined) expect(reading.response ?? reading.failure).toBeDefined();
         },

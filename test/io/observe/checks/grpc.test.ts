@@ -22,15 +22,15 @@ import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts'
 import { target } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
-const closing: (() => void)[] = [];
-const never = new AbortController().signal;
+const cleanups: (() => void)[] = [];
+const signal = new AbortController().signal;
 let ca: TestCa;
-let good: Issued;
+let validCertificate: Issued;
 let prober: Prober;
 
 beforeAll(async () => {
   ca = await createTestCa();
-  good = await ca.issue();
+  validCertificate = await ca.issue();
 });
 // A prober remembers each port, and a later server may get the same one.
 beforeEach(() => {
@@ -43,48 +43,56 @@ beforeEach(() => {
   });
 });
 afterEach(async () => {
-  for (const close of closing.splice(0)) close();
+  for (const close of cleanups.splice(0)) close();
   await servers.closeAll();
 });
 afterEach(() => prober.close());
 
-const spec = (more: Partial<Check<'grpc'>> = {}): Check<'grpc'> => ({
+const spec = (overrides: Partial<Check<'grpc'>> = {}): Check<'grpc'> => ({
   kind: 'grpc',
   id: 'health',
   port: 50_051,
   service: '',
   tls: false,
-  ...more,
+  ...overrides,
 });
-const look = (to: CheckTarget): Promise<ProbeResult> => prober.probe(to, never);
+const probe = (checkTarget: CheckTarget): Promise<ProbeResult> => prober.probe(checkTarget, signal);
 
-type Asked = { readonly path: string; readonly token: string | undefined; readonly message: string };
-type Answer = (response: Http2ServerResponse) => void;
+type ReceivedRequest = {
+  readonly path: string;
+  readonly token: string | undefined;
+  readonly message: string;
+};
+type Responder = (response: Http2ServerResponse) => void;
 
-const serve = async (answer: Answer, tls = false) => {
-  const asked: Asked[] = [];
+const startGrpcServer = async (respond: Responder, tls = false) => {
+  const requests: ReceivedRequest[] = [];
   const sessions = new Set<ServerHttp2Session>();
-  const server: Http2Server = tls ? (createSecureServer(good) as unknown as Http2Server) : createServer();
+  const server: Http2Server = tls
+    ? (createSecureServer(validCertificate) as unknown as Http2Server)
+    : createServer();
   server.on('session', (session) => void sessions.add(session));
   server.on('request', async (request, response) => {
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk as Buffer);
     const { authorization: token } = request.headers;
-    asked.push({ path: request.url, token, message: Buffer.concat(chunks).toString('hex') });
-    answer(response);
+    requests.push({ path: request.url, token, message: Buffer.concat(chunks).toString('hex') });
+    respond(response);
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  closing.push(() => {
+  cleanups.push(() => {
     for (const session of sessions) session.destroy();
     server.close();
   });
-  return { port: (server.address() as AddressInfo).port, asked, sessions };
+  return { port: (server.address() as AddressInfo).port, requests, sessions };
 };
 
-/** Answers with a message, and with the status in the trailers. */
-const saying =
-  (hex: string, status = '0'): Answer =>
+/**
+ * Responds with a hex-encoded gRPC message, whose last byte is the health state (01: SERVING), and status trailers.
+ */
+const respondWithMessage =
+  (hex: string, status = '0'): Responder =>
   (response) => {
     response.writeHead(200, { 'content-type': 'application/grpc+proto' });
     response.addTrailers({ 'grpc-status': status });
@@ -92,8 +100,8 @@ const saying =
   };
 
 /** Without a message, the status comes in the only headers. */
-const failing =
-  (status: string, message: string): Answer =>
+const respondWithError =
+  (status: string, message: string): Responder =>
   (response) => {
     response.writeHead(200, {
       'content-type': 'application/grpc',
@@ -104,16 +112,16 @@ const failing =
   };
 
 describe('a gRPC health check', () => {
-  it.each([false, true])('passes when the service serves, over one connection (TLS: %s)', async (tls) => {
-    const { port, asked, sessions } = await serve(saying('00000000020801'), tls);
-    const to = target(port, spec({ tls, service: 'shop.Cart' }));
+  it.each([false, true])('passes on SERVING, and reuses one connection (TLS: %s)', async (tls) => {
+    const { port, requests, sessions } = await startGrpcServer(respondWithMessage('00000000020801'), tls);
+    const checkTarget = target(port, spec({ tls, service: 'shop.Cart' }));
     for (let polls = 0; polls < 3; polls += 1) {
-      const result = await look(to);
+      const result = await probe(checkTarget);
       expect(result).toMatchObject({ ok: true, response: { kind: 'grpc', state: 'SERVING' } });
       expect(result.certificate?.subject).toBe(tls ? 'CN=localhost' : undefined);
     }
     expect(sessions.size).toBe(1);
-    expect(asked[0]).toEqual({
+    expect(requests[0]).toEqual({
       path: '/grpc.health.v1.Health/Check',
       token: 'Bearer s3cr3t-t0k3n',
       message: `000000000b0a09${Buffer.from('shop.Cart').toString('hex')}`,
@@ -124,9 +132,9 @@ describe('a gRPC health check', () => {
     ['00000000020802', 'NOT_SERVING', true],
     ['0000000000', 'UNKNOWN', false],
     ['00000000020803', 'SERVICE_UNKNOWN', false],
-  ])('reports the state that the service says: %s', async (hex, state, turnsCallersAway) => {
-    const { port } = await serve(saying(hex));
-    const result = await look(target(port, spec()));
+  ])('fails on the message %s with the state %s', async (hex, state, rejectsRequests) => {
+    const { port } = await startGrpcServer(respondWithMessage(hex));
+    const result = await probe(target(port, spec()));
     expect(result).toMatchObject({
       ok: false,
       response: { kind: 'grpc', state },
@@ -134,29 +142,29 @@ describe('a gRPC health check', () => {
     });
     const { reason } = interpretResponse(spec(), result);
     expect(reasonText(reason)).toBe(`status ${state}`);
-    expect(isRefusal(reason)).toBe(turnsCallersAway);
+    expect(isRefusal(reason)).toBe(rejectsRequests);
   });
 
   it.each([
     ['12', 'unknown service', 'status: has no gRPC health service (UNIMPLEMENTED)'],
     ['5', 'unknown', 'status: its health service does not know "shop.Cart" (NOT_FOUND)'],
     ['14', 'no s3cr3t-t0k3n\u001b[31m', 'status: gRPC status 14: no ***'],
-  ])('says why there is no state: status %s', async (status, message, failure) => {
-    const { port } = await serve(failing(status, encodeURI(message)));
-    const result = await look(target(port, spec({ service: 'shop.Cart' })));
+  ])('describes the gRPC error status %s in the failure', async (status, message, failure) => {
+    const { port } = await startGrpcServer(respondWithError(status, encodeURI(message)));
+    const result = await probe(target(port, spec({ service: 'shop.Cart' })));
     expect(result.ok ? '' : `${result.failure.kind}: ${result.failure.detail}`).toContain(failure);
   });
 
-  it('is not taken in by other servers', async () => {
+  it('fails against non-gRPC servers, malformed messages and closed ports', async () => {
     const detailOf = async (port: number, tls: boolean): Promise<string> => {
-      const result = await look(target(port, spec({ tls })));
+      const result = await probe(target(port, spec({ tls })));
       return result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;
     };
-    const web = await serve((response) => response.end('hello'));
+    const web = await startGrpcServer((response) => response.end('hello'));
     expect(await detailOf(web.port, false)).toBe('protocol: answers with HTTP 200, but not with gRPC');
-    const nonsense = await serve(saying('0000000002ffff'));
+    const nonsense = await startGrpcServer(respondWithMessage('0000000002ffff'));
     expect(await detailOf(nonsense.port, false)).toBe('protocol: the answer is not a health status');
-    const https = await servers.https(good, (_, response) => response.end('hello'));
+    const https = await servers.https(validCertificate, (_, response) => response.end('hello'));
     expect(await detailOf(https.port, true)).toMatch(/^protocol: answers, but not with HTTP\/2/u);
     const text = await servers.tcp((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
     expect(await detailOf(text.port, false)).toMatch(/^protocol: /u);

@@ -1,3 +1,8 @@
+/**
+ * Tests the HTTP(S) probe against local servers with a test CA: responses, connection reuse, timeouts, certificate
+ * validation and credentials.
+ */
+
 import { X509Certificate } from 'node:crypto';
 import type { IncomingHttpHeaders, RequestListener } from 'node:http';
 import { createServer } from 'node:http';
@@ -19,8 +24,8 @@ import { jsonSpec, target, textSpec } from '../../../unit/observe/checks/target.
 const servers = createServers();
 const probers: Prober[] = [];
 let ca: TestCa;
-let good: Issued;
-let http: Prober;
+let validCertificate: Issued;
+let defaultProber: Prober;
 
 const proberWith = (options: Partial<ProberOptions> = {}): Prober => {
   const prober = createProber({
@@ -33,22 +38,24 @@ const proberWith = (options: Partial<ProberOptions> = {}): Prober => {
   probers.push(prober);
   return prober;
 };
-const never = new AbortController().signal;
-const look = (to: CheckTarget, prober = http): Promise<ProbeResult> => prober.probe(to, never);
+const signal = new AbortController().signal;
+const probe = (checkTarget: CheckTarget, prober = defaultProber): Promise<ProbeResult> =>
+  prober.probe(checkTarget, signal);
+/** Returns "kind: detail" for a failed probe, or 'none'. */
 const failureOf = (result: ProbeResult): string =>
   result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;
-const until = async (holds: () => boolean): Promise<void> => {
-  while (!holds()) await new Promise((resolve) => setImmediate(resolve));
+const until = async (condition: () => boolean): Promise<void> => {
+  while (!condition()) await new Promise((resolve) => setImmediate(resolve));
 };
-const healthy = '{"status":"healthy"}';
+const HEALTHY_BODY = '{"status":"healthy"}';
 
 beforeAll(async () => {
   ca = await createTestCa();
-  good = await ca.issue();
+  validCertificate = await ca.issue();
 });
 // A prober remembers each port, and a later server may get the same one.
 beforeEach(() => {
-  http = proberWith();
+  defaultProber = proberWith();
 });
 afterEach(async () => {
   await servers.closeAll();
@@ -56,13 +63,13 @@ afterEach(async () => {
 });
 
 describe('a healthy endpoint', () => {
-  it('gives the answer, its fields, the phases and the certificate', async () => {
-    const { port } = await servers.https(good, (request, response) => {
+  it('yields the response, its JSON fields, the phase timings and the certificate', async () => {
+    const { port } = await servers.https(validCertificate, (request, response) => {
       response.end(
         request.url === '/health' ? '{"status":"healthy","raft":"leader","cluster_size":3}' : 'lost',
       );
     });
-    const result = await look(target(port, jsonSpec()));
+    const result = await probe(target(port, jsonSpec()));
     expect(result).toMatchObject({
       ok: true,
       response: { kind: 'http', status: 200, json: { status: 'healthy', raft: 'leader', cluster_size: 3 } },
@@ -71,7 +78,7 @@ describe('a healthy endpoint', () => {
         issuer: 'CN=Test CA',
         names: ['localhost', '127.0.0.1', expect.any(String)],
         serial: expect.stringMatching(/^[0-9A-F]+$/u),
-        fingerprint: new X509Certificate(good.cert).fingerprint256.replaceAll(':', ''),
+        fingerprint: new X509Certificate(validCertificate.cert).fingerprint256.replaceAll(':', ''),
       },
     });
     for (const phase of ['connectMs', 'tlsMs', 'firstByteMs', 'bodyMs', 'totalMs'] as const) {
@@ -83,11 +90,11 @@ describe('a healthy endpoint', () => {
 
   it('is reached by name, with the name looked up and sent as SNI', async () => {
     const names: (string | false | null)[] = [];
-    const { port } = await servers.https(good, (request, response) => {
+    const { port } = await servers.https(validCertificate, (request, response) => {
       names.push((request.socket as tls.TLSSocket).servername);
-      response.end(healthy);
+      response.end(HEALTHY_BODY);
     });
-    const result = await look(target(port, jsonSpec(), { host: 'localhost' }));
+    const result = await probe(target(port, jsonSpec(), { host: 'localhost' }));
     expect(failureOf(result)).toBe('none');
     expect(result.phases.dnsMs).toBeGreaterThanOrEqual(0);
     expect(names).toEqual(['localhost']);
@@ -95,11 +102,11 @@ describe('a healthy endpoint', () => {
 
   it('gets the same name in TLS and in the Host header', async () => {
     const names: unknown[] = [];
-    const { port } = await servers.https(good, (request, response) => {
+    const { port } = await servers.https(validCertificate, (request, response) => {
       names.push((request.socket as tls.TLSSocket).servername, request.headers.host);
-      response.end(healthy);
+      response.end(HEALTHY_BODY);
     });
-    expect(failureOf(await look(target(port, jsonSpec(), { serverName: 'localhost' })))).toBe('none');
+    expect(failureOf(await probe(target(port, jsonSpec(), { serverName: 'localhost' })))).toBe('none');
     expect(names).toEqual(['localhost', `localhost:${port}`]);
   });
 
@@ -108,41 +115,43 @@ describe('a healthy endpoint', () => {
     const server = createServer(({ headers }, response) => response.end(String(hosts.push(headers.host))));
     const { port } = await servers.tcp((socket) => server.emit('connection', socket));
     for (const host of [{}, { host: '127.0.0.1' }])
-      await look(target(port, textSpec({ kind: 'http', ...host }), { serverName: 'node01' }));
+      await probe(target(port, textSpec({ kind: 'http', ...host }), { serverName: 'node01' }));
     expect(hosts).toEqual([`node01:${port}`, `127.0.0.1:${port}`]);
   });
 
   it('may answer with text, and white space around it is ignored', async () => {
-    const { port } = await servers.https(good, (_request, response) => response.end('ok\n'));
-    expect(await look(target(port, textSpec()))).toMatchObject({
+    const { port } = await servers.https(validCertificate, (_request, response) => response.end('ok\n'));
+    expect(await probe(target(port, textSpec()))).toMatchObject({
       ok: true,
       response: { status: 200, body: 'ok\n' },
     });
-    expect(failureOf(await look(target(port, textSpec({ text: 'fine' }))))).toBe(
+    expect(failureOf(await probe(target(port, textSpec({ text: 'fine' }))))).toBe(
       'body: expected "fine", got "ok"',
     );
   });
 
   it('is not asked for compression, and its redirects to other hosts are not followed', async () => {
-    const asked: string[] = [];
-    const { port } = await servers.https(good, (request, response) => {
-      asked.push(`${request.method} ${request.url} ${request.headers['accept-encoding'] ?? 'no encoding'}`);
+    const requestLines: string[] = [];
+    const { port } = await servers.https(validCertificate, (request, response) => {
+      requestLines.push(
+        `${request.method} ${request.url} ${request.headers['accept-encoding'] ?? 'no encoding'}`,
+      );
       response.writeHead(302, { location: 'https://evil.example/%1b[31m' }).end();
     });
-    const result = await look(target(port, jsonSpec()));
+    const result = await probe(target(port, jsonSpec()));
     expect(failureOf(result)).toBe('status: 302 Found, redirects to https://evil.example/%1b[31m');
-    expect(asked).toEqual(['GET /health no encoding']);
+    expect(requestLines).toEqual(['GET /health no encoding']);
   });
 });
 
 describe('connections', () => {
   it('are kept alive: many probes use one connection, and its certificate stays known', async () => {
-    const server = await servers.https(good, (_request, response) => response.end(healthy));
-    const to = target(server.port, jsonSpec());
+    const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
+    const checkTarget = target(server.port, jsonSpec());
     const prober = proberWith();
-    const first = await look(to, prober);
+    const first = await probe(checkTarget, prober);
     const results = [];
-    for (let i = 0; i < 10; i += 1) results.push(await look(to, prober));
+    for (let i = 0; i < 10; i += 1) results.push(await probe(checkTarget, prober));
     expect(server.accepted()).toBe(1);
     for (const result of results) {
       expect(result.ok).toBe(true);
@@ -153,36 +162,36 @@ describe('connections', () => {
   });
 
   it('that the server closed while idle are replaced without a failure', async () => {
-    const server = await servers.https(good, (_request, response) => response.end(healthy));
-    const to = target(server.port, jsonSpec());
+    const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
+    const checkTarget = target(server.port, jsonSpec());
     const prober = proberWith();
-    await look(to, prober);
+    await probe(checkTarget, prober);
     server.cut();
-    expect(failureOf(await look(to, prober))).toBe('none');
+    expect(failureOf(await probe(checkTarget, prober))).toBe('none');
     expect(server.accepted()).toBe(2);
   });
 
   it('that break during a later request are retried once, because the node may be healthy', async () => {
     let requests = 0;
-    const server = await servers.https(good, (request, response) => {
+    const server = await servers.https(validCertificate, (request, response) => {
       requests += 1;
       if (requests === 2) request.socket.destroy();
-      else response.end(healthy);
+      else response.end(HEALTHY_BODY);
     });
-    const to = target(server.port, jsonSpec());
+    const checkTarget = target(server.port, jsonSpec());
     const prober = proberWith();
-    await look(to, prober);
-    expect(failureOf(await look(to, prober))).toBe('none');
+    await probe(checkTarget, prober);
+    expect(failureOf(await probe(checkTarget, prober))).toBe('none');
     expect([requests, server.accepted()]).toEqual([3, 2]);
   });
 
   it('that break during their first request are a failure', async () => {
     let requests = 0;
-    const server = await servers.https(good, (request) => {
+    const server = await servers.https(validCertificate, (request) => {
       requests += 1;
       request.socket.destroy();
     });
-    const result = await look(target(server.port, jsonSpec()));
+    const result = await probe(target(server.port, jsonSpec()));
     expect(failureOf(result)).toBe('protocol: connection reset or closed without an answer');
     expect(requests).toBe(1);
   });
@@ -195,27 +204,27 @@ describe('connections', () => {
       monotonic: () => systemClock.monotonic() + aheadMs,
       activeMs: systemClock.activeMs,
     };
-    const server = await servers.https(good, (_request, response) => response.end(healthy));
-    const to = target(server.port, jsonSpec());
+    const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
+    const checkTarget = target(server.port, jsonSpec());
     const prober = proberWith({ clock });
-    await look(to, prober);
+    await probe(checkTarget, prober);
     aheadMs = 1000;
-    await look(to, prober);
+    await probe(checkTarget, prober);
     expect(server.accepted()).toBe(1);
-    for (aheadMs of [10_001, 60_001]) expect(failureOf(await look(to, prober))).toBe('none');
+    for (aheadMs of [10_001, 60_001]) expect(failureOf(await probe(checkTarget, prober))).toBe('none');
     expect(server.accepted()).toBe(3);
     await until(() => server.open() === 1);
   });
 
-  it('are renewed with the cheaper key exchange, unless the server stops taking it', async () => {
-    const reply = `HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${healthy.length}\r\n\r\n${healthy}`;
-    const answer = (socket: Socket) => socket.once('data', () => socket.end(reply));
-    const first = await servers.tls(good, answer);
-    const to = target(first.port, jsonSpec());
-    const renew = async (): Promise<string> => failureOf(await look(to));
+  it('are renewed with X25519 only, and fall back to other curves if the server rejects it', async () => {
+    const reply = `HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${HEALTHY_BODY.length}\r\n\r\n${HEALTHY_BODY}`;
+    const respond = (socket: Socket) => socket.once('data', () => socket.end(reply));
+    const first = await servers.tls(validCertificate, respond);
+    const checkTarget = target(first.port, jsonSpec());
+    const renew = async (): Promise<string> => failureOf(await probe(checkTarget));
     expect(await renew()).toBe('none');
     await first.close();
-    const second = await servers.tls({ ...good, ecdhCurve: 'prime256v1' }, answer, first.port);
+    const second = await servers.tls({ ...validCertificate, ecdhCurve: 'prime256v1' }, respond, first.port);
     expect([await renew(), await renew(), await renew()]).toEqual(['none', 'none', 'none']);
     // The one further connection has offered only X25519.
     expect(second.accepted()).toBe(4);
@@ -225,27 +234,27 @@ describe('connections', () => {
     const endsAtMs = Math.ceil(Date.now() / 1000) * 1000 + 3000;
     const server = await servers.https(
       await ca.issue({ notAfter: new Date(endsAtMs) }),
-      (_request, response) => response.end(healthy),
+      (_request, response) => response.end(HEALTHY_BODY),
     );
-    const to = target(server.port, jsonSpec());
+    const checkTarget = target(server.port, jsonSpec());
     const prober = proberWith();
-    expect(failureOf(await look(to, prober))).toBe('none');
+    expect(failureOf(await probe(checkTarget, prober))).toBe('none');
     // A certificate is valid during the whole of its last second (RFC 5280, 4.1.2.5), and OpenSSL counts in seconds.
     while (Date.now() <= endsAtMs + 1000) await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(failureOf(await look(to, prober))).toMatch(/^tls-expired: certificate expired on /);
+    expect(failureOf(await probe(checkTarget, prober))).toMatch(/^tls-expired: certificate expired on /);
     expect(server.accepted()).toBe(2);
   });
 
   it('let two probes of one target run at the same time', async () => {
-    const held: (() => void)[] = [];
-    const server = await servers.https(good, (_request, response) => {
-      held.push(() => response.end(healthy));
+    const pendingResponses: (() => void)[] = [];
+    const server = await servers.https(validCertificate, (_request, response) => {
+      pendingResponses.push(() => response.end(HEALTHY_BODY));
     });
-    const to = target(server.port, jsonSpec());
+    const checkTarget = target(server.port, jsonSpec());
     const prober = proberWith();
-    const both = [look(to, prober), look(to, prober)];
-    await until(() => held.length === 2);
-    for (const answer of held) answer();
+    const both = [probe(checkTarget, prober), probe(checkTarget, prober)];
+    await until(() => pendingResponses.length === 2);
+    for (const respond of pendingResponses) respond();
     expect((await Promise.all(both)).map(({ ok }) => ok)).toEqual([true, true]);
     expect(server.accepted()).toBe(2);
     // Only one of the two connections is kept.
@@ -254,14 +263,14 @@ describe('connections', () => {
 
   it('are all closed by close(), even that of a running probe', async () => {
     let requests = 0;
-    const server = await servers.https(good, (_request, response) => {
+    const server = await servers.https(validCertificate, (_request, response) => {
       requests += 1;
-      if (requests < 3) response.end(healthy);
+      if (requests < 3) response.end(HEALTHY_BODY);
     });
     const prober = proberWith();
-    await look(target(server.port, jsonSpec({ id: 'other' })), prober);
-    await look(target(server.port, jsonSpec()), prober);
-    const hanging = look(target(server.port, jsonSpec()), prober);
+    await probe(target(server.port, jsonSpec({ id: 'other' })), prober);
+    await probe(target(server.port, jsonSpec()), prober);
+    const hanging = probe(target(server.port, jsonSpec()), prober);
     await until(() => requests === 3);
     await prober.close();
     expect((await hanging).ok).toBe(false);
@@ -270,21 +279,22 @@ describe('connections', () => {
   });
 });
 
-describe('an unhealthy answer', () => {
-  const answers = async (
+describe('an unhealthy response', () => {
+  /** Probes a server that sends this response. */
+  const probeResponse = async (
     status: number,
     body: string | Buffer,
     headers: Record<string, string> = {},
     spec = jsonSpec(),
   ): Promise<ProbeResult> => {
-    const { port } = await servers.https(good, (_request, response) =>
+    const { port } = await servers.https(validCertificate, (_request, response) =>
       response.writeHead(status, headers).end(body),
     );
-    return look(target(port, spec));
+    return probe(target(port, spec));
   };
 
   it('with status 503 keeps its body and its fields', async () => {
-    const result = await answers(
+    const result = await probeResponse(
       503,
       '{"status":"unhealthy","raft":"candidate","nested":{"a":1},"list":[1]}',
     );
@@ -301,40 +311,44 @@ describe('an unhealthy answer', () => {
     ['[1,2]', 'body: JSON, but not an object: [1,2]'],
     ['null', 'body: JSON, but not an object: null'],
     ['"healthy"', 'body: JSON, but not an object: "healthy"'],
-  ])('with the body %j is reported as %j', async (body, words) => {
-    expect(failureOf(await answers(200, body))).toBe(words);
+  ])('with the body %j is reported as %j', async (body, expectedFailure) => {
+    expect(failureOf(await probeResponse(200, body))).toBe(expectedFailure);
   });
 
   it('is refused if it is not valid UTF-8, but its readable part is shown', async () => {
-    const result = await answers(200, Buffer.from([0x7b, 0xff, 0xfe, 0x7d]));
+    const result = await probeResponse(200, Buffer.from([0x7b, 0xff, 0xfe, 0x7d]));
     expect(failureOf(result)).toBe('body: not valid UTF-8');
     expect(result.response).toMatchObject({ body: '{\ufffd\ufffd}' });
   });
 
   it('is unpacked only up to 64 KiB, and only from gzip', async () => {
     const bomb = gzipSync(Buffer.alloc(30_000_000));
-    const result = await answers(200, bomb, { 'content-encoding': 'gzip' });
+    const result = await probeResponse(200, bomb, { 'content-encoding': 'gzip' });
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
-    expect(failureOf(await answers(200, 'x', { 'content-encoding': 'gzip' }))).toBe('body: broken gzip');
-    expect(failureOf(await answers(200, 'x', { 'content-encoding': 'br' }))).toMatch(/compressed with br/u);
+    expect(failureOf(await probeResponse(200, 'x', { 'content-encoding': 'gzip' }))).toBe(
+      'body: broken gzip',
+    );
+    expect(failureOf(await probeResponse(200, 'x', { 'content-encoding': 'br' }))).toMatch(
+      /compressed with br/u,
+    );
     expect(result.response).toMatchObject({ body: '' });
   });
 
   it('is read only up to 64 KiB', async () => {
-    const result = await answers(200, Buffer.alloc(1_000_000, 'x'));
+    const result = await probeResponse(200, Buffer.alloc(1_000_000, 'x'));
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
     expect(result.response?.kind === 'http' && result.response.body.length).toBe(BODY_KEPT_CHARS);
-    const exactly = await answers(200, `{"a":"${'x'.repeat(65_536 - 8)}"}`);
-    expect(failureOf(exactly)).toBe('none');
+    const atLimit = await probeResponse(200, `{"a":"${'x'.repeat(65_536 - 8)}"}`);
+    expect(failureOf(atLimit)).toBe('none');
     // A wrong status says more than the size of its error page.
-    expect(failureOf(await answers(500, Buffer.alloc(1_000_000, 'x')))).toBe(
+    expect(failureOf(await probeResponse(500, Buffer.alloc(1_000_000, 'x')))).toBe(
       'status: 500 Internal Server Error',
     );
   });
 
   it('is shown without escape codes in its body, status line and headers', async () => {
     const evil = '\u001b]52;c;cm0gLXJm\u0007\u001b[2J\u202e\u0000';
-    const raw = await servers.tls(good, (socket) => {
+    const raw = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => {
         const body = `${evil}{"a":"${evil}"}`;
         socket.end(
@@ -343,8 +357,8 @@ describe('an unhealthy answer', () => {
         );
       });
     });
-    const plain = await look(target(raw.port, jsonSpec()));
-    const field = await answers(200, JSON.stringify({ [evil]: evil, status: `x${evil}y` }));
+    const plain = await probe(target(raw.port, jsonSpec()));
+    const field = await probeResponse(200, JSON.stringify({ [evil]: evil, status: `x${evil}y` }));
     for (const result of [plain, field]) {
       // JSON text escapes control characters itself, so look at the values.
       const texts: string[] = [];
@@ -361,18 +375,18 @@ describe('an unhealthy answer', () => {
   });
 
   it('is reported if its body is incomplete', async () => {
-    const { port } = await servers.tls(good, (socket) => {
+    const { port } = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\n{"status":'));
     });
-    const result = await look(target(port, jsonSpec()));
+    const result = await probe(target(port, jsonSpec()));
     expect(failureOf(result)).toBe('body: cut short after 10 bytes');
     expect(result.response).toMatchObject({ status: 200, body: '{"status":' });
-    const chunked = await servers.tls(good, (socket) => {
+    const chunked = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () =>
         socket.end('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n5\r\n{"a":\r\n'),
       );
     });
-    expect(failureOf(await look(target(chunked.port, jsonSpec())))).toBe('body: cut short after 5 bytes');
+    expect(failureOf(await probe(target(chunked.port, jsonSpec())))).toBe('body: cut short after 5 bytes');
   });
 
   it.each([
@@ -381,28 +395,30 @@ describe('an unhealthy answer', () => {
     ['HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\nxx'],
     ['HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n'],
   ])('is reported as a protocol error if it begins with %j', async (text) => {
-    const { port } = await servers.tls(good, (socket) => socket.once('data', () => socket.write(text)));
-    expect(failureOf(await look(target(port, jsonSpec())))).toMatch(/^protocol: .+/);
+    const { port } = await servers.tls(validCertificate, (socket) =>
+      socket.once('data', () => socket.write(text)),
+    );
+    expect(failureOf(await probe(target(port, jsonSpec())))).toMatch(/^protocol: .+/);
   });
 
   it('is refused if its header is larger than 16 KiB', async () => {
-    const { port } = await servers.tls(good, (socket) => {
+    const { port } = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => socket.write(`HTTP/1.1 200 OK\r\nx-long: ${'y'.repeat(100_000)}\r\n`));
     });
-    expect(failureOf(await look(target(port, jsonSpec())))).toBe('too-large: header larger than 16 KiB');
+    expect(failureOf(await probe(target(port, jsonSpec())))).toBe('too-large: header larger than 16 KiB');
   });
 });
 
-describe('a node without an answer', () => {
+describe('an unreachable or unresponsive endpoint', () => {
   it('is reported if it refuses the connection', async () => {
     const port = await servers.closedPort();
-    expect(failureOf(await look(target(port, jsonSpec())))).toBe(
+    expect(failureOf(await probe(target(port, jsonSpec())))).toBe(
       `refused: connect ECONNREFUSED 127.0.0.1:${port}`,
     );
   });
 
   it('is reported if its name does not resolve', async () => {
-    const result = await look(target(1, jsonSpec(), { host: 'no-such-host.invalid' }));
+    const result = await probe(target(1, jsonSpec(), { host: 'no-such-host.invalid' }));
     expect(failureOf(result)).toMatch(/^dns: getaddrinfo (ENOTFOUND|EAI_AGAIN) no-such-host\.invalid$/);
   });
 
@@ -410,70 +426,72 @@ describe('a node without an answer', () => {
     const { port } = await servers.tcp((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 400 Bad\r\n\r\n')),
     );
-    expect(failureOf(await look(target(port, jsonSpec())))).toBe('no-tls: answers, but not with TLS');
+    expect(failureOf(await probe(target(port, jsonSpec())))).toBe('no-tls: answers, but not with TLS');
   });
 
   it('is reported if it closes the connection during the TLS handshake', async () => {
     const { port } = await servers.tcp((socket) => socket.end());
-    expect(failureOf(await look(target(port, jsonSpec())))).toMatch(/^protocol: /);
+    expect(failureOf(await probe(target(port, jsonSpec())))).toMatch(/^protocol: /);
   });
 
   it('times out before TLS, before the answer or in the middle of the answer', async () => {
     const prober = proberWith({ timeoutMs: 300 });
-    const silent = await servers.tcp((socket) => socket.resume());
-    const mute = await servers.https(good, () => {});
-    const half = await servers.https(good, (_request, response) => response.write('{"status":'));
-    expect(failureOf(await look(target(silent.port, jsonSpec()), prober))).toBe(
+    const noTlsServer = await servers.tcp((socket) => socket.resume());
+    const noResponseServer = await servers.https(validCertificate, () => {});
+    const partialResponseServer = await servers.https(validCertificate, (_request, response) =>
+      response.write('{"status":'),
+    );
+    expect(failureOf(await probe(target(noTlsServer.port, jsonSpec()), prober))).toBe(
       'timeout: connected, but no TLS within 300 ms',
     );
-    expect(failureOf(await look(target(mute.port, jsonSpec()), prober))).toBe(
+    expect(failureOf(await probe(target(noResponseServer.port, jsonSpec()), prober))).toBe(
       'timeout: no answer within 300 ms',
     );
-    const halfway = await look(target(half.port, jsonSpec()), prober);
+    const halfway = await probe(target(partialResponseServer.port, jsonSpec()), prober);
     expect(failureOf(halfway)).toBe('timeout: answer begun, but unfinished after 300 ms');
     expect(halfway.response).toMatchObject({ status: 200, body: '{"status":' });
     // None of the three leaves a connection behind.
-    await until(() => silent.open() + mute.open() + half.open() === 0);
+    await until(() => noTlsServer.open() + noResponseServer.open() + partialResponseServer.open() === 0);
   });
 
-  it('does not time out because this process was blocked', async () => {
-    const server = await servers.https(good, (_request, response) => {
-      response.end(healthy);
+  it("is not reported as timed out when only the console's event loop was blocked", async () => {
+    const server = await servers.https(validCertificate, (_request, response) => {
+      response.end(HEALTHY_BODY);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
     });
-    const result = await look(target(server.port, jsonSpec()), proberWith({ timeoutMs: 300 }));
+    const result = await probe(target(server.port, jsonSpec()), proberWith({ timeoutMs: 300 }));
     expect(failureOf(result)).toBe('none');
     expect(result.phases.lateMs).toBeGreaterThan(900);
     expect(result.phases.totalMs).toBeLessThan(result.phases.lateMs ?? 0);
   });
 
   it('times out after the timeout of its check, if the check has one', async () => {
-    const mute = await servers.https(good, () => {});
+    const noResponseServer = await servers.https(validCertificate, () => {});
     const prober = proberWith({ timeoutMs: 600_000 });
-    expect(failureOf(await look(target(mute.port, jsonSpec({ timeoutMs: 250 })), prober))).toBe(
+    expect(failureOf(await probe(target(noResponseServer.port, jsonSpec({ timeoutMs: 250 })), prober))).toBe(
       'timeout: no answer within 250 ms',
     );
   });
 
-  it('gains no time by sending single bytes', async () => {
+  it('cannot extend the timeout by trickling single bytes', async () => {
     const timers: NodeJS.Timeout[] = [];
-    const { port } = await servers.https(good, (_request, response) => {
+    const { port } = await servers.https(validCertificate, (_request, response) => {
       timers.push(setInterval(() => response.write(' '), 20));
     });
-    const result = await look(target(port, jsonSpec()), proberWith({ timeoutMs: 400 }));
+    const result = await probe(target(port, jsonSpec()), proberWith({ timeoutMs: 400 }));
     for (const timer of timers) clearInterval(timer);
     expect(failureOf(result)).toBe('timeout: answer begun, but unfinished after 400 ms');
   });
 
   it('is given up at once when the probe is aborted', async () => {
-    let asked = false;
-    const server = await servers.https(good, () => {
-      asked = true;
+    let hasRequest = false;
+    const server = await servers.https(validCertificate, () => {
+      hasRequest = true;
     });
     const prober = proberWith({ timeoutMs: 600_000 });
     const controller = new AbortController();
     const result = prober.probe(target(server.port, jsonSpec()), controller.signal);
-    await until(() => asked);
+    await until(() => hasRequest);
     controller.abort();
     expect(failureOf(await result)).toBe('timeout: stopped before it was answered');
     await until(() => server.open() === 0);
@@ -482,23 +500,23 @@ describe('a node without an answer', () => {
   });
 
   it('is an ordinary failure if its address or path is invalid', async () => {
-    expect((await look(target(1, jsonSpec(), { host: 'not a host' }))).ok).toBe(false);
-    expect((await look(target(1, jsonSpec({ path: 'no slash' })))).ok).toBe(false);
+    expect((await probe(target(1, jsonSpec(), { host: 'not a host' }))).ok).toBe(false);
+    expect((await probe(target(1, jsonSpec({ path: 'no slash' })))).ok).toBe(false);
   });
 });
 
-describe('trust in a certificate', () => {
-  const serving = async (certificate: Issued, options = {}): Promise<CheckTarget> => {
+describe('certificate validation', () => {
+  const targetWithCertificate = async (certificate: Issued, options = {}): Promise<CheckTarget> => {
     const { port } = await servers.https({ ...certificate, ...options }, (_request, response) =>
-      response.end(healthy),
+      response.end(HEALTHY_BODY),
     );
     return target(port, jsonSpec());
   };
   const past = { notBefore: new Date('2020-01-01T00:00:00Z'), notAfter: new Date('2021-02-03T00:00:00Z') };
   const future = { notBefore: new Date('2090-01-01T00:00:00Z'), notAfter: new Date('2091-01-01T00:00:00Z') };
 
-  it('ends when the certificate expires, and the expired certificate is shown', async () => {
-    const result = await look(await serving(await ca.issue(past)));
+  it('rejects an expired certificate, and returns its details', async () => {
+    const result = await probe(await targetWithCertificate(await ca.issue(past)));
     expect(failureOf(result)).toBe('tls-expired: certificate expired on 2021-02-03');
     expect(result.certificate).toMatchObject({
       subject: 'CN=localhost',
@@ -508,142 +526,155 @@ describe('trust in a certificate', () => {
     expect(result.phases.tlsMs).toBeGreaterThanOrEqual(0);
   });
 
-  it('begins when the certificate becomes valid', async () => {
-    expect(failureOf(await look(await serving(await ca.issue(future))))).toBe(
+  it('rejects a certificate that is not yet valid', async () => {
+    expect(failureOf(await probe(await targetWithCertificate(await ca.issue(future))))).toBe(
       'tls-expired: certificate is not valid before 2090-01-01',
     );
   });
 
   it.each(['TLSv1.2', 'TLSv1.3'] as const)('requires the right name at every probe (%s)', async (version) => {
     const other = await ca.issue({ names: ['node07', '10.9.8.7', 'a.example', 'b.example'] });
-    const to = await serving(other, { minVersion: version, maxVersion: version });
+    const checkTarget = await targetWithCertificate(other, { minVersion: version, maxVersion: version });
     const prober = proberWith();
     for (let i = 0; i < 3; i += 1) {
-      const result = await look(to, prober);
+      const result = await probe(checkTarget, prober);
       expect(failureOf(result)).toBe(
         'tls-name: certificate is for node07, 10.9.8.7, a.example and 1 more, not for 127.0.0.1',
       );
       expect(result.certificate?.subject).toBe('CN=node07');
     }
-    expect(failureOf(await look({ ...to, serverName: 'node07' }, prober))).toBe('none');
-    expect(failureOf(await look({ ...to, serverName: '10.9.8.7' }, prober))).toBe('none');
+    expect(failureOf(await probe({ ...checkTarget, serverName: 'node07' }, prober))).toBe('none');
+    expect(failureOf(await probe({ ...checkTarget, serverName: '10.9.8.7' }, prober))).toBe('none');
   });
 
-  it('needs a known authority', async () => {
-    const stranger = await createTestCa('Other CA');
-    const result = await look(await serving(await stranger.issue()));
+  it('rejects a certificate from an unknown CA', async () => {
+    const unknownCa = await createTestCa('Other CA');
+    const result = await probe(await targetWithCertificate(await unknownCa.issue()));
     expect(failureOf(result)).toBe('tls-untrusted: certificate of an unknown authority, issuer CN=Other CA');
     expect(result.certificate?.issuer).toBe('CN=Other CA');
     // Without a configured authority, Node's own are used.
-    const own = proberWith({ tls: { insecure: false } });
-    expect(failureOf(await look(await serving(good), own))).toMatch(/^tls-untrusted: /);
+    const defaultCaProber = proberWith({ tls: { insecure: false } });
+    expect(failureOf(await probe(await targetWithCertificate(validCertificate), defaultCaProber))).toMatch(
+      /^tls-untrusted: /,
+    );
   });
 
-  it('is given by the authority that issued it, with or without the root above', async () => {
-    const issuing = await ca.issueAuthority('Issuing CA');
-    const leaf = await issuing.issue();
-    const to = await serving({ ...leaf, cert: `${leaf.cert}\n${issuing.cert}` });
-    for (const trusted of [issuing.cert, ca.cert]) {
-      expect(failureOf(await look(to, proberWith({ tls: { ca: trusted, insecure: false } })))).toBe('none');
+  it('accepts a chain if either the intermediate CA or the root CA is configured', async () => {
+    const intermediateCa = await ca.issueAuthority('Issuing CA');
+    const leaf = await intermediateCa.issue();
+    const checkTarget = await targetWithCertificate({
+      ...leaf,
+      cert: `${leaf.cert}\n${intermediateCa.cert}`,
+    });
+    for (const trusted of [intermediateCa.cert, ca.cert]) {
+      expect(failureOf(await probe(checkTarget, proberWith({ tls: { ca: trusted, insecure: false } })))).toBe(
+        'none',
+      );
     }
     const other = await ca.issueAuthority('Other issuing CA');
     const strict = proberWith({ tls: { ca: other.cert, insecure: false } });
-    expect(failureOf(await look(to, strict))).toMatch(/^tls-untrusted: /);
+    expect(failureOf(await probe(checkTarget, strict))).toMatch(/^tls-untrusted: /);
   });
 
-  it('is given to the authorities of the system, unless the configuration names one', async () => {
-    const installed = await createTestCa('Company CA');
-    const to = await serving(await installed.issue());
+  it('trusts the system CAs unless a CA is configured', async () => {
+    const systemCa = await createTestCa('Company CA');
+    const checkTarget = await targetWithCertificate(await systemCa.issue());
     const spy = vi
       .spyOn(tls, 'getCACertificates')
-      .mockImplementation((type) => (type === 'system' ? [installed.cert] : []));
+      .mockImplementation((type) => (type === 'system' ? [systemCa.cert] : []));
     syncBuiltinESMExports();
     try {
-      expect(failureOf(await look(to, proberWith({ tls: { insecure: false } })))).toBe('none');
-      expect(failureOf(await look(to, proberWith()))).toMatch(/^tls-untrusted: /);
+      expect(failureOf(await probe(checkTarget, proberWith({ tls: { insecure: false } })))).toBe('none');
+      expect(failureOf(await probe(checkTarget, proberWith()))).toMatch(/^tls-untrusted: /);
     } finally {
       spy.mockRestore();
       syncBuiltinESMExports();
     }
   });
 
-  it('does not let control characters of its subject through', async () => {
+  it('removes control characters from the certificate subject', async () => {
     const evil = await ca.issue({ subject: 'CN=\u001b]52;c;x\u0007evil', names: ['node07'] });
-    const result = await look(await serving(evil));
+    const result = await probe(await targetWithCertificate(evil));
     expect(failureOf(result)).toMatch(/^tls-name: /);
     expect(result.certificate?.subject).toMatch(/^CN=.*evil$/);
     expect(result.certificate?.subject).not.toMatch(/[\u0000-\u001f]/u);
   });
 
-  it('can be switched off: then the answer counts and is marked as insecure', async () => {
-    const stranger = await createTestCa('Other CA');
-    const lax = proberWith({ tls: { insecure: true } });
+  it('can be disabled, and the result is then marked as insecure', async () => {
+    const unknownCa = await createTestCa('Other CA');
+    const insecureProber = proberWith({ tls: { insecure: true } });
     for (const certificate of [
-      await stranger.issue(),
+      await unknownCa.issue(),
       await ca.issue(past),
       await ca.issue({ names: ['x'] }),
     ]) {
-      const result = await look(await serving(certificate), lax);
+      const result = await probe(await targetWithCertificate(certificate), insecureProber);
       expect(result).toMatchObject({ ok: true, insecure: true, response: { status: 200 } });
       expect(result.certificate).toBeDefined();
     }
-    expect(await look(target(await servers.closedPort(), jsonSpec()), lax)).toMatchObject({
+    expect(await probe(target(await servers.closedPort(), jsonSpec()), insecureProber)).toMatchObject({
       ok: false,
       insecure: true,
     });
   });
 
   it('includes a client certificate if the node asks for one', async () => {
-    const asking = { ca: ca.cert, requestCert: true, rejectUnauthorized: true };
-    const to = await serving(good, asking);
-    expect(failureOf(await look(to))).toBe('tls-untrusted: the node asks for a client certificate');
+    const requireClientCert = { ca: ca.cert, requestCert: true, rejectUnauthorized: true };
+    const checkTarget = await targetWithCertificate(validCertificate, requireClientCert);
+    expect(failureOf(await probe(checkTarget))).toBe('tls-untrusted: the node asks for a client certificate');
     const client = await ca.issue({ names: ['console'] });
     const mutual = proberWith({ tls: { ca: ca.cert, ...client, insecure: false } });
-    expect(failureOf(await look(to, mutual))).toBe('none');
-    expect(failureOf(await look(await serving(good, { ...asking, maxVersion: 'TLSv1.2' })))).toMatch(
-      /^protocol: the node breaks off the TLS handshake: no client certificate/,
-    );
+    expect(failureOf(await probe(checkTarget, mutual))).toBe('none');
+    expect(
+      failureOf(
+        await probe(
+          await targetWithCertificate(validCertificate, { ...requireClientCert, maxVersion: 'TLSv1.2' }),
+        ),
+      ),
+    ).toMatch(/^protocol: the node breaks off the TLS handshake: no client certificate/);
   });
 
-  it('is impossible, with a reason, if the configured certificate cannot be used', async () => {
+  it('fails with a reason if the configured client certificate is invalid', async () => {
     const broken = proberWith({ tls: { ca: ca.cert, cert: 'not PEM', insecure: false } });
-    expect(failureOf(await look(await serving(good), broken))).toMatch(
+    expect(failureOf(await probe(await targetWithCertificate(validCertificate), broken))).toMatch(
       /^tls-untrusted: configured ca, cert or key cannot be used: /,
     );
   });
 });
 
-describe('what a single service asks for', () => {
-  it('is presented to it alone: headers, authority and client certificate', async () => {
+describe('per-service credentials', () => {
+  it('apply only to that service: headers, CA and client certificate', async () => {
     const other = await createTestCa();
     const server = await other.issue();
     const client = await other.issue({ names: ['console'] });
-    const seen: IncomingHttpHeaders[] = [];
-    const answer: RequestListener = (request, response) => {
-      seen.push(request.headers);
-      response.end(healthy);
+    const receivedHeaders: IncomingHttpHeaders[] = [];
+    const respond: RequestListener = (request, response) => {
+      receivedHeaders.push(request.headers);
+      response.end(HEALTHY_BODY);
     };
     const strict = { ...server, ca: other.cert, requestCert: true, rejectUnauthorized: true };
-    const own = await servers.https(strict, answer);
-    const common = await servers.https(good, answer);
+    const mutualTlsServer = await servers.https(strict, respond);
+    const ordinaryServer = await servers.https(validCertificate, respond);
     const headers = { authorization: 'Bearer s3cr3t-t0k3n', accept: 'application/json' };
     const prober = proberWith({
       credentials: new Map([['etcd', { headers, ca: other.cert, ...client }]]),
     });
-    expect(failureOf(await look(target(own.port, jsonSpec(), { service: 'etcd' }), prober))).toBe('none');
-    expect(failureOf(await look(target(common.port, jsonSpec()), prober))).toBe('none');
-    expect(seen).toMatchObject([headers, { accept: '*/*' }]);
-    expect(seen[1]).not.toHaveProperty('authorization');
+    expect(
+      failureOf(await probe(target(mutualTlsServer.port, jsonSpec(), { service: 'etcd' }), prober)),
+    ).toBe('none');
+    expect(failureOf(await probe(target(ordinaryServer.port, jsonSpec()), prober))).toBe('none');
+    expect(receivedHeaders).toMatchObject([headers, { accept: '*/*' }]);
+    expect(receivedHeaders[1]).not.toHaveProperty('authorization');
   });
 
-  it('is hidden in an answer that repeats it', async () => {
-    const { port } = await servers.https(good, (request, response) => {
+  it('are masked in a response that echoes them', async () => {
+    const { port } = await servers.https(validCertificate, (request, response) => {
       const token = request.headers.authorization?.replace('Bearer ', '');
       response.writeHead(302, `for ${token}`, { location: `/login?token=${token}` });
       response.end(JSON.stringify({ status: 'healthy', headers: request.headers, token }));
     });
     const credentials = new Map([['svc', { headers: { authorization: 'Bearer s3cr3t-t0k3n' } }]]);
-    const result = await look(target(port, jsonSpec()), proberWith({ credentials }));
+    const result = await probe(target(port, jsonSpec()), proberWith({ credentials }));
     expect(JSON.stringify(result)).not.toContain('s3cr3t');
     expect(result).toMatchObject({
       failure: { detail: '302 Found, redirects to /login?token=***' },
@@ -652,25 +683,31 @@ describe('what a single service asks for', () => {
   });
 });
 
-describe('an answer that the console cannot read in time', () => {
-  it('is given up', async () => {
-    const { port } = await servers.https(good, (_, response) => response.end(`${'a'.repeat(60)}!`));
+describe('a body pattern that backtracks catastrophically', () => {
+  it('is aborted after 500 ms', async () => {
+    const { port } = await servers.https(validCertificate, (_, response) =>
+      response.end(`${'a'.repeat(60)}!`),
+    );
     const spec = checkSchema.parse({ id: 'page', kind: 'https', port, matches: '^(a+)+$' });
-    expect(failureOf(await look(target(port, spec)))).toMatch(/^unread: .* takes more than 500 ms$/u);
+    expect(failureOf(await probe(target(port, spec)))).toMatch(/^unread: .* takes more than 500 ms$/u);
   });
 });
 
-describe('the cost of many probes', () => {
-  it('includes only one TLS context for all targets', async () => {
-    const all = [];
+describe('repeated probing', () => {
+  it('creates only one TLS context for all targets', async () => {
+    const httpsServers = [];
     for (let i = 0; i < 4; i += 1) {
-      all.push(await servers.https(good, (_request, response) => response.end(healthy)));
+      httpsServers.push(
+        await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY)),
+      );
     }
     const spy = vi.spyOn(tls, 'createSecureContext');
     syncBuiltinESMExports();
     try {
       const prober = proberWith();
-      const results = await Promise.all(all.map(({ port }) => look(target(port, jsonSpec()), prober)));
+      const results = await Promise.all(
+        httpsServers.map(({ port }) => probe(target(port, jsonSpec()), prober)),
+      );
       expect(results.map(({ ok }) => ok)).toEqual([true, true, true, true]);
       expect(spy).toHaveBeenCalledTimes(1);
     } finally {
@@ -679,15 +716,15 @@ describe('the cost of many probes', () => {
     }
   });
 
-  it('does not include open connections of failed probes', async () => {
-    const server = await servers.https(good, (request, response) => {
+  it('leaves no connection open after failed probes', async () => {
+    const server = await servers.https(validCertificate, (request, response) => {
       if (request.url === '/cut') request.socket.destroy();
       else response.end(Buffer.alloc(1_000_000, 'x'));
     });
     const prober = proberWith();
     for (let i = 0; i < 50; i += 1) {
-      await look(target(server.port, jsonSpec()), prober);
-      await look(target(server.port, jsonSpec({ path: '/cut' })), prober);
+      await probe(target(server.port, jsonSpec()), prober);
+      await probe(target(server.port, jsonSpec({ path: '/cut' })), prober);
     }
     // Nothing of a failed probe stays open.
     await until(() => server.open() === 0);

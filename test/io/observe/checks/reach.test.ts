@@ -1,3 +1,5 @@
+/** Tests connecting to a host name with several addresses. DNS lookups are mocked. */
+
 import dns, { type LookupAddress } from 'node:dns';
 import { syncBuiltinESMExports } from 'node:module';
 import { type Answer, decode, encode } from 'dns-packet';
@@ -11,23 +13,23 @@ import { createTestCa, type Issued } from '../../../helpers/tls.ts';
 import { dnsSpec, jsonSpec, target } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
-let good: Issued;
+let certificate: Issued;
 let prober: Prober;
 
 /** Makes every name resolve to these addresses. */
 const resolveTo = (...addresses: readonly string[]): void => {
-  const found: LookupAddress[] = addresses.map((address) => ({
+  const records: LookupAddress[] = addresses.map((address) => ({
     address,
     family: address.includes(':') ? 6 : 4,
   }));
   vi.spyOn(dns, 'lookup').mockImplementation(((_name: string, _options: object, done: CallableFunction) =>
-    setImmediate(() => done(null, found))) as unknown as typeof dns.lookup);
+    setImmediate(() => done(null, records))) as unknown as typeof dns.lookup);
   syncBuiltinESMExports();
 };
 
 beforeAll(async () => {
   const ca = await createTestCa();
-  good = await ca.issue({ names: ['node01'] });
+  certificate = await ca.issue({ names: ['node01'] });
   prober = createProber({
     tls: { ca: ca.cert, insecure: false },
     timeoutMs: 5000,
@@ -41,9 +43,10 @@ afterEach(async () => {
   await servers.closeAll();
 });
 
-const KINDS = {
+/** For each check kind, starts a server on 127.0.0.1 and returns a target that addresses it by name. */
+const SERVER_BY_KIND = {
   https: async () => {
-    const { port } = await servers.https(good, (_, response) => response.end('{"status":"healthy"}'));
+    const { port } = await servers.https(certificate, (_, response) => response.end('{"status":"healthy"}'));
     return target(port, jsonSpec(), { host: 'node01' });
   },
   tcp: async () => {
@@ -61,22 +64,25 @@ const KINDS = {
 };
 
 describe('a node whose name has several addresses', () => {
-  it.each(Object.entries(KINDS))('is reached by the second if the first refuses (%s)', async (_, serve) => {
-    const to = await serve();
-    resolveTo('::1', '127.0.0.1');
-    expect(await prober.probe(to, new AbortController().signal)).toMatchObject({ ok: true });
-  });
+  it.each(Object.entries(SERVER_BY_KIND))(
+    'is reached at the second address if the first refuses (%s)',
+    async (_, serve) => {
+      const checkTarget = await serve();
+      resolveTo('::1', '127.0.0.1');
+      expect(await prober.probe(checkTarget, new AbortController().signal)).toMatchObject({ ok: true });
+    },
+  );
 
-  it('is reached by the next one if the first is silent, and the attempt at the first is closed', async () => {
+  it('is reached at the next address if the first does not respond, and the first attempt is closed', async () => {
     resolveTo('2001:db8::1', '192.0.2.1', '192.0.2.2');
-    const tried: string[] = [];
+    const attempts: string[] = [];
     const closed: string[] = [];
-    const reached = await new Promise((resolve, reject) => {
+    const connectedAddress = await new Promise((resolve, reject) => {
       connectToHost<string>({
         host: 'node01',
-        onResolved: () => tried.push('resolved'),
+        onResolved: () => attempts.push('resolved'),
         attempt: ({ address }, { onReached }) => {
-          tried.push(address);
+          attempts.push(address);
           if (address === '192.0.2.1') setImmediate(() => onReached(address));
           return () => closed.push(address);
         },
@@ -84,58 +90,58 @@ describe('a node whose name has several addresses', () => {
         onFailed: reject,
       });
     });
-    expect(reached).toBe('192.0.2.1');
-    expect(tried).toEqual(['resolved', '2001:db8::1', '192.0.2.1']);
+    expect(connectedAddress).toBe('192.0.2.1');
+    expect(attempts).toEqual(['resolved', '2001:db8::1', '192.0.2.1']);
     expect(closed).toEqual(['2001:db8::1']);
   });
 
-  it('is reached by the first even if that answers after the second was tried', async () => {
+  it('is reached at the first address even if it responds after the second attempt has begun', async () => {
     resolveTo('192.0.2.1', '192.0.2.2');
-    let answer = (): void => {};
-    const reached = await new Promise((resolve, reject) => {
+    let completeFirstAttempt = (): void => {};
+    const connectedAddress = await new Promise((resolve, reject) => {
       connectToHost<string>({
         host: 'node01',
         onResolved: () => {},
         attempt: ({ address }, { onReached }) => {
-          if (address === '192.0.2.1') answer = () => onReached(address);
-          else setImmediate(answer);
+          if (address === '192.0.2.1') completeFirstAttempt = () => onReached(address);
+          else setImmediate(completeFirstAttempt);
           return () => {};
         },
         onReached: resolve,
         onFailed: reject,
       });
     });
-    expect(reached).toBe('192.0.2.1');
+    expect(connectedAddress).toBe('192.0.2.1');
   });
 
-  it('refuses, rather than giving no answer, if one address refuses and the others are silent', async () => {
+  it('is reported as refused, not timed out, if one address refuses and the others do not respond', async () => {
     resolveTo('192.0.2.1', '192.0.2.2');
     const refused = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' });
-    const tried: string[] = [];
-    const reaching = connectToHost({
+    const attempts: string[] = [];
+    const pendingConnect = connectToHost({
       host: 'node01',
       onResolved: () => {},
       attempt: ({ address }, { onFailed }) => {
-        tried.push(address);
+        attempts.push(address);
         if (address === '192.0.2.1') setImmediate(() => onFailed(refused));
         return () => {};
       },
       onReached: () => {},
       onFailed: () => {},
     });
-    await vi.waitFor(() => expect(tried).toHaveLength(2));
-    expect(overdueFailure('timeout', 'connect', 5000, reaching.refusal())).toEqual({
+    await vi.waitFor(() => expect(attempts).toHaveLength(2));
+    expect(overdueFailure('timeout', 'connect', 5000, pendingConnect.refusal())).toEqual({
       kind: 'refused',
       detail: 'connect ECONNREFUSED',
     });
-    reaching.stop();
+    pendingConnect.stop();
   });
 
-  it('refuses if one address refuses, whatever the errors of the others', async () => {
+  it('is reported as refused if one address refuses, whatever the errors of the others', async () => {
     const port = await servers.closedPort();
     resolveTo('255.255.255.255', '127.0.0.1', '255.255.255.255');
-    const to = target(port, { kind: 'tcp', id: 'raft', port: 2380 }, { host: 'node01' });
-    expect(await prober.probe(to, new AbortController().signal)).toMatchObject({
+    const checkTarget = target(port, { kind: 'tcp', id: 'raft', port: 2380 }, { host: 'node01' });
+    expect(await prober.probe(checkTarget, new AbortController().signal)).toMatchObject({
       failure: { kind: 'refused', detail: `connect ECONNREFUSED 127.0.0.1:${port}` },
     });
   });

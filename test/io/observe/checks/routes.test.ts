@@ -1,4 +1,8 @@
-/** Tests which way a check goes to a node behind a jump host, over a real sshd, when no configuration says it. */
+/**
+ * Tests the automatic choice between a direct check and a check over ssh, with a real sshd. A result with `fromNode`
+ * was obtained over ssh. Other loopback addresses stand in for the node's external address.
+ */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -34,13 +38,13 @@ const CONNECT =
   'const s = require("net").connect(process.argv[2], process.argv[1]); process.stdin.pipe(s).pipe(process.stdout)';
 const PROXY = [`ProxyCommand=${process.execPath} -e '${CONNECT}' %h %p`];
 /** A name that only the jump host knows. */
-const UNKNOWN = 'node01.invalid';
+const UNRESOLVABLE_HOST = 'node01.invalid';
 const tcp = { kind: 'tcp', id: 'port', port: 2380 } as const;
 
-type Asked = Partial<CheckTarget> & { readonly timeoutMs?: number };
+type TargetOverrides = Partial<CheckTarget> & { readonly timeoutMs?: number };
 
-/** They are not connected yet. */
-const linksOf = async (options: readonly string[], ...settings: readonly string[]) => {
+/** Starts an sshd with these settings, and creates an unconnected pool with these ssh options. */
+const createPool = async (options: readonly string[], ...settings: readonly string[]) => {
   const { configFile, close } = await startSshd(...settings);
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-routes-'));
   const connections = createSshPool({
@@ -59,8 +63,8 @@ const linksOf = async (options: readonly string[], ...settings: readonly string[
 };
 
 /** Returns a function that opens a prober, as a console does at its start and whenever its configuration changes. */
-const probersOf = async (options: readonly string[] = JUMP, ...settings: readonly string[]) => {
-  const { connections } = await linksOf(options, ...settings);
+const proberFactory = async (options: readonly string[] = JUMP, ...settings: readonly string[]) => {
+  const { connections } = await createPool(options, ...settings);
   await connections.preflight({ interactive: false, write: () => {} });
   const knownRoutes: KnownRoutes = new WeakMap();
   return (): Prober => {
@@ -77,19 +81,20 @@ const probersOf = async (options: readonly string[] = JUMP, ...settings: readonl
   };
 };
 
-/** Returns a function that makes one check after the other, with what is known of its way. */
-const askWith =
+/** Returns a function that runs a TCP check of a port with this prober, which remembers the route. */
+const portCheckerFor =
   (prober: Prober) =>
-  (port: number, { timeoutMs, ...over }: Asked = {}): Promise<ProbeResult> =>
+  (port: number, { timeoutMs, ...overrides }: TargetOverrides = {}): Promise<ProbeResult> =>
     prober.probe(
-      target(port, { ...tcp, ...(timeoutMs && { timeoutMs }) }, over),
+      target(port, { ...tcp, ...(timeoutMs && { timeoutMs }) }, overrides),
       new AbortController().signal,
     );
 
-const reachNode = async (...how: Parameters<typeof probersOf>) => askWith((await probersOf(...how))());
+const setUpPortChecker = async (...setup: Parameters<typeof proberFactory>) =>
+  portCheckerFor((await proberFactory(...setup))());
 
 /** Makes a port drop every new connection, as a firewall does: its queue is full. The kernel then repeats a SYN (02). */
-const silence = async (host: string, port: number): Promise<void> => {
+const dropConnections = async (host: string, port: number): Promise<void> => {
   const program = `require('net').createServer().listen({ port: ${port}, host: '${host}', backlog: 1 }, () => console.log('ready'))`;
   const listener = spawn(process.execPath, ['-e', program], { stdio: ['ignore', 'pipe', 'inherit'] });
   const ended = once(listener, 'exit');
@@ -101,146 +106,152 @@ const silence = async (host: string, port: number): Promise<void> => {
     listener.kill('SIGKILL');
     await ended;
   });
-  const to = `:${port.toString(16).toUpperCase().padStart(4, '0')} 02 `;
-  await expect.poll(() => readFileSync('/proc/net/tcp', 'utf8')).toContain(to);
+  const synSentEntry = `:${port.toString(16).toUpperCase().padStart(4, '0')} 02 `;
+  await expect.poll(() => readFileSync('/proc/net/tcp', 'utf8')).toContain(synSentEntry);
 };
 
 /** Lets this host reach a port also at another address. */
-const openAt = (host: string, port: number) => servers.tcp((socket) => socket.resume(), host, port);
+const listenAt = (host: string, port: number) => servers.tcp((socket) => socket.resume(), host, port);
 
-const open = async (host?: string): Promise<number> =>
+const listenOnFreePort = async (host?: string): Promise<number> =>
   (await servers.tcp((socket) => socket.resume(), host)).port;
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', () => {
   it('is checked over ssh, from the first time on, if this host does not know its name', async () => {
-    const ask = await reachNode();
-    const port = await open();
-    const carried = { ok: true, fromNode: '127.0.0.1' };
-    expect(await ask(port, { host: UNKNOWN })).toMatchObject(carried);
-    expect(await ask(port, { host: UNKNOWN })).toMatchObject(carried);
-    // From now on, what is down there is down.
-    expect(await ask(await servers.closedPort(), { host: UNKNOWN })).toMatchObject({
+    const checkPort = await setUpPortChecker();
+    const port = await listenOnFreePort();
+    const passedOverSsh = { ok: true, fromNode: '127.0.0.1' };
+    expect(await checkPort(port, { host: UNRESOLVABLE_HOST })).toMatchObject(passedOverSsh);
+    expect(await checkPort(port, { host: UNRESOLVABLE_HOST })).toMatchObject(passedOverSsh);
+    // Once the ssh route is chosen, a failure on the node counts as a real failure.
+    expect(await checkPort(await servers.closedPort(), { host: UNRESOLVABLE_HOST })).toMatchObject({
       fromNode: '127.0.0.1',
       failure: { kind: 'refused' },
     });
   });
 
-  it('is checked over ssh if its ports drop what comes from here', async () => {
-    const ask = await reachNode();
-    const port = await open();
-    await silence('127.0.0.2', port);
-    expect(await ask(port, { host: '127.0.0.2', timeoutMs: 1000 })).toMatchObject({
+  it('is checked over ssh if direct connections are dropped', async () => {
+    const checkPort = await setUpPortChecker();
+    const port = await listenOnFreePort();
+    await dropConnections('127.0.0.2', port);
+    expect(await checkPort(port, { host: '127.0.0.2', timeoutMs: 1000 })).toMatchObject({
       ok: true,
       fromNode: '127.0.0.1',
     });
   });
 
   it('is checked at its own address if a service does not listen on loopback', async () => {
-    const ask = await reachNode();
-    const port = await open('127.0.0.3');
-    expect(await ask(port, { host: '127.0.0.3', via: 'ssh' })).toMatchObject({
+    const checkPort = await setUpPortChecker();
+    const port = await listenOnFreePort('127.0.0.3');
+    expect(await checkPort(port, { host: '127.0.0.3', via: 'ssh' })).toMatchObject({
       ok: true,
       fromNode: '127.0.0.3',
     });
   });
 
-  it('is checked at its own address also if a service has left loopback since', async () => {
-    const ask = await reachNode();
+  it('is checked at its node address after a service stops listening on loopback', async () => {
+    const checkPort = await setUpPortChecker();
     const { port, close } = await servers.tcp((socket) => socket.resume());
-    const at = { host: '127.0.0.3', via: 'ssh' } as const;
-    expect(await ask(port, at)).toMatchObject({ ok: true, fromNode: '127.0.0.1' });
+    const endpoint = { host: '127.0.0.3', via: 'ssh' } as const;
+    expect(await checkPort(port, endpoint)).toMatchObject({ ok: true, fromNode: '127.0.0.1' });
     await close();
-    await servers.tcp((socket) => socket.resume(), at.host, port);
-    expect(await ask(port, at)).toMatchObject({ ok: true, fromNode: '127.0.0.3' });
+    await servers.tcp((socket) => socket.resume(), endpoint.host, port);
+    expect(await checkPort(port, endpoint)).toMatchObject({ ok: true, fromNode: '127.0.0.3' });
   });
 
   it('is not checked over ssh if the configuration says direct', async () => {
-    const ask = await reachNode();
-    const result = await ask(await open(), { host: UNKNOWN, via: 'direct' });
+    const checkPort = await setUpPortChecker();
+    const result = await checkPort(await listenOnFreePort(), { host: UNRESOLVABLE_HOST, via: 'direct' });
     expect(result).toMatchObject({ failure: { kind: 'dns' } });
     expect(result.fromNode).toBeUndefined();
   });
 
-  it('is checked over ssh if a firewall refuses what comes from here', async () => {
-    const ask = await reachNode();
-    const carried = { ok: true, fromNode: '127.0.0.1' };
+  it('is checked over ssh if direct connections are refused', async () => {
+    const checkPort = await setUpPortChecker();
+    const passedOverSsh = { ok: true, fromNode: '127.0.0.1' };
     // Nothing listens at this address, so the kernel refuses as a firewall would.
-    expect(await ask(await open(), { host: '127.0.0.2' })).toMatchObject(carried);
+    expect(await checkPort(await listenOnFreePort(), { host: '127.0.0.2' })).toMatchObject(passedOverSsh);
   });
 
-  it('is checked over ssh while none of its ports accepts connections from here any more', async () => {
-    const ask = await reachNode();
+  it('is checked over ssh while all its ports refuse direct connections, and directly once they reopen', async () => {
+    const checkPort = await setUpPortChecker();
     const host = '127.0.0.2';
-    const ports = [await open(), await open()];
-    const openAll = () => Promise.all(ports.map((port) => openAt(host, port)));
-    /** Where each check got through; undefined: nowhere. */
-    const askAll = async () => {
-      const found: (string | undefined)[] = [];
+    const ports = [await listenOnFreePort(), await listenOnFreePort()];
+    const openAll = () => Promise.all(ports.map((port) => listenAt(host, port)));
+    /** Checks every port, and returns the origin of each successful check, or undefined for a failure. */
+    const checkAllPorts = async () => {
+      const origins: (string | undefined)[] = [];
       for (const port of ports) {
-        const result = await ask(port, { host, id: `svc@node01#${port}` });
-        found.push(result.ok ? (result.fromNode ?? 'here') : undefined);
+        const result = await checkPort(port, { host, id: `svc@node01#${port}` });
+        origins.push(result.ok ? (result.fromNode ?? 'here') : undefined);
       }
-      return found;
+      return origins;
     };
     const routes = await openAll();
-    expect(await askAll()).toEqual(['here', 'here']);
+    expect(await checkAllPorts()).toEqual(['here', 'here']);
     await Promise.all(routes.map(({ close }) => close()));
     // A single failure may be a lost packet.
-    expect(await askAll()).toEqual([undefined, undefined]);
-    expect(await askAll()).toEqual(['127.0.0.1', '127.0.0.1']);
+    expect(await checkAllPorts()).toEqual([undefined, undefined]);
+    expect(await checkAllPorts()).toEqual(['127.0.0.1', '127.0.0.1']);
     await openAll();
-    expect(await askAll()).toEqual(['here', 'here']);
+    expect(await checkAllPorts()).toEqual(['here', 'here']);
   });
 
   it.each(['node01', 'node02'])(
-    'has a fault if its port closes while one of %s is still open to this host',
+    'gets a local-only failure for a closed port while another port of %s is directly reachable',
     async (node) => {
-      const openProber = await probersOf();
+      const openProber = await proberFactory();
       const host = '127.0.0.2';
-      const port = await open();
-      const other = await open();
-      const route = await openAt(host, port);
-      await openAt(host, other);
-      let ask = askWith(openProber());
-      const askOther = () => ask(other, { host, node, id: `svc@${node}#other` });
+      const port = await listenOnFreePort();
+      const otherPort = await listenOnFreePort();
+      const route = await listenAt(host, port);
+      await listenAt(host, otherPort);
+      let checkPort = portCheckerFor(openProber());
+      const checkOtherPort = () => checkPort(otherPort, { host, node, id: `svc@${node}#other` });
       const fault = {
         failure: {
-          kind: 'only-local',
+          kind: 'remote-connections-fail',
           detail: expect.stringMatching(/ECONNREFUSED.*; it answers on node01 itself/u) as unknown,
         },
       };
-      expect([await ask(port, { host }), await askOther()]).toMatchObject([{ ok: true }, { ok: true }]);
+      expect([await checkPort(port, { host }), await checkOtherPort()]).toMatchObject([
+        { ok: true },
+        { ok: true },
+      ]);
       await route.close();
-      expect(await ask(port, { host })).toMatchObject({ ok: false });
+      expect(await checkPort(port, { host })).toMatchObject({ ok: false });
       // The other port is checked less often.
-      expect(await ask(port, { host })).toMatchObject(fault);
-      expect(await ask(port, { host })).toMatchObject(fault);
+      expect(await checkPort(port, { host })).toMatchObject(fault);
+      expect(await checkPort(port, { host })).toMatchObject(fault);
 
       // The fault outlasts a change of the configuration.
-      ask = askWith(openProber());
-      expect(await ask(port, { host })).toMatchObject({ ok: false });
-      expect(await askOther()).toMatchObject({ ok: true });
-      expect(await ask(port, { host })).toMatchObject(fault);
+      checkPort = portCheckerFor(openProber());
+      expect(await checkPort(port, { host })).toMatchObject({ ok: false });
+      expect(await checkOtherPort()).toMatchObject({ ok: true });
+      expect(await checkPort(port, { host })).toMatchObject(fault);
     },
   );
 
-  it('is not taken for closed if a service hangs', async () => {
-    const ask = await reachNode();
+  it('does not switch to ssh when a service accepts the connection but hangs', async () => {
+    const checkPort = await setUpPortChecker();
     const { port } = await servers.tcp((socket) => socket.resume());
     const spec = jsonSpec({ kind: 'http', timeoutMs: 300 });
     for (const _ of ['first', 'second']) {
-      const result = await ask(port, { spec });
+      const result = await checkPort(port, { spec });
       expect(result).toMatchObject({ failure: { kind: 'timeout' } });
       expect(result.fromNode).toBeUndefined();
     }
   });
 
-  it('is checked over ssh through a ProxyCommand, too, or says why not', async () => {
-    const port = await open();
-    const ask = await reachNode(PROXY);
-    expect(await ask(port, { host: UNKNOWN })).toMatchObject({ ok: true, fromNode: '127.0.0.1' });
-    const forbidden = await reachNode(PROXY, 'AllowTcpForwarding no');
-    expect(await forbidden(port, { host: UNKNOWN })).toMatchObject({
+  it('is also checked over ssh through a ProxyCommand, and forbidden forwarding is reported', async () => {
+    const port = await listenOnFreePort();
+    const checkPort = await setUpPortChecker(PROXY);
+    expect(await checkPort(port, { host: UNRESOLVABLE_HOST })).toMatchObject({
+      ok: true,
+      fromNode: '127.0.0.1',
+    });
+    const checkWithoutForwarding = await setUpPortChecker(PROXY, 'AllowTcpForwarding no');
+    expect(await checkWithoutForwarding(port, { host: UNRESOLVABLE_HOST })).toMatchObject({
       failure: {
         kind: 'dns',
         detail: expect.stringMatching(/ENOTFOUND.*; over ssh: .*set AllowTcpForwarding local/u) as unknown,
@@ -248,32 +259,32 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
     });
   });
 
-  it('is searched for services in the same way, so that their checks name no host', async () => {
+  it('has its checks discovered over ssh, without a host override in them', async () => {
     const port = await serve((path) => (path === '/health' ? 200 : 404));
-    const [some] = draftOf(shop()).services;
-    if (some === undefined) throw new Error('the shop has no services');
-    const service = { ...some, software: undefined, ports: new Map([['node01', [port]]]) };
-    const at = { node: 'node01', host: UNKNOWN };
+    const [templateService] = draftOf(shop()).services;
+    if (templateService === undefined) throw new Error('the shop has no services');
+    const service = { ...templateService, software: undefined, ports: new Map([['node01', [port]]]) };
+    const endpoint = { node: 'node01', host: UNRESOLVABLE_HOST };
     const chosen = await chooseChecks(
       { ...service, localPorts: [], peerPorts: [] },
-      at,
-      (await probersOf())(),
+      endpoint,
+      (await proberFactory())(),
       new AbortController().signal,
     );
     expect(chosen.map(({ check }) => check)).toEqual([{ id: 'health', kind: 'http', port, path: '/health' }]);
   });
 
-  it('is not taken for closed if its port gives no answer on the node either', async () => {
-    const ask = await reachNode();
-    const result = await ask(await servers.closedPort(), { host: UNKNOWN });
+  it('does not switch to ssh when the port is closed on the node too', async () => {
+    const checkPort = await setUpPortChecker();
+    const result = await checkPort(await servers.closedPort(), { host: UNRESOLVABLE_HOST });
     expect(result).toMatchObject({ failure: { kind: 'dns' } });
     expect(result.fromNode).toBeUndefined();
   });
 });
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches without a jump host', () => {
-  it('is known to be behind one once ssh connects with a changed ssh_config', async () => {
-    const { connections, configFile } = await linksOf([]);
+  it('is detected as indirect after ProxyJump is added to ssh_config', async () => {
+    const { connections, configFile } = await createPool([]);
     const connection = connections.connection('node01');
     expect(await connection?.isIndirect()).toBe(false);
     appendFileSync(configFile, 'Host node01\n  ProxyJump jump\n');
@@ -281,21 +292,21 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
     expect(await connection?.isIndirect()).toBe(true);
   });
 
-  it('has a port that answers only on the node, if the same port of a peer is open', async () => {
-    const ask = await reachNode([]);
-    const port = await open();
-    await silence('127.0.0.2', port);
-    const filtered = () => ask(port, { host: '127.0.0.2', timeoutMs: 1000 });
-    expect([await filtered(), await filtered()]).toMatchObject(
+  it('gets a local-only failure for a filtered port if the same port of a peer is reachable', async () => {
+    const checkPort = await setUpPortChecker([]);
+    const port = await listenOnFreePort();
+    await dropConnections('127.0.0.2', port);
+    const checkFilteredPort = () => checkPort(port, { host: '127.0.0.2', timeoutMs: 1000 });
+    expect([await checkFilteredPort(), await checkFilteredPort()]).toMatchObject(
       Array(2).fill({ failure: { kind: 'timeout' } }),
     );
-    await ask(port, { node: 'node02', id: 'svc@node02#port' });
-    expect(await filtered()).toMatchObject({ failure: { kind: 'only-local' } });
+    await checkPort(port, { node: 'node02', id: 'svc@node02#port' });
+    expect(await checkFilteredPort()).toMatchObject({ failure: { kind: 'remote-connections-fail' } });
   });
 
   it('reports a timeout without waiting for a login that is still in progress', async () => {
-    const silentSshd = await open();
-    const { connections } = await linksOf([`Port=${silentSshd}`]);
+    const silentSshd = await listenOnFreePort();
+    const { connections } = await createPool([`Port=${silentSshd}`]);
     void connections.connection('node01')?.run(['true'], { timeoutMs: 5000 });
     await expect.poll(() => connections.connection('node01')?.state().state).toBe('connecting');
     const check = createRoutes(new WeakMap(), connections.connection, systemClock);
@@ -314,13 +325,13 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
     expect(routes).toEqual([undefined, undefined, undefined]);
   });
 
-  it('gets no check over ssh for a port that only it keeps closed to this host', async () => {
-    const prober = (await probersOf([]))();
+  it('gets a loopback check from discovery only if the port is unreachable on its peers too', async () => {
+    const prober = (await proberFactory([]))();
     const port = await serve((path) => (path === '/health' ? 200 : 404));
-    const [some] = draftOf(shop()).services;
-    if (some === undefined) throw new Error('the shop has no services');
+    const [templateService] = draftOf(shop()).services;
+    if (templateService === undefined) throw new Error('the shop has no services');
     const ports = new Map(['node01', 'node02'].map((node) => [node, [port]]));
-    const service = { ...some, software: undefined, ports, localPorts: [], peerPorts: [] };
+    const service = { ...templateService, software: undefined, ports, localPorts: [], peerPorts: [] };
     const closed = { node: 'node01', host: '127.0.0.2' };
     const hostsWith = async (host: string) =>
       (
@@ -336,9 +347,9 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches witho
     expect(await hostsWith('127.0.0.3')).toEqual(['127.0.0.1']);
   });
 
-  it('is checked from here: what drops the checks is in the way of others, too', async () => {
-    const ask = await reachNode([]);
-    const result = await ask(await open(), { host: UNKNOWN });
+  it('does not fall back to ssh when the direct check fails', async () => {
+    const checkPort = await setUpPortChecker([]);
+    const result = await checkPort(await listenOnFreePort(), { host: UNRESOLVABLE_HOST });
     expect(result).toMatchObject({ failure: { kind: 'dns' } });
     expect(result.fromNode).toBeUndefined();
   });

@@ -1,3 +1,5 @@
+/** Tests the plain TCP probe against local servers. */
+
 import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
@@ -12,14 +14,14 @@ const prober = createProber({
   clock: systemClock,
   random: () => 0.5,
 });
-const never = new AbortController().signal;
+const signal = new AbortController().signal;
 
 afterEach(() => servers.closeAll());
 
 describe('the TCP probe', () => {
   it.each(['127.0.0.1', '::1'])('connects to %s and closes again', async (host) => {
     const server = await servers.tcp((socket) => socket.resume(), host);
-    const result = await prober.probe(target(server.port, spec, { host }), never);
+    const result = await prober.probe(target(server.port, spec, { host }), signal);
     expect(result).toMatchObject({ ok: true, response: { kind: 'tcp' } });
     expect(result.phases.connectMs).toBeGreaterThanOrEqual(0);
     expect(result.phases.dnsMs).toBeUndefined();
@@ -28,58 +30,58 @@ describe('the TCP probe', () => {
   });
 
   it('lets a service finish its greeting, instead of resetting the connection', async () => {
-    const ended = Promise.withResolvers<unknown>();
+    const greetingWrite = Promise.withResolvers<unknown>();
     // The greeting is larger than the buffers of the kernel, so it is only sent completely if the probe reads it.
-    const server = await servers.tcp((socket) => socket.write(Buffer.alloc(16 << 20), ended.resolve));
-    const lingering = { ...systemClock, after: () => () => {} };
-    const patient = createProber({
+    const server = await servers.tcp((socket) => socket.write(Buffer.alloc(16 << 20), greetingWrite.resolve));
+    const clockWithoutTimers = { ...systemClock, after: () => () => {} };
+    const proberWithoutTimers = createProber({
       tls: { insecure: false },
       timeoutMs: 5000,
-      clock: lingering,
+      clock: clockWithoutTimers,
       random: () => 0.5,
     });
-    expect(await patient.probe(target(server.port, spec), never)).toMatchObject({ ok: true });
-    expect(await ended.promise).toBeFalsy();
+    expect(await proberWithoutTimers.probe(target(server.port, spec), signal)).toMatchObject({ ok: true });
+    expect(await greetingWrite.promise).toBeFalsy();
   });
 
   it('resolves a host name first', async () => {
     const server = await servers.tcp((socket) => socket.resume());
-    const result = await prober.probe(target(server.port, spec, { host: 'localhost' }), never);
+    const result = await prober.probe(target(server.port, spec, { host: 'localhost' }), signal);
     expect(result.ok).toBe(true);
     expect(result.phases.dnsMs).toBeGreaterThanOrEqual(0);
   });
 
-  it('does not time out because this process was blocked', async () => {
+  it("does not time out when only the console's event loop was blocked", async () => {
     const server = await servers.tcp((socket) => socket.resume());
-    const hasty = createProber({
+    const shortTimeoutProber = createProber({
       tls: { insecure: false },
       timeoutMs: 100,
       clock: systemClock,
       random: () => 0.5,
     });
-    const probing = hasty.probe(target(server.port, spec), never);
+    const pendingResult = shortTimeoutProber.probe(target(server.port, spec), signal);
     // This process is blocked meanwhile and cannot read an answer, however early it arrives.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
-    expect(await probing).toMatchObject({ ok: true });
+    expect(await pendingResult).toMatchObject({ ok: true });
   });
 
   it('reports a refused connection if nothing listens', async () => {
     const port = await servers.closedPort();
-    expect(await prober.probe(target(port, spec), never)).toMatchObject({
+    expect(await prober.probe(target(port, spec), signal)).toMatchObject({
       ok: false,
       failure: { kind: 'refused', detail: `connect ECONNREFUSED 127.0.0.1:${port}` },
     });
-    const byName = await prober.probe(target(port, spec, { host: 'localhost' }), never);
+    const byName = await prober.probe(target(port, spec, { host: 'localhost' }), signal);
     expect(byName).toMatchObject({ ok: false, failure: { kind: 'refused' } });
   });
 
   it('reports the broadcast address as unreachable, on any network', async () => {
-    const result = await prober.probe(target(9, spec, { host: '255.255.255.255' }), never);
+    const result = await prober.probe(target(9, spec, { host: '255.255.255.255' }), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'unreachable' } });
   });
 
   it('reports a name that does not resolve', async () => {
-    const result = await prober.probe(target(1, spec, { host: 'no-such-host.invalid' }), never);
+    const result = await prober.probe(target(1, spec, { host: 'no-such-host.invalid' }), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'dns' } });
   });
 

@@ -1,3 +1,5 @@
+/** Tests the TLS handshake probe against local servers with a test CA. */
+
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
@@ -7,14 +9,14 @@ import { target } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const spec = { kind: 'tcp', id: 'ldaps', port: 636, tls: true } as const;
-const never = new AbortController().signal;
+const signal = new AbortController().signal;
 let ca: TestCa;
-let good: Issued;
+let validCertificate: Issued;
 let prober: Prober;
 
 beforeAll(async () => {
   ca = await createTestCa();
-  good = await ca.issue();
+  validCertificate = await ca.issue();
 });
 // A prober remembers each port, and a later server may get the same one.
 beforeEach(() => {
@@ -29,10 +31,12 @@ afterEach(() => servers.closeAll());
 afterEach(() => prober.close());
 
 describe('the TLS probe', () => {
-  it('shakes hands with a service that speaks no HTTP, reads its certificate, and closes', async () => {
-    // A server that knows other protocols than those of HTTP refuses a client that asks only for these.
-    const server = await servers.tls({ ...good, ALPNProtocols: ['mqtt'] }, (socket) => socket.resume());
-    const result = await prober.probe(target(server.port, spec), never);
+  it('completes a handshake with a non-HTTP service, reads its certificate, and closes', async () => {
+    // This server would refuse a client that offers only HTTP in ALPN.
+    const server = await servers.tls({ ...validCertificate, ALPNProtocols: ['mqtt'] }, (socket) =>
+      socket.resume(),
+    );
+    const result = await prober.probe(target(server.port, spec), signal);
     expect(result).toMatchObject({
       ok: true,
       response: { kind: 'tcp' },
@@ -42,44 +46,48 @@ describe('the TLS probe', () => {
     await expect.poll(server.open).toBe(0);
   });
 
-  it.each(['P-384', 'P-521'])('reaches a server that has only %s', async (ecdhCurve) => {
-    const server = await servers.tls({ ...good, ecdhCurve }, (socket) => socket.resume());
-    expect(await prober.probe(target(server.port, spec), never)).toMatchObject({ ok: true });
+  it.each(['P-384', 'P-521'])('connects to a server that supports only the curve %s', async (ecdhCurve) => {
+    const server = await servers.tls({ ...validCertificate, ecdhCurve }, (socket) => socket.resume());
+    expect(await prober.probe(target(server.port, spec), signal)).toMatchObject({ ok: true });
   });
 
-  it('follows a server that comes back with another group, without a failed check', async () => {
-    const before = await servers.tls(good, (socket) => socket.resume());
-    expect(await prober.probe(target(before.port, spec), never)).toMatchObject({ ok: true });
-    await before.close();
-    await servers.tls({ ...good, ecdhCurve: 'P-384' }, (socket) => socket.resume(), before.port);
-    expect(await prober.probe(target(before.port, spec), never)).toMatchObject({ ok: true });
+  it('keeps passing when the server restarts with a different ECDH curve', async () => {
+    const firstServer = await servers.tls(validCertificate, (socket) => socket.resume());
+    expect(await prober.probe(target(firstServer.port, spec), signal)).toMatchObject({ ok: true });
+    await firstServer.close();
+    await servers.tls(
+      { ...validCertificate, ecdhCurve: 'P-384' },
+      (socket) => socket.resume(),
+      firstServer.port,
+    );
+    expect(await prober.probe(target(firstServer.port, spec), signal)).toMatchObject({ ok: true });
   });
 
   it('refuses a certificate of another authority', async () => {
-    const strange = await (await createTestCa()).issue();
-    const { port } = await servers.tls(strange, (socket) => socket.resume());
-    const result = await prober.probe(target(port, spec), never);
+    const untrustedCertificate = await (await createTestCa()).issue();
+    const { port } = await servers.tls(untrustedCertificate, (socket) => socket.resume());
+    const result = await prober.probe(target(port, spec), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'tls-untrusted' } });
   });
 
-  it('refuses a certificate for another name, and says for which', async () => {
-    const { port } = await servers.tls(good, (socket) => socket.resume());
-    const result = await prober.probe(target(port, spec, { serverName: 'ldap.example' }), never);
+  it('rejects a certificate for another host name, and reports the expected name', async () => {
+    const { port } = await servers.tls(validCertificate, (socket) => socket.resume());
+    const result = await prober.probe(target(port, spec, { serverName: 'ldap.example' }), signal);
     expect(result).toMatchObject({
       ok: false,
       failure: { kind: 'tls-name', detail: expect.stringContaining('not for ldap.example') },
     });
   });
 
-  it('says that a port does not speak TLS, or says nothing at all', async () => {
+  it('reports no-tls for a plaintext port, and a timeout for a silent port', async () => {
     const plain = await servers.tcp((socket) => socket.write('220 mail ready\r\n'));
-    expect(await prober.probe(target(plain.port, spec), never)).toMatchObject({
+    expect(await prober.probe(target(plain.port, spec), signal)).toMatchObject({
       ok: false,
       failure: { kind: 'no-tls' },
     });
     const silent = await servers.tcp((socket) => socket.resume());
-    const hasty = { ...spec, timeoutMs: 200 };
-    expect(await prober.probe(target(silent.port, hasty), never)).toMatchObject({
+    const shortTimeoutSpec = { ...spec, timeoutMs: 200 };
+    expect(await prober.probe(target(silent.port, shortTimeoutSpec), signal)).toMatchObject({
       ok: false,
       failure: { kind: 'timeout' },
     });

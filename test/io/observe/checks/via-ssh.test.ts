@@ -1,4 +1,5 @@
-/** Tests checks that a node makes for this host: over a real ssh connection to a real sshd. */
+/** Tests checks that run through ssh port forwarding or as remote commands, with a real ssh client and sshd. */
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -29,16 +30,16 @@ afterEach(async () => {
   await servers.closeAll();
 });
 
-const never = new AbortController().signal;
+const signal = new AbortController().signal;
 const tcp = { kind: 'tcp', id: 'raft', port: 2380 } as const;
-const over = (port: number, spec: CheckSpec, host = '127.0.0.1'): CheckTarget =>
+const sshTarget = (port: number, spec: CheckSpec, host = '127.0.0.1'): CheckTarget =>
   target(port, spec, { host, via: 'ssh' });
 
 type Bench = {
   readonly connections: SshPool;
   readonly prober: Prober;
   /** The ssh processes of this bench. */
-  readonly clients: () => readonly { readonly pid: number; readonly args: string }[];
+  readonly sshProcesses: () => readonly { readonly pid: number; readonly args: string }[];
 };
 
 const connect = (configFile: string, ca?: string): Bench => {
@@ -62,77 +63,80 @@ const connect = (configFile: string, ca?: string): Bench => {
     await connections.close();
     rmSync(runtimeDir, { recursive: true, force: true });
   });
-  const clients: Bench['clients'] = () =>
+  const sshProcesses: Bench['sshProcesses'] = () =>
     execFileSync('ps', ['-eo', 'pid=,args='], { encoding: 'utf8' })
       .split('\n')
       .filter((line) => line.includes(runtimeDir) && /^\s*\d+ ssh /u.test(line))
       .map((line) => ({ pid: Number.parseInt(line, 10), args: line }));
-  return { connections, prober, clients };
+  return { connections, prober, sshProcesses };
 };
 
-const serve = async (...settings: readonly string[]): Promise<string> => {
+const startSshdConfig = async (...settings: readonly string[]): Promise<string> => {
   const sshd = await startSshd(...settings);
   cleanups.push(sshd.close);
   return sshd.configFile;
 };
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
-  it('says over ssh, too, that no more lines will come', async () => {
-    const { prober } = connect(await serve());
+  it('forwards the half-close of a line check', async () => {
+    const { prober } = connect(await startSshdConfig());
     const { port } = await servers.tcp((socket) => {
       socket.resume().on('end', () => socket.end('role:master\r\n'));
     });
     const fields = [{ name: 'role', role: 'info' }] as const;
     const info = { kind: 'line', id: 'state', port: 6379, send: ['INFO'], fields } as const;
-    expect(await prober.probe(over(port, info), never)).toMatchObject({
+    expect(await prober.probe(sshTarget(port, info), signal)).toMatchObject({
       ok: true,
       response: { json: { role: 'master' } },
     });
   });
 
   it('passes when the port on the node accepts, is refused when it does not, and leaves no process', async () => {
-    const { prober, clients } = connect(await serve());
+    const { prober, sshProcesses } = connect(await startSshdConfig());
     const { port, accepted } = await servers.tcp((socket) => socket.resume());
-    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true, response: { kind: 'tcp' } });
-    // The server may hear of it after the client.
+    expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({
+      ok: true,
+      response: { kind: 'tcp' },
+    });
+    // The server's accept event may come after the client has connected.
     await expect.poll(accepted).toBe(1);
-    const closed = await servers.closedPort();
-    expect(await prober.probe(over(closed, tcp), never)).toMatchObject({
+    const closedPort = await servers.closedPort();
+    expect(await prober.probe(sshTarget(closedPort, tcp), signal)).toMatchObject({
       failure: {
         kind: 'refused',
-        detail: `connect from the node to 127.0.0.1:${closed}: Connection refused`,
+        detail: `connect from the node to 127.0.0.1:${closedPort}: Connection refused`,
       },
     });
-    await waitFor(() => expect(clients()).toHaveLength(1));
+    await waitFor(() => expect(sshProcesses()).toHaveLength(1));
   });
 
   it('keeps one HTTPS connection open for all polls, and verifies the certificate', async () => {
     const ca = await createTestCa();
-    const { prober, connections, clients } = connect(await serve('MaxSessions 2'), ca.cert);
-    const good = await ca.issue({ names: ['127.0.0.1'] });
-    const { port, accepted, cut } = await servers.https(good, (_, response) => {
+    const { prober, connections, sshProcesses } = connect(await startSshdConfig('MaxSessions 2'), ca.cert);
+    const certificate = await ca.issue({ names: ['127.0.0.1'] });
+    const { port, accepted, cut } = await servers.https(certificate, (_, response) => {
       response.end('{"status":"healthy"}');
     });
-    const to = over(port, jsonSpec());
+    const checkTarget = sshTarget(port, jsonSpec());
     for (let polls = 0; polls < 3; polls += 1)
-      expect(await prober.probe(to, never)).toMatchObject({ ok: true });
+      expect(await prober.probe(checkTarget, signal)).toMatchObject({ ok: true });
     expect(accepted()).toBe(1);
-    expect(await prober.probe({ ...to, serverName: 'node02' }, never)).toMatchObject({
+    expect(await prober.probe({ ...checkTarget, serverName: 'node02' }, signal)).toMatchObject({
       failure: { kind: 'tls-name' },
     });
-    // It takes none of the sessions that sshd allows.
-    const running = ['a', 'b'].map((word) =>
-      connections.connection('node01')?.run(['echo', word], { timeoutMs: 8000 }),
+    // The forwarded connection uses none of the sessions that sshd allows.
+    const running = ['a', 'b'].map((argument) =>
+      connections.connection('node01')?.run(['echo', argument], { timeoutMs: 8000 }),
     );
-    for (const ran of await Promise.all(running)) expect(ran).toMatchObject({ ok: true });
+    for (const result of await Promise.all(running)) expect(result).toMatchObject({ ok: true });
     cut();
-    expect(await prober.probe(to, never)).toMatchObject({ ok: true });
+    expect(await prober.probe(checkTarget, signal)).toMatchObject({ ok: true });
     await prober.close();
-    await waitFor(() => expect(clients()).toHaveLength(1));
+    await waitFor(() => expect(sshProcesses()).toHaveLength(1));
   });
 
-  it('asks a DNS server over TCP', async () => {
-    const { prober } = connect(await serve());
+  it('queries a DNS server over TCP', async () => {
+    const { prober } = connect(await startSshdConfig());
     const answer: Answer = { type: 'A', name: 'health.local', ttl: 1, data: '127.0.0.1' };
     const { port } = await servers.tcp((socket) =>
       socket.on('data', (question) => {
@@ -143,18 +147,18 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
         setImmediate(() => socket.write(message.subarray(1)));
       }),
     );
-    expect(await prober.probe(over(port, dnsSpec()), never)).toMatchObject({
+    expect(await prober.probe(sshTarget(port, dnsSpec()), signal)).toMatchObject({
       ok: true,
       response: { rcode: 'NOERROR', addresses: ['127.0.0.1'] },
     });
     const silent = await servers.tcp((socket) => socket.end());
-    expect(await prober.probe(over(silent.port, dnsSpec()), never)).toMatchObject({
+    expect(await prober.probe(sshTarget(silent.port, dnsSpec()), signal)).toMatchObject({
       failure: { kind: 'protocol', detail: 'connection reset or closed without an answer' },
     });
   });
 
-  it('asks a gRPC server over HTTP/2', async () => {
-    const { prober } = connect(await serve());
+  it('queries a gRPC server over HTTP/2', async () => {
+    const { prober } = connect(await startSshdConfig());
     const server = createServer((_, response) => {
       response.writeHead(200, { 'content-type': 'application/grpc' });
       response.addTrailers({ 'grpc-status': '0' });
@@ -165,14 +169,16 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     const { port } = server.address() as AddressInfo;
     const spec = { kind: 'grpc', id: 'health', port, service: '', tls: false } as const;
     for (const _ of ['a new connection', 'the same']) {
-      expect(await prober.probe(over(port, spec), never)).toMatchObject({ response: { state: 'SERVING' } });
+      expect(await prober.probe(sshTarget(port, spec), signal)).toMatchObject({
+        response: { state: 'SERVING' },
+      });
     }
   });
 
-  it('says how to allow it where sshd forbids port forwarding', async () => {
-    const { prober } = connect(await serve('AllowTcpForwarding no'));
+  it('suggests AllowTcpForwarding when sshd forbids port forwarding', async () => {
+    const { prober } = connect(await startSshdConfig('AllowTcpForwarding no'));
     const { port, accepted } = await servers.tcp((socket) => socket.resume());
-    expect(await prober.probe(over(port, tcp), never)).toMatchObject({
+    expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({
       failure: {
         kind: 'ssh',
         detail: expect.stringMatching(
@@ -183,10 +189,10 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     expect(accepted()).toBe(0);
   });
 
-  it('names a host that the node does not know, and does not take it for a refusal', async () => {
-    const { prober } = connect(await serve());
+  it('reports a host name that the node cannot resolve as an ssh failure, not as a refusal', async () => {
+    const { prober } = connect(await startSshdConfig());
     const host = 'no-such-host.invalid';
-    expect(await prober.probe(over(80, { ...tcp, host }, host), never)).toMatchObject({
+    expect(await prober.probe(sshTarget(80, { ...tcp, host }, host), signal)).toMatchObject({
       failure: {
         kind: 'ssh',
         detail: expect.stringContaining('does not know the name no-such-host.invalid') as unknown,
@@ -195,23 +201,23 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
   });
 
   it('works again after the connection has ended', async () => {
-    const { prober, connections, clients } = connect(await serve());
+    const { prober, connections, sshProcesses } = connect(await startSshdConfig());
     const { port } = await servers.tcp((socket) => socket.resume());
-    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true });
-    const [master] = clients();
+    expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({ ok: true });
+    const [master] = sshProcesses();
     if (master === undefined) throw new Error('no master');
     process.kill(master.pid, 'SIGKILL');
     await waitFor(() => expect(connections.states().get('node01')?.state).toBe('failed'));
-    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ failure: { kind: 'ssh' } });
+    expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({ failure: { kind: 'ssh' } });
     await waitFor(() => expect(connections.states().get('node01')?.state).toBe('up'));
-    expect(await prober.probe(over(port, tcp), never)).toMatchObject({ ok: true });
+    expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({ ok: true });
   });
 });
 
 describe('a check over ssh of a node without ssh', () => {
-  it('says so, and does not blame the service', async () => {
+  it('fails with "ssh is off" instead of a service failure', async () => {
     const { prober } = connect('/dev/null');
-    const result = await prober.probe(target(1, tcp, { via: 'ssh', node: 'node02' }), never);
+    const result = await prober.probe(target(1, tcp, { via: 'ssh', node: 'node02' }), signal);
     expect(result).toMatchObject({
       failure: { kind: 'ssh', detail: expect.stringContaining('ssh, which is off') as unknown },
     });
@@ -219,25 +225,30 @@ describe('a check over ssh of a node without ssh', () => {
 });
 
 describe('a command as a check', () => {
-  const run = (prober: Prober, words: readonly string[], timeoutMs = 8000) =>
-    prober.probe(over(0, { kind: 'command', id: 'ask', port: 0, run: words, exit: [0], timeoutMs }), never);
+  const runCommandCheck = (prober: Prober, argv: readonly string[], timeoutMs = 8000) =>
+    prober.probe(
+      sshTarget(0, { kind: 'command', id: 'ask', port: 0, run: argv, exit: [0], timeoutMs }),
+      signal,
+    );
 
-  it('gets its words unchanged, waits for a session, and is killed if it hangs', async () => {
-    const { prober } = connect(await serve('MaxSessions 2'));
-    const words = ['a; b', '$(c)', '*', "'"];
-    const results = await Promise.all(words.map((word) => run(prober, ['echo', word])));
-    expect(results).toMatchObject(words.map((body) => ({ ok: true, response: { body } })));
-    expect(await run(prober, ['sh', '-c', 'echo no leader >&2; exit 3'])).toMatchObject({
+  it('receives its arguments unchanged, waits for a free session, and is killed if it hangs', async () => {
+    const { prober } = connect(await startSshdConfig('MaxSessions 2'));
+    const argv = ['a; b', '$(c)', '*', "'"];
+    const results = await Promise.all(argv.map((argument) => runCommandCheck(prober, ['echo', argument])));
+    expect(results).toMatchObject(argv.map((body) => ({ ok: true, response: { body } })));
+    expect(await runCommandCheck(prober, ['sh', '-c', 'echo no leader >&2; exit 3'])).toMatchObject({
       failure: { kind: 'status', detail: 'no leader' },
     });
-    expect(await run(prober, ['sh', '-c', 'trap "" TERM; sleep 61.25 | cat'], 300)).toMatchObject({
-      failure: { kind: 'hung' },
-    });
+    expect(await runCommandCheck(prober, ['sh', '-c', 'trap "" TERM; sleep 61.25 | cat'], 300)).toMatchObject(
+      {
+        failure: { kind: 'hung' },
+      },
+    );
     expect(execFileSync('ps', ['-eo', 'args='], { encoding: 'utf8' })).not.toMatch(/^sleep 61\.25/mu);
   });
 
-  it('is chosen unless the node lacks it, also if it fails', async () => {
-    const { prober } = connect(await serve());
+  it('is enabled by discovery even if it fails, unless the program is not installed', async () => {
+    const { prober } = connect(await startSshdConfig());
     const commands = ['true', 'false', 'no-such-program'].map(
       (id) => ({ id, kind: 'command', port: 0, run: [id] }) as const,
     );
@@ -247,13 +258,13 @@ describe('a command as a check', () => {
       { node: 'node01', host: 'node01' },
       [],
       prober,
-      never,
+      signal,
     );
     expect(chosen.map(({ isOff }) => isOff)).toEqual([undefined, undefined, true]);
   });
 
   it('does not pass where a forced command runs instead', async () => {
-    const { prober } = connect(await serve('ForceCommand true'));
-    expect(await run(prober, ['true'])).toMatchObject({ failure: { kind: 'not-run' } });
+    const { prober } = connect(await startSshdConfig('ForceCommand true'));
+    expect(await runCommandCheck(prober, ['true'])).toMatchObject({ failure: { kind: 'not-run' } });
   });
 });

@@ -1,4 +1,7 @@
-/** Tests that each log that should be visible is read, or is a blind spot with a true reason. */
+/**
+ * Tests that every expected access log is either read or reported as a blind spot with the correct reason. The node
+ * is a temporary folder, and `node.pass(seconds, write)` calls `write` once per simulated second.
+ */
 
 import { chmodSync, lchownSync, symlinkSync, utimesSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -29,7 +32,7 @@ it.each([
   ['has a space in its name', 'access_log "/srv/a b.log";', '/srv/a b.log: its name has unusual characters'],
   ['has no status', `access_log ${ACCESS_LOG} bare;`, 'their log format has no status'],
   ['has only errors', `access_log ${ACCESS_LOG} combined if=$failed;`, 'the share of failures is unknown'],
-])('names an access log that %s', async (_, directive, expected) => {
+])('reports a blind spot for an access log that %s', async (_, directive, expected) => {
   const node = loggingNode(nginxWith(directive, `log_format bare '$remote_addr "$request"';`));
   if (directive.includes(ACCESS_LOG))
     node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 500)));
@@ -43,7 +46,7 @@ it('has no blind spot for a log that is quiet, or that also has a copy on anothe
   expect(await blindSpotsOf(node)).toEqual([]);
 });
 
-it('names a buffer without a time limit once it has held lines for long', async () => {
+it('reports a blind spot when a log buffer without a flush interval has written nothing for 90 s', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG} combined buffer=1m;`));
   node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
   expect(await blindSpotsOf(node)).toEqual([]);
@@ -55,7 +58,7 @@ it.each([
   ['file', ACCESS_LOG, 'nginx/access.log: only its owner may read it'],
   ['folder', '/var/log/nginx', 'nginx: only its owner may read it'],
 ])(
-  'names a %s that the account may not read, and does not advise a group that would not help',
+  'reports an unreadable %s, and does not suggest a group that would not help',
   async (_, path, expected) => {
     const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
     node.write(ACCESS_LOG, '');
@@ -68,7 +71,7 @@ it.each([
   },
 );
 
-it('names a loop of links, and reads the other logs', async () => {
+it('reports a symlink loop, and still reads the other logs', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG}; access_log /var/log/nginx/loop.log;`));
   node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
   symlinkSync('loop.log', `${node.root}/var/log/nginx/loop.log`);
@@ -78,7 +81,7 @@ it('names a loop of links, and reads the other logs', async () => {
   });
 });
 
-it('names a configuration file that cannot be parsed, and uses the others', async () => {
+it('reports an unparsable configuration file, and uses the others', async () => {
   const setup = nginxWith(`access_log ${ACCESS_LOG};`, 'include ROOT/broken.conf;');
   const node = loggingNode({ ...setup, files: { ...setup.files, '/broken.conf': 'server { root "/srv;\n' } });
   node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
@@ -88,7 +91,7 @@ it('names a configuration file that cannot be parsed, and uses the others', asyn
   });
 });
 
-it('names requests in an unknown format, whatever their file is called', async () => {
+it('reports requests in an unknown format, whatever the file name', async () => {
   const node = loggingNode({ command: '/opt/shop' });
   node.write('/var/log/nginx/shop.example.log', '203.0.113.9 | 500 | GET /cart\n'.repeat(5));
   expect(await blindSpotsOf(node)).toContain(
@@ -96,7 +99,7 @@ it('names requests in an unknown format, whatever their file is called', async (
   );
 });
 
-it('names a log without times until its new lines can be counted as they arrive', async () => {
+it('reports a log without timestamps as a blind spot until new lines arrive', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG} own;`, `log_format own '$status $uri';`));
   node.write(ACCESS_LOG, '500 /cart\n');
   expect(await blindSpotsOf(node)).toEqual([expect.stringContaining('they have no time')]);
@@ -104,7 +107,7 @@ it('names a log without times until its new lines can be counted as they arrive'
   expect(await blindSpotsOf(node)).toEqual([]);
 });
 
-it('names a file of the topology that does not exist', async () => {
+it('reports a log file that is listed in the topology but does not exist', async () => {
   const node = loggingNode({ command: '/opt/shop', service: 'logs: [/srv/shop/*.log]' });
   expect(await blindSpotsOf(node)).toContain('/srv/shop/*.log: no such file or directory');
 });
@@ -121,7 +124,7 @@ it('reads a file of the topology even if many others are newer', async () => {
   });
 });
 
-it('expects no requests of a load balancer that has only TCP listeners', async () => {
+it('reports no missing access log for a load balancer with only TCP listeners', async () => {
   const config =
     'global\n log /dev/log local0\nlisten db\n log global\n mode tcp\n option tcplog\n bind :5432\n server a 192.0.2.5:5432\n';
   const node = loggingNode({
@@ -134,7 +137,7 @@ it('expects no requests of a load balancer that has only TCP listeners', async (
   expect(await node.read()).toMatchObject({ traffic: undefined, blindSpots: [] });
 });
 
-it('keeps naming an unknown format on a site with few requests', async () => {
+it('keeps reporting an unknown log format on a site with few requests', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
   for (let reading = 0; reading < 8; reading += 1) {
     node.pass(5, () => {});
@@ -149,7 +152,7 @@ it('has no blind spot for a server that logs to the journal and gets no requests
   expect(await blindSpotsOf(loggingNode(nginxWith('access_log syslog:server=unix:/dev/log;')))).toEqual([]);
 });
 
-it('does not follow a named log that is a link of another account than root', async () => {
+it('does not follow a configured log path that is a symlink not owned by root', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
   node.write('/srv/other.txt', combinedLine(Date.now(), '/cart', 200));
   node.write('/var/log/nginx/error.log', '');
@@ -161,7 +164,7 @@ it('does not follow a named log that is a link of another account than root', as
   });
 });
 
-it('expects the requests of an application that serves port 80 itself', async () => {
+it('reports a missing access log for an application that serves port 80 itself', async () => {
   const node = loggingNode({ command: '/srv/venv/bin/gunicorn shop:app' });
   expect(await blindSpotsOf(node)).toEqual(['the requests of nginx: no current access log was found for it']);
 });

@@ -24,7 +24,7 @@ import { readFiles, searchFiles } from '../../../../src/observe/files/read-lines
 import { collectorOn } from '../../../helpers/collector.ts';
 
 const OWNERS = { units: ['nginx.service', 'shop.service'], proxies: ['nginx.service'], topologyPaths: [] };
-const ASK = { units: [], lines: 100 };
+const READ_OPTIONS = { units: [], lines: 100 };
 
 /** `edit` changes the output of each command. All files belong to the account www-data. */
 const fakeNode = (files: Readonly<Record<string, string>>, edit = (out: string) => out) => {
@@ -36,8 +36,8 @@ const fakeNode = (files: Readonly<Record<string, string>>, edit = (out: string) 
   };
   for (const [path, text] of Object.entries(files)) append(path, text);
   const runLine = async (line: string) => {
-    const moved = line.replaceAll(/(?<= )\/(?:var\/log|etc|srv)\b/gu, `${root}$&`);
-    const { stdout, stderr, status } = spawnSync('sh', ['-c', moved], {
+    const relocatedLine = line.replaceAll(/(?<= )\/(?:var\/log|etc|srv)\b/gu, `${root}$&`);
+    const { stdout, stderr, status } = spawnSync('sh', ['-c', relocatedLine], {
       encoding: 'utf8',
       maxBuffer: 2 ** 24,
     });
@@ -46,17 +46,22 @@ const fakeNode = (files: Readonly<Record<string, string>>, edit = (out: string) 
       .replaceAll(root, '');
     return { ok: true, exitCode: status, stdout: edit(out), stderr, truncated: false };
   };
-  const link = {
+  const connection = {
     runLine,
-    run: (words: string[]) => runLine(remoteCommand(words)),
+    run: (argv: string[]) => runLine(remoteCommand(argv)),
     state: () => ({ state: 'up' }),
   };
-  const blind: BlindSpotReason[] = [];
-  return { root, append, blind, shell: shellOn(link as never, {}, (found) => blind.push(...found)) };
+  const blindSpots: BlindSpotReason[] = [];
+  return {
+    root,
+    append,
+    blindSpots,
+    shell: shellOn(connection as never, {}, (found) => blindSpots.push(...found)),
+  };
 };
 
 /** A line as nginx writes it, in UTC. */
-const logged = (agoS: number, text: string): string =>
+const logLine = (agoS: number, text: string): string =>
   `${new Date(Date.now() - agoS * 1000).toISOString().slice(0, 19)}Z ${text}\n`;
 
 test('finds files by name, setting, logrotate, account and topology, and no others', async () => {
@@ -98,34 +103,34 @@ test("gives a file in a web server's folder to that server, even if it has the n
   expect((await listLogFiles(shell, OWNERS, cache))?.files).toMatchObject([{ unit: 'nginx.service' }]);
 });
 
-test('follows a file once across a rename, a truncation and its deletion', async () => {
+test('delivers each line exactly once across a rename, a truncation and a deletion', async () => {
   const path = '/var/log/shop.log';
   const { shell, root, append } = fakeNode({ [path]: 'one\n', '/var/log/nginx/access.log': 'private\n' });
   const cursor = {};
-  const next = async () =>
-    (await readFiles(shell, OWNERS, ASK, cursor)).entries.map(({ line }) => line.text).toSorted();
-  expect(await next()).toEqual(['one']);
+  const readNewLines = async () =>
+    (await readFiles(shell, OWNERS, READ_OPTIONS, cursor)).entries.map(({ line }) => line.text).toSorted();
+  expect(await readNewLines()).toEqual(['one']);
   append(path, 'before\n');
   renameSync(root + path, `${root + path}.1`);
   append(path, 'renamed\nhal');
-  expect(await next()).toEqual(['before', 'renamed']);
+  expect(await readNewLines()).toEqual(['before', 'renamed']);
   append(path, 'f\n');
-  expect(await next()).toEqual(['half']);
+  expect(await readNewLines()).toEqual(['half']);
   truncateSync(root + path);
   append(path, 'cut\n');
-  expect(await next()).toEqual(['cut']);
+  expect(await readNewLines()).toEqual(['cut']);
   rmSync(root + path);
-  expect(await next()).toEqual([]);
+  expect(await readNewLines()).toEqual([]);
 });
 
-test('shows the failed requests of an access log, but only to a viewer', async () => {
+test('returns the failed requests of an access log only with showsFailures', async () => {
   const request = (status: number) => `203.0.113.9 - - "GET /cart?id=7 HTTP/1.1" ${status} 12`;
   const { shell } = fakeNode({
     '/var/log/nginx/access.log': `${[200, 502, 404].map(request).join('\n')}\nunknown format\n`,
   });
-  const { entries } = await readFiles(shell, OWNERS, { ...ASK, showsFailures: true });
+  const { entries } = await readFiles(shell, OWNERS, { ...READ_OPTIONS, showsFailures: true });
   expect(entries.map(({ line }) => line.text)).toEqual([request(502)]);
-  expect((await readFiles(shell, OWNERS, ASK)).entries).toEqual([]);
+  expect((await readFiles(shell, OWNERS, READ_OPTIONS)).entries).toEqual([]);
 });
 
 test('reads and searches only the end of a file of 5 GB, and searches access logs', async () => {
@@ -136,23 +141,26 @@ test('reads and searches only the end of a file of 5 GB, and searches access log
   });
   truncateSync(root + path, 5 * 1024 ** 3);
   append(path, `\n${'an ordinary line\n'.repeat(40_000)}a NEEDLE at the end\n`);
-  const { entries } = await readFiles(shell, OWNERS, ASK);
+  const { entries } = await readFiles(shell, OWNERS, READ_OPTIONS);
   expect([entries.length, entries.at(-1)?.line.text]).toEqual([200, 'a NEEDLE at the end']);
-  const found = await searchFiles(shell, OWNERS, 'needle', ASK);
+  const found = await searchFiles(shell, OWNERS, 'needle', READ_OPTIONS);
   expect(found).toMatchObject({ isTruncated: true, hasFailed: false });
   expect(found.entries.map(({ line }) => line.text).toSorted()).toEqual([
     'GET /needle',
     'a NEEDLE at the end',
   ]);
-  expect((await searchFiles(shell, OWNERS, '(', ASK)).hasFailed).toBe(true);
+  expect((await searchFiles(shell, OWNERS, '(', READ_OPTIONS)).hasFailed).toBe(true);
 });
 
 test('names a file that a search could not read', async () => {
   const { shell } = fakeNode({ '/var/log/shop.log': 'needle\n' }, (out) => out.replace('readable\0', ''));
-  expect(await searchFiles(shell, OWNERS, 'needle', ASK)).toMatchObject({ unreadable: '/var/log/shop.log' });
+  expect(await searchFiles(shell, OWNERS, 'needle', READ_OPTIONS)).toMatchObject({
+    unreadable: '/var/log/shop.log',
+  });
 });
 
-const collect = async ({ shell }: ReturnType<typeof fakeNode>) => {
+/** Runs the log file collector once, and returns the repeating errors. */
+const collectErrors = async ({ shell }: ReturnType<typeof fakeNode>) => {
   const fileTallies = new Map<string, ErrorTally>();
   const snapshot = { atMs: Date.now(), monotonicMs: 3_600_000, units: [] };
   await collectorOn(
@@ -161,16 +169,17 @@ const collect = async ({ shell }: ReturnType<typeof fakeNode>) => {
   )({ shell, snapshot, fileTallies, units: ['iam.service'], topology: builtinTopology() });
   return [...fileTallies.values()].flatMap((tally) => repeatingErrors(tally, Date.now()));
 };
-const every = (fromS: number, toS: number, text: string): string =>
-  Array.from({ length: fromS - toS }, (_, at) => logged(fromS - at, text)).join('');
+/** Returns one log line per second, from `fromS` to `toS` seconds ago. */
+const linesEverySecond = (fromS: number, toS: number, text: string): string =>
+  Array.from({ length: fromS - toS }, (_, index) => logLine(fromS - index, text)).join('');
 const ERROR = '[error] no socket, client: 198.51.100.7, request: "GET /pay?card=42 HTTP/1.1"';
 
 test.each([
   ['a log that was empty', { '/var/log/iam.log': 30 }],
   ['a log with more errors than are read', { '/var/log/iam.log': 900 }],
-])('finds the new error in %s, without its client', async (_, files) => {
-  const node = fakeNode({ '/var/log/iam.log': every(files['/var/log/iam.log'], 0, ERROR) });
-  expect(await collect(node)).toMatchObject([
+])('finds the new error in %s, and masks the client address and query', async (_, files) => {
+  const node = fakeNode({ '/var/log/iam.log': linesEverySecond(files['/var/log/iam.log'], 0, ERROR) });
+  expect(await collectErrors(node)).toMatchObject([
     {
       unit: 'iam.service',
       isNew: true,
@@ -185,15 +194,15 @@ test.each([
   ['an ordinary line', true, 1, '[info] order sent'],
 ])('after %s, the logs of a quiet node may be read less often: %s', async (_, maySlowDown, agoS, text) => {
   const state = logFilesCollector.newState?.() as never;
-  const { shell } = fakeNode({ '/var/log/iam.log': logged(agoS, text) });
+  const { shell } = fakeNode({ '/var/log/iam.log': logLine(agoS, text) });
   await collectorOn({ ...logFilesCollector, newState: () => state }, {})({ shell, units: ['iam.service'] });
   expect(logFilesCollector.maySlowDown?.(state, undefined)).toBe(maySlowDown);
 });
 
-test('does not call an error new that the rotated file has, too', async () => {
-  const node = fakeNode({ '/var/log/iam.log.1': every(150, 30, ERROR) });
-  node.append('/var/log/iam.log', every(30, 0, ERROR));
-  expect(await collect(node)).toMatchObject([{ isNew: false }]);
+test('does not mark an error as new if the rotated file also contains it', async () => {
+  const node = fakeNode({ '/var/log/iam.log.1': linesEverySecond(150, 30, ERROR) });
+  node.append('/var/log/iam.log', linesEverySecond(30, 0, ERROR));
+  expect(await collectErrors(node)).toMatchObject([{ isNew: false }]);
 });
 
 test('reports unreadable files as one blind spot with a remedy', async () => {
@@ -201,14 +210,14 @@ test('reports unreadable files as one blind spot with a remedy', async () => {
   const node = fakeNode(files, (out) =>
     out.replaceAll('readable\0', '').replaceAll(/ \S+ 644 /gu, ' adm 640 '),
   );
-  await collect(node);
-  expect(node.blind).toMatchObject([
+  await collectErrors(node);
+  expect(node.blindSpots).toMatchObject([
     { subject: 'iam/a.log and other logs', remedy: expect.stringContaining('adm') },
   ]);
 });
 
-test('spreads the requests of a gap between two readings over their own times', async () => {
-  const request = (agoS: number): string => `x - - ${logged(agoS, '"GET /cart HTTP/1.1" 200 5')}`;
+test('computes the request rate from log timestamps after a long gap between readings', async () => {
+  const request = (agoS: number): string => `x - - ${logLine(agoS, '"GET /cart HTTP/1.1" 200 5')}`;
   const node = fakeNode({ '/var/log/iam/access.log': request(700) });
   utimesSync(`${node.root}/var/log/iam/access.log`, new Date(), new Date(Date.now() - 700_000));
   let gapMs = 600_000;
@@ -223,7 +232,10 @@ test('spreads the requests of a gap between two readings over their own times', 
   );
   await read();
   gapMs = 0;
-  node.append('/var/log/iam/access.log', Array.from({ length: 600 }, (_, at) => request(600 - at)).join(''));
+  node.append(
+    '/var/log/iam/access.log',
+    Array.from({ length: 600 }, (_, index) => request(600 - index)).join(''),
+  );
   expect((await read())?.[0]?.perSecond).toBeLessThan(2);
 });
 
@@ -233,12 +245,12 @@ test('reports an access log of an unknown format, but not a malformed request in
     '/var/log/iam/odd-access.log': line('GET /cart 502 157').repeat(3),
     '/var/log/iam/access.log': line('"GET / HTTP/1.1" 200 5') + line('"" 400 0'),
   });
-  await collect(node);
-  expect(node.blind).toMatchObject([{ subject: 'the requests in /var/log/iam/odd-access.log' }]);
+  await collectErrors(node);
+  expect(node.blindSpots).toMatchObject([{ subject: 'the requests in /var/log/iam/odd-access.log' }]);
 });
 
 test('reports an access log that belongs to no service', async () => {
   const node = fakeNode({ '/var/log/other/access.log': 'x\n', '/var/log/other/error.log': 'x\n' });
-  await collect(node);
-  expect(node.blind).toMatchObject([{ subject: '/var/log/other/access.log' }]);
+  await collectErrors(node);
+  expect(node.blindSpots).toMatchObject([{ subject: '/var/log/other/access.log' }]);
 });

@@ -1,11 +1,15 @@
-/** Stages outages and harmless events under different ways of logging, from the files to the headline. */
+/**
+ * Tests outage detection from access logs, from the files to the headline, under different logging set-ups.
+ * `node.pass(seconds, write)` calls `write` once per simulated second; `node.watch` also returns the evaluations
+ * made meanwhile.
+ */
 
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { combinedLine, commonTime, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
 
 type Node = ReturnType<typeof loggingNode>;
-type Line = (atMs: number, path: string, status: number) => string;
+type LineFormatter = (atMs: number, path: string, status: number) => string;
 
 const ACCESS_LOG = '/var/log/nginx/access.log';
 const plainNginx = nginxWith(`access_log ${ACCESS_LOG};`);
@@ -15,13 +19,13 @@ const OUTAGE = {
 };
 
 /** Three requests a second for each of two pages, of which /cart has the given status. */
-const visits = (atMs: number, status: number, line: Line = combinedLine): string =>
+const trafficLines = (atMs: number, status: number, line: LineFormatter = combinedLine): string =>
   (line(atMs, '/news', 200) + line(atMs, '/cart', status)).repeat(3);
 
 /** What `status` finds after 20 s of good traffic and 25 s in which /cart fails. */
-const afterOutage = (node: Node, log: (text: string) => void, line?: Line) => {
-  node.pass(20, (atMs) => log(visits(atMs, 200, line)));
-  node.pass(25, (atMs) => log(visits(atMs, 500, line)));
+const afterOutage = (node: Node, log: (text: string) => void, line?: LineFormatter) => {
+  node.pass(20, (atMs) => log(trafficLines(atMs, 200, line)));
+  node.pass(25, (atMs) => log(trafficLines(atMs, 500, line)));
   return node.read();
 };
 
@@ -90,29 +94,29 @@ describe('an outage is found', () => {
     });
   });
 
-  it('in a format that only the configuration explains', async () => {
+  it('in a custom log format that the server configuration defines', async () => {
     const format = `log_format own '[$time_local] $remote_addr $status "$request" $request_time';`;
     const node = loggingNode(nginxWith('access_log /var/log/shop.example.log own;', format));
-    const line: Line = (atMs, path, status) =>
+    const line: LineFormatter = (atMs, path, status) =>
       `[${commonTime(atMs)}] 203.0.113.9 ${status} "GET ${path} HTTP/1.1" 0.004\n`;
     expect(
       await afterOutage(node, (text) => node.write('/var/log/shop.example.log', text), line),
     ).toMatchObject(OUTAGE);
   });
 
-  it('in a log whose times are in another zone than they say', async () => {
+  it('in a log whose timestamps have the wrong time zone', async () => {
     const node = loggingNode(plainNginx);
-    const line: Line = (atMs, path, status) => combinedLine(atMs - 7_200_000, path, status);
+    const line: LineFormatter = (atMs, path, status) => combinedLine(atMs - 7_200_000, path, status);
     expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text), line)).toMatchObject(OUTAGE);
   });
 
-  it('in the journal of a load balancer whose front page is no check', async () => {
+  it('in the journal of a load balancer that has no front page check', async () => {
     const node = loggingNode(haproxy);
     const log = (text: string) => text.trimEnd().split('\n').map(node.journal);
     expect(await afterOutage(node, log, haproxyLine)).toMatchObject({ ...OUTAGE, blindSpots: [] });
   });
 
-  it('beside a file with a line break in its name, which is a blind spot', async () => {
+  it('despite a file with a line break in its name, which is reported as a blind spot', async () => {
     const node = loggingNode(plainNginx);
     node.write('/var/log/nginx/a\nplasmatop:end\n.log', 'text\n');
     expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text))).toMatchObject({
@@ -144,7 +148,7 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(500))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
-  it('that is older than the log, although a robot got one page; the path is not named', async () => {
+  it('when it began before the log did and only a crawler request succeeded, without naming the path', async () => {
     const node = loggingNode(plainNginx);
     node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 500).repeat(4)));
     node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/robots.txt', 200, 'robot')));
@@ -160,7 +164,7 @@ describe('an outage is found', () => {
       const format = String.raw`log_format ltsv "time:$time_local\treq:$request\tstatus:$status";`;
       const node = loggingNode(nginxWith('access_log syslog:server=127.0.0.1:5140,tag=web01 ltsv;', format));
       node.write('/var/log/other/worker.log', 'started\n');
-      const line: Line = (atMs, page, status) =>
+      const line: LineFormatter = (atMs, page, status) =>
         `${new Date(atMs).toISOString()} node01 web01: time:${commonTime(atMs)}#011req:GET ${page} HTTP/1.1#011status:${status}\n`;
       const log = (text: string) =>
         node.write(path, `${text}${'cron: a line of another program\n'.repeat(3)}`);
@@ -170,13 +174,13 @@ describe('an outage is found', () => {
 
   it('in the journal, although the file that was used before is still there', async () => {
     const node = loggingNode(nginxWith('access_log syslog:server=unix:/dev/log;'));
-    node.pass(5, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    node.pass(5, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.pass(3600, () => {});
     const log = (text: string) => text.trimEnd().split('\n').map(node.journal);
     expect(await afterOutage(node, log)).toMatchObject(OUTAGE);
   });
 
-  it('in a file of an application that nothing names', async () => {
+  it('in an application log file that no configuration refers to', async () => {
     const node = loggingNode({ command: '/usr/bin/uwsgi-core --ini /etc/store.ini' });
     expect(await afterOutage(node, (text) => node.write('/var/log/webapps/store.log', text))).toMatchObject({
       ...OUTAGE,
@@ -195,7 +199,7 @@ describe('an outage is found', () => {
     expect(await afterOutage(node, log)).toMatchObject({ ...OUTAGE, blindSpots: [] });
   });
 
-  it('once, although a second log repeats the errors', async () => {
+  it('without double counting when a second log repeats the errors', async () => {
     const node = loggingNode(
       nginxWith(`access_log ${ACCESS_LOG}; access_log /srv/failed.log combined if=$failed;`),
     );
@@ -210,23 +214,23 @@ describe('an outage is found', () => {
     const node = loggingNode(
       apacheWith('CustomLog "|/usr/bin/rotatelogs /var/log/www/access_log.%Y%m%d 86400" combined'),
     );
-    await node.watch(15, (atMs) => node.write('/var/log/www/access_log.20261230', visits(atMs, 200)));
+    await node.watch(15, (atMs) => node.write('/var/log/www/access_log.20261230', trafficLines(atMs, 200)));
     const results = await node.watch(25, (atMs) =>
-      node.write('/var/log/www/access_log.20261231', visits(atMs, 500)),
+      node.write('/var/log/www/access_log.20261231', trafficLines(atMs, 500)),
     );
     expect(results.at(-1)).toMatchObject(OUTAGE);
   });
 });
 
-describe('late lines', () => {
+describe('delayed access log lines', () => {
   it.each([
     ['that the configuration states', nginxWith(`access_log ${ACCESS_LOG} combined buffer=64k flush=30s;`)],
     ['that is only observed', { command: '/opt/shop' }],
-  ])('raise a steady alarm, and end it, with a buffer of 30 s %s', async (_, setup) => {
+  ])('raise an alarm without flapping, and clear it, with a 30 s buffer %s', async (_, setup) => {
     const node = loggingNode(setup);
     const buffer: string[] = [];
     const log = (status: number) => (atMs: number) => {
-      if (buffer.push(visits(atMs, status)) === 30) node.write(ACCESS_LOG, buffer.splice(0).join(''));
+      if (buffer.push(trafficLines(atMs, status)) === 30) node.write(ACCESS_LOG, buffer.splice(0).join(''));
     };
     const before = await node.watch(60, log(200));
     expect(new Set(before.slice(6).map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
@@ -236,12 +240,12 @@ describe('late lines', () => {
   });
 
   it.each([
-    ['beside successful ones', true],
-    ['and nothing else', false],
+    ['among successful requests', true],
+    ['without other requests', false],
   ])('count when timeouts are dated by the start of their request, %s', async (_, hasOthers) => {
     const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} combined`));
     const others = (atMs: number): string => (hasOthers ? combinedLine(atMs, '/news', 200) : '');
-    node.pass(20, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    node.pass(20, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs)));
     node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs) + combinedLine(atMs - 30_000, '/cart', 502)));
     expect(await node.read()).toMatchObject({
@@ -250,24 +254,24 @@ describe('late lines', () => {
     });
   });
 
-  it('do not hide a silence after one long download that is dated by its start', async () => {
+  it('do not mask a stop in traffic when one long download is stamped with its start time', async () => {
     const node = loggingNode(plainNginx);
-    await node.watch(35, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    await node.watch(35, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.write(ACCESS_LOG, combinedLine(Date.now() - 290_000, '/film', 200));
-    await node.watch(5, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)));
+    await node.watch(5, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     expect((await node.watch(30, () => {})).at(-1)?.sentence).toContain('has logged no request since');
   });
 
-  it('do not include old requests that other lines follow', async () => {
+  it('are not confused with hour-old failed requests in a recently modified file', async () => {
     const node = loggingNode({ command: '/opt/shop' });
-    node.pass(20, (atMs) => node.write('/var/log/nginx/app.log', visits(atMs - 3_600_000, 200)));
-    node.pass(25, (atMs) => node.write('/var/log/nginx/app.log', visits(atMs - 3_600_000, 500)));
+    node.pass(20, (atMs) => node.write('/var/log/nginx/app.log', trafficLines(atMs - 3_600_000, 200)));
+    node.pass(25, (atMs) => node.write('/var/log/nginx/app.log', trafficLines(atMs - 3_600_000, 500)));
     node.write('/var/log/nginx/app.log', 'cleaned the cache\n');
     expect(await node.read()).toMatchObject({ verdict: 'ok' });
   });
 });
 
-describe('the meaning of a server', () => {
+describe('server-specific log interpretation', () => {
   const caddy = { command: '/usr/bin/caddy run' };
   const caddyLine = (logger: string, path: string, status: number, seconds: number): string =>
     JSON.stringify({
@@ -278,7 +282,7 @@ describe('the meaning of a server', () => {
       status,
     });
 
-  it("makes Caddy's status 0 a timeout", async () => {
+  it("treats Caddy's status 0 as a timeout", async () => {
     const node = loggingNode(caddy);
     const log = (status: number, seconds: number) => () =>
       node.journal(caddyLine('http.log.access', '/orders', status, seconds));
@@ -290,7 +294,7 @@ describe('the meaning of a server', () => {
     });
   });
 
-  it("does not take Caddy's errors for all of its requests", async () => {
+  it("does not mistake Caddy's error log for a complete access log", async () => {
     const node = loggingNode(caddy);
     node.pass(60, () => node.journal(caddyLine('http.log.error', '/orders', 502, 0.01)));
     expect(await node.read()).toMatchObject({
@@ -303,17 +307,20 @@ describe('the meaning of a server', () => {
   it.each([
     [200, '0/0/0/0/201', 'SD--', '/orders breaks off during the response'],
     [400, '0/0/0/-1/6000', 'CD--', '/orders times out (clients give up)'],
-  ])("makes HAProxy's %d %s %s a failure", async (status, timers, flags, text) => {
-    const node = loggingNode(haproxy);
-    node.pass(30, (atMs) => node.journal(haproxyLine(atMs, '/orders', 200)));
-    node.pass(25, (atMs) => node.journal(haproxyLine(atMs, '/orders', status, timers, flags)));
-    expect(await node.read()).toMatchObject({ verdict: 'down', sentence: expect.stringContaining(text) });
-  });
+  ])(
+    'treats HAProxy status %d with timers %s and flags %s as a failure',
+    async (status, timers, flags, text) => {
+      const node = loggingNode(haproxy);
+      node.pass(30, (atMs) => node.journal(haproxyLine(atMs, '/orders', 200)));
+      node.pass(25, (atMs) => node.journal(haproxyLine(atMs, '/orders', status, timers, flags)));
+      expect(await node.read()).toMatchObject({ verdict: 'down', sentence: expect.stringContaining(text) });
+    },
+  );
 
   it.each([
     ['its errors', { level: 'error', path: '/export', status: 500 }],
     ['the calls that it makes', { url: 'https://customer.example/hook', status: 503 }],
-  ])('does not take the JSON in which an application logs %s for its requests', async (_, fields) => {
+  ])('does not count JSON lines in which an application logs %s as incoming requests', async (_, fields) => {
     const node = loggingNode({ command: '/opt/shop' });
     node.pass(60, (atMs) =>
       node.write('/var/log/nginx/app.log', `${JSON.stringify({ time: new Date(atMs), ...fields })}\n`),
@@ -324,9 +331,11 @@ describe('the meaning of a server', () => {
   it('claims no success while nginx logs Early Hints instead of the status', async () => {
     const node = loggingNode(plainNginx);
     expect(
-      (await node.watch(10, (atMs) => node.write(ACCESS_LOG, visits(atMs, 200)))).at(-1)?.claim,
+      (await node.watch(10, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)))).at(-1)?.claim,
     ).toContain('without server errors');
-    expect((await node.watch(10, (atMs) => node.write(ACCESS_LOG, visits(atMs, 103)))).at(-1)).toMatchObject({
+    expect(
+      (await node.watch(10, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 103)))).at(-1),
+    ).toMatchObject({
       claim: undefined,
       blindSpots: [{ why: expect.stringContaining('Early Hints') }],
     });
@@ -349,20 +358,23 @@ describe('the meaning of a server', () => {
   });
 });
 
-describe('a visitor raises no alarm', () => {
+describe('a single misbehaving client raises no alarm', () => {
   /** People use the site for 20 s. Then the visitor's lines of each phase are added for 20 s. */
-  const watchVisitor = async (hasPeople: boolean, ...phases: readonly ((atMs: number) => string)[]) => {
+  const watchVisitor = async (
+    hasNormalTraffic: boolean,
+    ...phases: readonly ((atMs: number) => string)[]
+  ) => {
     const node = loggingNode(plainNginx);
     const results = [];
     for (const visitor of [() => '', ...phases])
       results.push(
         ...(await node.watch(20, (atMs) =>
-          node.write(ACCESS_LOG, (hasPeople ? visits(atMs, 200) : '') + visitor(atMs)),
+          node.write(ACCESS_LOG, (hasNormalTraffic ? trafficLines(atMs, 200) : '') + visitor(atMs)),
         )),
       );
     return results;
   };
-  const stranger = (path: string, status: number) => (atMs: number) =>
+  const singleClientRequests = (path: string, status: number) => (atMs: number) =>
     combinedLine(atMs, path, status, 'stranger').repeat(6);
 
   it.each([
@@ -370,27 +382,31 @@ describe('a visitor raises no alarm', () => {
     ['a redirect and then 503', true, 301, 503],
     ['a page that a catch-all serves, and then 404', true, 200, 404],
     ['a page that a catch-all serves, and then an odd method, as the only client', false, 200, 405],
-  ])('with %s', async (_, hasPeople, first, second) => {
-    const results = await watchVisitor(hasPeople, stranger('/call-me', first), stranger('/call-me', second));
+  ])('with %s', async (_, hasNormalTraffic, firstStatus, secondStatus) => {
+    const results = await watchVisitor(
+      hasNormalTraffic,
+      singleClientRequests('/call-me', firstStatus),
+      singleClientRequests('/call-me', secondStatus),
+    );
     expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
     expect(JSON.stringify(results.map(({ sentence, cause }) => [sentence, cause]))).not.toContain('call-me');
   });
 
   it('by changing its user agent with each request', async () => {
-    const disguised = (status: number) => (atMs: number) =>
+    const rotatingAgentRequests = (status: number) => (atMs: number) =>
       [1, 2, 3]
         .map((number) =>
           combinedLine(atMs, '/call-me', status, `${atMs + number}`).replace('113.9', '113.66'),
         )
         .join('');
-    const results = await watchVisitor(true, disguised(200), disguised(404));
+    const results = await watchVisitor(true, rotatingAgentRequests(200), rotatingAgentRequests(404));
     expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
   });
 
   it('as a crawler at a rate limit, which is only noted', async () => {
     const results = await watchVisitor(
       true,
-      (atMs) => stranger('/news', 200)(atMs) + stranger('/news', 503)(atMs),
+      (atMs) => singleClientRequests('/news', 200)(atMs) + singleClientRequests('/news', 503)(atMs),
     );
     expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
     expect(results.at(-1)).toMatchObject({

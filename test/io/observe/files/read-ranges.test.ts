@@ -1,4 +1,7 @@
-/** Runs the script that counts requests on real files, under mawk, gawk and busybox. */
+/**
+ * Runs the awk script that summarizes access logs on a node, on real files under mawk, gawk and busybox. Only counts
+ * and error lines may leave the node.
+ */
 
 import { appendFileSync, statSync, truncateSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -8,25 +11,25 @@ import { configuredFormats } from '../../../../src/observe/files/log-formats.ts'
 import { parseRanges } from '../../../../src/observe/files/read-ranges.ts';
 import { CONSOLE, fileWith, outputOf, readLog } from '../../../helpers/count-requests.ts';
 
-const combined = (target: string, status: number, rest = '"-" "Mozilla/5.0"'): string =>
+const combinedLine = (target: string, status: number, rest = '"-" "Mozilla/5.0"'): string =>
   `203.0.113.9 - - [05/Jan/2026:11:00:07 +0100] "GET ${target} HTTP/1.1" ${status} 512 ${rest}\n`;
-const haproxy = (client: string, timers: string, status: number, target: string): string =>
+const haproxyLine = (client: string, timers: string, status: number, target: string): string =>
   `1767607207.123456 web1 haproxy[7]: ${client}:4711 [05/Jan/2026:05:00:07.120] www~ web/web1 ${timers} ${status} 512 - - ---- 1/1/0/0/0 0/0 "GET ${target} HTTP/2.0"\n`;
 
-describe('the formats of access logs', () => {
+describe('access log format detection', () => {
   it.each([
-    ['combined', combined('/checkout?cart=7', 502), '/checkout', '502'],
+    ['combined', combinedLine('/checkout?cart=7', 502), '/checkout', '502'],
     [
       'a client whose address begins like a Unix time',
-      combined('/', 200).replace('203.0.113', '198.51.100'),
+      combinedLine('/', 200).replace('203.0.113', '198.51.100'),
       '/',
       'ok',
     ],
-    ['common', combined('/', 200, '').replace(' \n', '\n'), '/', 'ok'],
-    ['combined with a time', combined('/search', 200, '"-" "curl" rt=7.5'), '/search', 'slow'],
-    ['HAProxy', haproxy('203.0.113.9', '0/0/1/2/3', 503, 'https://shop.example/cart'), '/cart', '503'],
-    ['HAProxy, slow', haproxy('203.0.113.9', '0/0/1/9000/9001', 200, '/cart'), '/cart', 'slow'],
-    ['HAProxy, aborted', haproxy('203.0.113.9', '0/0/1/-1/9001', -1, '/cart'), '/cart', 'abandoned'],
+    ['common', combinedLine('/', 200, '').replace(' \n', '\n'), '/', 'ok'],
+    ['combined with a time', combinedLine('/search', 200, '"-" "curl" rt=7.5'), '/search', 'slow'],
+    ['HAProxy', haproxyLine('203.0.113.9', '0/0/1/2/3', 503, 'https://shop.example/cart'), '/cart', '503'],
+    ['HAProxy, slow', haproxyLine('203.0.113.9', '0/0/1/9000/9001', 200, '/cart'), '/cart', 'slow'],
+    ['HAProxy, aborted', haproxyLine('203.0.113.9', '0/0/1/-1/9001', -1, '/cart'), '/cart', 'abandoned'],
     [
       'Caddy',
       '{"level":"error","ts":1767607207.5,"logger":"http.log.access","request":{"remote_ip":"203.0.113.9","uri":"/pay?x=1"},"duration":0.1,"status":502}\n',
@@ -40,7 +43,7 @@ describe('the formats of access logs', () => {
       '404',
     ],
     [
-      'pairs',
+      'key=value pairs',
       'time=2026-01-05T11:00:07+01:00 agent="x status=200 " request="GET /cart?mail=a HTTP/1.1" status=502\n',
       '/cart',
       '502',
@@ -71,33 +74,33 @@ describe('the formats of access logs', () => {
     ],
     [
       'combined with a number of an unknown meaning',
-      combined('/cart', 200, '"-" "curl" 9.004'),
+      combinedLine('/cart', 200, '"-" "curl" 9.004'),
       '/cart',
       'ok',
     ],
     [
       'combined, with a request in the user agent',
-      combined('/cart', 200, String.raw`"-" "\" \"GET /a HTTP/1.1\" 500 1"`),
+      combinedLine('/cart', 200, String.raw`"-" "\" \"GET /a HTTP/1.1\" 500 1"`),
       '/cart',
       'ok',
     ],
-  ])('include %s', (_, line, path, outcome) => {
+  ])('parses a request line: %s', (_, line, path, outcome) => {
     const content = readLog(line.repeat(2), { isDated: true });
     expect(content).toMatchObject({ requests: [{ path, outcome, count: 2 }], text: [] });
     expect(content?.requests[0]?.loggedMs).toBe(Date.parse('2026-01-05T10:00:07.500Z'));
   });
 
-  it("do not include the text of a malformed request that resembles HAProxy's format", () => {
-    const line = combined('/cart', 400).replace('HTTP/1.1', '0/0/0/0/0 503 x');
+  it("does not parse a malformed request that resembles HAProxy's format as an HAProxy line", () => {
+    const line = combinedLine('/cart', 400).replace('HTTP/1.1', '0/0/0/0/0 503 x');
     expect(readLog(line)).toMatchObject({ requests: [{ outcome: '400' }], text: [] });
   });
 
-  it('do not include a format in which the size follows the request', () => {
+  it('treats a format with the size directly after the request as unknown', () => {
     const line = '203.0.113.9 [05/Jan/2026:11:00:07 +0100] 502 "GET /cart HTTP/1.1" 157 "-"\n';
     expect(readLog(line, { hidesText: true })).toMatchObject({ requests: [], text: [], unknown: 1 });
   });
 
-  it('do not include an error that quotes a request', () => {
+  it('does not count an error line that quotes a request as a request', () => {
     const error =
       '[error] 7#7: *1 connect() failed, request: "GET /cart HTTP/1.1", upstream: "http://app/cart"';
     expect(readLog(`${error}\n`)).toMatchObject({ requests: [], text: [error] });
@@ -160,12 +163,12 @@ describe('a format from a configuration', () => {
   });
 });
 
-it('passes on an error that an application logs with the fields of its request', () => {
+it('counts a JSON error line with request fields as a request, and also returns its text', () => {
   const error = '{"level":"error","path":"/export","status":500,"msg":"the disk is full"}';
   expect(readLog(`${error}\n`)).toMatchObject({ requests: [{ outcome: '500' }], text: [error] });
 });
 
-it('keeps a request of an unknown format on the node, whatever its file is called', () => {
+it('does not output request lines of an unknown format, whatever the file name', () => {
   const lines = [
     '203.0.113.9 | 502 | GET /cart?mail=ada@example.org',
     '{"level":"info","request":{"remote_ip":"203.0.113.9","uri":"/cart?mail=ada@example.org"},"status":0}',
@@ -180,13 +183,13 @@ it('keeps a request of an unknown format on the node, whatever its file is calle
 
 it('leaves out the requests of the console and of other monitors', () => {
   const lines = [
-    combined('/', 502, '"-" "plasmatop/1.0"'),
-    combined('/healthz', 200, '"-" "kube-probe/1.31"'),
-    combined('/health.php', 200, '"-" "-"'),
-    combined('/live', 200),
-    haproxy(CONSOLE, '0/0/1/2/3', 200, '/'),
-    haproxy('127.0.0.1', '0/0/0/0/0', 200, '/haproxy?stats;csv').replace('web/web1', 'stats/<STATS>'),
-    combined('/health-insurance', 200),
+    combinedLine('/', 502, '"-" "plasmatop/1.0"'),
+    combinedLine('/healthz', 200, '"-" "kube-probe/1.31"'),
+    combinedLine('/health.php', 200, '"-" "-"'),
+    combinedLine('/live', 200),
+    haproxyLine(CONSOLE, '0/0/1/2/3', 200, '/'),
+    haproxyLine('127.0.0.1', '0/0/0/0/0', 200, '/haproxy?stats;csv').replace('web/web1', 'stats/<STATS>'),
+    combinedLine('/health-insurance', 200),
   ];
   expect(
     readLog(lines.join(''))
@@ -195,11 +198,11 @@ it('leaves out the requests of the console and of other monitors', () => {
   ).toEqual(['/health-insurance', '/live']);
 });
 
-it('keeps client addresses, query strings and ids on the node', () => {
+it('does not output client addresses, query strings or ids', () => {
   const lines = [
-    combined('/reset/a81f3c?token=hush', 500),
-    combined('/users/ada@example.org', 200),
-    combined('/9f3e21c4', 200),
+    combinedLine('/reset/a81f3c?token=hush', 500),
+    combinedLine('/users/ada@example.org', 200),
+    combinedLine('/9f3e21c4', 200),
     '203.0.113.9 - - [05/Jan/2026:10:00:07 +0100] "not a request?token=hush" 400 157 "-" "-"\n',
   ].join('');
   const ranges = [{ source: fileWith(lines), from: 0, bytes: lines.length }];
@@ -212,7 +215,7 @@ it('keeps client addresses, query strings and ids on the node', () => {
   ).toEqual(['/*', '/reset/*', '/users/*']);
 });
 
-it('counts the lines of an unknown format without passing them on, if asked to', () => {
+it('counts lines of an unknown format without returning them when hidesText is set', () => {
   expect(readLog('203.0.113.9|/cart|500\n', { hidesText: true, hasOnlyRequests: true })).toMatchObject({
     text: [],
     unknown: 1,
@@ -220,16 +223,18 @@ it('counts the lines of an unknown format without passing them on, if asked to',
 });
 
 it('reads only complete lines', () => {
-  const line = combined('/cart', 200);
+  const line = combinedLine('/cart', 200);
   expect(readLog(line.slice(9) + line + line.slice(0, 80), { isMidLine: true })).toMatchObject({
     bytes: 2 * line.length - 9,
     requests: [{ count: 1 }],
   });
 });
 
-it('reads on after binary data, and after a file that has been deleted', () => {
-  const junk = Buffer.from(Array.from({ length: 100_000 }, (_, at) => (at * 131) % 256));
-  const source = fileWith(Buffer.concat([junk, Buffer.from(`\nplasmatop:range\n${combined('/cart', 500)}`)]));
+it('continues after binary data and after a deleted file', () => {
+  const junk = Buffer.from(Array.from({ length: 100_000 }, (_, index) => (index * 131) % 256));
+  const source = fileWith(
+    Buffer.concat([junk, Buffer.from(`\nplasmatop:range\n${combinedLine('/cart', 500)}`)]),
+  );
   const range = { source, from: 0, bytes: statSync(source).size };
   const ranges = [{ ...range, source: `${source}.gone` }, range];
   expect(parseRanges(outputOf(ranges, ['mawk']), ranges)).toMatchObject([
@@ -241,25 +246,28 @@ it('reads on after binary data, and after a file that has been deleted', () => {
 it('reads a bounded part of a log of 5 GB, with a bounded number of paths', () => {
   const path = fileWith('');
   truncateSync(path, 5 * 1024 ** 3);
-  const name = (at: number): string =>
-    at.toString(26).replaceAll(/\d/gu, (digit) => 'qrstuvwxyz'[Number(digit)] ?? '');
-  appendFileSync(path, Array.from({ length: 25_000 }, (_, at) => combined(`/page${name(at)}`, 200)).join(''));
+  const name = (index: number): string =>
+    index.toString(26).replaceAll(/\d/gu, (digit) => 'qrstuvwxyz'[Number(digit)] ?? '');
+  appendFileSync(
+    path,
+    Array.from({ length: 25_000 }, (_, index) => combinedLine(`/page${name(index)}`, 200)).join(''),
+  );
   const file = { id: '1:1', path, bytes: statSync(path).size, isReadable: true } as LogFile;
   const ranges = rangesToRead([file], undefined);
   const output = outputOf(ranges, ['mawk']);
   expect(ranges.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(2 * RANGE_BYTES);
   expect(output.length).toBeLessThan(20_000);
-  const counted = parseRanges(output, ranges)
+  const requestCount = parseRanges(output, ranges)
     .at(-1)
     ?.requests.reduce((sum, { count }) => sum + count, 0);
-  expect(counted).toBeGreaterThan(5000);
+  expect(requestCount).toBeGreaterThan(5000);
 });
 
 it('gives each path its rate, its errors and its 95th percentile, and names no path that never worked', () => {
   const request = (ms: number, status: number, path: string) =>
-    haproxy('203.0.113.9', `0/0/0/${ms}/${ms}`, status, path);
+    haproxyLine('203.0.113.9', `0/0/0/${ms}/${ms}`, status, path);
   const lines = [
-    ...Array.from({ length: 100 }, (_, at) => request(4 * (at + 1), 200, '/cart')),
+    ...Array.from({ length: 100 }, (_, index) => request(4 * (index + 1), 200, '/cart')),
     ...[200, 200, 200, 500].map((status) => request(7, status, '/pay')),
     request(1, 404, '/made-up'),
   ];

@@ -1,4 +1,7 @@
-/** Classifies what real servers have logged for known requests. test/fixtures/access-logs/README.md has the source. */
+/**
+ * Tests the classification of access log lines that real servers wrote for known requests.
+ * test/fixtures/access-logs/README.md describes how they were recorded.
+ */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -32,47 +35,54 @@ const TRUE_OUTCOMES = {
   noserver: '503',
 };
 
-/** The server logs 200, and only the duration differs from that of a success. */
-const TIMED = { cut: 'ok', stream: 'slow' };
-const UNTIMED = { cut: 'ok', slow: 'ok' };
+/** Deviations of formats with a duration: a truncated response looks successful, and a stream looks slow. */
+const WITH_DURATION = { cut: 'ok', stream: 'slow' };
+/** Deviations of formats without a duration: truncated and slow responses look successful. */
+const WITHOUT_DURATION = { cut: 'ok', slow: 'ok' };
 const ONLY_ERRORS = Object.fromEntries(Object.keys(TRUE_OUTCOMES).map((name) => [name, 'none']));
 const HAPROXY = { abandoned: 'slow', 'abandoned-abortonclose': 'slow' };
 const CADDY_2_11 = { cut: 'unknown', stream: 'unknown' };
 
-/** Where a log says less than what the client saw. A server that does not notice a client leaving logs its late answer. */
-const LOGGED: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'apache2-2.4.72': { ...UNTIMED, timeout: '502', abandoned: 'ok' },
-  'apache2-2.4.72-timed': { ...TIMED, timeout: '502', abandoned: 'slow' },
+/** For each fixture, the cases in which the log cannot show the true outcome, and what it shows instead. */
+const KNOWN_DEVIATIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'apache2-2.4.72': { ...WITHOUT_DURATION, timeout: '502', abandoned: 'ok' },
+  'apache2-2.4.72-timed': { ...WITH_DURATION, timeout: '502', abandoned: 'slow' },
   'caddy-2.11.2': CADDY_2_11,
   'caddy-2.11.2-console': CADDY_2_11,
   'caddy-2.11.2-errors-only': ONLY_ERRORS,
-  'caddy-2.6.2': TIMED,
-  'caddy-2.6.2-console': TIMED,
+  'caddy-2.6.2': WITH_DURATION,
+  'caddy-2.6.2-console': WITH_DURATION,
   'caddy-2.6.2-errors-only': ONLY_ERRORS,
-  'gunicorn-20.1.0': { ...UNTIMED, timeout: 'none', abandoned: 'none' },
-  'gunicorn-26.2.0': { ...UNTIMED, timeout: '500', abandoned: 'ok' },
+  'gunicorn-20.1.0': { ...WITHOUT_DURATION, timeout: 'none', abandoned: 'none' },
+  'gunicorn-26.2.0': { ...WITHOUT_DURATION, timeout: '500', abandoned: 'ok' },
   'haproxy-2.6.12': HAPROXY,
   'haproxy-2.6.12-clf': HAPROXY,
-  'lighttpd-1.4.69': { ...UNTIMED, abandoned: 'ok' },
-  'nginx-1.22.1': { ...UNTIMED, hints: 'unknown' },
-  'nginx-1.22.1-json': { ...TIMED, hints: 'unknown' },
-  'nginx-1.22.1-timed': { ...TIMED, hints: 'unknown' },
-  'traefik-3.7.1': TIMED,
-  'traefik-3.7.1-json': TIMED,
+  'lighttpd-1.4.69': { ...WITHOUT_DURATION, abandoned: 'ok' },
+  'nginx-1.22.1': { ...WITHOUT_DURATION, hints: 'unknown' },
+  'nginx-1.22.1-json': { ...WITH_DURATION, hints: 'unknown' },
+  'nginx-1.22.1-timed': { ...WITH_DURATION, hints: 'unknown' },
+  'traefik-3.7.1': WITH_DURATION,
+  'traefik-3.7.1-json': WITH_DURATION,
   'uwsgi-2.0.21': { timeout: 'none', abandoned: 'slow' },
   // This Varnish turns Early Hints into a 503 for the client, too.
-  'varnishncsa-7.1.1': { ...UNTIMED, timeout: '503', abandoned: 'ok', socket: 'unknown', hints: '503' },
+  'varnishncsa-7.1.1': {
+    ...WITHOUT_DURATION,
+    timeout: '503',
+    abandoned: 'ok',
+    socket: 'unknown',
+    hints: '503',
+  },
 };
 
 const outcomeOf = ({ requests, unknown }: RangeContent): string =>
   requests.flatMap(({ outcome, count }) => Array(count).fill(outcome)).join() ||
   (unknown > 0 ? 'unknown' : 'none');
 
-const names = readdirSync(FOLDER).flatMap((file) =>
+const fixtureNames = readdirSync(FOLDER).flatMap((file) =>
   file.endsWith('.yaml') ? file.slice(0, -'.yaml'.length) : [],
 );
 
-it.each(names)('classifies the requests of %s', (name) => {
+it.each(fixtureNames)('classifies the requests of %s', (name) => {
   const { server, format, cases } = parse(readFileSync(join(FOLDER, `${name}.yaml`), 'utf8')) as Recording;
   const syntax = knownServer([server])?.syntax;
   const formats = syntax && configuredFormats(syntax, format ?? '');
@@ -81,12 +91,12 @@ it.each(names)('classifies the requests of %s', (name) => {
     return { source: fileWith(text), from: 0, bytes: Buffer.byteLength(text), formats, isDated: true };
   });
   const contents = readRanges(ranges);
-  const found = Object.fromEntries(
-    cases.map((one, at) => [one.case, contents[at] && outcomeOf(contents[at])]),
+  const outcomes = Object.fromEntries(
+    cases.map((recordedCase, index) => [recordedCase.case, contents[index] && outcomeOf(contents[index])]),
   );
-  expect({ ...TRUE_OUTCOMES, ...LOGGED[name] }).toMatchObject(found);
-  for (const [at, { case: path }] of cases.entries())
-    for (const request of contents[at]?.requests ?? []) {
+  expect({ ...TRUE_OUTCOMES, ...KNOWN_DEVIATIONS[name] }).toMatchObject(outcomes);
+  for (const [index, { case: path }] of cases.entries())
+    for (const request of contents[index]?.requests ?? []) {
       expect(request.path).toBe(`/${path}`);
       expect(request.loggedMs).toBeGreaterThan(0);
       if (path === 'slow') expect(Math.round((request.meanMs ?? 6000) / 100)).toBe(60);

@@ -1,4 +1,8 @@
-/** Tests how often a plain TCP check connects, with a real port and the real `ss` of this machine behind ssh. */
+/**
+ * Tests that a plain TCP check avoids connecting while the node's socket list shows the port as listening. Uses a
+ * real port, and the real `ss` over ssh.
+ */
+
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { probeTargetOf } from '../../../../src/discovery/chosen-check.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -10,7 +14,8 @@ import { createServers } from '../../../helpers/servers.ts';
 import { answer, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
-const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
+/** Sets up a TCP check of a local port, and polls it five times. */
+const pollFiveTimes = async (node: SshServerOptions = {}, intervalMs?: number) => {
   const servers = createServers();
   onTestFinished(() => servers.closeAll());
   const service = await servers.tcp((socket) => socket.resume());
@@ -24,12 +29,12 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
     clock: systemClock,
     random: Math.random,
   });
-  const lists = vi.spyOn(connection, 'runLine');
+  const runLineSpy = vi.spyOn(connection, 'runLine');
   let nowMs = 0;
-  let connects = 0;
+  let connectCount = 0;
   const probe = withPassivePortChecks({
     probe: (...check) => {
-      connects += 1;
+      connectCount += 1;
       return prober.probe(...check);
     },
     connection: () => connection,
@@ -42,45 +47,45 @@ const watch = async (node: SshServerOptions = {}, intervalMs?: number) => {
     port: service.port,
     slow: '20s',
   } as const;
-  const usual = probeTargetOf('slurmd', { node: 'node01', host: '127.0.0.1' }, check);
-  const target = { ...usual, spec: { ...usual.spec, intervalMs } };
+  const defaultTarget = probeTargetOf('slurmd', { node: 'node01', host: '127.0.0.1' }, check);
+  const target = { ...defaultTarget, spec: { ...defaultTarget.spec, intervalMs } };
   const poll = (afterMs = 1200) => {
     nowMs += afterMs;
     return probe(target, new AbortController().signal);
   };
   for (let polls = 0; polls < 5; polls += 1) expect(await poll()).toMatchObject({ ok: true });
-  return { service, poll, lists, connects: () => connects };
+  return { service, poll, runLineSpy, connectCount: () => connectCount };
 };
 
 describe.skipIf(toolOrSkip('ss') !== undefined)('a plain TCP check', () => {
-  it('connects once while the node says that the port listens, and again after a while', async () => {
-    const { poll, connects } = await watch();
+  it('connects once while ss lists the port as listening, and again after RENEW_MS', async () => {
+    const { poll, connectCount } = await pollFiveTimes();
     expect(await poll()).toMatchObject({ response: { isListed: true } });
-    expect(connects()).toBe(1);
+    expect(connectCount()).toBe(1);
     await poll(RENEW_MS);
-    expect(connects()).toBe(2);
+    expect(connectCount()).toBe(2);
   });
 
-  it('asks the node for no list in a poll that connects anyway, and takes its word afterwards', async () => {
-    const { poll, lists } = await watch();
-    lists.mockClear();
+  it('skips the socket listing in a poll that connects anyway, and uses it in the next poll', async () => {
+    const { poll, runLineSpy } = await pollFiveTimes();
+    runLineSpy.mockClear();
     await poll(RENEW_MS);
-    expect(lists).not.toHaveBeenCalled();
+    expect(runLineSpy).not.toHaveBeenCalled();
     expect(await poll()).toMatchObject({ response: { isListed: true } });
   });
 
   it('fails at the next poll when the port is closed', async () => {
-    const { service, poll } = await watch();
+    const { service, poll } = await pollFiveTimes();
     await service.close();
     expect(await poll()).toMatchObject({ failure: { kind: 'refused' } });
   });
 
-  it('connects each time where the node does not tell', async () => {
-    const { connects } = await watch({ exec: (_, channel) => answer(channel, 126) });
-    expect(connects()).toBe(5);
+  it('connects at every poll if the node refuses to list its sockets', async () => {
+    const { connectCount } = await pollFiveTimes({ exec: (_, channel) => answer(channel, 126) });
+    expect(connectCount()).toBe(5);
   });
 
-  it('connects each time if it has an interval of its own', async () => {
-    expect((await watch({}, 2000)).connects()).toBe(5);
+  it('connects at every poll if it has a custom interval', async () => {
+    expect((await pollFiveTimes({}, 2000)).connectCount()).toBe(5);
   });
 });

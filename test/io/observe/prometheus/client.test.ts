@@ -1,4 +1,5 @@
-/** Asks a server that stands before Prometheus. */
+/** Tests the Prometheus client against a local server that imitates an authenticating proxy. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -6,7 +7,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { DEFAULT_SERIES_NAMES } from '../../../../src/config/credentials.ts';
 import { createPrometheusClient } from '../../../../src/observe/prometheus/client.ts';
 
-it('hides a token that a refusal repeats', async () => {
+it('masks the bearer token when a 401 response echoes it', async () => {
   const server = createServer(({ headers }, response) => {
     const error = `bad token ${encodeURIComponent(headers.authorization?.replace('Bearer ', '') ?? '')}`;
     response.writeHead(401).end(JSON.stringify({ error }));

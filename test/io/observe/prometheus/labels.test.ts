@@ -1,4 +1,8 @@
-/** A real Prometheus with series that another one has scraped, in four schemes of labels. In each, api fails on n2. */
+/**
+ * Tests fleet evaluation against a real Prometheus loaded with recorded series in four labelling schemes. In each,
+ * the service api fails on node n2.
+ */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -38,28 +42,33 @@ const startPrometheus = async (): Promise<string> => {
   return `http://${/"Listening on".* address=(\S+)/u.exec(log)?.[1]}`;
 };
 
-it.skipIf(toolOrSkip('prometheus'))('counts no dead service as working, however it is labelled', async () => {
-  const url = await startPrometheus();
-  for (const [cluster, node, sentence] of [
-    // Its probe takes longer than a scrape may.
-    ['slow', 'instance', 'api has no probe result on n2.'],
-    // Two replicas write each series.
-    ['pair', 'instance', 'api failed on n2.'],
-    // Exporters are known by address, probes by name.
-    ['named', 'node', 'api does not answer on n2.'],
-    // The URL of the probe has no port.
-    ['plain', 'instance', 'api does not answer on n2.'],
-  ] as const) {
-    const prometheus = { select: `cluster="${cluster}"`, job: 'node', node, scrapeMs: 60_000 };
-    const client = createPrometheusClient({ ...prometheus, url, headers: {} });
-    const looked = await client.pollFleet({ prometheus, topology, cluster });
-    await client.close();
-    const fleet = looked.ok ? evaluateFleet({ topology, labels: { node }, results: looked.answers }) : looked;
-    expect(fleet, cluster).toMatchObject({
-      sentence,
-      nodes: 3,
-      services: [{ total: 3 }],
-      faults: [{ node: 'n2' }],
-    });
-  }
-});
+it.skipIf(toolOrSkip('prometheus'))(
+  'reports the failed service under each of four labelling schemes',
+  async () => {
+    const url = await startPrometheus();
+    for (const [cluster, node, sentence] of [
+      // The probe takes longer than the scrape timeout.
+      ['slow', 'instance', 'api has no probe result on n2.'],
+      // Two replicas write each series.
+      ['pair', 'instance', 'api failed on n2.'],
+      // Exporters are known by address, probes by name.
+      ['named', 'node', 'api does not answer on n2.'],
+      // The URL of the probe has no port.
+      ['plain', 'instance', 'api does not answer on n2.'],
+    ] as const) {
+      const prometheus = { select: `cluster="${cluster}"`, job: 'node', node, scrapeMs: 60_000 };
+      const client = createPrometheusClient({ ...prometheus, url, headers: {} });
+      const pollResult = await client.pollFleet({ prometheus, topology, cluster });
+      await client.close();
+      const fleet = pollResult.ok
+        ? evaluateFleet({ topology, labels: { node }, results: pollResult.answers })
+        : pollResult;
+      expect(fleet, cluster).toMatchObject({
+        sentence,
+        nodes: 3,
+        services: [{ total: 3 }],
+        faults: [{ node: 'n2' }],
+      });
+    }
+  },
+);

@@ -1,3 +1,5 @@
+/** Validates every generated PromQL query and the recording rules with the real promtool. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +23,7 @@ import {
 } from '../../../../src/observe/prometheus/queries.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
-const watchedBy = (node: string, select: string): WatchedFleet => ({
+const fleetWith = (node: string, select: string): WatchedFleet => ({
   prometheus: { job: 'node', node, group: 'rack', select, scrapeMs: 15_000 },
   topology: builtinTopology(),
   cluster: 'prod "1"',
@@ -30,38 +32,38 @@ const watchedBy = (node: string, select: string): WatchedFleet => ({
 const directory = mkdtempSync(join(tmpdir(), 'plasmatop-rules-'));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-/** What Prometheus' own tool says against a rules file. */
-const rejected = (rules: string): string => {
+/** Returns promtool's errors for a rules file, or '' if it is valid. */
+const promtoolErrors = (rules: string): string => {
   const file = join(directory, 'rules.yml');
   writeFileSync(file, rules);
   const { status, stdout, stderr } = spawnSync('promtool', ['check', 'rules', file], { encoding: 'utf8' });
   return status === 0 ? '' : `${stdout}${stderr}`;
 };
 
-describe.skipIf(toolOrSkip('promtool'))('the questions to Prometheus', () => {
+describe.skipIf(toolOrSkip('promtool'))('the Prometheus queries', () => {
   it.each([
     ['instance', ''],
     ['host', 'cluster="prod",region=~"eu-.*"'],
   ])('are valid PromQL with nodes named by %s and the selector %j', (node, select) => {
-    const watched = watchedBy(node, select);
+    const fleet = fleetWith(node, select);
     const hosts = ['node07', '10.0.0.7', 'fe80::7', 'a"b\\c'];
-    const questions = [
-      ...Object.values(queriesOf(watched)),
-      ageQuery(watched, true),
-      ageQuery(watched, false),
-      membersQuery(watched, { unit: 'iam.service' }),
-      membersQuery(watched, { unit: 'ceph-mon@*.service' }),
-      unlabelledNodesQuery(watched),
-      probesQuery(watched, hosts),
-      probesQuery(watched, hosts, 1),
-      recordedQuery(watched, ['nodes', 'units']),
-      scrapeQuery(watched),
-      statesQuery(watched, hosts),
-      unmatchedProbesQuery(watched),
-      unitsQuery(watched, 'fe80::7'),
+    const queries = [
+      ...Object.values(queriesOf(fleet)),
+      ageQuery(fleet, true),
+      ageQuery(fleet, false),
+      membersQuery(fleet, { unit: 'iam.service' }),
+      membersQuery(fleet, { unit: 'ceph-mon@*.service' }),
+      unlabelledNodesQuery(fleet),
+      probesQuery(fleet, hosts),
+      probesQuery(fleet, hosts, 1),
+      recordedQuery(fleet, ['nodes', 'units']),
+      scrapeQuery(fleet),
+      statesQuery(fleet, hosts),
+      unmatchedProbesQuery(fleet),
+      unitsQuery(fleet, 'fe80::7'),
     ];
-    const rules = questions.map((expr, index) => ({ record: `question:${index}`, expr }));
-    expect(rejected(stringify({ groups: [{ name: 'questions', rules }] }, { lineWidth: 0 }))).toBe('');
-    expect(rejected(recordingRules(watched))).toBe('');
+    const rules = queries.map((expr, index) => ({ record: `question:${index}`, expr }));
+    expect(promtoolErrors(stringify({ groups: [{ name: 'questions', rules }] }, { lineWidth: 0 }))).toBe('');
+    expect(promtoolErrors(recordingRules(fleet))).toBe('');
   });
 });

@@ -1,4 +1,8 @@
-/** Reads configurations of Apache with each awk. */
+/**
+ * Tests the awk script that extracts sites, logs and upstreams from an Apache configuration, under every installed
+ * awk. ROOT stands for a temporary folder, and "secret" marks text that must not leave the node.
+ */
+
 import { expect, it } from 'vitest';
 import { configurationOf, file } from '../../../helpers/configured-node.ts';
 
@@ -6,28 +10,28 @@ const MODULES = ['mpm_event', 'authz_core', 'ssl', 'macro', 'alias', 'env', 'pro
   .map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`)
   .join('\n');
 
-const read = (text: string, files: Readonly<Record<string, string>> = {}) =>
+const readApacheConfig = (text: string, files: Readonly<Record<string, string>> = {}) =>
   configurationOf('httpd -d ROOT -f apache2.conf -DLIVE -D BLUE', {
     'apache2.conf': `${MODULES}\nListen 80\n${text}\n`,
     ...files,
   });
 
-const host = (name: string, text = '', address = '*:80'): string =>
+const virtualHost = (name: string, text = '', address = '*:80'): string =>
   `<VirtualHost ${address}>\nServerName ${name}\n${text}\n</VirtualHost>\n`;
 
 it('follows includes of files, patterns and folders, and finds the ports of each site', async () => {
-  const { sites, problems } = await read(
+  const { sites, problems } = await readApacheConfig(
     `Listen 8444\nListen 127.0.0.1:81\nServerName main.example
      Include sites\nIncludeOptional none/*.conf\nincludeoptional "more/*.conf"`,
     {
-      'sites/deeper/a': host(
+      'sites/deeper/a': virtualHost(
         'https://A.example:8444',
         'ServerAlias www.a.example \\\n  *.a.example\nInclude tls.conf',
         '10.0.0.1:8444 [::1]:8444',
       ),
       'tls.conf': 'sslengine On',
-      'more/b.conf': host('b.example').replaceAll('\n', '\r\n'),
-      'more/b.conf.old': host('old.example'),
+      'more/b.conf': virtualHost('b.example').replaceAll('\n', '\r\n'),
+      'more/b.conf.old': virtualHost('old.example'),
     },
   );
   const names = ['a.example', 'www.a.example', '*.a.example'];
@@ -53,18 +57,18 @@ it.each([
   ['IfVersion < 2.4', false],
   ['IfVersion >= 2.4', true],
   ['IfFile absent.conf', false],
-])('decides <%s>', async (condition, applies) => {
-  const { sites } = await read(
-    `Define OWN\n<${condition}>\n${host('a.example')}</${condition.split(' ')[0]}>`,
+])('evaluates the conditional section <%s> as %s', async (condition, applies) => {
+  const { sites } = await readApacheConfig(
+    `Define OWN\n<${condition}>\n${virtualHost('a.example')}</${condition.split(' ')[0]}>`,
   );
   expect(sites.flatMap(({ names }) => names)).toEqual(applies ? ['a.example'] : []);
 });
 
 it('expands macros and variables, including those of envvars', async () => {
   const body = `CustomLog \${APACHE_LOG_DIR}/\${name}-$names.log %h\nSetEnv KEY \${KEY}`;
-  const { accessLogs, errorLogs, problems } = await read(
+  const { accessLogs, errorLogs, problems } = await readApacheConfig(
     `Define DOMAIN example\nDefine KEY secret\nErrorLog \${APACHE_LOG_DIR}/error.log
-     <Macro Site $name $names>\n${host(`$name.\${DOMAIN}`, body)}</Macro>\nUse Site a one\nUse Site b two`,
+     <Macro Site $name $names>\n${virtualHost(`$name.\${DOMAIN}`, body)}</Macro>\nUse Site a one\nUse Site b two`,
     { envvars: 'export PASSWORD=secret\nexport APACHE_LOG_DIR=/var/log/apache2$SUFFIX\n' },
   );
   expect(problems).toEqual([]);
@@ -75,13 +79,13 @@ it('expands macros and variables, including those of envvars', async () => {
   ]);
 });
 
-it('resolves nicknames in their scope, and inherits logs only where a site has none', async () => {
-  const { accessLogs } = await read(
+it('resolves LogFormat nicknames by scope, and inherits global logs only in sites without a log', async () => {
+  const { accessLogs } = await readApacheConfig(
     [
-      host('inherits.example'),
-      host('own.example', 'LogFormat "%D %>s" Timed\nCustomLog own.log timed env=!secret'),
-      host('transfer.example', 'TransferLog transfer.log'),
-      host('unknown.example', 'CustomLog unknown.log combined'),
+      virtualHost('inherits.example'),
+      virtualHost('own.example', 'LogFormat "%D %>s" Timed\nCustomLog own.log timed env=!secret'),
+      virtualHost('transfer.example', 'TransferLog transfer.log'),
+      virtualHost('unknown.example', 'CustomLog unknown.log combined'),
       String.raw`LogFormat "%h \"%r\"\t%>s" timed`,
       'CustomLog logs/all.log timed',
     ].join('\n'),
@@ -95,8 +99,8 @@ it('resolves nicknames in their scope, and inherits logs only where a site has n
 });
 
 it('adds GlobalLog to the logs of a site, and notes BufferedLogs', async () => {
-  const { accessLogs } = await read(
-    `BufferedLogs On\nGlobalLog all.log %h\n${host('a.example', 'LogFormat %D\nTransferLog a.log')}`,
+  const { accessLogs } = await readApacheConfig(
+    `BufferedLogs On\nGlobalLog all.log %h\n${virtualHost('a.example', 'LogFormat %D\nTransferLog a.log')}`,
   );
   expect(accessLogs).toMatchObject([
     { destination: file('ROOT/a.log'), format: '%D', flushMs: Number.POSITIVE_INFINITY },
@@ -105,8 +109,8 @@ it('adds GlobalLog to the logs of a site, and notes BufferedLogs', async () => {
 });
 
 it('reports a site without a log as off, unless it only redirects', async () => {
-  const { accessLogs } = await read(
-    host('a.example') + host('b.example', 'Redirect permanent / https://secret.example/'),
+  const { accessLogs } = await readApacheConfig(
+    virtualHost('a.example') + virtualHost('b.example', 'Redirect permanent / https://secret.example/'),
   );
   expect(accessLogs).toEqual([{ site: 'a.example', destination: { kind: 'off' } }]);
 });
@@ -121,12 +125,14 @@ it.each([
   ['|$KEY=secret /opt/ship /secret', { kind: 'elsewhere', description: 'the program ship' }],
   ['/proc/self/fd/1', { kind: 'journal' }],
   [`\${LOGS}/a.log`, { kind: 'elsewhere', description: `a path with the unknown variable \${LOGS}` }],
-])('understands the destination %s', async (target, destination) => {
-  expect((await read(`CustomLog "${target}" %h`)).accessLogs).toEqual([{ destination, format: '%h' }]);
+])('parses the CustomLog destination %s', async (target, destination) => {
+  expect((await readApacheConfig(`CustomLog "${target}" %h`)).accessLogs).toEqual([
+    { destination, format: '%h' },
+  ]);
 });
 
 it('finds upstreams without their credentials', async () => {
-  const { upstreams } = await read(`ProxyPass /secret http://user:secret@10.0.0.2:3000/secret
+  const { upstreams } = await readApacheConfig(`ProxyPass /secret http://user:secret@10.0.0.2:3000/secret
     ProxyPass /b balancer://pool
     <Proxy balancer://pool>\nBalancerMember https://10.0.0.3\n</Proxy>`);
   expect(upstreams).toEqual([
@@ -136,9 +142,9 @@ it('finds upstreams without their credentials', async () => {
 });
 
 it('keeps the other sites if a file does not close its section', async () => {
-  const { sites, problems } = await read('Include sites/*', {
+  const { sites, problems } = await readApacheConfig('Include sites/*', {
     'sites/a': '<VirtualHost *:80>\n<IfModule absent>\n',
-    'sites/b': host('b.example'),
+    'sites/b': virtualHost('b.example'),
   });
   expect(sites.flatMap(({ names }) => names)).toEqual(['b.example']);
   expect(problems).toMatchObject([{ path: 'ROOT/sites/a', why: 'has a syntax that is not understood' }]);

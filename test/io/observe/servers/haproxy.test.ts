@@ -1,13 +1,18 @@
-/** Reads configurations of HAProxy with each awk. */
+/**
+ * Tests the awk script that extracts listeners and logs from an HAProxy configuration, under every installed awk.
+ * ROOT stands for a temporary folder, and "secret" marks text that must not leave the node.
+ */
+
 import { expect, it } from 'vitest';
 import { configurationOf, configuredNode, shownUnit } from '../../../helpers/configured-node.ts';
 
 const JOURNAL = { kind: 'journal' };
-const HTTP = expect.stringMatching(/^%ci:%cp \[%tr\] .* %ST .* %\{\+Q\}r$/u);
-const TCP = expect.stringMatching(/^%ci:%cp \[%t\] .* %sq\/%bq$/u);
-const OFF = [{ destination: { kind: 'off' } }];
+const HTTP_LOG_FORMAT = expect.stringMatching(/^%ci:%cp \[%tr\] .* %ST .* %\{\+Q\}r$/u);
+const TCP_LOG_FORMAT = expect.stringMatching(/^%ci:%cp \[%t\] .* %sq\/%bq$/u);
+const LOGGING_OFF = [{ destination: { kind: 'off' } }];
 
-const read = (text: string) => configurationOf('haproxy -Ws -f ROOT/a.cfg', { 'a.cfg': `${text}\n` });
+const readHaproxyConfig = (text: string) =>
+  configurationOf('haproxy -Ws -f ROOT/a.cfg', { 'a.cfg': `${text}\n` });
 
 it('lists each listener with its backends, from several files and a folder', async () => {
   const { listeners, sites, problems } = await configurationOf(
@@ -81,37 +86,45 @@ it('lists each listener with its backends, from several files and a folder', asy
 });
 
 it.each([
-  ['option httplog', [{ destination: JOURNAL, format: HTTP }]],
+  ['option httplog', [{ destination: JOURNAL, format: HTTP_LOG_FORMAT }]],
   ['option httplog clf', [{ destination: JOURNAL, format: expect.stringMatching(/^%\{\+Q\}o /u) }]],
   ['option httpslog', [{ destination: JOURNAL, format: expect.stringMatching(/%sslc$/u) }]],
-  ['option httplog\noption dontlog-normal', [{ destination: JOURNAL, format: HTTP, hasOnlyErrors: true }]],
+  [
+    'option httplog\noption dontlog-normal',
+    [{ destination: JOURNAL, format: HTTP_LOG_FORMAT, hasOnlyErrors: true }],
+  ],
   [
     String.raw`log-format %ST\ '"%r" $A'" #\x41" # comment`,
     [{ destination: JOURNAL, format: '%ST "%r" $A #A' }],
   ],
-  [`log-format "\${HAPROXY_TCP_LOG_FMT}"`, [{ destination: JOURNAL, format: TCP }]],
+  [`log-format "\${HAPROXY_TCP_LOG_FMT}"`, [{ destination: JOURNAL, format: TCP_LOG_FORMAT }]],
   [`log-format "\${OWN} \${OTHER-%Ta}"`, [{ destination: JOURNAL, format: '%ST %Ta' }]],
-  ['', OFF],
-  ['option httplog\nno log', OFF],
-  ['option httplog\nno log\nlog stdout local0 notice', OFF],
+  ['', LOGGING_OFF],
+  ['option httplog\nno log', LOGGING_OFF],
+  ['option httplog\nno log\nlog stdout local0 notice', LOGGING_OFF],
   [
     'option httplog\nno log\nlog 127.0.0.1:514 sample 1:10 local0',
-    [{ destination: { ...JOURNAL, isUdp: true }, format: HTTP, isConditional: true }],
+    [{ destination: { ...JOURNAL, isUdp: true }, format: HTTP_LOG_FORMAT, isConditional: true }],
   ],
-  ['option httplog\noption log-separate-errors', [{ destination: JOURNAL, format: HTTP }]],
+  ['option httplog\noption log-separate-errors', [{ destination: JOURNAL, format: HTTP_LOG_FORMAT }]],
   [
     'option httplog\nno log\nlog stdout local0 err\noption log-separate-errors',
-    [{ destination: JOURNAL, format: HTTP, hasOnlyErrors: true }],
+    [{ destination: JOURNAL, format: HTTP_LOG_FORMAT, hasOnlyErrors: true }],
   ],
   [
     'option httplog\nno log\nlog udp@192.0.2.9 local0',
-    [{ destination: { kind: 'elsewhere', description: 'the syslog server 192.0.2.9' }, format: HTTP }],
+    [
+      {
+        destination: { kind: 'elsewhere', description: 'the syslog server 192.0.2.9' },
+        format: HTTP_LOG_FORMAT,
+      },
+    ],
   ],
   ['mode tcp', []],
-  ['mode tcp\noption tcplog', [{ destination: JOURNAL, format: TCP }]],
+  ['mode tcp\noption tcplog', [{ destination: JOURNAL, format: TCP_LOG_FORMAT }]],
   ['stats enable\nstats auth admin:secret', []],
 ])('derives the log of a frontend with %j', async (settings, expected) => {
-  const { accessLogs } = await read(`global
+  const { accessLogs } = await readHaproxyConfig(`global
       log /dev/log local0
       log /dev/log local1 notice
       setenv OWN %ST
@@ -127,8 +140,8 @@ it.each([
   expect(accessLogs).toEqual(expected.map((log) => ({ ...log, site: 'www' })));
 });
 
-it('reads the first branch of a condition, and says so', async () => {
-  const { listeners, problems } = await read(
+it('reads only the first branch of an .if block, and reports that as a problem', async () => {
+  const { listeners, problems } = await readHaproxyConfig(
     'listen a\n.if defined(A)\nbind :1\n.else\nbind :2\n.endif\nbind :3',
   );
   expect(listeners?.[0]?.ports).toEqual([1, 3]);
@@ -136,8 +149,8 @@ it('reads the first branch of a condition, and says so', async () => {
 });
 
 it("expands the unit's variables in its command if the process is hidden", async () => {
-  const shown = shownUnit('haproxy -Ws -f $CONFIG', 'Environment=CONFIG=ROOT/a.cfg "KEY=a secret"');
-  const node = configuredNode(shown, { 'a.cfg': 'listen a\n' });
+  const unitProperties = shownUnit('haproxy -Ws -f $CONFIG', 'Environment=CONFIG=ROOT/a.cfg "KEY=a secret"');
+  const node = configuredNode(unitProperties, { 'a.cfg': 'listen a\n' });
   expect((await node.configuration())?.listeners).toMatchObject([{ name: 'a' }]);
   expect(node.traffic.output).not.toMatch(/\t.*secret/u);
 });

@@ -1,27 +1,34 @@
-/** Reads configurations of nginx with each awk. */
+/**
+ * Tests the awk script that extracts sites, logs and upstreams from an nginx configuration, under every installed
+ * awk. ROOT stands for a temporary folder, and "secret" marks text that must not leave the node.
+ */
+
 import { expect, it } from 'vitest';
 import { configurationOf, file } from '../../../helpers/configured-node.ts';
 
 const COMBINED = expect.stringMatching(/^\$remote_addr - \$remote_user .*"\$http_user_agent"$/u);
 
-const read = (http: string, files: Readonly<Record<string, string>> = {}, main = '') =>
+const readNginxConfig = (http: string, files: Readonly<Record<string, string>> = {}, main = '') =>
   configurationOf('nginx -p ROOT -c etc/nginx.conf', {
     'etc/nginx.conf': `${main}\nevents {}\nhttp {\n${http}\n}\n`,
     ...files,
   });
 
 it('finds sites whose directives are in included files', async () => {
-  const { sites, problems } = await read('ssl_reject_handshake on; include sites/*; include none/*.conf;', {
-    'etc/snippets/tls.conf': 'listen 443 ssl; # listen 1;',
-    'etc/sites/pay': 'server { include snippets/tls.conf; server_name "Pay.example"\n  .shop.example _; }',
-    "etc/sites/it's plain":
-      'server{server_name plain.example;}server{listen 443;server_name same-port.example;}',
-    'etc/sites/others': `server {
+  const { sites, problems } = await readNginxConfig(
+    'ssl_reject_handshake on; include sites/*; include none/*.conf;',
+    {
+      'etc/snippets/tls.conf': 'listen 443 ssl; # listen 1;',
+      'etc/sites/pay': 'server { include snippets/tls.conf; server_name "Pay.example"\n  .shop.example _; }',
+      "etc/sites/it's plain":
+        'server{server_name plain.example;}server{listen 443;server_name same-port.example;}',
+      'etc/sites/others': `server {
       listen 127.0.0.2; listen [::1]:8080; listen unix:/tmp/a.sock; listen 81 proxy_protocol;
       server_name bound.example ~^secret\\d+$;
     }
     server { listen 81; server_name behind-proxy.example; }`,
-  });
+    },
+  );
   expect(problems).toEqual([]);
   expect(sites).toEqual([
     { names: ['plain.example'], port: 80, isTls: false },
@@ -33,7 +40,7 @@ it('finds sites whose directives are in included files', async () => {
 });
 
 it('joins the strings of a format, and resolves their quotes and escapes', async () => {
-  const { accessLogs } = await read(String.raw`
+  const { accessLogs } = await readNginxConfig(String.raw`
     log_format json escape=json '{"status":$status,' # a comment; with {
       "\"time\":\"$request_time\"}#;" '\t100%25 \'\\';
     server { access_log logs/a.log json; }`);
@@ -46,11 +53,11 @@ it('joins the strings of a format, and resolves their quotes and escapes', async
 });
 
 it('applies the default log, and lets each level replace the logs above it', async () => {
-  expect(await read('server {}')).toMatchObject({
+  expect(await readNginxConfig('server {}')).toMatchObject({
     accessLogs: [{ destination: file('/var/log/nginx/access.log'), format: COMBINED }],
     errorLogs: ['/var/log/nginx/error.log'],
   });
-  const { accessLogs, errorLogs } = await read(
+  const { accessLogs, errorLogs } = await readNginxConfig(
     `server { server_name a.example; location /api { access_log api.log; } location /x { access_log off; } }
      server { server_name b.example; access_log b.log; error_log b-error.log warn; }
      access_log all.log;`,
@@ -65,8 +72,8 @@ it('applies the default log, and lets each level replace the logs above it', asy
   expect(errorLogs).toEqual(['ROOT/b-error.log']);
 });
 
-it('reports off only for a server that serves something', async () => {
-  const { accessLogs } = await read(`access_log off;
+it('reports disabled logging only for servers with content, not for redirect or status servers', async () => {
+  const { accessLogs } = await readNginxConfig(`access_log off;
     server { server_name files.example; root /srv; }
     server { server_name proxy.example; access_log /dev/null; location / { proxy_pass http://127.0.0.1:1; } }
     server { server_name redirect.example; return 301 https://secret.example; }
@@ -97,19 +104,19 @@ it.each([
     { destination: { kind: 'elsewhere', description: 'the compressed file ROOT/a.gz' }, format: undefined },
   ],
   ['a.log unknown', { format: undefined }],
-])('understands access_log %s', async (written, expected) => {
-  const { accessLogs } = await read(`server { access_log ${written}; }`);
+])('parses access_log %s', async (directive, expected) => {
+  const { accessLogs } = await readNginxConfig(`server { access_log ${directive}; }`);
   expect(accessLogs).toEqual([{ destination: file('ROOT/a.log'), format: COMBINED, ...expected }]);
 });
 
 it('applies the buffer of a file to all servers that write to it', async () => {
-  const { accessLogs } = await read(`server { server_name a.example; access_log a.log; }
+  const { accessLogs } = await readNginxConfig(`server { server_name a.example; access_log a.log; }
     server { server_name b.example; access_log a.log combined buffer=4k flush=5s; }`);
   expect(accessLogs.map(({ flushMs }) => flushMs)).toEqual([5000, 5000]);
 });
 
-it('takes nothing from maps and Lua code, and only upstreams from stream', async () => {
-  const { sites, upstreams, accessLogs, problems } = await read(
+it('ignores map and Lua blocks, and reads only upstreams from the stream block', async () => {
+  const { sites, upstreams, accessLogs, problems } = await readNginxConfig(
     `map $http_x_key $user { listen secret; server secret; include keys; }
      upstream api { server 10.0.0.2:8081 backup; server unix:/run/api.sock; }
      server {

@@ -1,4 +1,8 @@
-/** Tests how the program and the files of a unit are found, and that a bad file affects no other. */
+/**
+ * Tests how readServers finds the program and configuration files of a unit, and that one bad file does not affect
+ * the others. The node is a temporary folder (ROOT) read by a real shell.
+ */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, symlinkSync } from 'node:fs';
@@ -59,11 +63,11 @@ it('reports each bad file, and uses the others', async () => {
     'sites/z': site('good'),
     'closed/a': site('closed'),
   });
-  const at = (name: string) => join(node.root, name);
-  symlinkSync('loop', at('sites/loop'));
-  execFileSync('mkfifo', [at('sites/pipe')]);
-  for (const name of ['sites/private', 'closed']) chmodSync(at(name), 0);
-  const configuration = await node.configuration().finally(() => chmodSync(at('closed'), 0o755));
+  const pathOf = (name: string) => join(node.root, name);
+  symlinkSync('loop', pathOf('sites/loop'));
+  execFileSync('mkfifo', [pathOf('sites/pipe')]);
+  for (const name of ['sites/private', 'closed']) chmodSync(pathOf(name), 0);
+  const configuration = await node.configuration().finally(() => chmodSync(pathOf('closed'), 0o755));
   expect(configuration?.sites.flatMap(({ names }) => names)).toEqual(['good.example']);
   expect(configuration?.problems.map(({ path, why }) => `${path} ${why}`)).toEqual([
     'ROOT/sites/a?plasmatop:end has a control character in its name',
@@ -81,7 +85,7 @@ it('reports each bad file, and uses the others', async () => {
   ]);
 });
 
-it('leaves a folder that links to itself', async () => {
+it('reports an included folder that links to itself instead of looping', async () => {
   const node = configuredNode(shownUnit('httpd -f ROOT/conf/httpd.conf'), {
     'conf/httpd.conf': 'Include sites',
     'sites/z': 'Listen 81',
@@ -93,13 +97,13 @@ it('leaves a folder that links to itself', async () => {
   });
 });
 
-it('uses an answer that was cut off, and says that it is incomplete', async () => {
+it('uses truncated output, and reports the configuration as incomplete', async () => {
   const node = configuredNode(shownUnit('haproxy -f ROOT/a.cfg'), {
     'a.cfg': 'listen a\nbind :80\nbind :8080\n',
   });
   const runLine = async (line: string) => {
-    const ran = await node.shellWith().run(line);
-    return ran.ok ? { ...ran, stdout: ran.stdout.replace(/(?<=:808)0.*/su, '') } : ran;
+    const result = await node.shellWith().run(line);
+    return result.ok ? { ...result, stdout: result.stdout.replace(/(?<=:808)0.*/su, '') } : result;
   };
   const servers = await readServers(shellOn({ runLine } as unknown as SshConnection), [UNIT]);
   expect(servers?.get(UNIT)?.configuration).toMatchObject({

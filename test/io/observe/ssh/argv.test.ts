@@ -1,3 +1,7 @@
+/**
+ * Tests the ssh arguments for each kind of connection. Overrides of ssh_config are verified with the real `ssh -G`.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -5,7 +9,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type SshEndpoint, type SshRole, sshArgv } from '../../../../src/observe/ssh/argv.ts';
 
-const bare: SshEndpoint = {
+const endpoint: SshEndpoint = {
   target: 'node02',
   options: [],
   connectTimeoutMs: 5000,
@@ -14,7 +18,7 @@ const bare: SshEndpoint = {
 
 describe('sshArgv', () => {
   it('opens a master connection', () => {
-    expect(sshArgv(bare, { kind: 'master', batch: true })).toEqual([
+    expect(sshArgv(endpoint, { kind: 'master', batch: true })).toEqual([
       '-S',
       '/run/user/1000/plasmatop-7-aB/0',
       '-T',
@@ -57,27 +61,27 @@ describe('sshArgv', () => {
   });
 
   it('opens a shell over the master connection, with a terminal and without a command', () => {
-    const words = sshArgv(bare, { kind: 'shell' });
-    expect(words).toEqual(expect.arrayContaining(['-tt', 'BatchMode=yes', 'ControlMaster=no']));
-    expect(words).not.toContain('-T');
-    expect(words.some((word) => word.startsWith('ProxyCommand='))).toBe(true);
-    expect(words.slice(-2)).toEqual(['--', 'node02']);
+    const argv = sshArgv(endpoint, { kind: 'shell' });
+    expect(argv).toEqual(expect.arrayContaining(['-tt', 'BatchMode=yes', 'ControlMaster=no']));
+    expect(argv).not.toContain('-T');
+    expect(argv.some((argument) => argument.startsWith('ProxyCommand='))).toBe(true);
+    expect(argv.slice(-2)).toEqual(['--', 'node02']);
   });
 
   it('connects to a port of the node over the master connection and over no other', () => {
-    const words = sshArgv(bare, { kind: 'forward', to: '[::1]:80' });
-    expect(words.slice(-4)).toEqual(['-W', '[::1]:80', '--', 'node02']);
-    expect(words).toEqual(expect.arrayContaining(['ControlMaster=no', 'LogVerbose=none']));
-    expect(words.some((word) => word.startsWith('ProxyCommand='))).toBe(true);
+    const argv = sshArgv(endpoint, { kind: 'forward', to: '[::1]:80' });
+    expect(argv.slice(-4)).toEqual(['-W', '[::1]:80', '--', 'node02']);
+    expect(argv).toEqual(expect.arrayContaining(['ControlMaster=no', 'LogVerbose=none']));
+    expect(argv.some((argument) => argument.startsWith('ProxyCommand='))).toBe(true);
   });
 
-  it('lets ssh ask questions only outside of batch mode', () => {
-    expect(sshArgv(bare, { kind: 'master', batch: false })).toContain('BatchMode=no');
+  it('sets BatchMode=no when prompts are allowed', () => {
+    expect(sshArgv(endpoint, { kind: 'master', batch: false })).toContain('BatchMode=no');
   });
 
   it('sets a timeout of at least one second, and escapes percent signs in paths', () => {
     const argv = sshArgv(
-      { ...bare, connectTimeoutMs: 200, controlPath: '/tmp/100%h/0' },
+      { ...endpoint, connectTimeoutMs: 200, controlPath: '/tmp/100%h/0' },
       { kind: 'master', batch: true },
     );
     expect(argv).toContain('ConnectTimeout=1');
@@ -85,17 +89,17 @@ describe('sshArgv', () => {
   });
 
   it.each<SshRole>([{ kind: 'master', batch: true }, { kind: 'login-test' }, { kind: 'shell' }])(
-    'overrides what ssh_config holds for other logins ($kind)',
+    'overrides ssh_config settings that would interfere with the console ($kind)',
     (role) => {
       const directory = mkdtempSync(join(tmpdir(), 'pt-argv-'));
       onTestFinished(() => rmSync(directory, { recursive: true }));
       const settingsWith = (...lines: readonly string[]): readonly string[] => {
         const configFile = join(directory, 'ssh_config');
         writeFileSync(configFile, ['Host *', 'HostName 127.0.0.1', ...lines].join('\n'));
-        const argv = ['-G', ...sshArgv({ ...bare, configFile }, role)];
+        const argv = ['-G', ...sshArgv({ ...endpoint, configFile }, role)];
         return execFileSync('ssh', argv, { encoding: 'utf8', stdio: 'pipe' }).split('\n');
       };
-      const others = [
+      const interferingSettings = [
         'ForkAfterAuthentication yes',
         'StdinNull yes',
         'SessionType none',
@@ -119,12 +123,12 @@ describe('sshArgv', () => {
         'ServerAliveInterval 300',
         'ServerAliveCountMax 9',
       ];
-      expect(settingsWith(...others)).toEqual(settingsWith());
+      expect(settingsWith(...interferingSettings)).toEqual(settingsWith());
     },
   );
 
-  it('leaves out what an older client refuses', () => {
-    const argv = sshArgv({ ...bare, isOldClient: true }, { kind: 'shell' }).join(' ');
+  it('omits options that an older ssh client rejects', () => {
+    const argv = sshArgv({ ...endpoint, isOldClient: true }, { kind: 'shell' }).join(' ');
     expect(argv).not.toMatch(/ForkAfterAuthentication|StdinNull|LogVerbose|SessionType/u);
   });
 });

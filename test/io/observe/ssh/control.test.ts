@@ -1,3 +1,8 @@
+/**
+ * Tests the pool of multiplexed SSH connections with the real ssh client and an in-process SSH server: commands,
+ * failure classification, reconnection and shutdown.
+ */
+
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -23,7 +28,7 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
-const runtime = (): string => {
+const tempDirectory = (): string => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-run-'));
   cleanups.push(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
@@ -37,16 +42,16 @@ const settings = (configFile: string, changes: Partial<SshSettings> = {}): SshSe
   ...changes,
 });
 
-type Bench = {
+type TestPool = {
   readonly connections: SshPool;
   readonly connection: SshConnection;
   readonly states: SshState[];
   readonly runtimeDir: string;
 };
 
-const bench = (configFile: string, changes?: Partial<SshSettings>): Bench => {
+const createTestPool = (configFile: string, changes?: Partial<SshSettings>): TestPool => {
   const states: SshState[] = [];
-  const runtimeDir = runtime();
+  const runtimeDir = tempDirectory();
   const connections = createSshPool({
     nodes: [{ name: 'node01', target: 'node01' }],
     ssh: settings(configFile, changes),
@@ -56,19 +61,20 @@ const bench = (configFile: string, changes?: Partial<SshSettings>): Bench => {
   });
   cleanups.push(() => connections.close());
   const connection = connections.connection('node01');
-  if (connection === undefined) throw new Error('no link');
+  if (connection === undefined) throw new Error('no connection');
   return { connections, connection, states, runtimeDir };
 };
 
-const serve = async (options?: SshServerOptions): Promise<SshServer> => {
+const startServer = async (options?: SshServerOptions): Promise<SshServer> => {
   const server = await startSshServer(options);
   cleanups.push(() => server.close());
   return server;
 };
 
+/** Runs a command that is expected to fail, and returns the failure. */
 const failureOf = async (connection: SshConnection, timeoutMs = 8000) => {
   const result = await connection.run(['true'], { timeoutMs });
-  if (result.ok) throw new Error('it ran');
+  if (result.ok) throw new Error('the command unexpectedly succeeded');
   return result.failure;
 };
 
@@ -77,13 +83,13 @@ const sshProcessesUsing = (text: string): string[] =>
     .split('\n')
     .filter((line) => line.includes(text) && /\bssh\b/u.test(line));
 
-describe('one connection for many commands', () => {
-  it('is one TCP connection, and every word of a command is quoted', async () => {
-    const server = await serve();
-    const { connection, states } = bench(server.configFile);
-    const words = ['printf', '%s|', 'a b', "it's", '$HOME', '`id`', '; false', ''];
+describe('a multiplexed connection', () => {
+  it('runs concurrent commands over one TCP connection, and quotes every argument', async () => {
+    const server = await startServer();
+    const { connection, states } = createTestPool(server.configFile);
+    const argv = ['printf', '%s|', 'a b', "it's", '$HOME', '`id`', '; false', ''];
     const results = await Promise.all(
-      Array.from({ length: 12 }, () => connection.run(words, { timeoutMs: 8000 })),
+      Array.from({ length: 12 }, () => connection.run(argv, { timeoutMs: 8000 })),
     );
     for (const result of results) {
       expect(result).toMatchObject({
@@ -98,8 +104,8 @@ describe('one connection for many commands', () => {
   });
 
   it('returns exit codes and stderr, and 255 for a command that was ended by a signal', async () => {
-    const server = await serve();
-    const { connection } = bench(server.configFile);
+    const server = await startServer();
+    const { connection } = createTestPool(server.configFile);
     const run = (line: string) => connection.runLine(line, { timeoutMs: 8000 });
     expect(await run('echo out; echo err >&2; exit 3')).toMatchObject({
       ok: true,
@@ -113,16 +119,16 @@ describe('one connection for many commands', () => {
   });
 
   it('reads both outputs to their end, but keeps no more than maxBytes', async () => {
-    const server = await serve();
-    const { connection } = bench(server.configFile);
+    const server = await startServer();
+    const { connection } = createTestPool(server.configFile);
     const line = 'head -c 5000000 /dev/zero | tr "\\0" x >&2; head -c 5000000 /dev/zero | tr "\\0" y; exit 7';
     const result = await connection.runLine(line, { timeoutMs: 20_000, maxBytes: 1000 });
     expect(result).toMatchObject({ ok: true, exitCode: 7, stdout: 'y'.repeat(1000), truncated: true });
   });
 
   it('removes control characters from stderr, and accepts bytes that are not UTF-8', async () => {
-    const server = await serve();
-    const { connection } = bench(server.configFile);
+    const server = await startServer();
+    const { connection } = createTestPool(server.configFile);
     const result = await connection.runLine(`printf 'a\\377b'; printf '\\033]52;c;AAAA\\007x' >&2`, {
       timeoutMs: 8000,
     });
@@ -130,10 +136,10 @@ describe('one connection for many commands', () => {
   });
 
   it('runs at most maxChannels commands at once, and reports busy if the queue does not move', async () => {
-    const server = await serve();
+    const server = await startServer();
     const release: (() => void)[] = [];
     server.handle((_command, channel) => void release.push(() => answer(channel, 0)));
-    const { connection } = bench(server.configFile, { maxChannels: 2 });
+    const { connection } = createTestPool(server.configFile, { maxChannels: 2 });
     expect(connection.spareChannels()).toBe(1);
     const first = [
       connection.run(['a'], { timeoutMs: 20_000 }),
@@ -152,8 +158,8 @@ describe('one connection for many commands', () => {
 describe("an operator's own settings in ssh_config", () => {
   it('do not send a connection to the background or take the input from commands', async () => {
     const config = ['ForkAfterAuthentication yes', 'StdinNull yes', 'SessionType none'];
-    const server = await serve({ config });
-    const { connections, connection, runtimeDir } = bench(server.configFile);
+    const server = await startServer({ config });
+    const { connections, connection, runtimeDir } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     const opened = await connection.open(['cat']);
     if (!opened.ok) throw new Error(opened.failure.detail);
@@ -166,28 +172,28 @@ describe("an operator's own settings in ssh_config", () => {
   });
 
   it('are not overridden for an old client, which would refuse to connect', async () => {
-    const server = await serve();
-    const old = runtime();
-    const refuses = '*ForkAfterAuthentication*) echo Bad configuration option >&2; exit 255';
+    const server = await startServer();
+    const oldClientDirectory = tempDirectory();
+    const rejectOptionCase = '*ForkAfterAuthentication*) echo Bad configuration option >&2; exit 255';
     const path = process.env.PATH ?? '';
     writeFileSync(
-      join(old, 'ssh'),
-      `#!/bin/sh\ncase "$*" in ${refuses};; esac\nPATH='${path}' exec ssh "$@"\n`,
+      join(oldClientDirectory, 'ssh'),
+      `#!/bin/sh\ncase "$*" in ${rejectOptionCase};; esac\nPATH='${path}' exec ssh "$@"\n`,
       {
         mode: 0o755,
       },
     );
-    vi.stubEnv('PATH', `${old}:${path}`);
+    vi.stubEnv('PATH', `${oldClientDirectory}:${path}`);
     cleanups.push(() => vi.unstubAllEnvs());
-    const { connection } = bench(server.configFile);
+    const { connection } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
   });
 });
 
 describe('a change of the configured nodes', () => {
   it('keeps the connections of remaining nodes, and closes those of removed nodes', async () => {
-    const server = await serve();
-    const { connections, connection, runtimeDir } = bench(server.configFile);
+    const server = await startServer();
+    const { connections, connection, runtimeDir } = createTestPool(server.configFile);
     await connection.run(['true'], { timeoutMs: 8000 });
     connections.update([
       { name: 'node01', target: 'node01' },
@@ -214,17 +220,17 @@ describe('a change of the configured nodes', () => {
 
 describe('a connection by the real ssh client', () => {
   it('fails with an unknown host key', async () => {
-    const { connection } = bench((await serve({ known: 'nothing' })).configFile);
+    const { connection } = createTestPool((await startServer({ known: 'nothing' })).configFile);
     expect(await failureOf(connection)).toMatchObject({ kind: 'host-key-unknown' });
   });
 
   it('fails with a changed host key', async () => {
-    const { connection } = bench((await serve({ known: 'wrong' })).configFile);
+    const { connection } = createTestPool((await startServer({ known: 'wrong' })).configFile);
     expect(await failureOf(connection)).toMatchObject({ kind: 'host-key-changed' });
   });
 
   it('fails with a wrong key', async () => {
-    const { connection, states } = bench((await serve({ wrongKey: true })).configFile);
+    const { connection, states } = createTestPool((await startServer({ wrongKey: true })).configFile);
     const failure = await failureOf(connection);
     expect(failure).toMatchObject({ kind: 'auth', detail: 'ops@127.0.0.1: Permission denied (publickey).' });
     expect(states.at(-1)).toMatchObject({ state: 'failed', failure });
@@ -243,9 +249,12 @@ describe('a connection by the real ssh client', () => {
     ],
     ['Your account has expired; please contact your system administrator.', 'expired', /chage -l/],
     ['Closed until 5 pm.', 'auth', /rejects this account/],
-  ])('fails with what the node says: %s', async (refusal, kind, remedy) => {
-    const server = await serve({ refusal: `${refusal}\n\n`, banner: 'Sessions that timed out are closed.' });
-    const { connection } = bench(server.configFile);
+  ])('classifies and quotes the login refusal: %s', async (refusal, kind, remedy) => {
+    const server = await startServer({
+      refusal: `${refusal}\n\n`,
+      banner: 'Sessions that timed out are closed.',
+    });
+    const { connection } = createTestPool(server.configFile);
     expect(await failureOf(connection)).toMatchObject({
       kind,
       detail: refusal,
@@ -256,10 +265,10 @@ describe('a connection by the real ssh client', () => {
   });
 
   it('reports an expired password, which keeps the node from running commands', async () => {
-    const server = await serve();
+    const server = await startServer();
     const lines = 'WARNING: Your password has expired.\nPassword change required but no TTY available.\n';
     server.handle((_command, channel) => answer(channel, 1, '', lines));
-    const { connection } = bench(server.configFile);
+    const { connection } = createTestPool(server.configFile);
     expect(await failureOf(connection)).toMatchObject({
       kind: 'expired',
       remedy: expect.stringContaining('asks for a new password') as unknown,
@@ -267,14 +276,14 @@ describe('a connection by the real ssh client', () => {
   });
 
   it('reports an expired certificate when the node refuses it', async () => {
-    const server = await serve({ wrongKey: true });
+    const server = await startServer({ wrongKey: true });
     const authority = join(server.directory, 'authority');
     const key = join(server.directory, 'id');
     const keygen = (...argv: readonly string[]) => execFileSync('ssh-keygen', ['-q', ...argv]);
     keygen('-t', 'ed25519', '-N', '', '-f', authority);
     writeFileSync(`${key}.pub`, keygen('-y', '-f', key));
     keygen('-s', authority, '-I', 'ops of today', '-n', 'ops', '-V', '20200101:20200102', `${key}.pub`);
-    const { connection } = bench(server.configFile);
+    const { connection } = createTestPool(server.configFile);
     expect(await failureOf(connection)).toMatchObject({
       kind: 'auth',
       detail:
@@ -283,47 +292,52 @@ describe('a connection by the real ssh client', () => {
     const endpoint = { ...settings(server.configFile), target: 'node01', controlPath: '/nowhere' };
     expect((await testLogin(endpoint, systemClock)).failure?.detail).toContain('expired on');
     keygen('-s', authority, '-I', 'ops', '-n', 'ops', `${key}.pub`);
-    expect((await failureOf(bench(server.configFile).connection)).detail).not.toContain('expired on');
+    expect((await failureOf(createTestPool(server.configFile).connection)).detail).not.toContain(
+      'expired on',
+    );
   });
 
   it('fails at a port that refuses it', async () => {
     const server = await startSshServer();
-    const { connection } = bench(server.configFile, { options: ['Port=1'] });
+    const { connection } = createTestPool(server.configFile, { options: ['Port=1'] });
     cleanups.push(() => server.close());
     expect(await failureOf(connection)).toMatchObject({ kind: 'refused' });
   });
 
   it('fails with a name that does not resolve', async () => {
-    const server = await serve();
-    const { connection } = bench(server.configFile, { options: ['HostName=nowhere.invalid'] });
+    const server = await startServer();
+    const { connection } = createTestPool(server.configFile, { options: ['HostName=nowhere.invalid'] });
     expect(await failureOf(connection, 15_000)).toMatchObject({ kind: 'dns' });
   });
 
   it('fails with an option that ssh does not know', async () => {
-    const server = await serve();
-    const { connection } = bench(server.configFile, { options: ['NoSuchOption=1'] });
+    const server = await startServer();
+    const { connection } = createTestPool(server.configFile, { options: ['NoSuchOption=1'] });
     expect(await failureOf(connection)).toMatchObject({ kind: 'config' });
   });
 
   it('fails if the server accepts it and stays silent', async () => {
-    const server = await serve();
-    const held = new Set<Socket>();
-    const silent = createServer((socket) => held.add(socket.on('error', () => {})));
+    const server = await startServer();
+    const sockets = new Set<Socket>();
+    const silent = createServer((socket) => sockets.add(socket.on('error', () => {})));
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     cleanups.push(() => {
-      for (const socket of held) socket.destroy();
+      for (const socket of sockets) socket.destroy();
       silent.close();
     });
     const address = silent.address();
     const port = typeof address === 'object' && address !== null ? address.port : 0;
-    const { connection } = bench(server.configFile, { options: [`Port=${port}`], connectTimeoutMs: 1000 });
+    const { connection } = createTestPool(server.configFile, {
+      options: [`Port=${port}`],
+      connectTimeoutMs: 1000,
+    });
     expect(await failureOf(connection)).toMatchObject({ kind: 'timeout' });
-    expect(held.size).toBe(1);
+    expect(sockets.size).toBe(1);
   });
 
   it('is reported as busy if the server refuses more sessions', async () => {
-    const server = await serve();
-    const { connection } = bench(server.configFile);
+    const server = await startServer();
+    const { connection } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     server.refuseSessions(true);
     expect(await connection.run(['true'], { timeoutMs: 1000 })).toMatchObject({
@@ -334,9 +348,9 @@ describe('a connection by the real ssh client', () => {
     expect(server.connections()).toBe(1);
   });
 
-  it('gives up its journal, then its signals, for commands where sshd allows two sessions', async () => {
-    const server = await serve({ maxSessions: 2 });
-    const { connection } = bench(server.configFile);
+  it('closes the journal feed, then the bus feed, to free sessions for commands when sshd allows only two', async () => {
+    const server = await startServer({ maxSessions: 2 });
+    const { connection } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     const feeds = await Promise.all([
       connection.open(['sleep', '61'], 'bus'),
@@ -350,22 +364,25 @@ describe('a connection by the real ssh client', () => {
     expect(connection.spareChannels()).toBeGreaterThan(1);
     // A snapshot while an action is running: both need a session.
     const action = connection.run(['sh', '-c', 'read -r _ </dev/null; sleep 2'], { timeoutMs: 20_000 });
-    const few = {
+    const tooFewSessions = {
       kind: 'failed',
       failure: { kind: 'busy', detail: expect.stringContaining('few sessions') },
     };
-    expect(await journal?.ended).toMatchObject(few);
+    expect(await journal?.ended).toMatchObject(tooFewSessions);
     expect(await connection.run(['echo', 'seen'], { timeoutMs: 8000 })).toMatchObject({ stdout: 'seen\n' });
-    expect(await bus?.ended).toMatchObject(few);
+    expect(await bus?.ended).toMatchObject(tooFewSessions);
     expect(await action).toMatchObject({ ok: true, exitCode: 0 });
-    expect(await connection.open(['sleep', '61'], 'bus')).toMatchObject({ ok: false, failure: few.failure });
+    expect(await connection.open(['sleep', '61'], 'bus')).toMatchObject({
+      ok: false,
+      failure: tooFewSessions.failure,
+    });
     expect(server.connections()).toBe(1);
     expect(connection.spareChannels()).toBe(1);
   });
 
   it.each([1, 2])('runs commands at the same time where sshd allows %i sessions', async (maxSessions) => {
-    const server = await serve({ maxSessions });
-    const { connection } = bench(server.configFile);
+    const server = await startServer({ maxSessions });
+    const { connection } = createTestPool(server.configFile);
     const results = await Promise.all(
       Array.from({ length: 6 }, (_, index) =>
         connection.run(['echo', String(index % 3)], { timeoutMs: 20_000, isShared: index % 3 === 0 }),
@@ -382,15 +399,15 @@ describe('a connection by the real ssh client', () => {
   });
 
   it('fails without an ssh client', async () => {
-    const server = await serve();
+    const server = await startServer();
     vi.stubEnv('PATH', '/nowhere');
     cleanups.push(() => vi.unstubAllEnvs());
-    const { connection } = bench(server.configFile);
+    const { connection } = createTestPool(server.configFile);
     expect(await failureOf(connection)).toMatchObject({ kind: 'no-client' });
   });
 
   it('fails without a directory for its socket', async () => {
-    const server = await serve();
+    const server = await startServer();
     const connections = createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
       ssh: settings(server.configFile),
@@ -407,9 +424,9 @@ describe('a connection by the real ssh client', () => {
 });
 
 describe('a connection that may be dead', () => {
-  it('is opened again after the server cut it, and its command may have run', async () => {
-    const server = await serve();
-    const { connection, states } = bench(server.configFile);
+  it('is reopened after the server drops it, and the interrupted command is marked as sent', async () => {
+    const server = await startServer();
+    const { connection, states } = createTestPool(server.configFile);
     server.handle((command, channel) => {
       if (command === 'true') answer(channel, 0);
       else server.drop();
@@ -426,33 +443,33 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(2);
   });
 
-  it('is retried at once when its node answers in another way, unless the login was refused', async () => {
-    const server = await serve();
-    const { connections, connection } = bench(server.configFile, { options: ['Port=1'] });
+  it('is retried at once when its node responds to a check, unless the login was refused', async () => {
+    const server = await startServer();
+    const { connections, connection } = createTestPool(server.configFile, { options: ['Port=1'] });
     expect(await failureOf(connection)).toMatchObject({ kind: 'refused' });
     await waitFor(() => expect(connection.state().state).toBe('failed'));
     connections.noteResponse('node01');
     expect(connection.state().state).toBe('connecting');
 
-    const wrong = bench((await serve({ wrongKey: true })).configFile);
-    expect(await failureOf(wrong.connection)).toMatchObject({ kind: 'auth' });
-    wrong.connections.noteResponse('node01');
-    expect(wrong.connection.state().state).toBe('failed');
+    const rejecting = createTestPool((await startServer({ wrongKey: true })).configFile);
+    expect(await failureOf(rejecting.connection)).toMatchObject({ kind: 'auth' });
+    rejecting.connections.noteResponse('node01');
+    expect(rejecting.connection.state().state).toBe('failed');
   });
 
   it('is opened again soon after its host is back', async () => {
-    const before = await serve();
-    const { connection, states } = bench(before.configFile);
+    const server = await startServer();
+    const { connection, states } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
-    await before.pause(true);
+    await server.pause(true);
     await waitFor(() => expect(states.at(-1)).toMatchObject({ failure: { kind: 'refused' } }));
-    await before.pause(false);
+    await server.pause(false);
     await waitFor(() => expect(connection.state().state).toBe('up'));
   });
 
   it('is opened again although the killed connection has left its socket', async () => {
-    const server = await serve();
-    const { connection, states, runtimeDir } = bench(server.configFile);
+    const server = await startServer();
+    const { connection, states, runtimeDir } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
     const [master] = sshProcessesUsing(runtimeDir);
     process.kill(Number.parseInt(master ?? '', 10), 'SIGKILL');
@@ -463,13 +480,13 @@ describe('a connection that may be dead', () => {
   });
 
   it('is given up after two commands without an answer', async () => {
-    const server = await serve({ exec: () => {} });
-    const { connection } = bench(server.configFile);
-    const silence = { ok: false, sent: true, failure: { kind: 'timeout', detail: 'no answer in 1 s' } };
-    expect(await connection.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
+    const server = await startServer({ exec: () => {} });
+    const { connection } = createTestPool(server.configFile);
+    const timeoutResult = { ok: false, sent: true, failure: { kind: 'timeout', detail: 'no answer in 1 s' } };
+    expect(await connection.run(['hang'], { timeoutMs: 1000 })).toMatchObject(timeoutResult);
     // One late answer is no sign of a dead connection.
     expect(connection.state().state).toBe('up');
-    expect(await connection.run(['hang'], { timeoutMs: 1000 })).toMatchObject(silence);
+    expect(await connection.run(['hang'], { timeoutMs: 1000 })).toMatchObject(timeoutResult);
     await waitFor(() =>
       expect(connection.state()).toMatchObject({ state: 'failed', failure: { kind: 'timeout' } }),
     );
@@ -479,11 +496,11 @@ describe('a connection that may be dead', () => {
   });
 
   it('is kept if it answers other commands while one is slow', async () => {
-    const server = await serve();
+    const server = await startServer();
     server.handle((command, channel) => {
       if (command === 'true') answer(channel, 0);
     });
-    const { connection } = bench(server.configFile);
+    const { connection } = createTestPool(server.configFile);
     await connection.run(['true'], { timeoutMs: 8000 });
     const slow = connection.run(['hang'], { timeoutMs: 3000 });
     await waitFor(() => expect(server.commands()).toContain('hang'));
@@ -494,12 +511,12 @@ describe('a connection that may be dead', () => {
   });
 
   it('is kept for a running restart when a snapshot meanwhile is slow', async () => {
-    const server = await serve();
+    const server = await startServer();
     let finish = (): void => {};
     server.handle((command, channel) => {
       if (command === 'restart') finish = () => answer(channel, 0, 'restarted');
     });
-    const { connection, states } = bench(server.configFile);
+    const { connection, states } = createTestPool(server.configFile);
     const restart = connection.run(['restart'], { timeoutMs: 60_000 });
     await waitFor(() => expect(server.commands()).toContain('restart'));
     expect(await connection.run(['look'], { timeoutMs: 500 })).toMatchObject({
@@ -513,8 +530,8 @@ describe('a connection that may be dead', () => {
   });
 
   it('is kept when a command is cancelled', async () => {
-    const server = await serve({ exec: () => {} });
-    const { connection } = bench(server.configFile);
+    const server = await startServer({ exec: () => {} });
+    const { connection } = createTestPool(server.configFile);
     const abort = new AbortController();
     const running = connection.run(['hang'], { timeoutMs: 20_000, signal: abort.signal });
     await waitFor(() => expect(server.commands()).toEqual(['hang']));
@@ -526,52 +543,53 @@ describe('a connection that may be dead', () => {
 
 describe('preflight and close', () => {
   it('connect to all nodes, and report the state of each', async () => {
-    const right = await serve();
-    const wrong = await serve({ wrongKey: true });
+    const accepting = await startServer();
+    const rejecting = await startServer({ wrongKey: true });
     const connections = createSshPool({
       nodes: [
         { name: 'a', target: 'node01' },
-        { name: 'b', target: `ssh://ops@127.0.0.1:${wrong.port}` },
+        { name: 'b', target: `ssh://ops@127.0.0.1:${rejecting.port}` },
       ],
-      ssh: settings(right.configFile, {
-        options: [`UserKnownHostsFile=${wrong.directory}/known_hosts ${right.directory}/known_hosts`],
+      ssh: settings(accepting.configFile, {
+        options: [`UserKnownHostsFile=${rejecting.directory}/known_hosts ${accepting.directory}/known_hosts`],
       }),
-      runtimeDir: runtime(),
+      runtimeDir: tempDirectory(),
       clock: systemClock,
       onState: () => {},
     });
     cleanups.push(() => connections.close());
-    const written: string[] = [];
-    const states = await connections.preflight({ interactive: false, write: (line) => written.push(line) });
+    const outputLines: string[] = [];
+    const states = await connections.preflight({
+      interactive: false,
+      write: (line) => outputLines.push(line),
+    });
     expect(states.get('a')).toMatchObject({ state: 'up' });
     expect(states.get('b')).toMatchObject({ state: 'failed', failure: { kind: 'auth' } });
-    expect(written).toEqual([]);
+    expect(outputLines).toEqual([]);
   });
 
-  it('ask about no more nodes after three refused logins', async () => {
-    const server = await serve({ wrongKey: true });
+  it('stop prompting for further nodes after three refused logins', async () => {
+    const server = await startServer({ wrongKey: true });
     const connections = createSshPool({
       nodes: ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name, target: 'node01' })),
       ssh: settings(server.configFile),
-      runtimeDir: runtime(),
+      runtimeDir: tempDirectory(),
       clock: systemClock,
       onState: () => {},
     });
     cleanups.push(() => connections.close());
-    const written: string[] = [];
-    await connections.preflight({ interactive: true, write: (line) => written.push(line) });
-    expect(written.filter((line) => line.includes('ssh may prompt you now')).map((line) => line[0])).toEqual([
-      'a',
-      'b',
-      'c',
-    ]);
-    expect(written.at(-1)).toBe('3 logins in a row were refused: skipping 2 more nodes');
+    const outputLines: string[] = [];
+    await connections.preflight({ interactive: true, write: (line) => outputLines.push(line) });
+    expect(
+      outputLines.filter((line) => line.includes('ssh may prompt you now')).map((line) => line[0]),
+    ).toEqual(['a', 'b', 'c']);
+    expect(outputLines.at(-1)).toBe('3 logins in a row were refused: skipping 2 more nodes');
     expect(server.connections()).toBe(5 + 3);
   });
 
   it('leave no process and no socket, even if a command is running', async () => {
-    const server = await serve({ exec: () => {} });
-    const { connections, connection, runtimeDir } = bench(server.configFile);
+    const server = await startServer({ exec: () => {} });
+    const { connections, connection, runtimeDir } = createTestPool(server.configFile);
     const running = connection.run(['hang'], { timeoutMs: 20_000 });
     await waitFor(() => expect(server.commands()).toEqual(['hang']));
     expect(sshProcessesUsing(runtimeDir).length).toBe(1);
@@ -587,8 +605,8 @@ describe('preflight and close', () => {
   });
 
   it('end a connection that is still being opened', async () => {
-    const server = await serve();
-    const { connections, connection, runtimeDir } = bench(server.configFile, {
+    const server = await startServer();
+    const { connections, connection, runtimeDir } = createTestPool(server.configFile, {
       options: ['ProxyCommand=sleep 60'],
     });
     const running = connection.run(['true'], { timeoutMs: 20_000 });
@@ -600,13 +618,13 @@ describe('preflight and close', () => {
 });
 
 describe('the logins to a large cluster', () => {
-  const linksTo = async (options?: SshServerOptions): Promise<SshPool> => {
-    const nodes = Array.from({ length: 12 }, (_, at) => ({ name: `n${at}`, target: 'node01' }));
-    const ssh = settings((await serve(options)).configFile);
+  const poolOfTwelve = async (options?: SshServerOptions): Promise<SshPool> => {
+    const nodes = Array.from({ length: 12 }, (_, index) => ({ name: `n${index}`, target: 'node01' }));
+    const ssh = settings((await startServer(options)).configFile);
     const connections = createSshPool({
       nodes,
       ssh,
-      runtimeDir: runtime(),
+      runtimeDir: tempDirectory(),
       clock: systemClock,
       onState: () => {},
     });
@@ -618,7 +636,7 @@ describe('the logins to a large cluster', () => {
   const { signal } = new AbortController();
 
   it('begin with three nodes, and continue in the background', async () => {
-    const connections = await linksTo();
+    const connections = await poolOfTwelve();
     expect(await connections.needsPrompt(60_000, signal)).toBe(false);
     expect(countIn(connections, 'none')).toBe(9);
     connections.connectAll(10);
@@ -626,7 +644,7 @@ describe('the logins to a large cluster', () => {
     await waitFor(() => expect(countIn(connections, 'up')).toBe(12));
   });
 
-  it('need a prompt if those three are refused', async () => {
-    expect(await (await linksTo({ wrongKey: true })).needsPrompt(60_000, signal)).toBe(true);
+  it('need a prompt if the first three are refused', async () => {
+    expect(await (await poolOfTwelve({ wrongKey: true })).needsPrompt(60_000, signal)).toBe(true);
   });
 });

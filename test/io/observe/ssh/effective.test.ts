@@ -1,3 +1,5 @@
+/** Tests reading the effective ssh configuration of a host from the real `ssh -G`. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,25 +31,28 @@ describe('the effective ssh configuration', () => {
         knownHosts: ['/a', '/b'],
       },
     });
-    const own = await effectiveSsh({ target: 'far', configFile, options: ['ProxyJump=none'] }, systemClock);
-    expect(own).toMatchObject({ ok: true, ssh: { hostName: '10.9.0.1' } });
-    expect(own.ok && own.ssh.jump).toBeUndefined();
+    const withoutJump = await effectiveSsh(
+      { target: 'far', configFile, options: ['ProxyJump=none'] },
+      systemClock,
+    );
+    expect(withoutJump).toMatchObject({ ok: true, ssh: { hostName: '10.9.0.1' } });
+    expect(withoutJump.ok && withoutJump.ssh.jump).toBeUndefined();
   });
 
   it.each([
     ['/usr/bin/ssh -W %h:%p bastion', true],
     ['/usr/bin/sss_ssh_knownhostsproxy -p %p %h', false],
-  ])('tells whether a ProxyCommand leads through another host: %s', async (command, proxied) => {
+  ])('marks a ProxyCommand as proxied only if it goes through another host: %s', async (command, proxied) => {
     const options = [`ProxyCommand=${command}`];
-    const asked = await effectiveSsh({ target: 'far', configFile: '/dev/null', options }, systemClock);
-    expect(asked).toMatchObject({ ok: true, ssh: { proxied } });
+    const result = await effectiveSsh({ target: 'far', configFile: '/dev/null', options }, systemClock);
+    expect(result).toMatchObject({ ok: true, ssh: { proxied } });
   });
 
-  it('is the error message of ssh if the configuration is wrong', async () => {
+  it('is replaced by the error message of ssh if ssh_config is invalid', async () => {
     const configFile = join(directory, 'wrong');
     writeFileSync(configFile, 'NoSuchOption yes\n');
-    const asked = await effectiveSsh({ target: 'far', configFile }, systemClock);
-    expect(asked).toMatchObject({ ok: false, reason: expect.stringContaining('wrong') as unknown });
+    const result = await effectiveSsh({ target: 'far', configFile }, systemClock);
+    expect(result).toMatchObject({ ok: false, reason: expect.stringContaining('wrong') as unknown });
   });
 
   it('is never changed by a host name that looks like an option', () => {
@@ -60,12 +65,12 @@ describe('the effective ssh configuration', () => {
   });
 });
 
-it('gives each of many simultaneous queries its own answer, also if one of them fails', async () => {
-  const ports = Array.from({ length: 40 }, (_, at) => (at === 7 ? "it's wrong" : 2000 + at));
-  const answers = await Promise.all(
+it('returns the matching result for each of 40 concurrent queries, even if one fails', async () => {
+  const ports = Array.from({ length: 40 }, (_, index) => (index === 7 ? "it's wrong" : 2000 + index));
+  const results = await Promise.all(
     ports.map((port) =>
       effectiveSsh({ target: 'far', configFile: '/dev/null', options: [`Port=${port}`] }, systemClock),
     ),
   );
-  expect(answers.map((answer) => (answer.ok ? answer.ssh.port : "it's wrong"))).toEqual(ports);
+  expect(results.map((result) => (result.ok ? result.ssh.port : "it's wrong"))).toEqual(ports);
 });

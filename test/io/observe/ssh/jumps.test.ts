@@ -1,4 +1,8 @@
-/** Tests the logins to jump hosts with the real ssh client: one for all nodes, and never an answer without a person. */
+/**
+ * Tests jump hosts with the real ssh client. All nodes share one login to the jump host, and its prompts are never
+ * answered automatically.
+ */
+
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -19,47 +23,47 @@ const NODES = ['a', 'b', 'c'];
 const connectAll = async (connections: SshPool) => [
   ...(await connections.preflight({ interactive: false, write: () => {}, timeoutMs: 30_000 })).values(),
 ];
-const all = (state: object): readonly object[] => NODES.map(() => state);
+const forEveryNode = (state: object): readonly object[] => NODES.map(() => state);
 
-describe('a jump host that asks for a code', () => {
+describe('a jump host that prompts for a one-time code', () => {
   it.each(['ProxyJump jump', 'ProxyJump ops@outer,jump', 'ProxyCommand ssh -q -F CONFIG -W %h:%p jump'])(
-    'is tried once for all nodes, and gets no answer: %s',
-    async (way) => {
-      const { configFile, jump } = await behindJump({ code: '123456' }, way);
+    'is tried once for all nodes, and its prompt is left unanswered in non-interactive mode: %s',
+    async (proxyLine) => {
+      const { configFile, jump } = await behindJump({ code: '123456' }, proxyLine);
       const { connections } = linksTo(configFile, NODES);
-      const failed = { failure: { kind: 'asks', atJump: true } };
-      expect(await connectAll(connections)).toMatchObject(all(failed));
-      // Nor do a second preflight, a sign of life or the doctor try again.
+      const promptFailure = { failure: { kind: 'interactive-auth', atJump: true } };
+      expect(await connectAll(connections)).toMatchObject(forEveryNode(promptFailure));
+      // A check response, a second preflight and a login test must not retry either.
       connections.noteResponse('a');
       await connectAll(connections);
-      expect(await connections.testLogin('a', new AbortController().signal)).toMatchObject(failed);
+      expect(await connections.testLogin('a', new AbortController().signal)).toMatchObject(promptFailure);
       expect([jump.answers(), jump.connections()]).toEqual([[], 1]);
     },
   );
 
   it.each(['ProxyCommand ssh -F CONFIG jump nc %h %p', 'ProxyCommand env ssh -F CONFIG -W %h:%p jump'])(
-    'gets no answer from a ProxyCommand that cannot be shared: %s',
-    async (way) => {
-      const { configFile, jump } = await behindJump({ code: '123456' }, way);
+    'has its prompt left unanswered even with a ProxyCommand that cannot be shared: %s',
+    async (proxyLine) => {
+      const { configFile, jump } = await behindJump({ code: '123456' }, proxyLine);
       expect(await connectAll(linksTo(configFile).connections)).toMatchObject([
-        { failure: { kind: 'asks' } },
+        { failure: { kind: 'interactive-auth' } },
       ]);
       expect(jump.answers()).toEqual([]);
     },
   );
 });
 
-it('a ProxyCommand is not started if the script that stands in for a person cannot run', async () => {
+it('a ProxyCommand is not started if the askpass script is not executable', async () => {
   const { configFile, jump } = await behindJump(
     { code: '1' },
     'ProxyCommand env ssh -F CONFIG -W %h:%p jump',
   );
   const controlPath = join(jump.directory, 'socket');
   writeFileSync(`${controlPath}.ask`, '', { mode: 0o600 });
-  const to = { target: 'node01', configFile, options: [], connectTimeoutMs: 10_000, controlPath };
-  const { route } = createJumps({ endpointFor: () => async () => to, clock: systemClock });
+  const endpoint = { target: 'node01', configFile, options: [], connectTimeoutMs: 10_000, controlPath };
+  const { route } = createJumps({ endpointFor: () => async () => endpoint, clock: systemClock });
   const login = createLogin({
-    endpoint: (signal) => route(login, to, signal),
+    endpoint: (signal) => route(login, endpoint, signal),
     limit: (start) => void start(),
     clock: systemClock,
     onState: () => {},
@@ -70,16 +74,16 @@ it('a ProxyCommand is not started if the script that stands in for a person cann
 });
 
 describe('a jump host', () => {
-  it('carries all nodes over one connection, and again after it was gone', async () => {
+  it('carries all nodes over one connection, and reconnects after an outage', async () => {
     const { configFile, jump } = await behindJump({});
     const { connections } = linksTo(configFile, NODES);
     const states = () => [...connections.states().values()];
-    expect(await connectAll(connections)).toMatchObject(all({ state: 'up' }));
+    expect(await connectAll(connections)).toMatchObject(forEveryNode({ state: 'up' }));
     expect(jump.connections()).toBe(1);
     await jump.pause(true);
-    await expect.poll(states).toMatchObject(all({ failure: { kind: 'refused', atJump: true } }));
+    await expect.poll(states).toMatchObject(forEveryNode({ failure: { kind: 'refused', atJump: true } }));
     await jump.pause(false);
-    await expect.poll(states).toMatchObject(all({ state: 'up' }));
+    await expect.poll(states).toMatchObject(forEveryNode({ state: 'up' }));
     expect(jump.connections()).toBe(2);
   });
 
@@ -87,18 +91,20 @@ describe('a jump host', () => {
     const { configFile, jump } = await behindJump({});
     const socket = join(jump.directory, 'own');
     appendFileSync(configFile, `  ControlPath ${socket}\n`);
-    const own = spawn('ssh', ['-F', configFile, '-M', '-N', 'jump'], { stdio: 'ignore' });
-    const ended = once(own, 'exit');
+    const operatorMaster = spawn('ssh', ['-F', configFile, '-M', '-N', 'jump'], { stdio: 'ignore' });
+    const ended = once(operatorMaster, 'exit');
     onTestFinished(async () => {
       await promisify(execFile)('ssh', ['-F', configFile, '-O', 'exit', 'jump']);
       await ended;
     });
     await expect.poll(() => existsSync(socket)).toBe(true);
-    expect(await connectAll(linksTo(configFile, NODES).connections)).toMatchObject(all({ state: 'up' }));
+    expect(await connectAll(linksTo(configFile, NODES).connections)).toMatchObject(
+      forEveryNode({ state: 'up' }),
+    );
     expect(jump.connections()).toBe(1);
   });
 
-  it('that leads to itself is a fault of ssh_config', async () => {
+  it('in a ProxyJump cycle is reported as a configuration failure', async () => {
     const { configFile } = await behindJump({});
     appendFileSync(configFile, 'Host jump\n  ProxyJump far\nHost far\n  ProxyJump jump\n');
     expect(await connectAll(linksTo(configFile).connections)).toMatchObject([

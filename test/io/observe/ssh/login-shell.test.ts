@@ -5,23 +5,23 @@ import { linksTo } from '../../../helpers/open-links.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
-const ANSWER = { timeoutMs: 30_000 };
+const RUN_OPTIONS = { timeoutMs: 30_000 };
 /** Between single quotes, fish reads two backslashes as one. */
-const WORD = "it's a\\\\b!";
+const TRICKY_ARGUMENT = "it's a\\\\b!";
 
 const canRun = ['sshd', 'fish'].every((name) => toolOrSkip(name) === undefined);
 
-it.runIf(canRun)('words and input arrive unchanged', async () => {
+it.runIf(canRun)('passes arguments and stdin unchanged when the login shell is fish', async () => {
   const sshd = await startSshd('ForceCommand SHELL=/usr/bin/fish exec fish -N -c "$SSH_ORIGINAL_COMMAND"');
   onTestFinished(sshd.close);
   const { connection } = linksTo(sshd.configFile);
-  const command = ['sh', '-c', 'printf %s "$0"; cat; exit 3', WORD];
-  expect(await connection.run(command, { ...ANSWER, input: ' input' })).toMatchObject({
-    stdout: `${WORD} input`,
+  const command = ['sh', '-c', 'printf %s "$0"; cat; exit 3', TRICKY_ARGUMENT];
+  expect(await connection.run(command, { ...RUN_OPTIONS, input: ' input' })).toMatchObject({
+    stdout: `${TRICKY_ARGUMENT} input`,
     exitCode: 3,
   });
   const opened = await connection.open(command);
   if (!opened.ok) throw new Error(opened.failure.detail);
   opened.command.stdin.end(' stream');
-  expect(await text(opened.command.stdout)).toBe(`${WORD} stream`);
+  expect(await text(opened.command.stdout)).toBe(`${TRICKY_ARGUMENT} stream`);
 });

@@ -1,3 +1,8 @@
+/**
+ * Tests long-running commands with open streams (`connection.open`), with the real ssh client and an in-process SSH
+ * server.
+ */
+
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -37,17 +42,17 @@ const connect = async (
   cleanups.push(() => connections.close());
   await connections.preflight({ interactive: false, write: () => {} });
   const connection = connections.connection('node01');
-  if (connection === undefined) throw new Error('no link');
+  if (connection === undefined) throw new Error('no connection');
   return { server, connection };
 };
 
-const opened = async (connection: SshConnection): Promise<OpenCommand> => {
+const openCommand = async (connection: SshConnection): Promise<OpenCommand> => {
   const result = await connection.open(['cat', "it's"]);
   if (!result.ok) throw new Error(result.failure.detail);
   return result.command;
 };
 
-const heard = (stdout: Readable): (() => string) => {
+const collectText = (stdout: Readable): (() => string) => {
   let text = '';
   stdout.on('data', (chunk: Buffer) => {
     text += chunk.toString();
@@ -55,34 +60,34 @@ const heard = (stdout: Readable): (() => string) => {
   return () => text;
 };
 
-describe('a command that is left open', () => {
+describe('a streaming command', () => {
   it('is quoted, and exchanges data while other commands run', async () => {
     const { server, connection } = await connect((command, channel) =>
       command === 'true' ? answer(channel, 0) : echo(command, channel),
     );
-    const command = await opened(connection);
-    const said = heard(command.stdout);
+    const command = await openCommand(connection);
+    const output = collectText(command.stdout);
     command.stdin.write('one');
-    await waitFor(() => expect(said()).toBe('one'));
+    await waitFor(() => expect(output()).toBe('one'));
     // maxChannels is 1, but a command that is left open does not count.
     expect(await connection.run(['true'], { timeoutMs: 5000 })).toMatchObject({ ok: true, exitCode: 0 });
     command.stdin.write('two');
-    await waitFor(() => expect(said()).toBe('onetwo'));
+    await waitFor(() => expect(output()).toBe('onetwo'));
     expect(server.commands()[0]).toBe(String.raw`cat 'it'\''s'`);
   });
 
   it('ends when it is closed, and its connection stays', async () => {
-    let isClosedThere = false;
+    let isClosedOnServer = false;
     const { connection } = await connect((_command, channel) => {
       channel.resume().write('up');
       channel.on('close', () => {
-        isClosedThere = true;
+        isClosedOnServer = true;
       });
     });
-    const command = await opened(connection);
+    const command = await openCommand(connection);
     await once(command.stdout, 'data');
     command.close();
-    await waitFor(() => expect(isClosedThere).toBe(true));
+    await waitFor(() => expect(isClosedOnServer).toBe(true));
     expect(await command.ended).toMatchObject({ kind: 'failed', failure: { kind: 'cancelled' } });
     expect(connection.state()).toMatchObject({ state: 'up' });
   });
@@ -91,7 +96,7 @@ describe('a command that is left open', () => {
     const { connection } = await connect((_command, channel) =>
       answer(channel, 127, '', 'not\u001b[31m found'),
     );
-    const { ended } = await opened(connection);
+    const { ended } = await openCommand(connection);
     const end = await ended;
     expect(end).toMatchObject({ kind: 'exited', exitCode: 127 });
     expect(JSON.stringify(end)).toContain('not');
@@ -100,7 +105,7 @@ describe('a command that is left open', () => {
 
   it('ends with its connection', async () => {
     const { server, connection } = await connect(echo);
-    const { ended } = await opened(connection);
+    const { ended } = await openCommand(connection);
     server.drop();
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'closed' } });
   });
@@ -108,7 +113,7 @@ describe('a command that is left open', () => {
   it('is reported as busy if sshd allows no further session', async () => {
     const { server, connection } = await connect(echo);
     server.refuseSessions(true);
-    const { ended } = await opened(connection);
+    const { ended } = await openCommand(connection);
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'busy' } });
   });
 

@@ -11,26 +11,26 @@ import { createServers } from '../../../helpers/servers.ts';
 import { freePort, startSshd } from '../../../helpers/sshd.ts';
 import { toolOrSkip } from '../../../helpers/tool.ts';
 
-const LIMIT = { timeoutMs: 30_000 };
-const NEVER = new AbortController().signal;
+const RUN_OPTIONS = { timeoutMs: 30_000 };
+const NEVER_ABORTED = new AbortController().signal;
 
 const connect = async (...settings: readonly string[]) => {
   const sshd = await startSshd(...settings);
   onTestFinished(sshd.close);
-  const opened = linksTo(sshd.configFile);
-  expect(await opened.connection.run(['true'], LIMIT)).toMatchObject({ ok: true });
-  const logged = (text: string): number => sshd.log().split(text).length - 1;
-  return { ...opened, logged, directory: dirname(sshd.configFile) };
+  const pool = linksTo(sshd.configFile);
+  expect(await pool.connection.run(['true'], RUN_OPTIONS)).toMatchObject({ ok: true });
+  const countInSshdLog = (text: string): number => sshd.log().split(text).length - 1;
+  return { ...pool, countInSshdLog, directory: dirname(sshd.configFile) };
 };
 
 /** The client's port, which identifies the connection that has carried the command. */
-const carrier = async (connection: SshConnection): Promise<string> => {
-  const ran = await connection.runLine('echo $SSH_CLIENT', LIMIT);
-  if (!ran.ok) throw new Error(ran.failure.detail);
-  return ran.stdout;
+const connectionIdOf = async (connection: SshConnection): Promise<string> => {
+  const result = await connection.runLine('echo $SSH_CLIENT', RUN_OPTIONS);
+  if (!result.ok) throw new Error(result.failure.detail);
+  return result.stdout;
 };
 
-const masters = (runtimeDir: string): readonly string[] =>
+const masterProcesses = (runtimeDir: string): readonly string[] =>
   execFileSync('ps', ['-ww', '-eo', 'args'], { encoding: 'utf8' })
     .split('\n')
     .filter((line) => line.includes(`-S ${runtimeDir}`) && line.includes('ControlMaster=yes'));
@@ -45,25 +45,29 @@ const removeDirectory = (runtimeDir: string): void => {
 };
 
 describe.skipIf(toolOrSkip('sshd') !== undefined)('a connection to a real sshd', () => {
-  it.each([1, 2])('learns MaxSessions %i, uses all of them, and asks for no more', async (sessions) => {
-    const { connection, logged, directory } = await connect(`MaxSessions ${sessions}`);
+  it.each([1, 2])('detects MaxSessions %i, uses all sessions, and requests no more', async (sessions) => {
+    const { connection, countInSshdLog, directory } = await connect(`MaxSessions ${sessions}`);
     const burst = async (): Promise<void> => {
-      const ran = await Promise.all(
-        Array.from({ length: 8 }, () => connection.run(['sleep', '0.05'], LIMIT)),
+      const result = await Promise.all(
+        Array.from({ length: 8 }, () => connection.run(['sleep', '0.05'], RUN_OPTIONS)),
       );
-      expect(ran.filter(({ ok }) => !ok)).toEqual([]);
+      expect(result.filter(({ ok }) => !ok)).toEqual([]);
     };
     await burst();
-    const refusals = logged('no more sessions');
+    const refusals = countInSshdLog('no more sessions');
     expect(refusals).toBeGreaterThan(0);
     await burst();
-    expect(logged('no more sessions')).toBe(refusals);
+    expect(countInSshdLog('no more sessions')).toBe(refusals);
 
     // Each of these commands ends only when all of them have started.
-    const all = Array.from({ length: sessions }, (_, index) => join(directory, `started${index}`));
-    const meet = (own: string) =>
-      connection.runLine(`touch ${own}; until ls ${all.join(' ')}; do sleep 0.1; done`, LIMIT);
-    for (const ran of await Promise.all(all.map(meet))) expect(ran).toMatchObject({ exitCode: 0 });
+    const markerFiles = Array.from({ length: sessions }, (_, index) => join(directory, `started${index}`));
+    const runBarrier = (markerFile: string) =>
+      connection.runLine(
+        `touch ${markerFile}; until ls ${markerFiles.join(' ')}; do sleep 0.1; done`,
+        RUN_OPTIONS,
+      );
+    for (const result of await Promise.all(markerFiles.map(runBarrier)))
+      expect(result).toMatchObject({ exitCode: 0 });
   });
 
   it.each<[string, (runtimeDir: string) => void]>([
@@ -71,25 +75,25 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a connection to a real sshd',
     ['socket', (runtimeDir) => rmSync(join(runtimeDir, readdirSync(runtimeDir)[0] ?? '', '0'))],
   ])('is replaced without a failed command when its %s is removed', async (_, remove) => {
     const { connections, connection, runtimeDir, states, directory } = await connect();
-    const first = await carrier(connection);
+    const originalId = await connectionIdOf(connection);
     const done = join(directory, 'done');
-    const restart = connection.runLine(`until [ -e ${done} ]; do sleep 0.1; done`, LIMIT);
+    const restart = connection.runLine(`until [ -e ${done} ]; do sleep 0.1; done`, RUN_OPTIONS);
     remove(runtimeDir);
-    while ((await carrier(connection)) === first);
+    while ((await connectionIdOf(connection)) === originalId);
     // The old connection stays for the command that it still carries.
-    expect(masters(runtimeDir)).toHaveLength(2);
+    expect(masterProcesses(runtimeDir)).toHaveLength(2);
     writeFileSync(done, '');
     expect(await restart).toMatchObject({ exitCode: 0 });
-    await expect.poll(() => masters(runtimeDir)).toHaveLength(1);
+    await expect.poll(() => masterProcesses(runtimeDir)).toHaveLength(1);
     expect(hasSocket(connections)).toBe(true);
     expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
     await connections.close();
-    expect([masters(runtimeDir), readdirSync(runtimeDir)]).toEqual([[], []]);
+    expect([masterProcesses(runtimeDir), readdirSync(runtimeDir)]).toEqual([[], []]);
   });
 
   const refuseChannels = async (connection: SshConnection): Promise<void> => {
     const refuse = async (host: string): Promise<void> => {
-      for (let port = 1; port <= 700; port += 1) await connection.forward({ host, port }, NEVER);
+      for (let port = 1; port <= 700; port += 1) await connection.forward({ host, port }, NEVER_ABORTED);
     };
     await Promise.all(['127.0.0.1', '127.0.0.2', '127.0.0.3'].map(refuse));
   };
@@ -97,45 +101,46 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a connection to a real sshd',
   it.each<[string, (connection: SshConnection, runtimeDir: string) => unknown]>([
     ['its directory is removed', (_, runtimeDir) => removeDirectory(runtimeDir)],
     ['it is full of refused channels', refuseChannels],
-  ])('stays if the login for its replacement is refused: %s', async (_, wear) => {
-    const { connection, runtimeDir, states, directory, logged } = await connect('AllowTcpForwarding no');
-    const first = await carrier(connection);
+  ])('stays if the login for its replacement is refused: %s', async (_, triggerRenewal) => {
+    const { connection, runtimeDir, states, directory, countInSshdLog } =
+      await connect('AllowTcpForwarding no');
+    const originalId = await connectionIdOf(connection);
     writeFileSync(join(directory, 'id.pub'), '');
-    await wear(connection, runtimeDir);
-    while (logged('Connection closed by authenticating user') === 0)
-      expect(await carrier(connection)).toBe(first);
-    for (let count = 0; count < 10; count += 1) expect(await carrier(connection)).toBe(first);
-    expect(logged('Connection closed by authenticating user')).toBe(1);
+    await triggerRenewal(connection, runtimeDir);
+    while (countInSshdLog('Connection closed by authenticating user') === 0)
+      expect(await connectionIdOf(connection)).toBe(originalId);
+    for (let count = 0; count < 10; count += 1) expect(await connectionIdOf(connection)).toBe(originalId);
+    expect(countInSshdLog('Connection closed by authenticating user')).toBe(1);
     expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
   });
 
-  it('offers no shell over a socket path that is no longer its own', async () => {
+  it('offers no interactive shell after its control socket was removed', async () => {
     const { connections, connection, runtimeDir } = await connect();
     expect(connections.shell(connection.node)).toMatchObject({ ok: true });
     removeDirectory(runtimeDir);
     expect(connections.shell(connection.node)).toMatchObject({ ok: false });
   });
 
-  it('reaches a port that has refused before, although its socket is gone', async () => {
+  it('forwards to a previously refused port even after its control socket was removed', async () => {
     const { connection, runtimeDir } = await connect();
-    const to = { host: '127.0.0.1', port: await freePort() };
-    expect(await connection.forward(to, NEVER)).toMatchObject({ failure: { kind: 'refused' } });
+    const endpoint = { host: '127.0.0.1', port: await freePort() };
+    expect(await connection.forward(endpoint, NEVER_ABORTED)).toMatchObject({ failure: { kind: 'refused' } });
     removeDirectory(runtimeDir);
     const servers = createServers();
     onTestFinished(servers.closeAll);
-    await servers.tcp((socket) => socket.resume(), to.host, to.port);
-    expect(await connection.forward(to, NEVER)).toMatchObject({ ok: true });
+    await servers.tcp((socket) => socket.resume(), endpoint.host, endpoint.port);
+    expect(await connection.forward(endpoint, NEVER_ABORTED)).toMatchObject({ ok: true });
   });
 });
 
 it('a connection through a jump host is replaced when the directory of both sockets is removed', async () => {
   const { configFile, jump, node } = await behindJump({});
   const { connections, connection, runtimeDir, states } = linksTo(configFile);
-  await carrier(connection);
+  await connectionIdOf(connection);
   removeDirectory(runtimeDir);
-  while (!hasSocket(connections)) await carrier(connection);
+  while (!hasSocket(connections)) await connectionIdOf(connection);
   expect([jump.connections(), node.connections()]).toEqual([2, 2]);
   expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
   await connections.close();
-  expect(masters(runtimeDir)).toEqual([]);
+  expect(masterProcesses(runtimeDir)).toEqual([]);
 });

@@ -1,4 +1,8 @@
-/** Runs questions with the system's ssh and a real shell: all of them share one session. */
+/**
+ * Tests commands with `isShared`, which reuse one long-lived remote shell instead of opening an ssh session each.
+ * Uses the real ssh client and a real shell.
+ */
+
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,30 +30,30 @@ const connect = async (exec: Exec = realShell, maxSessions?: number) => {
   });
   cleanups.push(() => connections.close());
   const connection = connections.connection('node01');
-  if (connection === undefined) throw new Error('no link');
+  if (connection === undefined) throw new Error('no connection');
   const run = (line: string, options: { readonly timeoutMs?: number; readonly maxBytes?: number } = {}) =>
     connection.runLine(line, { timeoutMs: 20_000, isShared: true, ...options });
   return { server, connections, connection, directory, run };
 };
 
-it('a shared line has one session for all of its runs, and a separate answer for each', async () => {
+it('repeated commands reuse one session, and each gets its own output', async () => {
   const { server, directory, run } = await connect();
   for (const text of ['one\n', 'two\n', 'no line feed', '']) {
     writeFileSync(join(directory, 'text'), text);
     expect(await run(`cat ${directory}/text; echo "it's" >&2`)).toMatchObject({ ok: true, exitCode: 0 });
-    const ran = await run(`cat ${directory}/text; echo "it's" >&2`);
-    expect(ran.ok && ran.stdout).toBe(text);
+    const result = await run(`cat ${directory}/text; echo "it's" >&2`);
+    expect(result.ok && result.stdout).toBe(text);
   }
   expect(server.commands()).toHaveLength(1);
 });
 
-it('a shared line has an empty stdin', async () => {
+it('a command in the shared shell has an empty stdin', async () => {
   const { run } = await connect();
   expect(await run('cat; echo end')).toMatchObject({ ok: true, stdout: 'end\n' });
   expect(await run('cat; echo end')).toMatchObject({ ok: true, stdout: 'end\n' });
 });
 
-it('a shared line gets a new session after a timeout', async () => {
+it('the shared shell is replaced after a command times out', async () => {
   const { server, directory, run } = await connect();
   const line = `[ -e ${directory}/hangs ] && sleep 5; echo answered`;
   expect(await run(line)).toMatchObject({ ok: true, stdout: 'answered\n' });
@@ -63,28 +67,28 @@ it('a shared line gets a new session after a timeout', async () => {
   expect(server.commands()).toHaveLength(2);
 });
 
-it('a shared line keeps only maxBytes of an answer, but reads it to its end', async () => {
+it('the shared shell truncates output at maxBytes and stays usable', async () => {
   const { server, run } = await connect();
   const line = 'head -c 300000 /dev/zero | tr "\\\\0" x; echo';
-  for (let time = 0; time < 2; time += 1) {
-    const ran = await run(line, { maxBytes: 1000 });
-    expect(ran).toMatchObject({ ok: true, truncated: true });
-    expect(ran.ok && ran.stdout).toHaveLength(1000);
+  for (let attempt = 0; attempt < 2; attempt += 1) {
+    const result = await run(line, { maxBytes: 1000 });
+    expect(result).toMatchObject({ ok: true, truncated: true });
+    expect(result.ok && result.stdout).toHaveLength(1000);
   }
   expect(server.commands()).toHaveLength(1);
 });
 
-it('a shared line runs in single sessions if the node refuses the shared one, tried once', async () => {
+it('falls back to one session per command after the node refuses the shared shell once', async () => {
   const { server, run } = await connect((command, channel) => {
     if (command.startsWith('sh ')) answer(channel, 126, '', 'only read-only commands are allowed\n');
     else realShell(command, channel);
   });
-  for (let time = 0; time < 3; time += 1)
+  for (let attempt = 0; attempt < 3; attempt += 1)
     expect(await run('echo 1')).toMatchObject({ ok: true, stdout: '1\n' });
   expect(server.commands().map((command) => command.split(' ')[0])).toEqual(['sh', 'echo', 'echo', 'echo']);
 });
 
-it('different lines share one session, and each has its exit code', async () => {
+it('different commands share one session, and each gets its own exit code', async () => {
   const { server, run } = await connect();
   await run('true');
   const line = (code: number) => `printf '%s' 'a\\b  ${code}'; sh -c 'exit ${code}'`;
@@ -94,14 +98,14 @@ it('different lines share one session, and each has its exit code', async () => 
   expect(await Promise.all([run(line(1)), run(line(2))])).toMatchObject([{ exitCode: 1 }, { exitCode: 2 }]);
 });
 
-it('a line that hangs holds up no other', async () => {
+it('a hanging command does not block other commands', async () => {
   const { directory, run } = await connect();
   const waiting = run(`until [ -e ${directory}/go ]; do sleep 0.05; done; echo first`);
   expect(await run(`touch ${directory}/go`)).toMatchObject({ exitCode: 0 });
   expect(await waiting).toMatchObject({ stdout: 'first\n' });
 });
 
-it('a word with a line feed stays one word', async () => {
+it('an argument that contains a newline stays one argument', async () => {
   const { run } = await connect();
   expect(await run("printf %s 'a\necho b'")).toMatchObject({ stdout: 'a\necho b' });
 });

@@ -1,4 +1,7 @@
-/** Collects the diagnostics of this machine, over a real sshd. */
+/**
+ * Tests the diagnostics collector on this machine over a real sshd. The service listens only on loopback, and its
+ * check results are simulated.
+ */
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
@@ -14,7 +17,7 @@ import { topologyOf } from '../../../unit/diagnose/shop.ts';
 import { fail, judged, looked, rounds, seen, unit, worldOf } from '../../../unit/diagnose/world.ts';
 
 it.runIf(['sshd', 'ss'].every((name) => toolOrSkip(name) === undefined))(
-  'asks once about a fault, never while all is well, and forgets the answer afterwards',
+  'collects diagnostics only during a fault, caches them, and clears them after recovery',
   async () => {
     const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -23,33 +26,35 @@ it.runIf(['sshd', 'ss'].every((name) => toolOrSkip(name) === undefined))(
     const sshd = await startSshd();
     onTestFinished(sshd.close);
     const connection = { ...linksTo(sshd.configFile).connection };
-    const sent = vi.spyOn(connection, 'runLine');
+    const runLineSpy = vi.spyOn(connection, 'runLine');
     const topology = topologyOf(
       `{ name: c, services: [{ name: api, unit: api.service, checks: [{ id: up, kind: tcp, port: ${port} }] }] }`,
     );
-    const start = seen(worldOf(1, undefined, topology), [
+    const initialWorld = seen(worldOf(1, undefined, topology), [
       { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: 0 } },
     ]);
-    const running = (world: typeof start) => looked(world, 'node01', [unit('api', { invocation: 'a1' })]);
-    const well = running(rounds(start, 3));
-    const broken = running(rounds(well, 4, (_, atMs) => fail(atMs, 'refused')));
+    const withRunningUnit = (world: typeof initialWorld) =>
+      looked(world, 'node01', [unit('api', { invocation: 'a1' })]);
+    const healthyWorld = withRunningUnit(rounds(initialWorld, 3));
+    const failingWorld = withRunningUnit(rounds(healthyWorld, 4, (_, atMs) => fail(atMs, 'refused')));
     let monotonicMs = 0;
-    const askDiagnostics = collectorOn(diagnosticsCollector, connection, {
-      clock: { ...systemClock, now: () => broken.nowMs, monotonic: () => monotonicMs },
+    const runCollector = collectorOn(diagnosticsCollector, connection, {
+      clock: { ...systemClock, now: () => failingWorld.nowMs, monotonic: () => monotonicMs },
     });
-    const ask = (world: typeof start) => askDiagnostics({ cluster: judged(world) });
+    const collectFor = (world: typeof initialWorld) => runCollector({ cluster: judged(world) });
 
-    expect(await ask(well)).toBeUndefined();
-    const response = (await ask(broken)) ?? { instances: [], names: [] };
+    expect(await collectFor(healthyWorld)).toBeUndefined();
+    const response = (await collectFor(failingWorld)) ?? { instances: [], names: [] };
     expect(response.instances).toMatchObject([{ sockets: [{ port, address: '127.0.0.1', waiting: 0 }] }]);
-    const told = seen(broken, [{ kind: 'diagnostics', node: 'node01', response }]);
-    expect(judged(told).causes).toMatchObject([{ kind: 'loopback-only' }]);
-    await ask(told);
-    expect(sent).toHaveBeenCalledTimes(1);
+    const diagnosedWorld = seen(failingWorld, [{ kind: 'diagnostics', node: 'node01', response }]);
+    expect(judged(diagnosedWorld).causes).toMatchObject([{ kind: 'loopback-only' }]);
+    await collectFor(diagnosedWorld);
+    expect(runLineSpy).toHaveBeenCalledTimes(1);
+    // A failed refresh keeps the previous result.
     monotonicMs += 10_000;
-    sent.mockResolvedValueOnce({ ok: false, failure: FEW_SESSIONS, sent: false, durationMs: 0 });
-    expect(await ask(told)).toEqual(response);
-    expect(await ask(well)).toEqual({ instances: [], names: [] });
-    expect(sent).toHaveBeenCalledTimes(2);
+    runLineSpy.mockResolvedValueOnce({ ok: false, failure: FEW_SESSIONS, sent: false, durationMs: 0 });
+    expect(await collectFor(diagnosedWorld)).toEqual(response);
+    expect(await collectFor(healthyWorld)).toEqual({ instances: [], names: [] });
+    expect(runLineSpy).toHaveBeenCalledTimes(2);
   },
 );

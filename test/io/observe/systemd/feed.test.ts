@@ -1,3 +1,8 @@
+/**
+ * Tests the command cycle of a feed, a long-running remote command that is reopened with backoff. Most tests use a fake
+ * connection and fake timers; the last uses real ssh.
+ */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,46 +34,47 @@ const CLOSED: OpenCommandEnd = {
   kind: 'failed',
   failure: { kind: 'closed', detail: 'the connection ended under the command', remedy: 'by itself' },
 };
-const gone = (exitCode: number, stderr = ''): OpenCommandEnd => ({ kind: 'exited', exitCode, stderr });
+const exited = (exitCode: number, stderr = ''): OpenCommandEnd => ({ kind: 'exited', exitCode, stderr });
 
 /** A connection whose commands the test starts and ends. */
-const puppet = () => {
+const fakeConnection = () => {
   let state: SshState = { state: 'none' };
-  const opened: {
-    readonly message: readonly string[];
-    closes: number;
+  const commands: {
+    readonly argv: readonly string[];
+    closeCount: number;
     end: (how: OpenCommandEnd) => void;
   }[] = [];
-  let asked = 0;
+  let openAttempts = 0;
   const connection: FeedOptions['connection'] = {
     run: () => Promise.reject(new Error('a feed only opens its command')),
     runLine: () => Promise.reject(new Error('a feed only opens its command')),
     state: () => state,
-    open: async (message) => {
-      asked += 1;
+    open: async (argv) => {
+      openAttempts += 1;
       if (state.state !== 'up') return { ok: false, failure: { kind: 'closed', detail: 'no', remedy: '' } };
       const { promise: ended, resolve: end } = Promise.withResolvers<OpenCommandEnd>();
-      const life = { message, closes: 0, end };
-      opened.push(life);
+      const command = { argv, closeCount: 0, end };
+      commands.push(command);
       const pipe = (): PassThrough => new PassThrough();
       const close = (): void => {
-        life.closes += 1;
+        command.closeCount += 1;
       };
       return { ok: true, command: { stdin: pipe(), stdout: pipe(), stderr: pipe(), ended, close } };
     },
   };
-  const enter = (feed: Feed, next: SshState): void => {
+  const setSshState = (feed: Feed, next: SshState): void => {
     state = next;
     feed.onConnectionState(next);
   };
-  return { connection, opened, enter, asked: () => asked };
+  return { connection, commands, setSshState, openAttempts: () => openAttempts };
 };
 
-const watched = (options: Partial<FeedOptions> = {}) => {
-  const { connection, opened, enter, asked } = puppet();
+/** Creates a feed on a fake connection, and records its commands, sessions and states. */
+const createTestFeed = (options: Partial<FeedOptions> = {}) => {
+  const { connection, commands, setSshState, openAttempts } = fakeConnection();
   const states: FeedState[] = [];
   const sessions: FeedSession[] = [];
-  let cleaned = 0;
+  let cleanupCount = 0;
   const feed = createFeed({
     node: 'node01',
     feed: 'journal',
@@ -77,7 +83,7 @@ const watched = (options: Partial<FeedOptions> = {}) => {
     read: (session) => {
       sessions.push(session);
       return () => {
-        cleaned += 1;
+        cleanupCount += 1;
       };
     },
     installRemedy: 'install it',
@@ -89,13 +95,13 @@ const watched = (options: Partial<FeedOptions> = {}) => {
   });
   return {
     feed,
-    opened,
-    asked,
+    commands,
+    openAttempts,
     states,
     sessions,
-    enter: (state: SshState) => enter(feed, state),
-    cleaned: () => cleaned,
-    message: () => states.map(({ state }) => state),
+    setSshState: (state: SshState) => setSshState(feed, state),
+    cleanupCount: () => cleanupCount,
+    stateNames: () => states.map(({ state }) => state),
   };
 };
 
@@ -106,158 +112,158 @@ describe('a feed', () => {
   afterEach(() => {
     vi.useRealTimers();
   });
-  const settle = (ms = 0): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
+  const advanceTime = (ms = 0): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
 
   it('opens when the connection is up, and reports when it is live', async () => {
-    const { enter, opened, sessions, message } = watched();
-    enter({ state: 'connecting', sinceMs: 0 });
-    await settle(5000);
-    expect(opened).toHaveLength(0);
-    enter(UP);
-    await settle();
-    expect(opened.map((life) => life.message)).toEqual([['tail', '-f']]);
+    const { setSshState, commands, sessions, stateNames } = createTestFeed();
+    setSshState({ state: 'connecting', sinceMs: 0 });
+    await advanceTime(5000);
+    expect(commands).toHaveLength(0);
+    setSshState(UP);
+    await advanceTime();
+    expect(commands.map((command) => command.argv)).toEqual([['tail', '-f']]);
     sessions[0]?.markLive();
     sessions[0]?.markLive();
-    expect(message()).toEqual(['opening', 'live']);
+    expect(stateNames()).toEqual(['opening', 'live']);
   });
 
-  it('opens again after an end, later each time, and reports repeated failures once', async () => {
-    const { enter, opened, states, message } = watched();
-    enter(UP);
-    await settle();
+  it('reopens with exponential backoff, and reports repeated failures once', async () => {
+    const { setSshState, commands, states, stateNames } = createTestFeed();
+    setSshState(UP);
+    await advanceTime();
     for (const [index, waitMs] of [1000, 2000, 4000, 8000, 16_000, 32_000, 60_000, 60_000].entries()) {
-      opened[index]?.end(gone(1, 'broken'));
-      await settle(waitMs - 1);
-      expect(opened).toHaveLength(index + 1);
-      await settle(1);
-      expect(opened).toHaveLength(index + 2);
+      commands[index]?.end(exited(1, 'broken'));
+      await advanceTime(waitMs - 1);
+      expect(commands).toHaveLength(index + 1);
+      await advanceTime(1);
+      expect(commands).toHaveLength(index + 2);
     }
-    expect(message()).toEqual(['opening', 'failed']);
+    expect(stateNames()).toEqual(['opening', 'failed']);
     expect(states[1]).toMatchObject({ detail: 'tail ended with 1: broken' });
   });
 
-  it('opens again soon if it had been live for a while', async () => {
-    const { enter, opened, sessions, message } = watched();
-    enter(UP);
-    await settle();
+  it('resets the backoff after it has been live for a while', async () => {
+    const { setSshState, commands, sessions, stateNames } = createTestFeed();
+    setSshState(UP);
+    await advanceTime();
     for (const waitMs of [1000, 2000, 4000]) {
-      opened.at(-1)?.end(gone(1));
-      await settle(waitMs);
+      commands.at(-1)?.end(exited(1));
+      await advanceTime(waitMs);
     }
     sessions.at(-1)?.markLive();
-    await settle(30_000);
-    opened.at(-1)?.end(gone(1));
-    await settle(1000);
-    expect(opened).toHaveLength(5);
-    expect(message()).toEqual(['opening', 'failed', 'live', 'failed']);
+    await advanceTime(30_000);
+    commands.at(-1)?.end(exited(1));
+    await advanceTime(1000);
+    expect(commands).toHaveLength(5);
+    expect(stateNames()).toEqual(['opening', 'failed', 'live', 'failed']);
   });
 
   it('tries a missing command only every five minutes', async () => {
-    const { enter, opened, states } = watched();
-    enter(UP);
-    await settle();
-    opened[0]?.end(gone(127, 'sh: 1: tail: not found'));
-    await settle(299_999);
-    expect(opened).toHaveLength(1);
-    await settle(1);
-    expect(opened).toHaveLength(2);
+    const { setSshState, commands, states } = createTestFeed();
+    setSshState(UP);
+    await advanceTime();
+    commands[0]?.end(exited(127, 'sh: 1: tail: not found'));
+    await advanceTime(299_999);
+    expect(commands).toHaveLength(1);
+    await advanceTime(1);
+    expect(commands).toHaveLength(2);
     expect(states.at(-1)).toMatchObject({ detail: 'tail is not there', remedy: 'install it' });
   });
 
-  it('tries its next command at once if one is refused, and begins with the first one next time', async () => {
-    const { enter, opened, sessions, states } = watched({
+  it('tries the fallback command at once after a refusal, and the original command at the next retry', async () => {
+    const { setSshState, commands, sessions, states } = createTestFeed({
       command: ['tail'],
-      fallback: (message) => (message.length === 1 ? ['sudo', '-n', ...message] : undefined),
+      fallback: (argv) => (argv.length === 1 ? ['sudo', '-n', ...argv] : undefined),
     });
     const refused = { kind: 'refused', detail: 'no \u001b[31mright', remedy: 'ask' } as const;
-    enter(UP);
-    await settle();
+    setSshState(UP);
+    await advanceTime();
     sessions[0]?.fail(refused);
-    await settle();
-    expect(opened.map((life) => life.message)).toEqual([['tail'], ['sudo', '-n', 'tail']]);
-    expect(opened[0]?.closes).toBe(1);
+    await advanceTime();
+    expect(commands.map((command) => command.argv)).toEqual([['tail'], ['sudo', '-n', 'tail']]);
+    expect(commands[0]?.closeCount).toBe(1);
     expect(states.map(({ state }) => state)).toEqual(['opening']);
     sessions[1]?.fail(refused);
-    await settle(299_999);
-    expect(opened).toHaveLength(2);
-    await settle(1);
-    expect(opened[2]?.message).toEqual(['tail']);
+    await advanceTime(299_999);
+    expect(commands).toHaveLength(2);
+    await advanceTime(1);
+    expect(commands[2]?.argv).toEqual(['tail']);
     expect(JSON.stringify(states)).not.toContain('\\u001b');
   });
 
   it('waits while the connection is down, and opens as soon as it is up', async () => {
-    const { enter, opened, message } = watched();
-    enter(UP);
-    await settle();
-    opened[0]?.end(CLOSED);
-    await settle();
-    enter(DOWN);
-    await settle(600_000);
-    expect(opened).toHaveLength(1);
-    enter(UP);
-    await settle();
-    expect(opened).toHaveLength(2);
-    expect(message()).toEqual(['opening', 'failed']);
+    const { setSshState, commands, stateNames } = createTestFeed();
+    setSshState(UP);
+    await advanceTime();
+    commands[0]?.end(CLOSED);
+    await advanceTime();
+    setSshState(DOWN);
+    await advanceTime(600_000);
+    expect(commands).toHaveLength(1);
+    setSshState(UP);
+    await advanceTime();
+    expect(commands).toHaveLength(2);
+    expect(stateNames()).toEqual(['opening', 'failed']);
   });
 
-  it('waits for the connection if that ended before the command', async () => {
-    const { enter, opened, asked } = watched();
-    enter(UP);
-    await settle();
-    enter(DOWN);
-    opened[0]?.end(CLOSED);
-    await settle(600_000);
-    expect(asked()).toBe(1);
-    enter(UP);
-    await settle();
-    expect(asked()).toBe(2);
+  it('does not retry until reconnection if the connection fails before the command ends', async () => {
+    const { setSshState, commands, openAttempts } = createTestFeed();
+    setSshState(UP);
+    await advanceTime();
+    setSshState(DOWN);
+    commands[0]?.end(CLOSED);
+    await advanceTime(600_000);
+    expect(openAttempts()).toBe(1);
+    setSshState(UP);
+    await advanceTime();
+    expect(openAttempts()).toBe(2);
   });
 
   it('runs one command at a time, however often the connection is reported as up', async () => {
-    const { enter, opened } = watched();
-    enter(UP);
-    enter(UP);
-    await settle();
-    enter(UP);
-    await settle(600_000);
-    expect(opened).toHaveLength(1);
+    const { setSshState, commands } = createTestFeed();
+    setSshState(UP);
+    setSshState(UP);
+    await advanceTime();
+    setSshState(UP);
+    await advanceTime(600_000);
+    expect(commands).toHaveLength(1);
   });
 
   it('closes its command, cleans up once and reports nothing more after it was closed', async () => {
-    const { enter, feed, opened, sessions, cleaned, message } = watched();
-    enter(UP);
-    await settle();
+    const { setSshState, feed, commands, sessions, cleanupCount, stateNames } = createTestFeed();
+    setSshState(UP);
+    await advanceTime();
     feed.close();
-    opened[0]?.end(CLOSED);
+    commands[0]?.end(CLOSED);
     sessions[0]?.markLive();
-    enter(UP);
-    await settle(600_000);
-    expect([opened.length, opened[0]?.closes, cleaned()]).toEqual([1, 1, 1]);
-    expect(message()).toEqual(['opening']);
+    setSshState(UP);
+    await advanceTime(600_000);
+    expect([commands.length, commands[0]?.closeCount, cleanupCount()]).toEqual([1, 1, 1]);
+    expect(stateNames()).toEqual(['opening']);
   });
 
   it('closes a command that opens after the feed was closed', async () => {
-    const { enter, feed, opened, sessions } = watched();
-    enter(UP);
+    const { setSshState, feed, commands, sessions } = createTestFeed();
+    setSshState(UP);
     feed.close();
-    await settle();
-    expect(opened.map(({ closes }) => closes)).toEqual([1]);
+    await advanceTime();
+    expect(commands.map(({ closeCount }) => closeCount)).toEqual([1]);
     expect(sessions).toHaveLength(0);
   });
 
   it('cleans up after a reader that gives up at once', async () => {
-    let cleaned = 0;
-    const { enter, opened } = watched({
+    let cleanupCount = 0;
+    const { setSshState, commands } = createTestFeed({
       read: ({ fail }) => {
         fail({ kind: 'ended', detail: 'garbage', remedy: '' });
         return () => {
-          cleaned += 1;
+          cleanupCount += 1;
         };
       },
     });
-    enter(UP);
-    await settle();
-    expect([opened.length, opened[0]?.closes, cleaned]).toEqual([1, 1, 1]);
+    setSshState(UP);
+    await advanceTime();
+    expect([commands.length, commands[0]?.closeCount, cleanupCount]).toEqual([1, 1, 1]);
   });
 });
 
@@ -275,14 +281,14 @@ describe('the wait before a feed is opened again', () => {
   });
 });
 
-describe('why a feed ended', () => {
+describe('problemOfCommandEnd', () => {
   it.each([
     [CLOSED, 'ended', 'the connection ended under the command'],
-    [gone(0), 'ended', 'tail ended with 0'],
-    [gone(1, 'first\nlast\n'), 'ended', 'tail ended with 1: last'],
-    [gone(126), 'refused', 'tail may not be run'],
-    [gone(127, 'not found'), 'refused', 'tail is not there'],
-  ])('depends on the end of its command: %o', (end, kind, detail) => {
+    [exited(0), 'ended', 'tail ended with 0'],
+    [exited(1, 'first\nlast\n'), 'ended', 'tail ended with 1: last'],
+    [exited(126), 'refused', 'tail may not be run'],
+    [exited(127, 'not found'), 'refused', 'tail is not there'],
+  ])('classifies the command result %o', (end, kind, detail) => {
     expect(problemOfCommandEnd(end, 'tail', 'install it')).toMatchObject({ kind, detail });
   });
 });
@@ -305,10 +311,10 @@ describe('a feed over ssh', () => {
       },
     });
     const connection = connections.connection('node01');
-    if (connection === undefined) throw new Error('no link');
+    if (connection === undefined) throw new Error('no connection');
     const states: FeedState[] = [];
-    let heard = '';
-    const make = (command: string): Feed =>
+    let output = '';
+    const feedFor = (command: string): Feed =>
       createFeed({
         node: 'node01',
         feed: 'journal',
@@ -316,7 +322,7 @@ describe('a feed over ssh', () => {
         command: [command],
         read: ({ command: { stdout }, markLive }) => {
           stdout.on('data', (chunk: Buffer) => {
-            heard += chunk.toString();
+            output += chunk.toString();
             markLive();
           });
           return () => stdout.removeAllListeners('data');
@@ -328,13 +334,13 @@ describe('a feed over ssh', () => {
         },
       });
     try {
-      feeds.push(make('talk'));
+      feeds.push(feedFor('talk'));
       await connections.preflight({ interactive: false, write: () => {} });
-      await waitFor(() => expect(heard).toBe('hello'));
+      await waitFor(() => expect(output).toBe('hello'));
       server.drop();
-      await waitFor(() => expect(heard).toBe('hellohello'));
+      await waitFor(() => expect(output).toBe('hellohello'));
       expect(states.map(({ state }) => state)).toEqual(['opening', 'live', 'failed', 'live']);
-      feeds.push(make('missing'));
+      feeds.push(feedFor('missing'));
       feeds.at(-1)?.onConnectionState(connection.state());
       await waitFor(() => expect(states.at(-1)).toMatchObject({ detail: 'missing is not there' }));
     } finally {

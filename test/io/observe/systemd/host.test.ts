@@ -1,3 +1,8 @@
+/**
+ * Tests parsing the output of the host command (load, memory, disks, mounts, clock), and runs the host collector in
+ * a real shell.
+ */
+
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,8 +16,10 @@ import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
 
-/** As a Debian 13 with a second disk answers. */
-const ANSWER = `/proc/loadavg:0.52 0.58 0.59 2/389 12345
+const NOW_MS = 7;
+
+/** The output of a Debian 13 host with extra disks. */
+const HOST_OUTPUT = `/proc/loadavg:0.52 0.58 0.59 2/389 12345
 /proc/meminfo:MemTotal:        8048560 kB
 /proc/meminfo:MemAvailable:    5931024 kB
 /proc/meminfo:SwapTotal:       1048572 kB
@@ -38,10 +45,10 @@ plasmatop:failed
 backup.service loaded failed failed Nightly backup
 `;
 
-describe("what a node's own system reports", () => {
-  it('is read with each file system once, and all places where it is mounted', () => {
-    expect(parseHost(ANSWER, 7, 7)).toEqual({
-      atMs: 7,
+describe('parseHost', () => {
+  it('parses the host metrics, and lists each file system once with all its mount points', () => {
+    expect(parseHost(HOST_OUTPUT, NOW_MS, NOW_MS)).toEqual({
+      atMs: NOW_MS,
       load: 0.52,
       cpuTicks: { total: 3_368_376, idle: 759_552 },
       memoryKib: { total: 8_048_560, available: 5_931_024 },
@@ -61,70 +68,76 @@ describe("what a node's own system reports", () => {
     });
   });
 
-  /** The file systems where `df` and the kernel say this. */
-  const read = (disks: readonly string[], mounts: readonly string[]) =>
-    parseHost(['plasmatop:disks', ...disks, 'plasmatop:mounts', ...mounts, ''].join('\n'), 7, 7);
+  /** Parses these lines of `df` and of /proc/self/mountinfo. */
+  const parseDisks = (disks: readonly string[], mounts: readonly string[]) =>
+    parseHost(['plasmatop:disks', ...disks, 'plasmatop:mounts', ...mounts, ''].join('\n'), NOW_MS, NOW_MS);
+
   const ROOT = '/dev/vda1  1000 500 100 50 /';
 
   it.each([
-    ['after an error', 'rw,relatime', 'ro,errors=remount-ro', { isReadOnly: true }],
-    ['on purpose', 'ro,relatime', 'ro', { isReadOnly: true, isChosen: true }],
-    ['nowhere', 'rw,relatime', 'rw,errors=remount-ro', {}],
-  ])('is read-only %s', (_, mount, fileSystem, readOnly) => {
-    const { fileSystems } = read([ROOT], [`28 1 254:1 / / ${mount} shared:1 - ext4 /dev/vda1 ${fileSystem}`]);
+    ['read-only after an error', 'rw,relatime', 'ro,errors=remount-ro', { isReadOnly: true }],
+    ['deliberately read-only', 'ro,relatime', 'ro', { isReadOnly: true, isDeliberate: true }],
+    ['writable', 'rw,relatime', 'rw,errors=remount-ro', {}],
+  ])('recognizes a file system that is %s', (_, mount, fileSystem, readOnly) => {
+    const { fileSystems } = parseDisks(
+      [ROOT],
+      [`28 1 254:1 / / ${mount} shared:1 - ext4 /dev/vda1 ${fileSystem}`],
+    );
     expect(fileSystems).toEqual([
       { mounts: ['/'], sizeKib: 1000, freeKib: 500, freeInodes: 50, ...readOnly },
     ]);
   });
 
-  it('can be read-only in one place and writable in another, as on a host whose system never changes', () => {
-    const { fileSystems } = read(
+  it('lists the read-only and writable mounts of one device separately', () => {
+    const { fileSystems } = parseDisks(
       ['/dev/vda3  1000 500 0 0 /', '/dev/vda3  1000 500 0 0 /var'],
       [
         '28 1 0:24 /root/.snapshots/1/snapshot / ro,relatime - btrfs /dev/vda3 rw,subvol=/root',
         '35 28 0:24 /var /var rw,relatime - btrfs /dev/vda3 rw,subvol=/var',
       ],
     );
-    const use = { sizeKib: 1000, freeKib: 500 };
+    const usage = { sizeKib: 1000, freeKib: 500 };
     expect(fileSystems).toEqual([
-      { mounts: ['/'], ...use, isReadOnly: true, isChosen: true },
-      { mounts: ['/var'], ...use },
+      { mounts: ['/'], ...usage, isReadOnly: true, isDeliberate: true },
+      { mounts: ['/var'], ...usage },
     ]);
   });
 
-  it('names the places that other hosts hold, of which df says nothing', () => {
+  it('lists network mounts separately from local file systems', () => {
     const remote = '41 28 0:52 / /var/lib/iam rw,relatime shared:3 - nfs4 10.0.0.9:/iam rw,vers=4.2,hard';
     const ntfs = '42 28 8:1 / /mnt rw shared:4 - fuseblk /dev/sda1 rw';
-    expect(read([ROOT], [remote, ntfs])).toMatchObject({ remoteMounts: ['/var/lib/iam'] });
+    expect(parseDisks([ROOT], [remote, ntfs])).toMatchObject({ remoteMounts: ['/var/lib/iam'] });
     expect(
-      read([ROOT, 'mergerfs 9 9 9 9 /pool'], ['43 28 0:53 / /pool rw - fuse.mergerfs a:b rw']),
+      parseDisks([ROOT, 'mergerfs 9 9 9 9 /pool'], ['43 28 0:53 / /pool rw - fuse.mergerfs a:b rw']),
     ).not.toHaveProperty('remoteMounts');
-    // Other than that of GNU, the df of busybox has them in its table.
+    // Unlike GNU df, busybox df lists network mounts.
     const shares = ['10.0.0.9:/iam  1000 1000 0 100% /var/lib/iam', '//nas/iam  1000 1000 0 100% /mnt/iam'];
     const cifs = '44 28 0:54 / /mnt/iam rw - cifs //nas/iam rw';
-    expect(read(shares, [remote, cifs])).toMatchObject({
+    expect(parseDisks(shares, [remote, cifs])).toMatchObject({
       ...{ fileSystems: [], remoteMounts: ['/var/lib/iam', '/mnt/iam'] },
     });
   });
 
-  it('lacks what an old kernel, a container or busybox does not tell', () => {
+  it('omits metrics that are missing from the output', () => {
     const busybox = 'plasmatop:disks\nplasmatop:mounts\nplasmatop:failed\n';
-    expect(parseHost(busybox, 7, 7)).toEqual({ atMs: 7, fileSystems: [], failedUnits: [] });
-    expect(parseHost('', 7, 7)).toEqual({ atMs: 7, fileSystems: [] });
+    expect(parseHost(busybox, NOW_MS, NOW_MS)).toEqual({ atMs: NOW_MS, fileSystems: [], failedUnits: [] });
+    expect(parseHost('', NOW_MS, NOW_MS)).toEqual({ atMs: NOW_MS, fileSystems: [] });
   });
 
   it.each([
-    ['agrees while the answer may have taken the difference', '1700000003.500000000', 0],
-    ['is ahead of the time of the answer', '1700000020.000000000', 10_000],
-    ['is behind the time of the question', '1699999990.000000000', -10_000],
-    ['is known to a second without a fraction, as busybox prints it', '1699999990.', -9001],
-  ])('%s: the clock', (_, date, clockMs) => {
-    expect(parseHost(`${date}\n${ANSWER}`, 1_700_000_000_000, 1_700_000_010_000)).toMatchObject({ clockMs });
+    ['lies between request and response', '1700000003.500000000', 0],
+    ['is after the response', '1700000020.000000000', 10_000],
+    ['is before the request', '1699999990.000000000', -10_000],
+    ['has only whole seconds, as with busybox', '1699999990.', -9001],
+  ])('computes the clock offset when the node time %s', (_, date, clockMs) => {
+    expect(parseHost(`${date}\n${HOST_OUTPUT}`, 1_700_000_000_000, 1_700_000_010_000)).toMatchObject({
+      clockMs,
+    });
   });
 
-  it('has no space left where only root has some, also in the table of busybox', () => {
+  it('treats a disk with only root-reserved space left as full, in busybox df output', () => {
     // As busybox 1.35 answers about an ext4 that nobody but root can write to any more.
-    const { fileSystems } = read(
+    const { fileSystems } = parseDisks(
       [
         'Filesystem           1024-blocks    Used Available Capacity Mounted on',
         '/dev/loop0              186299    171919        44 100% /srv/of test',
@@ -137,69 +150,73 @@ describe("what a node's own system reports", () => {
     expect(fileSystems).toEqual([
       { mounts: ['/srv/of test'], sizeKib: 186_299, usedKib: 171_919, freeKib: 44, freeInodes: 0 },
     ]);
-    expect(usedUpDisks({ atMs: 7, fileSystems })).toMatchObject([{ kind: 'full' }]);
+    expect(usedUpDisks({ atMs: NOW_MS, fileSystems })).toMatchObject([{ kind: 'full' }]);
   });
 
-  it('has no full disk where the root is a read-only image, but has one where it is a writable overlay', () => {
-    const composefs = read(
+  it('does not treat a read-only root image as a full disk, unlike a writable overlay', () => {
+    const composefs = parseDisks(
       ['composefs               4        0        -        - /'],
       ['227 619 0:58 / / ro,relatime - overlay composefs ro,lowerdir=/mnt/meta:/'],
     );
-    expect(composefs.fileSystems).toMatchObject([{ mounts: ['/'], isChosen: true }]);
+    expect(composefs.fileSystems).toMatchObject([{ mounts: ['/'], isDeliberate: true }]);
     expect(usedUpDisks(composefs)).toEqual([]);
-    const overlay = read(['lab-node01 264212084       84 16777216 16209379 /'], []);
+    const overlay = parseDisks(['lab-node01 264212084       84 16777216 16209379 /'], []);
     expect(usedUpDisks(overlay)).toMatchObject([{ kind: 'full', mount: '/' }]);
   });
 
-  it('holds no control characters, wherever a hostile node puts them', () => {
-    const hostile = ANSWER.replace('/srv/data\n', '/srv/\u001b[2Jdata\n');
-    expect(JSON.stringify(parseHost(hostile, 7, 7))).not.toMatch(/\\u001b/u);
+  it('removes control characters from mount points', () => {
+    const hostile = HOST_OUTPUT.replace('/srv/data\n', '/srv/\u001b[2Jdata\n');
+    expect(JSON.stringify(parseHost(hostile, NOW_MS, NOW_MS))).not.toMatch(/\\u001b/u);
   });
 });
 
-describe('a question to a real shell', () => {
+describe('the host collector in a real shell', () => {
   let directory: string;
-  const asked: string[] = [];
+  const commandLines: string[] = [];
   beforeAll(() => {
     directory = mkdtempSync(join(tmpdir(), 'plasmatop-host-'));
   });
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-  /** `path`: where commands are looked for first. */
-  const ask = async (
+  /** Runs the host collector for services with these data folders. `path` is prepended to PATH. */
+  const collectHost = async (
     folders: readonly string[],
     path = directory,
-    question = collectorOn(hostCollector, {}),
+    runCollector = collectorOn(hostCollector, {}),
   ) => {
     const env = { PATH: `${path}:${process.env.PATH}` };
     const runLine = (line: string) =>
       new Promise((resolve) => {
-        asked.push(line);
+        commandLines.push(line);
         execFile('/bin/sh', ['-c', line], { env }, (_, stdout) => resolve({ ok: true, stdout }));
       });
-    const services = folders.map((dataDir, at) => ({ name: `s${at}`, unit: `s${at}.service`, dataDir }));
+    const services = folders.map((dataDir, index) => ({
+      name: `s${index}`,
+      unit: `s${index}.service`,
+      dataDir,
+    }));
     const topology = { services } as never;
     const node = { services: services.map(({ name }) => name) } as never;
-    const answer = await question({
+    const result = await runCollector({
       shell: shellOn({ runLine } as unknown as SshConnection),
       topology,
       node,
     });
-    return answer?.kind === 'host' ? answer.host : undefined;
+    return result?.kind === 'host' ? result.host : undefined;
   };
 
-  it('tells where a link leads, and nothing of a folder whose path says where it is', async () => {
+  it('reports the mount behind a symlinked data folder, and omits plain or missing folders', async () => {
     const linked = join(directory, 'linked data');
     const plain = join(directory, 'data');
     symlinkSync('/dev/shm', linked);
     mkdirSync(plain);
-    expect(await ask([linked, plain, join(directory, 'missing')])).toMatchObject({
+    expect(await collectHost([linked, plain, join(directory, 'missing')])).toMatchObject({
       linkedFolders: [{ folder: linked, mount: '/dev/shm' }],
     });
   });
 
   it.skipIf(toolOrSkip('busybox'))(
-    'finds the same where df is that of busybox, and soon with one command',
+    'reads disks and symlinked folders with busybox df, using one command from the second poll on',
     async () => {
       const bin = join(directory, 'busybox');
       mkdirSync(bin);
@@ -208,12 +225,12 @@ describe('a question to a real shell', () => {
       const plain = join(directory, 'plain');
       symlinkSync('/dev/shm', linked);
       mkdirSync(plain);
-      const question = collectorOn(hostCollector, {});
-      await ask([], bin, question);
-      asked.length = 0;
+      const runCollector = collectorOn(hostCollector, {});
+      await collectHost([], bin, runCollector);
+      commandLines.length = 0;
       const { fileSystems = [], linkedFolders } =
-        (await ask([linked, plain, '/missing'], bin, question)) ?? {};
-      expect(asked).toHaveLength(1);
+        (await collectHost([linked, plain, '/missing'], bin, runCollector)) ?? {};
+      expect(commandLines).toHaveLength(1);
       expect(linkedFolders).toEqual([{ folder: linked, mount: '/dev/shm' }]);
       const shared = fileSystems.find(({ mounts }) => mounts.includes('/dev/shm'));
       const { bavail, bsize, ffree } = statfsSync('/dev/shm');

@@ -1,4 +1,5 @@
-/** Reads journals for the log view, with the system's ssh client. */
+/** Tests the sessions that stream a journal to the log view, with the real ssh client and scripted SSH servers. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,26 +12,27 @@ import { createSshPool, type SshPool } from '../../../../src/observe/ssh/pool.ts
 import { answer, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
-type Heard = {
+type SessionOutput = {
   readonly delivered: LogBatches[];
   readonly texts: () => readonly string[];
   readonly source: () => LogSource | undefined;
-  readonly shed: () => number;
+  readonly droppedCount: () => number;
 };
 
-const serve = async (exec: (command: string, channel: ServerChannel) => void): Promise<SshServer> => {
+const startServer = async (exec: (command: string, channel: ServerChannel) => void): Promise<SshServer> => {
   const server = await startSshServer({ exec });
   onTestFinished(() => server.close());
   return server;
 };
 
-const open = async (
+/** Opens log session 7 for a.service on this server, and collects what it delivers. */
+const openLogSession = async (
   server: SshServer,
   mode: LogRequest['mode'],
   change: Partial<LogPart> = {},
   sudo = false,
 ): Promise<{
-  readonly heard: Heard;
+  readonly received: SessionOutput;
   readonly sessions: LogSessions;
   /**
    * Closes the connections and opens those to another server, or none, as a changed configuration does, but only after
@@ -42,7 +44,7 @@ const open = async (
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   let sessions: LogSessions | undefined;
   let maySudo = sudo;
-  const linksTo = ({ configFile }: SshServer): SshPool =>
+  const poolFor = ({ configFile }: SshServer): SshPool =>
     createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
       ssh: { configFile, options: [], connectTimeoutMs: 3000, maxChannels: 2 },
@@ -50,7 +52,7 @@ const open = async (
       clock: systemClock,
       onState: (node, state) => sessions?.onConnectionState(node, state),
     });
-  let connections: SshPool | undefined = linksTo(server);
+  let connections: SshPool | undefined = poolFor(server);
   const connect = async (): Promise<unknown> =>
     connections?.preflight({ interactive: false, write: () => {} });
   const delivered: LogBatches[] = [];
@@ -58,7 +60,7 @@ const open = async (
     connection: (node) => connections?.connection(node),
     sudo: () => maySudo,
     clock: systemClock,
-    deliver: (one) => delivered.push(one),
+    deliver: (batch) => delivered.push(batch),
   });
   const opened = sessions;
   onTestFinished(async () => {
@@ -68,22 +70,25 @@ const open = async (
   });
   opened.open({ session: 7, mode, parts: [{ node: 'node01', units: ['a.service'], ...change }] });
   await connect();
-  const heard: Heard = {
+  const received: SessionOutput = {
     delivered,
     texts: () =>
       delivered.flatMap(({ batches }) =>
         batches.flatMap(({ entries }) => entries.map(({ line }) => line.text)),
       ),
     source: () => delivered.flatMap(({ sources }) => sources.get('node01') ?? []).at(-1),
-    shed: () =>
-      delivered.reduce((sum, { batches }) => sum + batches.reduce((all, one) => all + one.shed, 0), 0),
+    droppedCount: () =>
+      delivered.reduce(
+        (sum, { batches }) => sum + batches.reduce((total, batch) => total + batch.shed, 0),
+        0,
+      ),
   };
   return {
-    heard,
+    received,
     sessions: opened,
     reconnect: async (to, meanwhile) => {
       const closed = connections?.close();
-      connections = to && linksTo(to);
+      connections = to && poolFor(to);
       opened.rebind();
       await meanwhile?.();
       await Promise.all([closed, connect()]);
@@ -104,27 +109,28 @@ const line = (index: number, message: unknown = `line ${index}`): string =>
     _SYSTEMD_UNIT: 'a.service',
     MESSAGE: message,
   })}\n`;
-const lines = (from: number, to: number): string =>
+/** Returns the journal entries with the numbers `from` up to, but excluding, `to`. */
+const journalLines = (from: number, to: number): string =>
   Array.from({ length: to - from }, (_, index) => line(from + index)).join('');
 
 it('a log session follows a journal, and closes its command when it is closed', async () => {
   let channel: ServerChannel | undefined;
   let closed = false;
-  const server = await serve((_command, opened) => {
+  const server = await startServer((_command, opened) => {
     channel = opened;
     // The client closes both pipes. This server notices the end of stdin.
     opened.on('end', () => {
       closed = true;
     });
     opened.resume();
-    opened.write(lines(0, 3));
+    opened.write(journalLines(0, 3));
   });
-  const { heard, sessions } = await open(server, 'boot');
-  await waitFor(() => expect(heard.texts()).toEqual(['line 0', 'line 1', 'line 2']));
-  expect(heard.source()).toEqual({ state: 'live' });
+  const { received, sessions } = await openLogSession(server, 'boot');
+  await waitFor(() => expect(received.texts()).toEqual(['line 0', 'line 1', 'line 2']));
+  expect(received.source()).toEqual({ state: 'live' });
   channel?.write(line(3));
-  await waitFor(() => expect(heard.texts()).toHaveLength(4));
-  expect(heard.delivered.every(({ session }) => session === 7)).toBe(true);
+  await waitFor(() => expect(received.texts()).toHaveLength(4));
+  expect(received.delivered.every(({ session }) => session === 7)).toBe(true);
   expect(server.commands().filter((command) => command.startsWith('journalctl'))).toEqual([
     expect.stringMatching(
       /^journalctl --follow --boot --output=json --no-pager .* --lines=500 .*--unit=a\.service$/,
@@ -136,104 +142,110 @@ it('a log session follows a journal, and closes its command when it is closed', 
 
 it('a log session repeats no line after a broken connection, and marks where lines may be missing', async () => {
   let round = 0;
-  const server = await serve((_command, channel) => {
+  const server = await startServer((_command, channel) => {
     round += 1;
-    channel.write(round === 1 ? lines(0, 3) : round === 2 ? lines(1, 5) : lines(900, 902));
+    channel.write(
+      round === 1 ? journalLines(0, 3) : round === 2 ? journalLines(1, 5) : journalLines(900, 902),
+    );
   });
-  const { heard } = await open(server, 'boot');
-  await waitFor(() => expect(heard.texts()).toHaveLength(3));
+  const { received } = await openLogSession(server, 'boot');
+  await waitFor(() => expect(received.texts()).toHaveLength(3));
   server.drop();
-  await waitFor(() => expect(heard.texts()).toHaveLength(5));
-  const gaps = (): number =>
-    heard.delivered.flatMap(({ batches }) => batches).filter(({ gap }) => gap).length;
-  expect(gaps()).toBe(0);
+  await waitFor(() => expect(received.texts()).toHaveLength(5));
+  const gapCount = (): number =>
+    received.delivered.flatMap(({ batches }) => batches).filter(({ gap }) => gap).length;
+  expect(gapCount()).toBe(0);
   server.drop();
-  await waitFor(() => expect(heard.texts()).toHaveLength(7));
-  expect(gaps()).toBe(1);
-  expect(heard.texts().slice(-4)).toEqual(['line 3', 'line 4', 'line 900', 'line 901']);
+  await waitFor(() => expect(received.texts()).toHaveLength(7));
+  expect(gapCount()).toBe(1);
+  expect(received.texts().slice(-4)).toEqual(['line 3', 'line 4', 'line 900', 'line 901']);
 }, 60_000);
 
 it('a log session continues over another connection, and neither loses nor repeats a line', async () => {
-  const first = await serve((_command, channel) => void channel.write(lines(0, 3)));
-  const second = await serve((_command, channel) => void channel.write(lines(0, 5)));
-  const elsewhere = await serve((_command, channel) => void channel.write(lines(900, 902)));
-  const { heard, reconnect } = await open(first, 'boot');
-  await waitFor(() => expect(heard.texts()).toHaveLength(3));
-  await waitFor(() => expect(heard.source()).toEqual({ state: 'live' }));
-  await reconnect(second, () => waitFor(() => expect(heard.source()).toEqual({ state: 'opening' })));
-  await waitFor(() => expect(heard.texts()).toHaveLength(5));
-  await waitFor(() => expect(heard.source()).toEqual({ state: 'live' }));
-  expect(heard.texts()).toEqual([0, 1, 2, 3, 4].map((index) => `line ${index}`));
-  const gaps = (): number =>
-    heard.delivered.flatMap(({ batches }) => batches).filter(({ gap }) => gap).length;
-  expect(gaps()).toBe(0);
+  const first = await startServer((_command, channel) => void channel.write(journalLines(0, 3)));
+  const second = await startServer((_command, channel) => void channel.write(journalLines(0, 5)));
+  const unrelatedServer = await startServer(
+    (_command, channel) => void channel.write(journalLines(900, 902)),
+  );
+  const { received, reconnect } = await openLogSession(first, 'boot');
+  await waitFor(() => expect(received.texts()).toHaveLength(3));
+  await waitFor(() => expect(received.source()).toEqual({ state: 'live' }));
+  await reconnect(second, () => waitFor(() => expect(received.source()).toEqual({ state: 'opening' })));
+  await waitFor(() => expect(received.texts()).toHaveLength(5));
+  await waitFor(() => expect(received.source()).toEqual({ state: 'live' }));
+  expect(received.texts()).toEqual([0, 1, 2, 3, 4].map((index) => `line ${index}`));
+  const gapCount = (): number =>
+    received.delivered.flatMap(({ batches }) => batches).filter(({ gap }) => gap).length;
+  expect(gapCount()).toBe(0);
   await waitFor(() => expect(first.open()).toBe(0));
 
   await reconnect(undefined);
-  await waitFor(() => expect(heard.source()).toMatchObject({ detail: 'the configuration has no ssh to it' }));
-  await reconnect(elsewhere);
-  await waitFor(() => expect(heard.source()).toEqual({ state: 'live' }));
-  await waitFor(() => expect(heard.texts().slice(5)).toEqual(['line 900', 'line 901']));
-  expect(gaps()).toBe(1);
+  await waitFor(() =>
+    expect(received.source()).toMatchObject({ detail: 'the configuration has no ssh to it' }),
+  );
+  await reconnect(unrelatedServer);
+  await waitFor(() => expect(received.source()).toEqual({ state: 'live' }));
+  await waitFor(() => expect(received.texts().slice(5)).toEqual(['line 900', 'line 901']));
+  expect(gapCount()).toBe(1);
 }, 60_000);
 
 it('a log session reads the previous boot again over a new connection only if it was incomplete', async () => {
-  const first = await serve((_command, channel) => void channel.write(line(4)));
+  const first = await startServer((_command, channel) => void channel.write(line(4)));
   const newestFirst = [4, 3, 2, 1, 0].map((index) => line(index)).join('');
-  const second = await serve((_command, channel) => answer(channel, 0, newestFirst));
-  const { heard, reconnect } = await open(first, 'previous');
+  const second = await startServer((_command, channel) => answer(channel, 0, newestFirst));
+  const { received, reconnect } = await openLogSession(first, 'previous');
   await waitFor(() => expect(first.commands()).toHaveLength(1));
   await reconnect(second);
-  await waitFor(() => expect(heard.source()).toEqual({ state: 'read' }));
-  expect(heard.texts()).toEqual([0, 1, 2, 3, 4].map((index) => `line ${index}`));
+  await waitFor(() => expect(received.source()).toEqual({ state: 'read' }));
+  expect(received.texts()).toEqual([0, 1, 2, 3, 4].map((index) => `line ${index}`));
   await reconnect(first);
   await reconnect(undefined);
-  expect(heard.source()).toEqual({ state: 'read' });
+  expect(received.source()).toEqual({ state: 'read' });
   expect(first.commands()).toHaveLength(1);
 }, 60_000);
 
 it('a log session tries sudo as soon as it is allowed', async () => {
   const hint = 'Hint: You are currently not seeing messages from other users and the system.\n';
-  const server = await serve((command, channel) => {
-    if (command.startsWith('sudo -n ')) channel.write(lines(0, 2));
+  const server = await startServer((command, channel) => {
+    if (command.startsWith('sudo -n ')) channel.write(journalLines(0, 2));
     else answer(channel, 0, '-- No entries --\n', hint);
   });
-  const { heard, allowSudo } = await open(server, 'boot');
-  await waitFor(() => expect(heard.source()).toMatchObject({ state: 'failed' }));
+  const { received, allowSudo } = await openLogSession(server, 'boot');
+  await waitFor(() => expect(received.source()).toMatchObject({ state: 'failed' }));
   allowSudo();
-  await waitFor(() => expect(heard.source()).toEqual({ state: 'live' }));
-  await waitFor(() => expect(heard.texts()).toHaveLength(2));
+  await waitFor(() => expect(received.source()).toEqual({ state: 'live' }));
+  await waitFor(() => expect(received.texts()).toHaveLength(2));
 });
 
 it('a log session limits a flood, counts the dropped lines and delivers small batches', async () => {
   const count = 60_000;
-  const server = await serve((_command, channel) => {
-    channel.write(lines(0, count));
+  const server = await startServer((_command, channel) => {
+    channel.write(journalLines(0, count));
     channel.write(line(count, 'the last'));
   });
-  const { heard } = await open(server, 'boot');
-  await waitFor(() => expect(heard.texts().at(-1)).toBe('the last'));
+  const { received } = await openLogSession(server, 'boot');
+  await waitFor(() => expect(received.texts().at(-1)).toBe('the last'));
   // The first 500 lines are older than the session, so those left out of them are not counted.
-  const seen = heard.texts().length + heard.shed();
-  expect(seen).toBeLessThanOrEqual(count + 1);
-  expect(seen).toBeGreaterThanOrEqual(count + 1 - 500);
-  for (const { batches } of heard.delivered) {
+  const accountedLines = received.texts().length + received.droppedCount();
+  expect(accountedLines).toBeLessThanOrEqual(count + 1);
+  expect(accountedLines).toBeGreaterThanOrEqual(count + 1 - 500);
+  for (const { batches } of received.delivered) {
     for (const { entries } of batches) expect(entries.length).toBeLessThanOrEqual(500);
   }
 }, 60_000);
 
 it('a log session reads the previous boot once, to its end', async () => {
-  const server = await serve((_command, channel) => answer(channel, 0, lines(0, 400)));
-  const { heard } = await open(server, 'previous');
-  await waitFor(() => expect(heard.source()).toEqual({ state: 'read' }));
-  expect(heard.texts()).toHaveLength(400);
+  const server = await startServer((_command, channel) => answer(channel, 0, journalLines(0, 400)));
+  const { received } = await openLogSession(server, 'previous');
+  await waitFor(() => expect(received.source()).toEqual({ state: 'read' }));
+  expect(received.texts()).toHaveLength(400);
   const [command] = server.commands();
   expect(command).toContain('--boot=-1');
   expect(command).not.toContain('--follow');
 });
 
 it('a log session reports a journal that was not kept, and one that may not be read', async () => {
-  const none = await serve((_command, channel) =>
+  const serverWithoutJournal = await startServer((_command, channel) =>
     answer(
       channel,
       1,
@@ -241,29 +253,29 @@ it('a log session reports a journal that was not kept, and one that may not be r
       'Data from the specified boot (-1) is not available: No such boot ID in journal\n',
     ),
   );
-  const { heard } = await open(none, 'previous');
+  const { received } = await openLogSession(serverWithoutJournal, 'previous');
   await waitFor(() =>
-    expect(heard.source()).toMatchObject({ detail: 'no journal of the boot before is kept' }),
+    expect(received.source()).toMatchObject({ detail: 'no journal of the boot before is kept' }),
   );
   const hint = 'Hint: You are currently not seeing messages from other users and the system.\n';
-  const closed = await serve((command, channel) =>
+  const closed = await startServer((command, channel) =>
     command.startsWith('sudo -n ')
-      ? answer(channel, 0, lines(0, 2))
+      ? answer(channel, 0, journalLines(0, 2))
       : answer(channel, 0, '-- No entries --\n', hint),
   );
-  const refused = await open(closed, 'previous');
+  const refused = await openLogSession(closed, 'previous');
   await waitFor(() =>
-    expect(refused.heard.source()).toMatchObject({ detail: 'no permission to read the journal' }),
+    expect(refused.received.source()).toMatchObject({ detail: 'no permission to read the journal' }),
   );
-  const allowed = await open(closed, 'previous', {}, true);
-  await waitFor(() => expect(allowed.heard.source()).toEqual({ state: 'read' }));
-  expect(allowed.heard.texts()).toHaveLength(2);
+  const allowed = await openLogSession(closed, 'previous', {}, true);
+  await waitFor(() => expect(allowed.received.source()).toEqual({ state: 'read' }));
+  expect(allowed.received.texts()).toHaveLength(2);
 });
 
 it('a log session selects runs by their invocation ids', async () => {
   const run = 'ab'.repeat(16);
-  const server = await serve((_command, channel) => void channel.write(lines(0, 1)));
-  const { heard } = await open(server, 'run', { runs: [run] });
-  await waitFor(() => expect(heard.texts()).toHaveLength(1));
+  const server = await startServer((_command, channel) => void channel.write(journalLines(0, 1)));
+  const { received } = await openLogSession(server, 'run', { runs: [run] });
+  await waitFor(() => expect(received.texts()).toHaveLength(1));
   expect(server.commands().join('\n')).toContain(` '_SYSTEMD_INVOCATION_ID=${run}' + 'INVOCATION_ID=${run}'`);
 });

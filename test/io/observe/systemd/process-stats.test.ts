@@ -1,4 +1,7 @@
-/** Asks this machine's kernel, over a real sshd, about processes that are really stuck. */
+/**
+ * Tests the process statistics collector over a real sshd, against a real child process that is suspended or out of
+ * file descriptors.
+ */
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,11 +17,12 @@ import { toolOrSkip } from '../../../helpers/tool.ts';
 import { topologyOf } from '../../../unit/diagnose/shop.ts';
 import { unit } from '../../../unit/diagnose/world.ts';
 
-const SERVER = `const server = require('net').createServer((socket) => socket.on('error', () => {}))
+const SERVER_SCRIPT = `const server = require('net').createServer((socket) => socket.on('error', () => {}))
   .listen({ host: '127.0.0.1', port: 0, backlog: 1 }, () => console.log(String(server.address().port)))`;
 
+/** Starts a TCP server process as api.service. `listsSockets` returns whether the last collection listed sockets. */
 const watchServer = async () => {
-  const child = spawn(process.execPath, ['-e', SERVER], { stdio: ['ignore', 'pipe', 'ignore'] });
+  const child = spawn(process.execPath, ['-e', SERVER_SCRIPT], { stdio: ['ignore', 'pipe', 'ignore'] });
   const ended = once(child, 'exit');
   onTestFinished(async () => {
     child.kill('SIGKILL');
@@ -28,24 +32,27 @@ const watchServer = async () => {
   const sshd = await startSshd();
   onTestFinished(sshd.close);
   const { connection } = linksTo(sshd.configFile);
-  const lines = vi.spyOn(connection, 'runLine');
+  const runLineSpy = vi.spyOn(connection, 'runLine');
   const topology = topologyOf(
     `{ name: c, services: [{ name: api, unit: api.service, checks: [{ id: up, kind: tcp, port: ${port} }] }] }`,
   );
-  const ask = collectorOn(processStatsCollector, connection, { topology, addresses: new Set(['127.0.0.1']) });
+  const runCollector = collectorOn(processStatsCollector, connection, {
+    topology,
+    addresses: new Set(['127.0.0.1']),
+  });
   const units = [unit('api', { mainPid: child.pid, invocation: 'a1' })];
-  const listsSockets = () => lines.mock.lastCall?.[0].includes('syn-sent');
-  return { child, port, listsSockets, processStats: () => ask({ snapshot: { atMs: 0, units } }) };
+  const listsSockets = () => runLineSpy.mock.lastCall?.[0].includes('syn-sent');
+  return { child, port, listsSockets, processStats: () => runCollector({ snapshot: { atMs: 0, units } }) };
 };
 
 const canRun = ['sshd', 'ss', 'prlimit'].every((name) => toolOrSkip(name) === undefined);
 
 it.runIf(canRun)(
-  'finds a suspended process, and the connections that wait for it, until it goes on',
+  'reports a suspended process and its unanswered port until the process resumes',
   async () => {
     const { child, port, processStats, listsSockets } = await watchServer();
     await expect.poll(processStats).toMatchObject({ processes: [], unanswered: [] });
-    // From here on, only the kernel's count of retries leads to the sockets.
+    // From here on, sockets are listed only when the kernel's retransmission counter rises.
     await expect.poll(() => processStats().then(listsSockets)).toBe(false);
 
     child.kill('SIGSTOP');
@@ -59,7 +66,7 @@ it.runIf(canRun)(
       unanswered: [{ host: '127.0.0.1', port }],
     };
     await expect.poll(processStats).toMatchObject(stuck);
-    // The client has given up, and the endpoint is as silent as before.
+    // The port is still reported after the clients have given up.
     for (const client of clients) client.destroy();
     expect(await processStats()).toMatchObject(stuck);
 
@@ -79,17 +86,17 @@ it.runIf(canRun && statSync('/proc/self/fd').size > 0)(
   },
 );
 
-it.runIf(canRun)('tells that the filter of a node refuses the question', async () => {
+it.runIf(canRun)('reports a blind spot when a forced command on the node refuses the query', async () => {
   const sshd = await startSshd('ForceCommand exit 126');
   onTestFinished(sshd.close);
   const { connection } = linksTo(sshd.configFile);
   const blindSpots = async () => {
-    const found: unknown[] = [];
+    const reported: unknown[] = [];
     await collectorOn(
       processStatsCollector,
       connection,
-    )({ shell: shellOn(connection, {}, (some) => found.push(...some)) });
-    return found;
+    )({ shell: shellOn(connection, {}, (reasons) => reported.push(...reasons)) });
+    return reported;
   };
   await expect.poll(blindSpots).toMatchObject([{ why: 'the node refuses the command' }]);
 });

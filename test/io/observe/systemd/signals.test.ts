@@ -1,4 +1,5 @@
-/** Tests the bus feed over a real ssh client, with nodes of the demo and with hostile servers. */
+/** Tests the feed of systemd's D-Bus signals over a real ssh client, with demo nodes and with malicious servers. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,17 +19,17 @@ import { startTestDemo } from '../../demo/demos.ts';
 
 const UNITS = ['chainfire.service', 'flaredb.service', 'iam.service'];
 
-const facts = (unit: UnitName): UnitFacts => ({
+const runningUnit = (unit: UnitName): UnitFacts => ({
   ...{ unit, load: 'loaded', active: 'active', sub: 'running', result: 'success' },
 });
 
 /** Runs the bus feed of `node` as the console does. Returns what it observed and the newest facts. */
-const follow = async (configFile: string, node: string, clock: Clock = systemClock) => {
+const startBusFeed = async (configFile: string, node: string, clock: Clock = systemClock) => {
   const runtimeDir = mkdtempSync(join(tmpdir(), 'pt-run-'));
   const observed: Observation[] = [];
-  const units = new Map(UNITS.map((unit) => [unit, facts(unit)]));
-  const moved: string[] = [];
-  let looks = 0;
+  const units = new Map(UNITS.map((unit) => [unit, runningUnit(unit)]));
+  const changedUnits: string[] = [];
+  let snapshotRequests = 0;
   let signalFeed: SignalFeed | undefined;
   const connections = createSshPool({
     nodes: [{ name: node, target: node }],
@@ -39,7 +40,7 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
   });
   await connections.preflight({ interactive: false, write: () => {} });
   const connection = connections.connection(node);
-  if (connection === undefined) throw new Error('no link');
+  if (connection === undefined) throw new Error('no connection');
   const feed = busFeed({
     ...{ node, connection, units: UNITS, clock },
     observe: (observation) => {
@@ -47,16 +48,16 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
       if (observation.kind === 'unit') units.set(observation.unit.unit, observation.unit);
     },
     latestFacts: (_, unit) => units.get(unit),
-    onUnitsChanged: (_, names) => moved.push(...names),
+    onUnitsChanged: (_, names) => changedUnits.push(...names),
     takeSnapshot: () => {
-      looks += 1;
+      snapshotRequests += 1;
     },
     onSubscribed: () => {
-      looks += 1;
+      snapshotRequests += 1;
     },
     onReloaded: () => {},
-    onSignalFeed: (now) => {
-      signalFeed = now;
+    onSignalFeed: (current) => {
+      signalFeed = current;
     },
   });
   onTestFinished(async () => {
@@ -67,42 +68,53 @@ const follow = async (configFile: string, node: string, clock: Clock = systemClo
   feed.onConnectionState(connection.state());
   const states = (): FeedState[] =>
     observed.flatMap((observation) => (observation.kind === 'feed' ? [observation.state] : []));
-  const reaches = (state: FeedState['state']) =>
+  const waitForState = (state: FeedState['state']) =>
     waitFor(() => {
       const last = states().at(-1);
       if (last?.state !== state) throw new Error(`the feed is ${JSON.stringify(last)}`);
       return last;
     }, 60_000);
-  return { feed, observed, units, moved, reaches, looks: () => looks, signalFeed: () => signalFeed };
+  return {
+    feed,
+    observed,
+    units,
+    changedUnits,
+    waitForState,
+    snapshotRequests: () => snapshotRequests,
+    signalFeed: () => signalFeed,
+  };
 };
 
 describe('the bus feed of a demo node', () => {
   it('pushes changes, names the changed units and asks for a snapshot', async () => {
     const demo = await startTestDemo();
-    const { reaches, units, moved, observed, looks } = await follow(demo.sshConfigFile, 'node02');
-    await reaches('live');
-    expect(looks()).toBe(1);
+    const { waitForState, units, changedUnits, observed, snapshotRequests } = await startBusFeed(
+      demo.sshConfigFile,
+      'node02',
+    );
+    await waitForState('live');
+    expect(snapshotRequests()).toBe(1);
     demo.world.request('node02', 'stop', 'flaredb.service');
     demo.advanceTo(demo.world.nowMs + 2000);
     await waitFor(() => expect(units.get('flaredb.service')?.sub).toBe('dead'));
-    await waitFor(() => expect(looks()).toBeGreaterThan(1));
-    expect(new Set(moved)).toEqual(new Set(['flaredb.service', 'iam.service']));
+    await waitFor(() => expect(snapshotRequests()).toBeGreaterThan(1));
+    expect(new Set(changedUnits)).toEqual(new Set(['flaredb.service', 'iam.service']));
     expect(observed).toContainEqual({
       kind: 'job-end',
       node: 'node02',
       end: { atMs: expect.any(Number), id: expect.any(Number), unit: 'iam.service', result: 'done' },
     });
     expect(units.get('flaredb.service')?.job).toBeUndefined();
-    expect(units.get('chainfire.service')).toEqual(facts('chainfire.service'));
+    expect(units.get('chainfire.service')).toEqual(runningUnit('chainfire.service'));
   });
 });
 
 const LOGIN = 'DATA\r\nOK 6d62d92bfbe3575456725c376b0484b4\r\n';
 
-const from = async (exec: Exec) => {
+const busFeedAgainst = async (exec: Exec) => {
   const server = await startSshServer({ exec });
   onTestFinished(() => server.close());
-  return follow(server.configFile, 'node01');
+  return startBusFeed(server.configFile, 'node01');
 };
 
 /** Everything that a real node sent, up to the answer to Subscribe. */
@@ -112,7 +124,7 @@ const greeting = (): Buffer => {
 };
 
 const CHAINFIRE = '/org/freedesktop/systemd1/unit/chainfire_2eservice';
-const changed = (serial: number, active: string): Buffer =>
+const stateChangeSignal = (serial: number, active: string): Buffer =>
   encodeMessage({
     ...{ type: MESSAGE_TYPE.signal, serial, sender: ':1.0', path: CHAINFIRE },
     ...{ interface: 'org.freedesktop.DBus.Properties', member: 'PropertiesChanged', signature: 'sa{sv}as' },
@@ -122,37 +134,37 @@ const changed = (serial: number, active: string): Buffer =>
 describe('the bus feed of a hostile node', () => {
   it.each<[string, (channel: ServerChannel) => void, RegExp, RegExp]>([
     [
-      'has no bridge',
+      'has no systemd-stdio-bridge',
       (channel) => answer(channel, 127, '', 'sh: 1: systemd-stdio-bridge: not found\n'),
       /systemd-stdio-bridge is not there/,
       /install systemd-stdio-bridge/,
     ],
     [
-      'ends at once',
+      'exits immediately',
       (channel) => answer(channel, 1, '', 'Failed to connect\n'),
       /ended with 1: Failed to/,
       /automatically/,
     ],
     [
-      'talks of something else',
+      'does not speak D-Bus',
       (channel) => channel.write('y\n'.repeat(100_000)),
       /not a D-Bus login/,
       /polling/,
     ],
     [
-      'lets nobody in',
+      'rejects the D-Bus login',
       (channel) => channel.write('REJECTED\r\nREJECTED\r\n'),
       /does not let this user in/,
       /polling/,
     ],
     [
-      'sends what is no message',
+      'sends an invalid message',
       (channel) => channel.write(`${LOGIN}${'?'.repeat(64)}`),
       /not a D-Bus message/,
       /polling/,
     ],
     [
-      'announces 2 GB',
+      'announces a 2 GB message',
       (channel) => {
         channel.write(LOGIN);
         channel.write(Buffer.from('6c04000100000080010000000000000000000000', 'hex'));
@@ -166,9 +178,9 @@ describe('the bus feed of a hostile node', () => {
       /ended with 1: /,
       /./,
     ],
-  ])('reports that %s, with a remedy', async (_, say, detail, remedy) => {
-    const { reaches } = await from((_command, channel) => say(channel));
-    const state = await reaches('failed');
+  ])('fails with a remedy when the node %s', async (_, reply, detail, remedy) => {
+    const { waitForState } = await busFeedAgainst((_command, channel) => reply(channel));
+    const state = await waitForState('failed');
     expect(state).toMatchObject({
       detail: expect.stringMatching(detail),
       remedy: expect.stringMatching(remedy),
@@ -176,12 +188,14 @@ describe('the bus feed of a hostile node', () => {
     expect(JSON.stringify(state)).not.toMatch(/u001b|u0007/);
   });
 
-  it('that never answers fails after a timeout', async () => {
+  it('fails after a timeout when the bus never responds', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
     onTestFinished(() => void vi.useRealTimers());
-    const asked = Promise.withResolvers<void>();
-    const { observed } = await from((_command, channel) => channel.once('data', () => asked.resolve()));
-    await asked.promise;
+    const firstRequest = Promise.withResolvers<void>();
+    const { observed } = await busFeedAgainst((_command, channel) =>
+      channel.once('data', () => firstRequest.resolve()),
+    );
+    await firstRequest.promise;
     await vi.advanceTimersByTimeAsync(11_000);
     expect(observed).toContainEqual(
       expect.objectContaining({
@@ -190,37 +204,39 @@ describe('the bus feed of a hostile node', () => {
     );
   });
 
-  it('that falls silent confirms nothing, and fails', async () => {
-    const { reaches, signalFeed } = await from((_command, channel) => channel.write(greeting()));
-    await reaches('live');
+  it('fails its liveness check when the bus stops responding', async () => {
+    const { waitForState, signalFeed } = await busFeedAgainst((_command, channel) =>
+      channel.write(greeting()),
+    );
+    await waitForState('live');
     expect(await signalFeed()?.confirm()).toBe(false);
-    expect(await reaches('failed')).toMatchObject({ detail: 'the system bus does not answer' });
+    expect(await waitForState('failed')).toMatchObject({ detail: 'the system bus does not answer' });
     expect(signalFeed()).toBeUndefined();
   });
 
-  it('that sends endless signals gives few observations a second, the newest state among them', async () => {
+  it('rate-limits observations during a signal flood, and still delivers the newest state', async () => {
     const count = 20_000;
     // Encoded beforehand: this process also runs the console and must not slow it down.
     const signals = Array.from({ length: count }, (_, index) =>
-      changed(index + 1, index % 2 === 0 ? 'failed' : 'active'),
+      stateChangeSignal(index + 1, index % 2 === 0 ? 'failed' : 'active'),
     );
-    signals.push(changed(count + 1, 'inactive'));
+    signals.push(stateChangeSignal(count + 1, 'inactive'));
     const startedAt = performance.now();
-    const { reaches, units, observed } = await from((_command, channel) => {
+    const { waitForState, units, observed } = await busFeedAgainst((_command, channel) => {
       channel.write(greeting());
       let sent = 0;
-      const pour = (): void => {
+      const writeBatch = (): void => {
         let isRoom = true;
         for (const until = sent + 100; isRoom && sent < until && sent < signals.length; sent += 1) {
           isRoom = channel.write(signals[sent]);
         }
         if (sent === signals.length) return;
-        if (isRoom) setImmediate(pour);
-        else channel.once('drain', pour);
+        if (isRoom) setImmediate(writeBatch);
+        else channel.once('drain', writeBatch);
       };
-      pour();
+      writeBatch();
     });
-    await reaches('live');
+    await waitForState('live');
     await waitFor(() => expect(units.get('chainfire.service')?.active).toBe('inactive'), 120_000);
     // Compared with the whole duration: on a busy machine timers may be late, but never early.
     const seconds = (performance.now() - startedAt) / 1000;

@@ -1,4 +1,7 @@
-/** Measures real sockets and real file locks with this machine's kernel. */
+/**
+ * Tests the detection of slow requests from the socket timers of `ss`, and of blocked processes from /proc/locks,
+ * with real sockets and file locks.
+ */
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -39,40 +42,43 @@ const openConnection = async () => {
       .split('\n');
     return parseConnections(lines, new Set([port]), () => false);
   };
+  /**
+   * Returns a timer of the client socket: the ms since its last send (lastsnd), receive (lastrcv) or ACK (lastack).
+   */
   const timer = (name: string): number =>
     connections()
       .find(({ isIncoming }) => !isIncoming)
       ?.info(name) ?? 0;
-  const kinds = () =>
+  const flowKinds = () =>
     measureFlows(connections())
       .map(({ kind }) => kind)
       .filter((kind) => !kind.endsWith('path'));
-  return { client, sockets, timer, kinds };
+  return { client, sockets, timer, flowKinds };
 };
 
 describe.runIf(toolOrSkip('ss') === undefined)('socket timers', () => {
-  it('show an open request, a late answer, and a client that gives up', async () => {
-    const { client, sockets, timer, kinds } = await openConnection();
+  it('reveal a pending request, a slow response, and a client that gives up', async () => {
+    const { client, sockets, timer, flowKinds } = await openConnection();
     await expect.poll(() => timer('lastrcv')).toBeGreaterThan(20);
     client.write('QUERY');
     await expect.poll(() => timer('lastsnd')).toBeGreaterThan(400);
-    expect(kinds()).toEqual(['wait']);
+    expect(flowKinds()).toEqual(['wait']);
     sockets[0]?.write('ROWS');
     await once(client, 'data');
-    expect(kinds()).toEqual(['wait']);
+    expect(flowKinds()).toEqual(['wait']);
 
     await expect.poll(() => timer('lastrcv')).toBeGreaterThan(20);
     client.write('QUERY');
     await expect.poll(() => timer('lastsnd')).toBeGreaterThan(1100);
     client.end();
-    await expect.poll(kinds).toEqual(['abandoned']);
+    await expect.poll(flowKinds).toEqual(['abandoned']);
   });
 
-  it('do not take the answer to a TCP keepalive for a request', async () => {
-    const { client, timer, kinds } = await openConnection();
+  it('do not count a TCP keepalive as a pending request', async () => {
+    const { client, timer, flowKinds } = await openConnection();
     client.setKeepAlive(true, 1000);
     await expect.poll(() => timer('lastrcv') - timer('lastack')).toBeGreaterThan(900);
-    await expect.poll(kinds).toEqual([]);
+    await expect.poll(flowKinds).toEqual([]);
   });
 });
 
@@ -86,7 +92,7 @@ it.runIf(toolOrSkip('flock') === undefined)(
     onTestFinished(async () => {
       await Promise.all([waiter, holder].map((child) => child.kill() && once(child, 'close')));
     });
-    const limitsIf = (holderUnit: string) => {
+    const limitsWithHolderIn = (holderUnit: string) => {
       const reading = {
         processes: parseProcessGroups([
           `${holder.pid} S 0::/system.slice/${holderUnit}`,
@@ -98,8 +104,8 @@ it.runIf(toolOrSkip('flock') === undefined)(
       return limitsBetween(['app.service'], reading, reading);
     };
     await expect
-      .poll(() => limitsIf('backup.service'))
+      .poll(() => limitsWithHolderIn('backup.service'))
       .toEqual([{ unit: 'app.service', kind: 'lock', owner: 'backup.service', value: holder.pid }]);
-    expect(limitsIf('app.service')).toEqual([]);
+    expect(limitsWithHolderIn('app.service')).toEqual([]);
   },
 );

@@ -1,3 +1,8 @@
+/**
+ * Tests the systemd snapshot of a node: its command, its parser on recorded output, and the whole query over real
+ * ssh with a fake systemctl.
+ */
+
 import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,11 +21,13 @@ import { collectorOn } from '../../../helpers/collector.ts';
 
 import { type Exec, startSshServer } from '../../../helpers/ssh-server.ts';
 
-const fixture = (name: string): string =>
+const fixturePath = (name: string): string =>
   fileURLToPath(new URL(`../../../fixtures/systemd/${name}`, import.meta.url));
-const said = (name: string): string => readFileSync(fixture(name), 'utf8');
+const readFixture = (name: string): string => readFileSync(fixturePath(name), 'utf8');
 
-const thirteen = [
+const NOW_MS = 7;
+
+const ALL_UNITS = [
   'chainfire.service',
   'chainfire-cluster-join.service',
   'flaredb.service',
@@ -36,13 +43,13 @@ const thirteen = [
   'cluster-health-check.service',
 ];
 
-const answerOf = (show: string, uptime = '833.15 1339.79'): string =>
+const snapshotOutput = (show: string, uptime = '833.15 1339.79'): string =>
   [
     'plasmatop:begin',
     uptime,
     'cba672ed-d1dd-437d-aee2-ce5365f84bdf',
     'plasmatop:manager',
-    said('show-manager.out').trimEnd(),
+    readFixture('show-manager.out').trimEnd(),
     'plasmatop:units',
     `${show.trimEnd()}`,
     'plasmatop:jobs',
@@ -52,7 +59,7 @@ const answerOf = (show: string, uptime = '833.15 1339.79'): string =>
   ].join('\n');
 
 describe('snapshotCommand', () => {
-  it('asks for everything in one line', () => {
+  it('queries uptime, boot id, manager, units and jobs in one command line', () => {
     expect(snapshotCommand(['a.service', 'b\\x2dc.service'])).toBe(
       [
         'echo plasmatop:begin',
@@ -69,18 +76,18 @@ describe('snapshotCommand', () => {
     );
   });
 
-  it('does not ask about the manager twice when there are no units', () => {
+  it('omits the unit query when there are no units', () => {
     expect(snapshotCommand([]).match(/systemctl show/gu)).toHaveLength(1);
   });
 });
 
 describe('parseSnapshot', () => {
   it('reads clock, boot, manager and units', () => {
-    const parsed = parseSnapshot(answerOf(said('show-13-units.out')), thirteen, 7);
+    const parsed = parseSnapshot(snapshotOutput(readFixture('show-13-units.out')), ALL_UNITS, NOW_MS);
     expect(parsed).toMatchObject({
       ok: true,
       snapshot: {
-        atMs: 7,
+        atMs: NOW_MS,
         bootId: 'cba672ed-d1dd-437d-aee2-ce5365f84bdf',
         monotonicMs: 833_150,
         systemdVersion: '252.39-1~deb12u2',
@@ -88,18 +95,25 @@ describe('parseSnapshot', () => {
         jobs: [],
       },
     });
-    expect(parsed.ok && parsed.snapshot.units.map((unit) => unit.unit)).toEqual(thirteen);
+    expect(parsed.ok && parsed.snapshot.units.map((unit) => unit.unit)).toEqual(ALL_UNITS);
   });
 
   it('ignores login noise and CRLF', () => {
-    const noisy = `Welcome\nA=b\n\n${answerOf(said('show-13-units.out'))}`.replaceAll('\n', '\r\n');
-    expect(parseSnapshot(noisy, thirteen, 7)).toEqual(
-      parseSnapshot(answerOf(said('show-13-units.out')), thirteen, 7),
+    const noisy = `Welcome\nA=b\n\n${snapshotOutput(readFixture('show-13-units.out'))}`.replaceAll(
+      '\n',
+      '\r\n',
+    );
+    expect(parseSnapshot(noisy, ALL_UNITS, NOW_MS)).toEqual(
+      parseSnapshot(snapshotOutput(readFixture('show-13-units.out')), ALL_UNITS, NOW_MS),
     );
   });
 
-  it('uses the name of the topology for a unit that the node knows by another name', () => {
-    const parsed = parseSnapshot(answerOf(said('show-notify-running.out')), ['alias.service'], 7);
+  it('keeps the configured name of a unit that is an alias on the node', () => {
+    const parsed = parseSnapshot(
+      snapshotOutput(readFixture('show-notify-running.out')),
+      ['alias.service'],
+      NOW_MS,
+    );
     expect(parsed.ok && parsed.snapshot.units).toMatchObject([
       { unit: 'alias.service', id: expect.stringMatching(/^(?!alias)/u) as unknown, mainPid: 29 },
     ]);
@@ -107,9 +121,9 @@ describe('parseSnapshot', () => {
 
   it('ignores an uptime that is behind the times of systemd', () => {
     const parsed = parseSnapshot(
-      answerOf(said('show-notify-running.out'), '12.00 3.00'),
+      snapshotOutput(readFixture('show-notify-running.out'), '12.00 3.00'),
       ['chainfire.service'],
-      7,
+      NOW_MS,
     );
     expect(parsed.ok && parsed.snapshot.monotonicMs).toBeUndefined();
   });
@@ -118,18 +132,18 @@ describe('parseSnapshot', () => {
     ['', 'the node did not run the command'],
     ['This account is not available.\n', 'the node did not run the command'],
     ['plasmatop:begin\n1.00 1.00\n', 'the answer was cut short'],
-    [answerOf(said('show-13-units.out')).slice(0, -20), 'the answer was cut short'],
+    [snapshotOutput(readFixture('show-13-units.out')).slice(0, -20), 'the answer was cut short'],
     ['plasmatop:begin\nplasmatop:manager\nplasmatop:units\nplasmatop:end\n', 'the answer was cut short'],
     [
       'plasmatop:begin\nplasmatop:manager\nplasmatop:units\nplasmatop:jobs\nplasmatop:end\n',
       'systemctl did not answer',
     ],
   ])('refuses %j', (stdout, detail) => {
-    expect(parseSnapshot(stdout, ['chainfire.service'], 7)).toEqual({ ok: false, detail });
+    expect(parseSnapshot(stdout, ['chainfire.service'], NOW_MS)).toEqual({ ok: false, detail });
   });
 });
 
-describe('lookAtNode over a real ssh', () => {
+describe('takeSnapshot over real ssh', () => {
   const cleanups: (() => unknown)[] = [];
   let nodeDirectory = '';
   afterEach(async () => {
@@ -166,27 +180,27 @@ describe('lookAtNode over a real ssh', () => {
     });
     cleanups.push(() => connections.close());
     const connection = connections.connection('node01');
-    if (connection === undefined) throw new Error('no link');
+    if (connection === undefined) throw new Error('no connection');
     return connection;
   };
 
   it('returns the units and the boot id of the node', async () => {
     const connection = await nodeWith(
-      `case "$*" in *Version*) cat ${fixture('show-manager.out')};; *) cat ${fixture('show-13-units.out')};; esac`,
+      `case "$*" in *Version*) cat ${fixturePath('show-manager.out')};; *) cat ${fixturePath('show-13-units.out')};; esac`,
     );
     const before = Date.now();
-    const seen = await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 });
-    expect(seen).toMatchObject({
+    const result = await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 });
+    expect(result).toMatchObject({
       ok: true,
       snapshot: { systemState: 'running', bootId: expect.any(String) },
     });
-    expect(seen.ok && seen.snapshot.units).toHaveLength(13);
-    expect(seen.ok && seen.snapshot.atMs).toBeGreaterThanOrEqual(before);
+    expect(result.ok && result.snapshot.units).toHaveLength(13);
+    expect(result.ok && result.snapshot.atMs).toBeGreaterThanOrEqual(before);
   });
 
-  /** As systemd 252 answers when the command line of this unit has a byte that is not UTF-8. */
-  const withoutUtf8 = (culprit: string): string => `
-case "$*" in *Version*) cat ${fixture('show-manager.out')}; exit;; *list-jobs*) echo 'No jobs running.'; exit;; esac
+  /** A fake systemctl that fails for `culprit`, as systemd 252 does if a command line is not valid UTF-8. */
+  const systemctlFailingFor = (culprit: string): string => `
+case "$*" in *Version*) cat ${fixturePath('show-manager.out')}; exit;; *list-jobs*) echo 'No jobs running.'; exit;; esac
 while [ "$1" != -- ]; do shift; done; shift
 for unit; do
   if [ "$unit" = ${culprit} ]; then echo 'Failed to get properties: Invalid argument' >&2; exit 1; fi
@@ -196,35 +210,35 @@ for unit; do
 done`;
 
   it('dates the snapshot after the wait for the login, when the node reads its clock', async () => {
-    const connection = await nodeWith(withoutUtf8('none'));
+    const connection = await nodeWith(systemctlFailingFor('none'));
     let waitedMs = 0;
     const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + waitedMs };
     const before = Date.now();
-    const taking = takeSnapshot(connection, ['iam.service'], { clock, timeoutMs: 10_000 });
+    const pendingSnapshot = takeSnapshot(connection, ['iam.service'], { clock, timeoutMs: 10_000 });
     waitedMs = 20_000;
-    const seen = await taking;
-    expect(seen.ok && seen.snapshot.atMs).toBeGreaterThanOrEqual(before + waitedMs);
-    expect(seen.ok && seen.snapshot.atMs).toBeLessThanOrEqual(Date.now() + waitedMs);
+    const result = await pendingSnapshot;
+    expect(result.ok && result.snapshot.atMs).toBeGreaterThanOrEqual(before + waitedMs);
+    expect(result.ok && result.snapshot.atMs).toBeLessThanOrEqual(Date.now() + waitedMs);
   });
 
   it.each(['iam.service', 'chainfire.service', 'cluster-health-check.service'])(
-    'names %s, which systemctl cannot show, and loses no other unit',
+    'marks %s as unreadable when systemctl cannot show it, and keeps the other units',
     async (culprit) => {
-      const connection = await nodeWith(withoutUtf8(culprit));
-      const seen = await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 });
-      const loads = new Map(seen.ok ? seen.snapshot.units.map(({ unit, load }) => [unit, load]) : []);
+      const connection = await nodeWith(systemctlFailingFor(culprit));
+      const result = await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 });
+      const loads = new Map(result.ok ? result.snapshot.units.map(({ unit, load }) => [unit, load]) : []);
       expect(loads).toEqual(
-        new Map(thirteen.map((unit) => [unit, unit === culprit ? 'unreadable' : 'loaded'])),
+        new Map(ALL_UNITS.map((unit) => [unit, unit === culprit ? 'unreadable' : 'loaded'])),
       );
-      const relations = await collectorOn(relationsCollector, connection)({ units: thirteen });
-      expect(relations?.map(({ unit }) => unit)).toEqual(thirteen.filter((unit) => unit !== culprit));
+      const relations = await collectorOn(relationsCollector, connection)({ units: ALL_UNITS });
+      expect(relations?.map(({ unit }) => unit)).toEqual(ALL_UNITS.filter((unit) => unit !== culprit));
     },
   );
 
-  /** As systemd 252 answers for a job that a timer starts each night, and for its timer. */
-  const nightly = `
+  /** A fake systemctl with a nightly backup service and its timer. */
+  const systemctlWithTimer = `
 case "$*" in
-  *Version*) cat ${fixture('show-manager.out')} ;;
+  *Version*) cat ${fixturePath('show-manager.out')} ;;
   *list-jobs*) echo 'No jobs running.' ;;
   *NextElapse*) printf '%s\n' 'NextElapseUSecRealtime=Fri 2026-12-25 02:00:00 UTC' \
     NextElapseUSecMonotonic=0 'LastTriggerUSecMonotonic=1h 2min 3.5s' Id=backup.timer ActiveState=active ;;
@@ -232,25 +246,25 @@ case "$*" in
     ActiveState=inactive SubState=dead ;;
 esac`;
 
-  it('tells the timer of a job, with one command once the timer is known', async () => {
-    const connection = await nodeWith(nightly);
-    const look = (triggers?: readonly string[]) =>
+  it('includes the timer of a service, whether or not the timer was already known', async () => {
+    const connection = await nodeWith(systemctlWithTimer);
+    const snapshotUnits = (triggers?: readonly string[]) =>
       takeSnapshot(connection, ['backup.service'], { clock: systemClock, timeoutMs: 10_000, triggers });
     const timer = {
       ...{ unit: 'backup.timer', active: 'active', lastMs: 3_723_500 },
       nextDate: 'Fri 2026-12-25 02:00:00 UTC',
     };
     const units = [{ unit: 'backup.service', active: 'inactive', triggers: [timer] }];
-    expect(await look()).toMatchObject({ ok: true, snapshot: { units } });
-    expect(await look(['backup.timer'])).toMatchObject({ ok: true, snapshot: { units } });
+    expect(await snapshotUnits()).toMatchObject({ ok: true, snapshot: { units } });
+    expect(await snapshotUnits(['backup.timer'])).toMatchObject({ ok: true, snapshot: { units } });
   });
 
   /**
-   * Answers for the units in the files of `$0.d`, each with its state; without a file, a unit is stopped and forgotten,
-   * as systemd does with an instance that is not enabled.
+   * A fake systemctl that reads each unit's state from a file in `systemctl.d`. A unit without a file is stopped and
+   * unloaded.
    */
-  const withWorkers = `
-case "$*" in *Version*) cat ${fixture('show-manager.out')}; exit;; *list-jobs*) echo 'No jobs running.'; exit;; esac
+  const systemctlWithWorkers = `
+case "$*" in *Version*) cat ${fixturePath('show-manager.out')}; exit;; *list-jobs*) echo 'No jobs running.'; exit;; esac
 cd "$0.d"
 if [ "$1" = list-units ]; then
   for unit in worker@*.service; do [ ! -e "$unit" ] || echo "$unit loaded active running One of the workers"; done
@@ -266,43 +280,47 @@ for unit; do
 done`;
 
   it('finds the instances of a template, and marks those that systemd has unloaded', async () => {
-    const connection = await nodeWith(withWorkers);
+    const connection = await nodeWith(systemctlWithWorkers);
     const workers = join(nodeDirectory, 'systemctl.d');
     mkdirSync(workers);
-    const run = (id: string, unitFile: string): void =>
+    const startWorker = (id: string, unitFile: string): void =>
       writeFileSync(
         join(workers, `worker@${id}.service`),
         `ActiveState=active\nSubState=running\nUnitFileState=${unitFile}\n`,
       );
     let instances: readonly string[] = [];
-    const look = async (): Promise<readonly string[]> => {
+    const snapshotUnits = async (): Promise<readonly string[]> => {
       const names = ['db.service', 'worker@*.service'];
-      const seen = await takeSnapshot(connection, names, {
+      const result = await takeSnapshot(connection, names, {
         clock: systemClock,
         timeoutMs: 10_000,
         instances,
       });
-      if (!seen.ok) throw new Error(seen.failure.detail);
-      instances = instancesIn(seen.snapshot.units, names);
-      return seen.snapshot.units.map(({ unit, load, active }) => `${unit} ${load} ${active}`);
+      if (!result.ok) throw new Error(result.failure.detail);
+      instances = instancesIn(result.snapshot.units, names);
+      return result.snapshot.units.map(({ unit, load, active }) => `${unit} ${load} ${active}`);
     };
-    run('1', 'disabled');
-    run('2', 'enabled');
+    startWorker('1', 'disabled');
+    startWorker('2', 'enabled');
     const db = 'db.service loaded inactive';
-    expect(await look()).toEqual([db, 'worker@1.service loaded active', 'worker@2.service loaded active']);
-    run('3', 'enabled');
+    expect(await snapshotUnits()).toEqual([
+      db,
+      'worker@1.service loaded active',
+      'worker@2.service loaded active',
+    ]);
+    startWorker('3', 'enabled');
     rmSync(join(workers, 'worker@1.service'));
     const after = [
       ...[db, 'worker@1.service unloaded inactive'],
       ...['worker@2.service loaded active', 'worker@3.service loaded active'],
     ];
-    expect(await look()).toEqual(after);
-    expect(await look()).toEqual(after);
-    run('1', 'disabled');
-    expect((await look())[1]).toBe('worker@1.service loaded active');
+    expect(await snapshotUnits()).toEqual(after);
+    expect(await snapshotUnits()).toEqual(after);
+    startWorker('1', 'disabled');
+    expect((await snapshotUnits())[1]).toBe('worker@1.service loaded active');
   });
 
-  it('leaves an enabled instance as it is: it should run', () => {
+  it('does not mark a stopped but enabled template instance as unloaded', () => {
     const stopped = { load: 'loaded', active: 'inactive', sub: 'dead', result: 'success' };
     const units: readonly UnitFacts[] = [
       { unit: 'worker@1.service', unitFile: 'enabled', ...stopped },
@@ -312,51 +330,51 @@ done`;
     expect(marked.map(({ load }) => load)).toEqual(['loaded', 'unloaded']);
   });
 
-  it('says the same of a template whose instances are all stopped, whether it has seen them or not', async () => {
-    const connection = await nodeWith(withWorkers);
+  it('reports a template with only stopped instances as unloaded, whether or not they were known', async () => {
+    const connection = await nodeWith(systemctlWithWorkers);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
-    const look = async (...instances: readonly string[]) => {
+    const snapshotUnits = async (...instances: readonly string[]) => {
       const options = { clock: systemClock, timeoutMs: 10_000, instances };
-      const seen = await takeSnapshot(connection, ['worker@*.service'], options);
-      return seen.ok && seen.snapshot.units;
+      const result = await takeSnapshot(connection, ['worker@*.service'], options);
+      return result.ok && result.snapshot.units;
     };
     const facts = { load: 'unloaded', active: 'inactive', sub: 'dead', unitFile: 'disabled' };
-    expect(await look()).toMatchObject([{ unit: 'worker@*.service', ...facts }]);
-    expect(await look('worker@1.service')).toMatchObject([{ unit: 'worker@1.service', ...facts }]);
+    expect(await snapshotUnits()).toMatchObject([{ unit: 'worker@*.service', ...facts }]);
+    expect(await snapshotUnits('worker@1.service')).toMatchObject([{ unit: 'worker@1.service', ...facts }]);
   });
 
-  it('asks for all new instances at once: there may be hundreds', async () => {
-    const connection = await nodeWith(`echo "$1" >>"$0.log"\n${withWorkers}`);
+  it('queries all new template instances with one systemctl call', async () => {
+    const connection = await nodeWith(`echo "$1" >>"$0.log"\n${systemctlWithWorkers}`);
     const workers = join(nodeDirectory, 'systemctl.d');
     mkdirSync(workers);
     const names = Array.from({ length: 60 }, (_, index) => `worker@${index}.service`);
     for (const name of names) writeFileSync(join(workers, name), 'ActiveState=active\nSubState=running\n');
-    const seen = await takeSnapshot(connection, ['worker@*.service'], {
+    const result = await takeSnapshot(connection, ['worker@*.service'], {
       clock: systemClock,
       timeoutMs: 10_000,
     });
-    expect(seen.ok && seen.snapshot.units.map(({ unit }) => unit)).toEqual(names);
+    expect(result.ok && result.snapshot.units.map(({ unit }) => unit)).toEqual(names);
     expect(readFileSync(join(nodeDirectory, 'systemctl.log'), 'utf8')).toBe(
       'show\nlist-units\nlist-jobs\nshow\n',
     );
   });
 
-  it('forgets instances that have ended where each job has a new one', () => {
+  it('tracks at most 200 template instances, preferring running ones', () => {
     const instance = (id: number, active: string): UnitFacts => ({
       ...{ unit: `job@${id}.service`, load: 'loaded', active, sub: '', result: 'success' },
     });
     const units = Array.from({ length: 300 }, (_, id) => instance(id, id < 299 ? 'inactive' : 'active'));
-    const kept = instancesIn(units, ['job@*.service']);
-    expect(kept).toHaveLength(200);
-    expect(kept[0]).toBe('job@299.service');
+    const trackedInstances = instancesIn(units, ['job@*.service']);
+    expect(trackedInstances).toHaveLength(200);
+    expect(trackedInstances[0]).toBe('job@299.service');
   });
 
-  it('loses no unit of the node when the systemd of the account hangs', async () => {
-    const connection = await nodeWith(`case $1 in --user) exec sleep 8;; esac\n${withWorkers}`);
+  it('keeps the system units when the user instance of systemd hangs', async () => {
+    const connection = await nodeWith(`case $1 in --user) exec sleep 8;; esac\n${systemctlWithWorkers}`);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
     const units = ['db.service', 'user/sync.service'];
-    const seen = await takeSnapshot(connection, units, { clock: systemClock, timeoutMs: 5000 });
-    expect(seen).toMatchObject({
+    const result = await takeSnapshot(connection, units, { clock: systemClock, timeoutMs: 5000 });
+    expect(result).toMatchObject({
       ok: true,
       snapshot: { units: [{ unit: 'db.service', load: 'loaded' }, { load: 'unreadable' }] },
     });
@@ -364,34 +382,34 @@ done`;
 
   it('reports a template without instances as a unit that does not exist', async () => {
     const connection = await nodeWith(
-      `case "$*" in *Version*) cat ${fixture('show-manager.out')};; *list-jobs*) echo 'No jobs running.';; esac`,
+      `case "$*" in *Version*) cat ${fixturePath('show-manager.out')};; *list-jobs*) echo 'No jobs running.';; esac`,
     );
-    const seen = await takeSnapshot(connection, ['worker@*.service'], {
+    const result = await takeSnapshot(connection, ['worker@*.service'], {
       clock: systemClock,
       timeoutMs: 10_000,
     });
-    expect(seen).toMatchObject({ snapshot: { units: [{ unit: 'worker@*.service', load: 'not-found' }] } });
+    expect(result).toMatchObject({ snapshot: { units: [{ unit: 'worker@*.service', load: 'not-found' }] } });
   });
 
   it('reports the error message of a node without systemd', async () => {
     const connection = await nodeWith(
       'echo "System has not been booted with systemd as init system (PID 1)." >&2; exit 1',
     );
-    expect(await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 })).toMatchObject(
-      {
-        ok: false,
-        failure: {
-          kind: 'no-systemd',
-          detail: 'systemctl did not answer: System has not been booted with systemd as init system (PID 1).',
-        },
+    expect(
+      await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 }),
+    ).toMatchObject({
+      ok: false,
+      failure: {
+        kind: 'no-systemd',
+        detail: 'systemctl did not answer: System has not been booted with systemd as init system (PID 1).',
       },
-    );
+    });
   });
 
   it('reports that systemctl did not answer', async () => {
     const connection = await nodeWith('exit 0');
-    const seen = await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 });
-    expect(seen).toMatchObject({
+    const result = await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 });
+    expect(result).toMatchObject({
       ok: false,
       failure: { kind: 'no-systemd', detail: 'systemctl did not answer' },
     });
@@ -402,10 +420,10 @@ done`;
       'echo "Failed to connect to bus: No such file or directory" >&2; exit 1',
       'echo invocation:rescue.service',
     );
-    expect(await takeSnapshot(connection, thirteen, { clock: systemClock, timeoutMs: 10_000 })).toMatchObject(
-      {
-        failure: { kind: 'no-systemd', detail: 'the node is in rescue mode' },
-      },
-    );
+    expect(
+      await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 }),
+    ).toMatchObject({
+      failure: { kind: 'no-systemd', detail: 'the node is in rescue mode' },
+    });
   });
 });

@@ -1,4 +1,5 @@
-/** Tests the console beside a real Pacemaker, which decides where archive-web runs. */
+/** Tests the console on a lab cluster in which a real Pacemaker decides where archive-web runs. */
+
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
@@ -6,76 +7,83 @@ import { healthyPattern } from '../../../helpers/screen-text.ts';
 import { bareDesk, type Desk, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
 import { ownLab } from '../../script.ts';
 
-const healthy = healthyPattern({ services: 6, nodes: 3 });
-const faults = fileURLToPath(new URL('../../archive/faults.sh', import.meta.url));
+/** The ids of two events in test/lab/archive/README.md. */
+const MOVE_TO_OTHER_NODE = 'B1';
+const RUN_ON_NO_NODE = 'A2';
+
+const healthyHeadline = healthyPattern({ services: 6, nodes: 3 });
+const faultsScript = fileURLToPath(new URL('../../archive/faults.sh', import.meta.url));
 
 /** Stages an event of the archive's README. */
 const stage = async (name: string): Promise<void> => {
-  await execa(faults, ['stage', name], { env: ownLab() });
+  await execa(faultsScript, ['stage', name], { env: ownLab() });
 };
 
 /** The nodes on which archive-web runs. */
-const holders = async (): Promise<readonly Node[]> => {
+const activeNodes = async (): Promise<readonly Node[]> => {
   const states = await Promise.all(nodes.map((node) => shown(node, 'archive-web', 'ActiveState')));
-  return nodes.filter((_, at) => states[at] === 'active');
+  return nodes.filter((_, index) => states[index] === 'active');
 };
 
 /** The plan of a dry run. */
-const planOf = async ({ run }: Desk, ...words: readonly string[]): Promise<unknown> =>
-  (await run(...words, '--dry-run', '--json')).stdout
+const dryRunPlan = async ({ run }: Desk, ...args: readonly string[]): Promise<unknown> =>
+  (await run(...args, '--dry-run', '--json')).stdout
     .split('\n')
     .map((line) => JSON.parse(line) as { readonly kind: string })
     .find(({ kind }) => kind === 'plan');
 
-const front = async (): Promise<{ readonly holder: Node; readonly other: Node }> => {
-  const [holder = 'node01'] = await holders();
-  return { holder, other: holder === 'node01' ? 'node02' : 'node01' };
+/** Returns the node that runs archive-web, and the node that could take over. */
+const webNodes = async (): Promise<{ readonly activeNode: Node; readonly standbyNode: Node }> => {
+  const [activeNode = 'node01'] = await activeNodes();
+  return { activeNode, standbyNode: activeNode === 'node01' ? 'node02' : 'node01' };
 };
 
 describe('a unit that Pacemaker places', () => {
-  it('moves without a fault, and is neither started nor restarted on a plain yes', async () => {
-    const { holder, other } = await front();
-    const at = bareDesk();
-    const screen = await at.open(120);
-    await screen.until(new RegExp(`on ${holder}, by Pacemaker`));
+  it('stays healthy when it moves, and a start or restart requires its name to be typed', async () => {
+    const { activeNode, standbyNode } = await webNodes();
+    const operator = bareDesk();
+    const screen = await operator.open(120);
+    await screen.until(new RegExp(`on ${activeNode}, by Pacemaker`));
 
-    await stage('B1');
-    await screen.until((text) => healthy.test(text) && text.includes(`on ${other}, by Pacemaker`));
+    await stage(MOVE_TO_OTHER_NODE);
+    await screen.until(
+      (text) => healthyHeadline.test(text) && text.includes(`on ${standbyNode}, by Pacemaker`),
+    );
     await screen.press('4');
-    await screen.until(new RegExp(`moved from ${holder} to ${other}`));
+    await screen.until(new RegExp(`moved from ${activeNode} to ${standbyNode}`));
 
     const hazards = [expect.stringContaining('Pacemaker')];
-    expect(await planOf(at, 'start', `archive-web@${holder}`)).toMatchObject({
-      typed: 'archive-web',
+    expect(await dryRunPlan(operator, 'start', `archive-web@${activeNode}`)).toMatchObject({
+      confirmationText: 'archive-web',
       steps: [{ hazards }],
     });
-    expect(await planOf(at, 'restart', `corosync@${other}`)).toMatchObject({
-      typed: 'corosync',
+    expect(await dryRunPlan(operator, 'restart', `corosync@${standbyNode}`)).toMatchObject({
+      confirmationText: 'corosync',
       steps: [{ hazards }],
     });
-    expect(await planOf(at, 'restart', 'archive-web', '--rolling')).toMatchObject({
-      typed: 'archive-web',
+    expect(await dryRunPlan(operator, 'restart', 'archive-web', '--rolling')).toMatchObject({
+      confirmationText: 'archive-web',
       steps: [{ hazards }],
-      leftOut: [{}, {}],
+      skippedTargets: [{}, {}],
     });
   });
 
-  it('is down when it runs nowhere, also for a console that opens later, and the fix leaves it so', async () => {
-    const at = bareDesk();
-    await statusSays(at, healthy);
-    await stage('A2');
-    await expect.poll(holders).toEqual([]);
+  it('is down when it runs on no node, and no automatic fix is offered', async () => {
+    const operator = bareDesk();
+    await statusSays(operator, healthyHeadline);
+    await stage(RUN_ON_NO_NODE);
+    await expect.poll(activeNodes).toEqual([]);
 
-    const screen = await at.open(120);
+    const screen = await operator.open(120);
     await screen.until(/archive-web is down .*: Pacemaker runs it on no node/);
     await screen.until(/ask Pacemaker about archive-web/);
     await screen.press('F');
     await screen.until(/No automatic fix is available/);
   });
 
-  it('is a fault when somebody starts a second copy', async () => {
-    const { other } = await front();
-    await onHost(other, 'systemctl', 'start', 'archive-web');
+  it('is reported when a second copy is started manually', async () => {
+    const { standbyNode } = await webNodes();
+    await onHost(standbyNode, 'systemctl', 'start', 'archive-web');
     await statusSays(bareDesk(), /archive-web runs more than once: on node01 and node02/);
   });
 });

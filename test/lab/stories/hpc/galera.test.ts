@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { bareDesk, confirm, type Desk, type Node, nodes, onHost, sh, shown } from '../../hosts.ts';
 
 const FIND_MEMBER = /find the most advanced Galera member/u;
-const PROCEDURE = [
+const BOOTSTRAP_STEPS = [
   { message: expect.stringMatching(FIND_MEMBER) },
   { message: expect.stringContaining('galera_new_cluster') },
 ];
@@ -17,7 +17,7 @@ wsrep_provider = /usr/lib/galera/libgalera_smm.so
 wsrep_provider_options = gcache.size=8M
 wsrep_cluster_address = gcomm://${nodes.join(',')}`;
 
-const onAll = (script: string) => Promise.all(nodes.map((node) => sh(node, script)));
+const onAllHosts = (script: string) => Promise.all(nodes.map((node) => sh(node, script)));
 const sql = (node: Node, query: string) => onHost(node, 'mariadb', '-Ne', query);
 const untilClusterSize = (size: number) =>
   expect
@@ -28,12 +28,12 @@ const untilClusterSize = (size: number) =>
 const installServers = async (): Promise<void> => {
   await sh('node01', 'systemctl disable -q --now slurmctld slurmdbd mariadb');
   await sh('node01', 'rm /etc/mysql/mariadb.conf.d/90-lab.cnf');
-  await onAll('systemctl disable -q --now slurmd; systemctl enable -q mariadb');
+  await onAllHosts('systemctl disable -q --now slurmd; systemctl enable -q mariadb');
 };
 
 const formGalera = async (): Promise<void> => {
   await installServers();
-  await onAll(`echo '${SETTINGS}' >/etc/mysql/mariadb.conf.d/99-galera.cnf`);
+  await onAllHosts(`echo '${SETTINGS}' >/etc/mysql/mariadb.conf.d/99-galera.cnf`);
   await onHost('node01', 'galera_new_cluster');
   for (const node of nodes) await sh(node, 'systemctl start mariadb');
   await untilClusterSize(3);
@@ -47,25 +47,26 @@ const stopInOrder = async (): Promise<void> => {
   }
 };
 
-const stepsAt = async ({ run }: Desk): Promise<readonly { readonly message: string }[]> =>
+/** Returns the next steps that `status --json` advises. */
+const advisedSteps = async ({ run }: Desk): Promise<readonly { readonly message: string }[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
 
-it('shows the bootstrap after an orderly stop, with and without saved state, and then starts the others', async () => {
+it('advises a Galera bootstrap after an orderly stop, with or without saved state, and F then starts the other members', async () => {
   await formGalera();
   await sql('node01', 'create user plasmatop');
-  const experienced = bareDesk();
-  await expect.poll(async () => (await experienced.run('status')).stdout).toMatch(/^mariadb +ok/mu);
+  const operatorWithState = bareDesk();
+  await expect.poll(async () => (await operatorWithState.run('status')).stdout).toMatch(/^mariadb +ok/mu);
   await stopInOrder();
-  for (const desk of [experienced, bareDesk()])
-    await expect.poll(() => stepsAt(desk)).toMatchObject(PROCEDURE);
+  for (const operator of [operatorWithState, bareDesk()])
+    await expect.poll(() => advisedSteps(operator)).toMatchObject(BOOTSTRAP_STEPS);
 
-  const newcomer = bareDesk();
-  const screen = await newcomer.open();
+  const operatorWithoutState = bareDesk();
+  const screen = await operatorWithoutState.open();
   await screen.until(FIND_MEMBER);
   await screen.press('F');
   await screen.until(/No automatic fix is available/u);
 
-  expect(await onAll(`grep safe_to_bootstrap ${GRASTATE}`)).toEqual(
+  expect(await onAllHosts(`grep safe_to_bootstrap ${GRASTATE}`)).toEqual(
     [0, 0, 1].map((flag) => `safe_to_bootstrap: ${flag}`),
   );
   await onHost('node03', 'galera_new_cluster');
@@ -76,31 +77,33 @@ it('shows the bootstrap after an orderly stop, with and without saved state, and
   expect(await sql('node01', 'show databases')).toContain('written_on_node03');
 });
 
-it('shows the bootstrap after a crash, while members hang in their start and one has failed', async () => {
+it('advises a Galera bootstrap after a crash, while two members hang in their start and one has failed', async () => {
   await formGalera();
   const screen = await bareDesk().open();
   await screen.until(/▸ mariadb +● ok/u);
   // node03 loses the record of its last view, so it gives up, while the others wait for it.
-  await onAll('pkill -STOP -x mariadbd');
+  await onAllHosts('pkill -STOP -x mariadbd');
   await sh('node03', 'rm /var/lib/mysql/gvwstate.dat');
-  await onAll('systemctl kill -s KILL mariadb');
+  await onAllHosts('systemctl kill -s KILL mariadb');
   await expect.poll(() => shown('node03', 'mariadb', 'ActiveState')).toBe('failed');
   expect(await shown('node01', 'mariadb', 'ActiveState')).toBe('activating');
   await screen.until(FIND_MEMBER);
-  await expect.poll(() => stepsAt(bareDesk())).toMatchObject(PROCEDURE);
+  await expect.poll(() => advisedSteps(bareDesk())).toMatchObject(BOOTSTRAP_STEPS);
 
-  await onAll('systemctl stop --no-block mariadb; systemctl kill -s KILL mariadb; systemctl stop mariadb');
-  for (const position of await onAll('galera_recovery')) expect(position).toMatch(/position=\S+:\d+/u);
+  await onAllHosts(
+    'systemctl stop --no-block mariadb; systemctl kill -s KILL mariadb; systemctl stop mariadb',
+  );
+  for (const position of await onAllHosts('galera_recovery')) expect(position).toMatch(/position=\S+:\d+/u);
   await sh('node02', `sed -i 's/safe_to_bootstrap: 0/safe_to_bootstrap: 1/' ${GRASTATE}; galera_new_cluster`);
   await screen.until((text) => !FIND_MEMBER.test(text) && /restart mariadb on node0[13].*F fix/u.test(text));
   await confirm(screen, 'F', 'Fix the cluster?');
   await untilClusterSize(3);
 });
 
-it('shows no bootstrap for standalone servers', async () => {
+it('advises no Galera bootstrap for standalone MariaDB servers', async () => {
   await installServers();
-  await onAll('systemctl start mariadb; systemctl stop mariadb');
-  const words = (await stepsAt(bareDesk())).map((step) => step.message).join('\n');
-  expect(words).toContain('mariadb on node01');
-  expect(words).not.toContain('Galera');
+  await onAllHosts('systemctl start mariadb; systemctl stop mariadb');
+  const advice = (await advisedSteps(bareDesk())).map((step) => step.message).join('\n');
+  expect(advice).toContain('mariadb on node01');
+  expect(advice).not.toContain('Galera');
 });

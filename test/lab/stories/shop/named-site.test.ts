@@ -1,4 +1,5 @@
-/** A site that answers only under its own name is checked under that name. */
+/** Tests on a real nginx that a TLS site which requires its server name (SNI) is checked under that name. */
+
 import { expect, it } from 'vitest';
 import { bareDesk, sh, statusSays } from '../../hosts.ts';
 
@@ -15,6 +16,6 @@ server {
 it('finds the expired certificate of a site that only one node serves', async () => {
   await sh('node01', `echo '${SITE}' >/etc/nginx/conf.d/site.conf; systemctl reload nginx`);
   const { headline } = await statusSays(bareDesk(), /certificate expired/u);
-  expect(headline.sentence).toContain('node01');
-  expect(headline.sentence).not.toContain('node02');
+  expect(headline.summary).toContain('node01');
+  expect(headline.summary).not.toContain('node02');
 });

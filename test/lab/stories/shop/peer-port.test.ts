@@ -1,6 +1,10 @@
-/** Tests on a real etcd, which is checked only by its client port, that a member without its peer port is no peer. */
+/**
+ * Tests on a real etcd, of which only the client port is checked, that a member with a closed peer port does not count
+ * as redundancy.
+ */
+
 import { expect, it } from 'vitest';
-import { configDesk, onHost, plain, sh } from '../../hosts.ts';
+import { configDesk, EXIT_NOT_CONFIRMED, onHost, plain, sh } from '../../hosts.ts';
 
 const topology = `name: group
 services:
@@ -10,12 +14,12 @@ services:
     checks: [{ id: clients, kind: tcp, port: 2379 }]
 `;
 
-it('needs the name to restart a member while the peer port of another one is closed', async () => {
+it("refuses to restart a member with --yes while another member's peer port is closed", async () => {
   const operator = configDesk('nodes: [node01, node02, node03]\ntopology: ./group.yaml', {
     'group.yaml': topology,
   });
-  const healthy = await operator.run('restart', 'store@node01', '--dry-run');
-  expect(plain(healthy.stdout)).toContain('why safe');
+  const healthyDryRun = await operator.run('restart', 'store@node01', '--dry-run');
+  expect(plain(healthyDryRun.stdout)).toContain('why safe');
 
   await sh(
     'node03',
@@ -24,5 +28,5 @@ it('needs the name to restart a member while the peer port of another one is clo
   expect(await onHost('node03', 'ss', '-Hltn', 'sport', ':2380')).toContain('127.0.0.1:2380');
   const { exitCode, stdout } = await operator.run('restart', 'store@node01', '--yes');
   expect(plain(stdout)).toContain('store may stop working without this instance');
-  expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: 77, audit: [] });
+  expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: EXIT_NOT_CONFIRMED, audit: [] });
 });

@@ -1,71 +1,90 @@
-/** Tests on a real Patroni and a real HAProxy that a plain yes loses no order and no port. */
+/**
+ * Tests on a real Patroni and HAProxy that an action confirmed only with --yes, without the typed service name, loses
+ * no data and does not close a port on all nodes.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { bareDesk, lab, type Node, nodes, onHost, sh, shown, statusSays } from '../../hosts.ts';
+import {
+  bareDesk,
+  EXIT_NOT_CONFIRMED,
+  lab,
+  type Node,
+  nodes,
+  onHost,
+  sh,
+  shown,
+  statusSays,
+} from '../../hosts.ts';
 
-const healthy = healthyPattern({ nodes: 3 });
+const healthyHeadline = healthyPattern({ nodes: 3 });
 const sql = (node: Node, query: string): Promise<string> =>
   onHost(node, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', query);
-const feeds = (node: Node): Promise<string> =>
+const streamingReplicaCount = (node: Node): Promise<string> =>
   sql(node, "select count(*) from pg_stat_replication where state = 'streaming'");
 
 /** Waits until a primary feeds two replicas, and returns it. */
-const primary = async (): Promise<Node> => {
-  let found: Node | undefined;
-  const look = async () => {
-    found = nodes[(await Promise.all(nodes.map(feeds))).indexOf('2')];
-    return found;
+const waitForPrimary = async (): Promise<Node> => {
+  let primaryNode: Node | undefined;
+  const findPrimary = async () => {
+    primaryNode = nodes[(await Promise.all(nodes.map(streamingReplicaCount))).indexOf('2')];
+    return primaryNode;
   };
-  await expect.poll(look).toBeDefined();
-  return found as Node;
+  await expect.poll(findPrimary).toBeDefined();
+  return primaryNode as Node;
 };
 
-describe('a plain yes', () => {
-  it('does not restart a primary whose replicas receive nothing', async () => {
-    const leader = await primary();
+describe('a restart confirmed only with --yes', () => {
+  it('is refused for a primary whose replicas are disconnected', async () => {
+    const leader = await waitForPrimary();
     await sh(
       leader,
       "sed -i '1i host replication all 10.77.0.0/24 reject' /var/lib/postgresql/15/shop/pg_hba.conf",
     );
     await sql(leader, 'select pg_reload_conf()');
-    const cutOff = async () => {
+    const disconnectReplicas = async () => {
       await sql(leader, 'select pg_terminate_backend(pid) from pg_stat_replication');
-      return feeds(leader);
+      return streamingReplicaCount(leader);
     };
-    await expect.poll(cutOff).toBe('0');
+    await expect.poll(disconnectReplicas).toBe('0');
     await sql(
       leader,
       'create table if not exists orders (at timestamptz); insert into orders values (now())',
     );
 
-    const at = bareDesk();
-    const { headline } = await statusSays(at, /^Patroni(?!.* logs new errors)/iu);
+    const operator = bareDesk();
+    const { headline } = await statusSays(operator, /^Patroni(?!.* logs new errors)/iu);
     expect(headline.cause).toContain(`replica lacks writes of ${leader}`);
-    const { exitCode, stdout } = await at.run('restart', `patroni@${leader}`, '--yes');
+    const { exitCode, stdout } = await operator.run('restart', `patroni@${leader}`, '--yes');
     expect(stdout).toContain(`writes that only ${leader} has may be lost`);
     expect(stdout).toContain('patroni: 1 vote now');
-    expect(exitCode).toBe(77);
-    expect(at.audit()).toEqual([]);
+    expect(exitCode).toBe(EXIT_NOT_CONFIRMED);
+    expect(operator.audit()).toEqual([]);
   });
 
-  it('is enough for a primary whose replicas are current', async () => {
-    const at = bareDesk();
-    await statusSays(at, healthy);
-    const { stdout } = await at.run('restart', `patroni@${await primary()}`, '--dry-run', '--json');
+  it('is allowed for a primary whose replicas are up to date', async () => {
+    const operator = bareDesk();
+    await statusSays(operator, healthyHeadline);
+    const { stdout } = await operator.run(
+      'restart',
+      `patroni@${await waitForPrimary()}`,
+      '--dry-run',
+      '--json',
+    );
     expect(JSON.parse(stdout.split('\n')[0] ?? '')).not.toHaveProperty('confirmationText');
   });
 
-  it('carries a wrong port to one HAProxy only', async () => {
+  it('stops after the first HAProxy if a changed configuration closes its port', async () => {
     for (const node of ['node01', 'node02'] as const)
       await sh(node, "sed -i 's/bind \\*:5000/bind *:5001/' /etc/haproxy/haproxy.cfg");
-    const before = await shown('node02', 'haproxy', 'InvocationID');
+    const invocationBefore = await shown('node02', 'haproxy', 'InvocationID');
     const { exitCode, stdout } = await bareDesk().run('restart', 'haproxy', '--rolling', '--yes');
     expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02');
     expect(stdout).toMatch(
       /none done; node01: restarted, but it no longer listens on port 5000; not started node02/u,
     );
     expect(exitCode).toBe(1);
-    expect(await shown('node02', 'haproxy', 'InvocationID')).toBe(before);
+    expect(await shown('node02', 'haproxy', 'InvocationID')).toBe(invocationBefore);
     await lab('use');
   });
 });

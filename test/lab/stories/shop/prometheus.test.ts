@@ -1,4 +1,5 @@
-/** Tests the console on a cluster whose nodes only a real Prometheus knows, with the exporters of Debian. */
+/** Tests the console on a lab cluster that it reads through a real Prometheus with Debian's exporters. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -32,12 +33,12 @@ scrape_configs:
       - { target_label: __address__, replacement: '127.0.0.1:9115' }
 `;
 
-const wellKnown = /All 3 services on 3 nodes work/;
+const ALL_WORKING = /All 3 services on 3 nodes work/;
 
 /** Starts Prometheus and its prober beside the hosts. They end with the story. */
-const watchedCluster = () => {
+const startMonitoring = () => {
   const directory = ownDirectory();
-  const run = (name: string, config: string, ...flags: readonly string[]) => {
+  const startDaemon = (name: string, config: string, ...flags: readonly string[]) => {
     const file = join(directory, `${name}.yml`);
     writeFileSync(file, config);
     const child = execa(labScript, ['jump', name, `--config.file=${file}`, ...flags], {
@@ -53,83 +54,84 @@ const watchedCluster = () => {
     return stop;
   };
   const start = () =>
-    run(
+    startDaemon(
       'prometheus',
       PROMETHEUS,
       `--storage.tsdb.path=${directory}/data`,
       '--web.listen-address=127.0.0.1:9090',
     );
-  run('prometheus-blackbox-exporter', 'modules: { ssh: { prober: tcp, timeout: 800ms } }');
+  startDaemon('prometheus-blackbox-exporter', 'modules: { ssh: { prober: tcp, timeout: 800ms } }');
   const config =
     'cluster: shop\ntopology: topology.yaml\nprometheus: { url: "http://127.0.0.1:9090", group: rack, scrape: 1s }';
   return {
-    at: configDesk(config, { 'topology.yaml': TOPOLOGY }),
+    operator: configDesk(config, { 'topology.yaml': TOPOLOGY }),
     stopPrometheus: start(),
     startPrometheus: start,
   };
 };
 
 describe('a cluster that Prometheus watches', () => {
-  it('tells what is wrong with units, exporters and nodes, each in its own words', async () => {
-    const session = await watchedCluster().at.open();
-    await session.until(wellKnown);
+  it('has distinct messages for a stopped unit, a missing unit, a stopped exporter and an unreachable node', async () => {
+    const session = await startMonitoring().operator.open();
+    await session.until(ALL_WORKING);
 
     await onHost('node02', 'systemctl', 'stop', 'nginx');
     await session.until(/NGINX is stopped on node02/);
     await onHost('node02', 'systemctl', 'start', 'nginx');
-    await session.until(wellKnown);
+    await session.until(ALL_WORKING);
 
     // systemd forgets a stopped unit that nothing wants, and the exporter then has no series of it.
     await onHost('node01', 'systemctl', 'disable', '--now', 'dnsmasq');
     await session.until(/dnsmasq is not reported on node01/);
     await onHost('node01', 'systemctl', 'enable', '--now', 'dnsmasq');
-    await session.until(wellKnown);
+    await session.until(ALL_WORKING);
 
     await onHost('node03', 'systemctl', 'stop', 'prometheus-node-exporter');
     await session.until(/node03 has no exporter that answers/i);
     await onHost('node03', 'systemctl', 'start', 'prometheus-node-exporter');
-    await session.until(wellKnown);
+    await session.until(ALL_WORKING);
 
     await lab('cut', 'node03');
     await session.until(/node03 does not answer/i);
     await lab('heal', 'node03');
-    await session.until(wellKnown);
+    await session.until(ALL_WORKING);
   });
 
-  it('does not call a unit that reloads an outage', async () => {
-    const { at } = watchedCluster();
-    await expect.poll(async () => (await at.run('status')).stdout).toMatch(wellKnown);
+  it('stays healthy while a unit reloads', async () => {
+    const { operator } = startMonitoring();
+    await expect.poll(async () => (await operator.run('status')).stdout).toMatch(ALL_WORKING);
     await dropIn(
       'node01',
       'nginx',
       '[Service]\nExecReload=\nExecReload=sleep infinity\nTimeoutStartSec=infinity',
     );
     await sh('node01', 'systemctl reload --no-block nginx');
-    const active = 'node_systemd_unit_state{name="nginx.service",state="active",instance="node01:9100"}';
+    const activeStateQuery =
+      'node_systemd_unit_state{name="nginx.service",state="active",instance="node01:9100"}';
     await expect
-      .poll(() => lab('jump', 'promtool', 'query', 'instant', 'http://127.0.0.1:9090', active))
+      .poll(() => lab('jump', 'promtool', 'query', 'instant', 'http://127.0.0.1:9090', activeStateQuery))
       .toMatch(/=> 0 /);
-    expect(await at.run('status')).toMatchObject({
+    expect(await operator.run('status')).toMatchObject({
       exitCode: 0,
-      stdout: expect.stringMatching(wellKnown) as unknown,
+      stdout: expect.stringMatching(ALL_WORKING) as unknown,
     });
   });
 
-  it('keeps what it knows while Prometheus is away, and says so', async () => {
-    const { at, stopPrometheus, startPrometheus } = watchedCluster();
-    const session = await at.open();
-    await session.until(wellKnown);
+  it('keeps the last known state while Prometheus is down, and reports that outage', async () => {
+    const { operator, stopPrometheus, startPrometheus } = startMonitoring();
+    const session = await operator.open();
+    await session.until(ALL_WORKING);
     await stopPrometheus();
     await session.until(/Prometheus does not answer: connect ECONNREFUSED/);
     expect(session.text()).toMatch(/etcd +all 3 work/);
     startPrometheus();
-    await session.until((text) => wellKnown.test(text) && !/does not answer/.test(text));
+    await session.until((text) => ALL_WORKING.test(text) && !/does not answer/.test(text));
   });
 
-  it('watches an opened node directly, and acts on that alone', async () => {
-    const { at } = watchedCluster();
-    const session = await at.open(120, 70);
-    await session.until(wellKnown);
+  it('connects directly to a node whose page is opened, and restarts a service only there', async () => {
+    const { operator } = startMonitoring();
+    const session = await operator.open(120, 70);
+    await session.until(ALL_WORKING);
     await onHost('node02', 'systemctl', 'stop', 'nginx');
     await session.until(/✖ node02 .*NGINX is stopped/);
     await session.press('enter');
@@ -139,7 +141,7 @@ describe('a cluster that Prometheus watches', () => {
     await session.until(/Node node02[\s\S]*nginx +ok/);
     await session.press(...palette('blind spots'));
     await session.until(/etcd ●●● 3 of 3 votes/);
-    const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
+    const outcomes = operator.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes).toMatchObject([{ verb: 'restart', target: 'nginx@node02', outcome: 'succeeded' }]);
   });
 });

@@ -1,4 +1,4 @@
-/** Tests the questions of a quiet day. Each takes at most four keys; words typed in the palette count as one. */
+/** Tests routine tasks on the healthy shop cluster. Each takes at most four keys; a palette command counts as one. */
 
 import { expect, it } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
@@ -6,76 +6,82 @@ import { palette } from '../../../helpers/keys.ts';
 import { healthyPattern, pattern } from '../../../helpers/screen-text.ts';
 import { bareDesk, dropIn, onHost, sh } from '../../hosts.ts';
 
-const BROKEN = '/etc/nginx/conf.d/broken.conf';
-/** Holds more memory than any service of the shop. */
-const HOG = 'import signal; held = b"x" * (400 << 20); signal.pause()';
+const TEN_MINUTES_MS = 600_000;
 
-const workers = () =>
+const BROKEN_CONFIG = '/etc/nginx/conf.d/broken.conf';
+/** Holds more memory than any service of the shop. */
+const MEMORY_HOG = 'import signal; held = b"x" * (400 << 20); signal.pause()';
+
+/** Returns the pid of the newest nginx worker on each web node. */
+const workerPids = () =>
   Promise.all((['node01', 'node02'] as const).map((node) => onHost(node, 'pgrep', '-nf', 'nginx: worker')));
 
-it('answers the questions of a quiet day in one console', async () => {
-  await onHost('node02', 'systemd-run', '--unit=hog', 'python3', '-c', HOG);
-  const at = bareDesk();
-  const screen = await at.open(120, 40);
-  const first = pattern`${healthyPattern({ nodes: 3 })}[\s\S]*▸ nginx +● ok`;
-  await screen.until(first);
-  const fromTree = async (...keys: readonly string[]): Promise<void> => {
+it('finds failed and memory-hungry units, compares unit files, reloads nginx and starts a maintenance', async () => {
+  await onHost('node02', 'systemd-run', '--unit=hog', 'python3', '-c', MEMORY_HOG);
+  const operator = bareDesk();
+  const screen = await operator.open(120, 40);
+  const healthyTree = pattern`${healthyPattern({ nodes: 3 })}[\s\S]*▸ nginx +● ok`;
+  await screen.until(healthyTree);
+  const pressFromTree = async (...keys: readonly string[]): Promise<void> => {
     await screen.press('1');
     await screen.until(/▸ etcd/);
     await screen.press(...keys);
   };
-  // An Enter that comes with the text would count as pasted.
-  const choose = async (words: string): Promise<void> => {
-    await fromTree(':', words);
-    await screen.until(new RegExp(`: ${words}▏.*\\n❯${words} `));
+  /** Runs a palette entry from the tree view. Enter is sent separately, or it would count as pasted. */
+  const runFromPalette = async (query: string): Promise<void> => {
+    await pressFromTree(':', query);
+    await screen.until(new RegExp(`: ${query}▏.*\\n❯${query} `));
     await screen.press('enter');
-    await screen.until((text) => !text.includes(`: ${words}▏`));
+    await screen.until((text) => !text.includes(`: ${query}▏`));
   };
-  const compare = async (answer: RegExp): Promise<void> => {
-    await choose('nginx');
+  const expectUnitFileComparison = async (expected: RegExp): Promise<void> => {
+    await runFromPalette('nginx');
     await screen.press(...palette('unit file'));
-    await screen.until(answer);
+    await screen.until(expected);
   };
 
   await onHost('node03', 'systemd-run', '--unit=nightly', '--service-type=oneshot', 'false');
-  await fromTree('3');
+  await pressFromTree('3');
   await screen.until(/SINCE.*\n.*nightly +failed +node03 +\d+ s/);
   await onHost('node03', 'systemctl', 'reset-failed');
-  await fromTree('3', 'O');
+  await pressFromTree('3', 'O');
   await screen.until(/SINCE.*\n.*hog +running +node02 .* 4\d\d MiB/);
 
-  await compare(/The unit file is identical on both nodes/);
+  await expectUnitFileComparison(/The unit file is identical on both nodes/);
   await dropIn('node02', 'nginx', '[Service]\nNice=5');
-  await compare(/has 2 versions across both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
+  await expectUnitFileComparison(/has 2 versions across both nodes: node01 \| node02[\s\S]*\+ ?Nice=5/);
 
-  const reload = async (end: RegExp): Promise<void> => {
-    await choose('reload nginx');
+  const reload = async (expectedResult: RegExp): Promise<void> => {
+    await runFromPalette('reload nginx');
     await screen.until(/Reload nginx on 2 nodes/);
     await sayYes(screen);
-    await screen.until(end);
+    await screen.until(expectedResult);
   };
-  const before = await workers();
+  const pidsBefore = await workerPids();
   await reload(/2 of 2 done in/);
-  const after = await workers();
-  expect(after.filter((pid, index) => pid === before[index])).toEqual([]);
-  await sh('node01', `echo nonsense >${BROKEN}`);
+  const pidsAfter = await workerPids();
+  expect(pidsAfter.filter((pid, index) => pid === pidsBefore[index])).toEqual([]);
+  await sh('node01', `echo nonsense >${BROKEN_CONFIG}`);
   await reload(/stopped after a failure[\s\S]*node01:\s+exit\s+1[\s\S]*not\s+started\s+node02/);
-  const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome');
+  const outcomes = () => operator.audit().filter(({ phase }) => phase === 'outcome');
   await expect.poll(outcomes).toMatchObject([
     { verb: 'reload', outcome: 'succeeded' },
     { verb: 'reload', outcome: 'succeeded' },
     { verb: 'reload', target: 'nginx@node01', outcome: 'failed' },
   ]);
-  expect(await workers()).toEqual(after);
+  expect(await workerPids()).toEqual(pidsAfter);
 
-  await fromTree('2', 'j', ':', 'maintenance', '\r');
+  await pressFromTree('2', 'j', ':', 'maintenance', '\r');
   await screen.until(/Maintenance on node02/);
   await screen.press('enter');
   await screen.until(/node02 · maintenance until/);
-  const { maintenance } = JSON.parse((await at.run('status', '--json')).stdout) as {
+  const { maintenance } = JSON.parse((await operator.run('status', '--json')).stdout) as {
     maintenance: readonly { target: string; untilMs: number }[];
   };
   expect(
-    maintenance.map(({ target, untilMs }) => [target, Math.ceil((untilMs - Date.now()) / 600_000) * 10]),
+    maintenance.map(({ target, untilMs }) => [
+      target,
+      Math.ceil((untilMs - Date.now()) / TEN_MINUTES_MS) * 10,
+    ]),
   ).toEqual([['node02', 60]]);
 });

@@ -7,19 +7,20 @@ import { bareDesk, type Node, nodes, onHost, plain, sh, untilConnected } from '.
 /** When etcd began to stop before the reboot, and when it was ready after it, by the host's journal, in seconds. */
 const downtimeOn = async (node: Node): Promise<readonly number[]> => {
   const lines = (await sh(node, 'journalctl _PID=1 UNIT=etcd.service -o short-unix')).split('\n');
-  return ['Stopping', 'Started'].map((word) =>
-    Number.parseFloat(lines.findLast((line) => line.includes(word)) ?? ''),
+  return ['Stopping', 'Started'].map((event) =>
+    Number.parseFloat(lines.findLast((line) => line.includes(event)) ?? ''),
   );
 };
 
-const boots = () => Promise.all(nodes.map((node) => onHost(node, 'cat', '/proc/sys/kernel/random/boot_id')));
+const bootIds = () =>
+  Promise.all(nodes.map((node) => onHost(node, 'cat', '/proc/sys/kernel/random/boot_id')));
 
 it('reboots the three members of etcd in turn, each after the one before it is back', async () => {
   const rule = 'echo "ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot" >/etc/sudoers.d/reboot';
   await Promise.all(nodes.map((node) => sh(node, rule)));
-  const at = bareDesk();
-  const before = await boots();
-  const screen = await at.open();
+  const operator = bareDesk();
+  const bootIdsBefore = await bootIds();
+  const screen = await operator.open();
   await screen.until(/▸ etcd +● ok, leader/);
 
   await untilConnected(screen);
@@ -34,24 +35,24 @@ it('reboots the three members of etcd in turn, each after the one before it is b
   await screen.press(...'node03');
   await sayYes(screen);
   expect(confirmation).toMatch(/etcd.*: 3 votes now, 2 during the action/);
-  const end = () => at.audit().find(({ phase }) => phase === 'rollout-end');
-  const outcomes = () => at.audit().filter(({ phase }) => phase === 'outcome').length;
-  for (const done of [1, 2, 3]) await expect.poll(outcomes).toBeGreaterThanOrEqual(done);
-  await expect.poll(end).toBeDefined();
+  const rolloutEnd = () => operator.audit().find(({ phase }) => phase === 'rollout-end');
+  const outcomeCount = () => operator.audit().filter(({ phase }) => phase === 'outcome').length;
+  for (const done of [1, 2, 3]) await expect.poll(outcomeCount).toBeGreaterThanOrEqual(done);
+  await expect.poll(rolloutEnd).toBeDefined();
 
-  expect(end()).toMatchObject({ customCommand: 'reboot', outcome: 'done' });
-  const steps = at.audit().flatMap(({ node, phase }) => (node === undefined ? [] : [phase]));
+  expect(rolloutEnd()).toMatchObject({ customCommand: 'reboot', outcome: 'done' });
+  const steps = operator.audit().flatMap(({ node, phase }) => (node === undefined ? [] : [phase]));
   expect(steps).toEqual(nodes.flatMap(() => ['intent', 'outcome']));
-  expect(new Set([...before, ...(await boots())]).size).toBe(6);
+  expect(new Set([...bootIdsBefore, ...(await bootIds())]).size).toBe(6);
   // All hosts have the same clock.
-  const order = at.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node as Node] : []));
+  const order = operator.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node as Node] : []));
   const times: number[] = [];
   for (const node of order) times.push(...(await downtimeOn(node)));
   expect(times).not.toContain(Number.NaN);
   expect(times).toEqual([...new Set(times)].toSorted((a, b) => a - b));
 });
 
-it('names each service that may not come back from a reboot', async () => {
+it('the reboot confirmation warns of each service that may not start again', async () => {
   const screen = await bareDesk().open(180, 70);
   await screen.until(/▸ etcd +● ok, leader/);
   await untilConnected(screen);

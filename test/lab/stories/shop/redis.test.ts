@@ -5,11 +5,11 @@ import { bareDesk, type Desk, lab, type Node, onHost, statusSays } from '../../h
 
 const UNIT = 'redis-server@cart';
 const REDIS_OK = /▸ redis-server +● ok/u;
-const untilRedisIsOk = (desk: Desk) =>
-  expect.poll(async () => (await desk.run('status')).stdout).toMatch(/^redis-server +ok/mu);
-const redis = (node: Node, ...words: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...words);
+const untilRedisIsOk = (operator: Desk) =>
+  expect.poll(async () => (await operator.run('status')).stdout).toMatch(/^redis-server +ok/mu);
+const redis = (node: Node, ...args: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...args);
 
-it('tells two primaries of one group from independent servers, without having seen the group', async () => {
+it('distinguishes two primaries of one replication group from independent servers, without saved state', async () => {
   const file = '/etc/redis/redis-cart.conf';
   const install = `echo "$1" >"$0"; systemctl enable -q --now ${UNIT}`;
   await onHost('node02', 'sh', '-c', install, file, await onHost('node03', 'cat', file));
@@ -24,28 +24,29 @@ it('tells two primaries of one group from independent servers, without having se
   });
 });
 
-it('reports a disabled service that a reboot has left stopped, until it is retired on purpose', async () => {
-  const down = /Redis is down on node03: stopped, disabled at boot/u;
-  const watching = bareDesk();
-  const polling = bareDesk();
-  const openedBefore = await watching.open(160, 40);
-  await openedBefore.until(REDIS_OK);
+it('reports a disabled service as down after a reboot, but drops it after a deliberate stop', async () => {
+  const redisDown = /Redis is down on node03: stopped, disabled at boot/u;
+  const consoleOperator = bareDesk();
+  const statusOperator = bareDesk();
+  const consoleBeforeDisable = await consoleOperator.open(160, 40);
+  await consoleBeforeDisable.until(REDIS_OK);
   await onHost('node03', 'systemctl', 'disable', UNIT);
-  const openedAfter = await bareDesk().open(160, 40);
-  await openedAfter.until(REDIS_OK);
-  await untilRedisIsOk(polling);
+  const consoleAfterDisable = await bareDesk().open(160, 40);
+  await consoleAfterDisable.until(REDIS_OK);
+  await untilRedisIsOk(statusOperator);
 
   const bootId = () => onHost('node03', 'cat', '/proc/sys/kernel/random/boot_id');
   const firstBoot = await bootId();
   await lab('reboot', 'node03');
   await expect.poll(bootId).not.toBe(firstBoot);
   await expect.poll(() => onHost('node03', 'systemctl', 'is-system-running')).toBe('running');
-  for (const desk of [watching, polling]) expect((await statusSays(desk, down)).verdict).toBe('down');
-  for (const session of [openedBefore, openedAfter]) await session.until(down);
-  expect(await polling.run('status')).toMatchObject({ exitCode: 2 });
+  for (const operator of [consoleOperator, statusOperator])
+    expect((await statusSays(operator, redisDown)).verdict).toBe('down');
+  for (const session of [consoleBeforeDisable, consoleAfterDisable]) await session.until(redisDown);
+  expect(await statusOperator.run('status')).toMatchObject({ exitCode: 2 });
 
   await onHost('node03', 'systemctl', 'start', UNIT);
-  await untilRedisIsOk(polling);
+  await untilRedisIsOk(statusOperator);
   await onHost('node03', 'systemctl', 'stop', UNIT);
-  await expect.poll(async () => (await polling.run('status')).stdout).not.toMatch(/^redis-server /mu);
+  await expect.poll(async () => (await statusOperator.run('status')).stdout).not.toMatch(/^redis-server /mu);
 });

@@ -1,4 +1,7 @@
-/** Tests the console on a cluster of other software, of which it gets only the names of the nodes. */
+/**
+ * Tests discovery, diagnosis and actions on the lab's shop cluster (etcd, Patroni, nginx, HAProxy and Redis). The
+ * console is given only the names of the nodes.
+ */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,9 +32,9 @@ import {
   statusSays,
 } from '../../hosts.ts';
 
-const healthy = healthyPattern({ nodes: 3 });
-const patronictl = (...words: readonly string[]): Promise<string> =>
-  onHost('node01', 'patronictl', '-c', '/etc/patroni/15-shop.yml', ...words);
+const healthyHeadline = healthyPattern({ nodes: 3 });
+const patronictl = (...args: readonly string[]): Promise<string> =>
+  onHost('node01', 'patronictl', '-c', '/etc/patroni/15-shop.yml', ...args);
 
 type Member = { readonly Member: string; readonly Role: string; readonly State: string };
 const members = async (): Promise<readonly Member[]> =>
@@ -42,10 +45,10 @@ const primary = async (): Promise<string | undefined> =>
   (await members()).find(({ Role }) => Role === 'Leader')?.Member;
 
 /** Waits until PostgreSQL has one primary and two replicas, which needs the quorum of etcd. */
-const replicated = (): Promise<void> =>
+const untilReplicated = (): Promise<void> =>
   expect.poll(roles).toEqual(['Leader running', 'Replica running', 'Replica running']);
 
-/** True where PostgreSQL refuses changes. */
+/** Returns psql's "t" if PostgreSQL on the node is read-only. */
 const isReadOnly = (node: string): Promise<string> =>
   onHost('node01', 'psql', '-h', node, '-U', 'postgres', '-Atc', 'select pg_is_in_recovery()');
 
@@ -53,23 +56,26 @@ const isReadOnly = (node: string): Promise<string> =>
 const levelOf = (text: string, service: string): number =>
   Number(new RegExp(`[\\s\\S]*^[ ❯](\\d) [┬─][\\s\\S]*?▸ (?:${service})`, 'm').exec(text)?.[1]);
 
-const isTree = (text: string): boolean => {
+/**
+ * Whether the tree has each service on a later level than its dependencies, which means that discovery has finished.
+ */
+const showsDependencyOrder = (text: string): boolean => {
   const [etcd, postgresql, nginx, haproxy] = ['etcd', 'postgresql|patroni', 'nginx', 'haproxy'].map((name) =>
     levelOf(text, name),
   ) as [number, number, number, number];
   return etcd < postgresql && postgresql < haproxy && nginx < haproxy;
 };
 
-/** A directory with the files that plasmatop discover writes about these hosts. */
-const described = async (): Promise<string> => {
-  const place = ownDirectory();
-  const words = ['discover', '--nodes', nodes.join(','), '--out', join(place, 'plasmatop')];
-  const session = await bareDesk(words, place).open();
+/** Runs `plasmatop discover`, and returns the directory that holds its files. */
+const runDiscover = async (): Promise<string> => {
+  const directory = ownDirectory();
+  const args = ['discover', '--nodes', nodes.join(','), '--out', join(directory, 'plasmatop')];
+  const session = await bareDesk(args, directory).open();
   await session.until(/next: review and correct the files/);
-  return place;
+  return directory;
 };
 
-/** The operator says what users lose without each service. */
+/** Edits a topology as an operator would, so that the loss of any service affects the capability "Orders". */
 const addCapabilities = (file: string): void => {
   const text = readFileSync(file, 'utf8')
     .replace(/^services:$/m, 'capabilities: [{id: orders, title: Orders}]\nservices:')
@@ -78,86 +84,88 @@ const addCapabilities = (file: string): void => {
   writeFileSync(file, text);
 };
 
-describe('a shop that no file describes', () => {
-  it('has a tree of who needs whom', async () => {
-    const at = bareDesk();
-    const session = await at.open();
-    await session.until(isTree);
+describe('the console on a cluster without a topology file', () => {
+  it('orders the discovered services by their dependencies', async () => {
+    const operator = bareDesk();
+    const session = await operator.open();
+    await session.until(showsDependencyOrder);
     await session.until(/▸ etcd +● ok, leader node0[123]/);
-    await session.until(healthy);
-    expect(at.audit()).toEqual([]);
+    await session.until(healthyHeadline);
+    expect(operator.audit()).toEqual([]);
   });
 
-  it('is found, too, by the console and by commands, if a configuration names the nodes and nothing else', async () => {
-    const place = ownDirectory();
-    mkdirSync(join(place, 'plasmatop'));
-    writeFileSync(join(place, 'plasmatop', 'plasmatop.yaml'), `nodes: [${nodes.join(', ')}]\n`);
-    const at = bareDesk([], place);
-    const session = await at.open();
-    await session.until((text) => healthy.test(text) && isTree(text));
-    const { headline, services } = await at.status();
-    expect(headline.sentence).toMatch(healthy);
+  it('discovers the services, as commands do, if the configuration lists only the nodes', async () => {
+    const directory = ownDirectory();
+    mkdirSync(join(directory, 'plasmatop'));
+    writeFileSync(join(directory, 'plasmatop', 'plasmatop.yaml'), `nodes: [${nodes.join(', ')}]\n`);
+    const operator = bareDesk([], directory);
+    const session = await operator.open();
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
+    const { headline, services } = await operator.status();
+    expect(headline.summary).toMatch(healthyHeadline);
     expect(services.map(({ name }) => name)).toContain('etcd');
-    expect((await at.run('wait', '--for', 'etcd')).exitCode).toBe(0);
-    expect((await at.run('restart', 'etcd@node01', '--dry-run')).stdout).toMatch(/etcd/);
+    expect((await operator.run('wait', '--for', 'etcd')).exitCode).toBe(0);
+    expect((await operator.run('restart', 'etcd@node01', '--dry-run')).stdout).toMatch(/etcd/);
   });
 
   it('resumes a suspended process with F, and does not restart it', async () => {
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text));
-    const run = await shown('node02', 'nginx', 'InvocationID');
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
+    const invocationId = await shown('node02', 'nginx', 'InvocationID');
     await onHost('node02', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
     await session.until(pattern`${FIRST_STEP}thaw nginx on node02`);
     await confirm(session, 'F', 'Fix the cluster');
     await session.until(/1 step done in .*nothing is down/);
-    expect(await shown('node02', 'nginx', 'InvocationID')).toBe(run);
+    expect(await shown('node02', 'nginx', 'InvocationID')).toBe(invocationId);
   });
 
-  it('shows a stop on a node whose signals have died without a word', async () => {
+  it('detects a stopped service on a node whose D-Bus feed hangs', async () => {
     const session = await bareDesk().open();
-    await session.until(healthy);
-    // The search is over, and starts no new feed.
-    await session.until(isTree);
+    await session.until(healthyHeadline);
+    // Once discovery has finished, it starts no new D-Bus feed.
+    await session.until(showsDependencyOrder);
     // pkill fails until the process runs.
     await expect.poll(() => lab('exec', 'node03', 'pkill', '-STOP', '-f', '^systemd-stdio-bridge')).toBe('');
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
     await session.until(/redis-server on node03 · stopped/);
   });
 
-  it('says that no node can be read when the user is wrong, and pages nobody', async () => {
-    const place = ownDirectory();
-    const file = join(place, 'plasmatop.yaml');
-    const paged = join(place, 'paged');
-    writeFileSync(file, `ssh: { user: nobody }\nnotify: { command: [touch, ${paged}] }\n`);
-    const at = bareDesk(['--config', file, '--nodes', nodes.join(',')], place);
-    const session = await at.open(80, 24);
+  it('reports that no node can be read when the ssh user is wrong, and sends no alert', async () => {
+    const directory = ownDirectory();
+    const file = join(directory, 'plasmatop.yaml');
+    const alertMarker = join(directory, 'paged');
+    writeFileSync(file, `ssh: { user: nobody }\nnotify: { command: [touch, ${alertMarker}] }\n`);
+    const operator = bareDesk(['--config', file, '--nodes', nodes.join(',')], directory);
+    const session = await operator.open(80, 24);
     await session.until(/No node can be read over ssh: login refused[\s\S]*nobody@.*Permission denied/);
-    expect(await at.run('status')).toMatchObject({
+    expect(await operator.run('status')).toMatchObject({
       exitCode: 3,
       stdout: expect.stringMatching(/^cluster: No node can be read/),
     });
     expect(session.output()).not.toMatch(/chainfire/i);
-    expect(existsSync(paged)).toBe(false);
+    expect(existsSync(alertMarker)).toBe(false);
   });
 
-  it('is not green when it is opened after a unit of a package has failed, or a node has died', async () => {
+  it('reports a failed packaged unit or a lost node, even if the fault preceded its start', async () => {
     const file = '/lib/systemd/system/batchd.service';
     const unit = '[Service]\\nExecStart=/bin/false\\n';
     await sh('node02', `printf '${unit}' >${file}; systemctl start batchd`);
-    const at = bareDesk();
-    const session = await at.open();
+    const operator = bareDesk();
+    const session = await operator.open();
     await session.until(pattern`${downOn('batchd', 'node02', 'failed')}`);
     expect(session.output()).not.toMatch(pattern`${ARE_HEALTHY}`);
-    expect((await statusSays(at, pattern`${downOn('batchd', 'node02', 'failed')}`)).verdict).toBe('degraded');
+    expect((await statusSays(operator, pattern`${downOn('batchd', 'node02', 'failed')}`)).verdict).toBe(
+      'degraded',
+    );
     await lab('cut', 'node03');
     // The cluster is remembered, so it is known what ran there.
-    await statusSays(at, pattern`${downOn('Redis', 'node03', 'node unreachable')}`);
+    await statusSays(operator, pattern`${downOn('Redis', 'node03', 'node unreachable')}`);
   });
 
-  it('gets a service that is installed while the console is open, and keeps it when it stops', async () => {
+  it('adds a newly installed service, and reports it as down when it stops', async () => {
     const file = '/etc/systemd/system/late-pages.service';
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text));
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const unit = '[Service]\\nExecStart=/usr/bin/python3 -m http.server 9777\\n';
     await sh('node02', `printf '${unit}' >${file}; systemctl start late-pages`);
     await session.until(/▸ late-pages +● ok/);
@@ -165,79 +173,79 @@ describe('a shop that no file describes', () => {
     await session.until(/late-pages is down/);
   });
 
-  it('is described by plasmatop discover, which needs no correction before the first look', async () => {
-    const place = await described();
-    const { headline, services } = await bareDesk([], place).status();
-    expect(headline.sentence).toMatch(healthy);
+  it('reports a healthy cluster with the unedited files of plasmatop discover', async () => {
+    const directory = await runDiscover();
+    const { headline, services } = await bareDesk([], directory).status();
+    expect(headline.summary).toMatch(healthyHeadline);
     expect(services.map(({ name }) => name)).toContain('patroni');
   });
 
-  it('is read-only without the quorum of etcd, until the console restarts the stopped members', async () => {
-    const at = bareDesk();
-    const session = await at.open();
-    await session.until((text) => healthy.test(text) && isTree(text));
+  it('reports PostgreSQL as read-only when etcd loses its quorum, and restarts the stopped members', async () => {
+    const operator = bareDesk();
+    const session = await operator.open();
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     for (const node of ['node02', 'node03'] as const) await onHost(node, 'systemctl', 'stop', 'etcd');
     await session.until(pattern`${lostQuorumSentence('etcd', 1, 3, 2)}`);
     await session.until(/PostgreSQL is read-only/);
-    const changes = () => Promise.all(['10.77.0.11', '10.77.0.12', '10.77.0.13'].map(isReadOnly));
-    await expect.poll(changes).toEqual(['t', 't', 't']);
-    expect(await statusSays(at, pattern`${lostQuorum('etcd')}`)).toMatchObject({
+    const readOnlyFlags = () => Promise.all(['10.77.0.11', '10.77.0.12', '10.77.0.13'].map(isReadOnly));
+    await expect.poll(readOnlyFlags).toEqual(['t', 't', 't']);
+    expect(await statusSays(operator, pattern`${lostQuorum('etcd')}`)).toMatchObject({
       verdict: 'down',
-      headline: { users: expect.stringContaining('PostgreSQL is read-only') as unknown },
+      headline: { userImpact: expect.stringContaining('PostgreSQL is read-only') as unknown },
     });
 
     await session.press('/', 'etcd', 'enter', 'g');
     await confirm(session, 'r', 'Start etcd on 2 nodes');
     await session.until(/start etcd on 2 nodes[\s\S]*2 of 2 done in/);
-    await session.until(healthy);
-    await replicated();
+    await session.until(healthyHeadline);
+    await untilReplicated();
     // Both start together, so either may be ready first.
-    const outcomes = at.audit().filter(({ phase }) => phase === 'outcome');
+    const outcomes = operator.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes.toSorted((a, b) => String(a.target).localeCompare(String(b.target)))).toMatchObject([
       { verb: 'start', target: 'etcd@node02', outcome: 'succeeded' },
       { verb: 'start', target: 'etcd@node03', outcome: 'succeeded' },
     ]);
   });
 
-  it('keeps naming the quorum of etcd, whatever fails because of it and whatever users lose', async () => {
-    const place = await described();
-    addCapabilities(join(place, 'plasmatop', 'topology.yaml'));
-    const session = await bareDesk([], place).open();
-    await session.until(healthy);
+  it("keeps etcd's lost quorum as the headline while dependent services fail", async () => {
+    const directory = await runDiscover();
+    addCapabilities(join(directory, 'plasmatop', 'topology.yaml'));
+    const session = await bareDesk([], directory).open();
+    await session.until(healthyHeadline);
     for (const node of ['node02', 'node03'] as const) await onHost(node, 'systemctl', 'stop', 'etcd');
-    const lost = pattern`${lostQuorum('etcd')}[\s\S]*${CAUSE_LABEL} +etcd on node02, node03`;
-    await session.until(lost);
-    const others = new Set<string>();
+    const quorumLostHeader = pattern`${lostQuorum('etcd')}[\s\S]*${CAUSE_LABEL} +etcd on node02, node03`;
+    await session.until(quorumLostHeader);
+    const unexpectedFrames = new Set<string>();
     await session.until((text) => {
-      if (!lost.test(text)) others.add(text);
+      if (!quorumLostHeader.test(text)) unexpectedFrames.add(text);
       return /haproxy .*blocked/.test(text);
     });
-    expect([...others]).toEqual([]);
-    expect((await statusSays(bareDesk([], place), pattern`^${lostQuorum('etcd')}`)).verdict).toBe('down');
+    expect([...unexpectedFrames]).toEqual([]);
+    expect((await statusSays(bareDesk([], directory), pattern`^${lostQuorum('etcd')}`)).verdict).toBe('down');
   });
 
   it('raises no alarm when another PostgreSQL becomes the primary as planned', async () => {
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text));
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const before = await primary();
     const alarms = new Set<string>();
     let hasEnded = false;
-    const watched = session.until((text) => {
+    const frameWatcher = session.until((text) => {
       for (const alarm of text.match(/(?:PostgreSQL|Patroni|HAProxy) (?:is|has) .*/gi) ?? [])
         alarms.add(alarm);
       return hasEnded;
     });
     await patronictl('switchover', '--force');
-    await replicated();
+    await untilReplicated();
     expect(await primary()).not.toBe(before);
     hasEnded = true;
-    await watched;
+    await frameWatcher;
     expect([...alarms]).toEqual([]);
   });
 
-  it('says that nobody can write when somebody has stopped the primary while Patroni is paused', async () => {
+  it('reports that writes fail when the primary is stopped while Patroni is paused', async () => {
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text));
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const node = (await primary()) as Node;
     await patronictl('pause', '--wait');
     const stop = '/usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/15/shop stop -m fast';
@@ -246,13 +254,13 @@ describe('a shop that no file describes', () => {
     expect(text).toContain('Programs cannot write to their database.');
     expect(text).toMatch(new RegExp(`(?:cause|seen) +patroni on ${node}`));
     await patronictl('resume', '--wait');
-    await session.until(healthy);
+    await session.until(healthyHeadline);
   });
 
-  it('names the nightly backup that failed and why, does it again by key, and misses its timer', async () => {
+  it('reports a failed backup with its error, reruns it with r, and reports its stopped timer', async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && /▸ shop-backup +● ok/.test(text));
+    await session.until((text) => healthyHeadline.test(text) && /▸ shop-backup +● ok/.test(text));
     await sh('node03', `rm -f ${dump}; mkdir ${dump}; systemctl start shop-backup || true`);
     await session.until(
       pattern`${downOn('shop-backup', 'node03', failedWithExit(1))}[\s\S]*could not open output file`,
@@ -261,41 +269,41 @@ describe('a shop that no file describes', () => {
     await session.press('/', 'shop-b', 'enter');
     await confirm(session, 'r', 'Run shop-backup on node03 now');
     await session.until(/rerun shop-backup@node03 +done in/);
-    await session.until(healthy);
+    await session.until(healthyHeadline);
     await onHost('node03', 'systemctl', 'stop', 'shop-backup.timer');
     await session.until(/shop-backup\.timer is stopped/);
     await session.until(pattern`${FIRST_STEP}start shop-backup\.timer on node03`);
     await onHost('node03', 'systemctl', 'start', 'shop-backup.timer');
-    await session.until(healthy);
+    await session.until(healthyHeadline);
   });
 
-  it('names what a job lacks that fails each time its timer runs it, also while it runs', async () => {
+  it("keeps reporting the permission error of a timer's job across its repeated runs", async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const settings = '/run/systemd/system/shop-backup.timer.d';
-    const settle = 'systemctl daemon-reload; systemctl restart shop-backup.timer';
+    const reloadTimer = 'systemctl daemon-reload; systemctl restart shop-backup.timer';
     await sh(
       'node03',
       `rm -rf ${dump}; install -m 600 /dev/null ${dump}; mkdir -p ${settings}
-      printf '[Timer]\\nOnCalendar=*:*:0/3\\nAccuracySec=100ms\\n' >${settings}/often.conf; ${settle}`,
+      printf '[Timer]\\nOnCalendar=*:*:0/3\\nAccuracySec=100ms\\n' >${settings}/often.conf; ${reloadTimer}`,
     );
     const session = await bareDesk().open(80, 24);
-    const why = pattern`${downOn('shop-backup', 'node03', 'it has no permission for a file')}`;
-    await session.until(why);
+    const permissionError = pattern`${downOn('shop-backup', 'node03', 'it has no permission for a file')}`;
+    await session.until(permissionError);
     const runs = new Set<string>();
-    const others = new Set<string>();
-    const watched = session.until((text) => {
-      if (!why.test(text)) others.add(text);
+    const unexpectedFrames = new Set<string>();
+    const frameWatcher = session.until((text) => {
+      if (!permissionError.test(text)) unexpectedFrames.add(text);
       return runs.size >= 3;
     });
-    const run = async (): Promise<number> =>
+    const countRuns = async (): Promise<number> =>
       runs.add(await onHost('node03', 'systemctl', 'show', '-P', 'InvocationID', 'shop-backup')).size;
-    await expect.poll(run).toBeGreaterThanOrEqual(3);
-    await watched;
-    expect([...others]).toEqual([]);
+    await expect.poll(countRuns).toBeGreaterThanOrEqual(3);
+    await frameWatcher;
+    expect([...unexpectedFrames]).toEqual([]);
     await session.press(...palette('next steps'));
     await session.until(/^ check its access to \S+shop\.sql: shop-backup on node03 *\n +why /m);
     await onHost('node03', 'chown', 'postgres', dump);
-    await session.until(healthy);
+    await session.until(healthyHeadline);
   });
 
   it('names the backend for which HAProxy has no server, although all servers run', async () => {
@@ -305,24 +313,24 @@ describe('a shop that no file describes', () => {
         await sh(node, `sed -i '${change}' ${settings}; systemctl reload haproxy`);
     };
     const session = await bareDesk().open();
-    await session.until((text) => healthy.test(text) && isTree(text));
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     await reload('s/port 8008/port 8009/');
     await session.until(
       pattern`HAProxy fails on (?:all 2|both) nodes: no server for postgresql[\s\S]*${CAUSE_LABEL} +haproxy`,
     );
     expect(session.text()).toMatch(/▸ patroni +● primary on/);
     await reload('s/port 8009/port 8008/');
-    await session.until(healthy);
+    await session.until(healthyHeadline);
   });
 
-  it('names HAProxy, without which nobody reaches the shop, before Redis', async () => {
-    const at = bareDesk();
-    const session = await at.open();
-    await session.until((text) => healthy.test(text) && isTree(text));
+  it('ranks an outage of the entry point HAProxy above an outage of Redis', async () => {
+    const operator = bareDesk();
+    const session = await operator.open();
+    await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
     await session.until(/Redis is down/);
     for (const node of ['node01', 'node02'] as const) await onHost(node, 'systemctl', 'stop', 'haproxy');
     await session.until(pattern`HAProxy is ${DOWN_ON} (?:all 2|both) nodes`);
-    expect((await statusSays(at, /^HAProxy is down/)).verdict).toBe('down');
+    expect((await statusSays(operator, /^HAProxy is down/)).verdict).toBe('down');
   });
 });

@@ -1,15 +1,30 @@
-/** Tests on a real Patroni, Redis and etcd that a plain yes promotes no stale copy, and counts no dead voter. */
+/**
+ * Tests on a real Patroni, Redis and etcd that an ordinary confirmation neither promotes a stale replica nor relies on
+ * a dead voter. `lab('use')` writes an order to the database, and `lab('damage')` counts the lost orders.
+ */
+
 import { expect, it } from 'vitest';
 import { sayYes } from '../../../e2e/answer.ts';
 import type { Session } from '../../../e2e/driver.ts';
 import { palette } from '../../../helpers/keys.ts';
 import { healthyPattern, NEXT_LABEL, pattern, READY_FOR_YES } from '../../../helpers/screen-text.ts';
-import { bareDesk, dropIn, lab, type Node, nodes, onHost, plain, sh, shown } from '../../hosts.ts';
+import {
+  bareDesk,
+  dropIn,
+  EXIT_NOT_CONFIRMED,
+  lab,
+  type Node,
+  nodes,
+  onHost,
+  plain,
+  sh,
+  shown,
+} from '../../hosts.ts';
 
-const healthy = healthyPattern({ nodes: 3 });
+const healthyHeadline = healthyPattern({ nodes: 3 });
 const PATRONI = 'patroni@15-shop';
 
-const primary = async (): Promise<Node> => {
+const findPrimary = async (): Promise<Node> => {
   const roles = await Promise.all(
     nodes.map((node) =>
       onHost(node, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', 'select pg_is_in_recovery()'),
@@ -20,46 +35,49 @@ const primary = async (): Promise<Node> => {
 
 /** Waits until the console counts the votes of all three members. Ends in the tree. */
 const untilAllVote = async (session: Session): Promise<void> => {
-  await session.until(healthy);
+  await session.until(healthyHeadline);
   await session.press(...palette('blind spots'));
-  await session.until((text) => healthy.test(text) && /patroni ●●● 3 of 3 votes/iu.test(text));
+  await session.until((text) => healthyHeadline.test(text) && /patroni ●●● 3 of 3 votes/iu.test(text));
   await session.press('1');
 };
 
 /** Opens a console, stops both replicas, and then places orders that only the primary has. */
 const withStaleReplicas = async () => {
-  const at = bareDesk();
-  const session = await at.open(160, 40);
+  const operator = bareDesk();
+  const session = await operator.open(160, 40);
   await untilAllVote(session);
-  const leader = await primary();
+  const leader = await findPrimary();
   const replicas = nodes.filter((node) => node !== leader);
   await expect.poll(() => lab('use')).toBe('');
   await Promise.all(replicas.map((node) => onHost(node, 'systemctl', 'stop', PATRONI)));
   for (let orders = 0; orders < 5; orders += 1) await lab('use');
   await session.until(/patroni .*1 of 3/iu);
-  return { at, session, leader, replicas };
+  return { operator, session, leader, replicas };
 };
 
-it('starts the last primary before its stale replicas, and loses no order', async () => {
-  const { at, session, leader } = await withStaleReplicas();
+it('the fix starts the last primary before its stale replicas, and loses no writes', async () => {
+  const { operator, session, leader } = await withStaleReplicas();
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} .*F fix`, 'u'));
   await session.press('F');
   await sayYes(session);
   for (const steps of [1, 2, 3])
     await expect
-      .poll(() => at.audit().filter(({ phase }) => phase === 'outcome').length)
+      .poll(() => operator.audit().filter(({ phase }) => phase === 'outcome').length)
       .toBeGreaterThanOrEqual(steps);
-  await expect.poll(() => at.audit().at(-1)).toMatchObject({ phase: 'rollout-end' });
-  const sent = at.audit().filter(({ phase }) => phase === 'intent' || phase === 'outcome');
-  expect(sent.slice(0, 2).map(({ node }) => node)).toEqual([leader, leader]);
-  expect(at.audit().at(-1)).toMatchObject({ outcome: 'done' });
-  expect(sent).toHaveLength(6);
-  expect({ leader: await primary(), lost: await lab('damage') }).toEqual({ leader, lost: '0' });
+  await expect.poll(() => operator.audit().at(-1)).toMatchObject({ phase: 'rollout-end' });
+  const actionRecords = operator.audit().filter(({ phase }) => phase === 'intent' || phase === 'outcome');
+  expect(actionRecords.slice(0, 2).map(({ node }) => node)).toEqual([leader, leader]);
+  expect(operator.audit().at(-1)).toMatchObject({ outcome: 'done' });
+  expect(actionRecords).toHaveLength(6);
+  expect({ leader: await findPrimary(), lostOrders: await lab('damage') }).toEqual({
+    leader,
+    lostOrders: '0',
+  });
 });
 
 it('starts no stale replica while the primary has no power, also from a console that opens afterwards', async () => {
-  const { at, session, leader, replicas } = await withStaleReplicas();
+  const { operator, session, leader, replicas } = await withStaleReplicas();
   await lab('yank', leader);
   await session.until(new RegExp(`${NEXT_LABEL}  .*check power and network of ${leader}`, 'u'));
   await session.press(...palette(`start patroni ${replicas[0]}`));
@@ -68,20 +86,20 @@ it('starts no stale replica while the primary has no power, also from a console 
   await session.until(new RegExp(`needs your decision: ${leader} was the last primary`, 'u'));
   const { exitCode, stdout } = await bareDesk().run('start', `patroni@${replicas[0]}`, '--yes');
   expect({ exitCode, stdout }).toEqual({
-    exitCode: 77,
+    exitCode: EXIT_NOT_CONFIRMED,
     stdout: expect.stringContaining('last primary of patroni is not known'),
   });
-  expect(at.audit()).toEqual([]);
+  expect(operator.audit()).toEqual([]);
   for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
 });
 
-it("needs the name to run a timer's job that would start a stale replica through Requires=", async () => {
+it("requires the typed name to run a timer's job that would start a stale replica through Requires=", async () => {
   // Discovery ignores a timer that is not enabled, so only systemd knows what its job requires.
   const script = `cd /run/systemd/system
     printf '[Unit]\\nRequires=${PATRONI}.service\\n[Service]\\nType=oneshot\\nExecStart=true\\n' >dump.service
     printf '[Timer]\\nOnCalendar=*-07-01\\n' >dump.timer
     systemctl daemon-reload; systemctl start dump.timer`;
-  const { at, session, leader, replicas } = await withStaleReplicas();
+  const { operator, session, leader, replicas } = await withStaleReplicas();
   await sh(replicas[0] as Node, script);
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} `, 'u'));
@@ -89,14 +107,14 @@ it("needs the name to run a timer's job that would start a stale replica through
   await session.until(/dump\.timer +next/u);
   await session.press('r');
   expect(plain(await session.until(/Type dump/u))).toContain(`${leader} was the last primary of patroni`);
-  expect(at.audit()).toEqual([]);
+  expect(operator.audit()).toEqual([]);
   for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
 });
 
-it('needs the name to start the former primary after a replica took over without its writes', async () => {
+it('requires the typed name to start the former primary after a replica took over without its writes', async () => {
   const session = await bareDesk().open(160, 40);
   await untilAllVote(session);
-  const leader = await primary();
+  const leader = await findPrimary();
   const sql = (query: string) =>
     onHost(leader, 'psql', '-Atq', '-h', '127.0.0.1', '-U', 'postgres', '-c', query);
   // The replicas go on running, but the primary no longer lets them connect.
@@ -112,22 +130,21 @@ it('needs the name to start the former primary after a replica took over without
 });
 
 it('does not start a Redis primary that would empty its replica', async () => {
-  const redis = (node: Node, ...words: readonly string[]) =>
-    onHost(node, 'redis-cli', '-p', '6390', ...words);
+  const redis = (node: Node, ...args: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...args);
   const file = '/etc/redis/redis-cart.conf';
   await dropIn('node03', 'redis-server@cart', '[Service]\nRestart=no');
   await sh(
     'node03',
     `printf 'save ""\\nrepl-diskless-sync-delay 0\\n' >>${file}; systemctl restart redis-server@cart`,
   );
-  const replica = `${await onHost('node03', 'cat', file)}\nreplicaof 10.77.0.13 6390`;
+  const replicaConfig = `${await onHost('node03', 'cat', file)}\nreplicaof 10.77.0.13 6390`;
   await onHost(
     'node02',
     'sh',
     '-c',
     'echo "$1" >"$0"; systemctl enable -q --now redis-server@cart',
     file,
-    replica,
+    replicaConfig,
   );
   await redis('node03', 'set', 'cart', 'full');
   await expect.poll(() => redis('node02', 'dbsize')).toBe('1');
@@ -136,31 +153,34 @@ it('does not start a Redis primary that would empty its replica', async () => {
 
   const { exitCode, stdout } = await bareDesk().run('restart', 'redis-server@node03', '--yes');
   expect(plain(stdout)).toContain('may start with less data than its replica on node02, or with none');
-  expect({ exitCode, keys: await redis('node02', 'dbsize') }).toEqual({ exitCode: 77, keys: '1' });
+  expect({ exitCode, keys: await redis('node02', 'dbsize') }).toEqual({
+    exitCode: EXIT_NOT_CONFIRMED,
+    keys: '1',
+  });
 });
 
-it('does not restart a voter when another one has died silently just before the yes', async () => {
-  const at = bareDesk();
-  const session = await at.open(160, 40);
-  await session.until(healthy);
-  const before = await shown('node02', 'etcd', 'InvocationID');
+it('refuses to restart an etcd member if another member hangs just before the confirmation', async () => {
+  const operator = bareDesk();
+  const session = await operator.open(160, 40);
+  await session.until(healthyHeadline);
+  const invocationBefore = await shown('node02', 'etcd', 'InvocationID');
   const pid = await shown('node03', 'etcd', 'MainPID');
-  const deaths = [
+  const failureModes = [
     {
       die: () => onHost('node03', 'kill', '-STOP', pid),
       revive: () => onHost('node03', 'kill', '-CONT', pid),
     },
     { die: () => lab('cut', 'node03'), revive: () => lab('heal', 'node03') },
   ];
-  for (const { die, revive } of deaths) {
+  for (const { die, revive } of failureModes) {
     await session.until(/etcd .*ok, leader/u);
     await session.press(...palette('restart etcd node02'));
     await session.until(pattern`${READY_FOR_YES}`);
     await die();
     await session.press('ctrl-y');
     await session.until((text) => /refused.*quorum/u.test(text) && /etcd .*2 of 3/u.test(text));
-    expect({ run: await shown('node02', 'etcd', 'InvocationID'), audit: at.audit() }).toEqual({
-      run: before,
+    expect({ run: await shown('node02', 'etcd', 'InvocationID'), audit: operator.audit() }).toEqual({
+      run: invocationBefore,
       audit: [],
     });
     await revive();

@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
 import { bareDesk, type Desk, type Node, nodes, onHost, sh } from '../../hosts.ts';
 
-/** Like Caddy, it has an administration port on loopback, which logs an error for each foreign Host header. */
-const FRONT = `
+/** A web server that, like Caddy, has an admin port on loopback, which logs an error for each unknown Host header. */
+const FAKE_CADDY = `
 import http.server, threading
 class Page(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_): pass
@@ -25,41 +25,44 @@ const addService = async (name: string, command: string, port: number): Promise<
   await expect.poll(() => sh('node03', `ss -Hltn sport = ${port}`)).not.toBe('');
 };
 
-const countOn = async (node: Node, pattern: string): Promise<number> =>
+const countJournalLines = async (node: Node, pattern: string): Promise<number> =>
   Number(await sh(node, `journalctl --sync; journalctl -o cat | grep -cE '${pattern}'`));
 
-const counts = async () => {
+/** Counts the errors that the console's probes can cause in the journals of all nodes. */
+const probeErrorCounts = async () => {
   const total = async (pattern: string) =>
-    (await Promise.all(nodes.map((node) => countOn(node, pattern)))).reduce((sum, count) => sum + count);
+    (await Promise.all(nodes.map((node) => countJournalLines(node, pattern)))).reduce(
+      (sum, count) => sum + count,
+    );
   return {
-    foreign: await total('startup packet|host not allowed'),
-    logins: await total('role "plasmatop"'),
-    paths: await total('code 404'),
+    protocolErrors: await total('startup packet|host not allowed'),
+    failedLogins: await total('role "plasmatop"'),
+    missingPages: await total('code 404'),
   };
 };
 
-const expectHealthy = async (desk: Desk): Promise<void> => {
-  const { verdict, headline } = await desk.status();
-  expect(verdict, headline.sentence).toBe('ok');
+const expectHealthy = async (operator: Desk): Promise<void> => {
+  const { verdict, headline } = await operator.status();
+  expect(verdict, headline.summary).toBe('ok');
 };
 
-it('is rejected only at the first start, and ignores the traces of other operators', async () => {
-  await onHost('node03', 'sh', '-c', 'echo "$0" >/opt/front.py', FRONT);
+it('causes log errors only during the first discovery, and does not report those caused by other consoles', async () => {
+  await onHost('node03', 'sh', '-c', 'echo "$0" >/opt/front.py', FAKE_CADDY);
   await addService('caddy', '/usr/bin/python3 -u /opt/front.py', 2019);
   await addService('handbook', '/usr/bin/python3 -u -m http.server -d /usr/share/doc 8095', 8095);
 
-  const regular = bareDesk();
-  await expectHealthy(regular);
-  const first = await counts();
-  expect(first).toEqual({ foreign: 0, logins: 1, paths: 20 });
-  for (let run = 0; run < 3; run += 1) await expectHealthy(regular);
-  const screen = await regular.open(120, 40);
+  const returningOperator = bareDesk();
+  await expectHealthy(returningOperator);
+  const initialCounts = await probeErrorCounts();
+  expect(initialCounts).toEqual({ protocolErrors: 0, failedLogins: 1, missingPages: 20 });
+  for (let run = 0; run < 3; run += 1) await expectHealthy(returningOperator);
+  const screen = await returningOperator.open(120, 40);
   await screen.until(healthyPattern({ nodes: 3 }));
-  expect(await counts()).toEqual(first);
+  expect(await probeErrorCounts()).toEqual(initialCounts);
 
-  // Each of these operators has no memory. Together they log errors often and long enough for a warning.
+  // Each of these operators has no saved state. Together they log errors often and long enough for a warning.
   for (let run = 0; run < 8; run += 1) await expectHealthy(bareDesk());
-  expect(await counts()).toEqual({ foreign: 0, logins: 9, paths: 9 * 20 });
+  expect(await probeErrorCounts()).toEqual({ protocolErrors: 0, failedLogins: 9, missingPages: 9 * 20 });
   expect(screen.text()).not.toContain('logs new errors');
 
   // The same error counts if the requests are those of a real client.

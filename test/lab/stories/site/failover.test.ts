@@ -5,16 +5,16 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { palette } from '../../../helpers/keys.ts';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { configDesk, nodes, onHost, ownDirectory, plain, shown } from '../../hosts.ts';
+import { configDesk, EXIT_NOT_CONFIRMED, nodes, onHost, ownDirectory, plain, shown } from '../../hosts.ts';
 
 const UNIT = 'postgresql@15-main';
-const SPLIT = 'PostgreSQL has two primaries: node02 and node03.';
+const TWO_PRIMARIES = 'PostgreSQL has two primaries: node02 and node03.';
 
-it('does not start the former primary on a plain yes, and reports two primaries as an outage', async () => {
-  const alerts = join(ownDirectory(), 'alerts');
-  const command = ['/bin/sh', '-c', `echo "$PLASMATOP_VERDICT $PLASMATOP_SENTENCE" >>${alerts}`];
-  const desk = configDesk(`nodes: [${nodes}]\ntopology: found\nnotify: ${JSON.stringify({ command })}`);
-  const session = await desk.open(200, 40);
+it('refuses to start the former primary with --yes, and reports two primaries as an outage', async () => {
+  const alertsFile = join(ownDirectory(), 'alerts');
+  const command = ['/bin/sh', '-c', `echo "$PLASMATOP_VERDICT $PLASMATOP_SUMMARY" >>${alertsFile}`];
+  const operator = configDesk(`nodes: [${nodes}]\ntopology: found\nnotify: ${JSON.stringify({ command })}`);
+  const session = await operator.open(200, 40);
   await session.until(healthyPattern({ nodes: 3 }));
 
   await onHost('node03', 'systemctl', 'stop', UNIT);
@@ -26,15 +26,22 @@ it('does not start the former primary on a plain yes, and reports two primaries 
   await session.press('esc', ...palette('start postgresql node03'));
   expect(plain(await session.until(/Type postgresql/u))).toContain('second primary beside node02');
   await session.press('esc');
-  expect(await desk.run('start', 'postgresql@node03', '--yes')).toMatchObject({ exitCode: 77 });
+  expect(await operator.run('start', 'postgresql@node03', '--yes')).toMatchObject({
+    exitCode: EXIT_NOT_CONFIRMED,
+  });
   expect(await shown('node03', UNIT, 'ActiveState')).toBe('inactive');
 
   await onHost('node03', 'systemctl', 'start', UNIT);
-  await session.until((text) => text.includes(SPLIT));
+  await session.until((text) => text.includes(TWO_PRIMARIES));
   await session.until((text) => text.includes('keep only one primary') && !text.includes('F fix'));
-  await expect.poll(() => readFileSync(alerts, 'utf8')).toContain(`down ${SPLIT}`);
-  expect(await desk.run('status')).toMatchObject({ exitCode: 2, stdout: expect.stringContaining(SPLIT) });
-  await (await desk.open(200, 40)).until((text) => text.includes(SPLIT));
-  expect(await desk.run('stop', 'postgresql@node02', '--yes')).toMatchObject({ exitCode: 77 });
-  expect(desk.audit()).toEqual([]);
+  await expect.poll(() => readFileSync(alertsFile, 'utf8')).toContain(`down ${TWO_PRIMARIES}`);
+  expect(await operator.run('status')).toMatchObject({
+    exitCode: 2,
+    stdout: expect.stringContaining(TWO_PRIMARIES),
+  });
+  await (await operator.open(200, 40)).until((text) => text.includes(TWO_PRIMARIES));
+  expect(await operator.run('stop', 'postgresql@node02', '--yes')).toMatchObject({
+    exitCode: EXIT_NOT_CONFIRMED,
+  });
+  expect(operator.audit()).toEqual([]);
 });

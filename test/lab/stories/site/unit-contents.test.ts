@@ -1,18 +1,22 @@
-/** Tests on real PHP-FPM pools that the peers' nodes are read, so that a difference between the instances shows. */
-import { expect, it } from 'vitest';
-import { configDesk, plain, sh } from '../../hosts.ts';
+/**
+ * Tests on real PHP-FPM pools that a plan compares the listening ports of the instances before it calls them
+ * redundant.
+ */
 
-it('needs the name to restart the only PHP-FPM that other hosts can reach', async () => {
+import { expect, it } from 'vitest';
+import { configDesk, EXIT_NOT_CONFIRMED, plain, sh } from '../../hosts.ts';
+
+it('refuses --yes for a restart of the only PHP-FPM that other hosts can reach', async () => {
   const operator = configDesk('nodes: [node01, node02]\ntopology: ./php.yaml', {
     'php.yaml': 'name: web\nservices: [{ name: php, unit: php8.2-fpm.service }]',
   });
-  const healthy = await operator.run('restart', 'php@node01', '--dry-run');
-  expect(plain(healthy.stdout)).toContain('why safe');
-  expect(plain(healthy.stdout)).not.toContain('its peers');
+  const healthyDryRun = await operator.run('restart', 'php@node01', '--dry-run');
+  expect(plain(healthyDryRun.stdout)).toContain('why safe');
+  expect(plain(healthyDryRun.stdout)).not.toContain('its peers');
 
   const pool = '[remote]\\nuser = www-data\\nlisten = 9000\\npm = static\\npm.max_children = 1\\n';
   await sh('node01', `printf '${pool}' >/etc/php/8.2/fpm/pool.d/remote.conf; systemctl restart php8.2-fpm`);
   const { exitCode, stdout } = await operator.run('restart', 'php@node01', '--yes');
   expect(plain(stdout)).toContain('accepts connections from other hosts');
-  expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: 77, audit: [] });
+  expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: EXIT_NOT_CONFIRMED, audit: [] });
 });

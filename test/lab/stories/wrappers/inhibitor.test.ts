@@ -12,14 +12,14 @@ it('names the inhibitor, and does not blame sudo when systemd refuses the reboot
     systemd-run systemd-inhibit --what=shutdown --who=backup --why='copies the database' sleep 900`,
   );
   await expect.poll(() => sh('node01', 'systemd-inhibit --list')).toContain('backup');
-  const at = servicesDesk('node01', [{ name: 'nginx', unit: 'nginx.service' }]);
-  const screen = await at.open(160, 50);
+  const operator = servicesDesk('node01', [{ name: 'nginx', unit: 'nginx.service' }]);
+  const screen = await operator.open(160, 50);
   await screen.until(/healthy/u);
   await screen.press('2', ...palette('reboot'));
   await screen.until(/"backup" inhibits the shutdown of node01 \(copies the database\)/u);
   await screen.press(...'node01');
   await sayYes(screen);
-  const outcome = () => at.audit().find(({ phase }) => phase === 'outcome');
+  const outcome = () => operator.audit().find(({ phase }) => phase === 'outcome');
   await expect.poll(outcome).toMatchObject({ outcome: 'failed' });
   expect(outcome()?.message).toContain('systemd-inhibit --list');
   expect(outcome()?.message).not.toContain('ssh.sudo');

@@ -1,20 +1,21 @@
-/** Opens the console after faults inside units that systemd calls active. */
+/** Tests on a lab host that `status` finds faults inside units that systemd reports as active. */
+
 import { expect, it } from 'vitest';
 import { bareDesk, onHost, sh } from '../../hosts.ts';
 
 const NODE = 'node01';
 
-const put = (path: string, ...lines: readonly string[]): Promise<string> =>
+const writeHostFile = (path: string, ...lines: readonly string[]): Promise<string> =>
   onHost(NODE, 'sh', '-c', 'mkdir -p "$(dirname "$0")"; printf "%s\\n" "$@" >"$0"', path, ...lines);
 
 it('names a program that supervisord has given up on, and a container that is unhealthy', async () => {
-  await put('/etc/sudoers.d/all', 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl');
-  await put(
+  await writeHostFile('/etc/sudoers.d/all', 'ops ALL=(root) NOPASSWD: /usr/bin/systemctl');
+  await writeHostFile(
     '/etc/supervisor/conf.d/a.conf',
     '[program:mailer]',
     'command=sh -c "test -e /srv/ok && exec sleep 900"',
   );
-  await put(
+  await writeHostFile(
     '/etc/containers/systemd/rates.container',
     ...['[Container]', 'Image=localhost/box', 'Network=host', 'ContainerName=rates', 'Volume=/srv:/srv'],
     `Exec=/bin/sh -c "trap 'exit 143' TERM; while :; do busybox sleep 1; done"`,
@@ -29,18 +30,18 @@ it('names a program that supervisord has given up on, and a container that is un
   );
   const states = () => sh(NODE, 'supervisorctl status; podman ps');
   await expect.poll(states).toMatch(/FATAL[\s\S]*unhealthy/);
-  const at = bareDesk(['--nodes', NODE]);
-  const { stdout } = await at.run('status');
+  const operator = bareDesk(['--nodes', NODE]);
+  const { stdout } = await operator.run('status');
   expect(stdout).toContain('program mailer has failed and is not restarted (exit status 1)');
   expect(stdout).toContain('rates on node01: container rates fails its health check');
   expect(stdout).not.toMatch(/[0-9a-f]{64}\S* has failed/);
 
   await sh(NODE, 'touch /srv/ok; supervisorctl start mailer');
   await expect.poll(states).toMatch(/RUNNING[\s\S]*\(healthy/);
-  expect(await at.status()).toMatchObject({ causes: [] });
+  expect(await operator.status()).toMatchObject({ causes: [] });
 
-  expect(await at.run('stop', `rates@${NODE}`, '--confirm', 'rates')).toMatchObject({ exitCode: 0 });
-  expect((await at.run('status')).stdout).not.toContain('exit 143');
+  expect(await operator.run('stop', `rates@${NODE}`, '--confirm', 'rates')).toMatchObject({ exitCode: 0 });
+  expect((await operator.run('status')).stdout).not.toContain('exit 143');
 });
 
 it('finds a lock wait, a standby that cannot catch up, and a kill of PostgreSQL', async () => {
@@ -54,12 +55,12 @@ it('finds a lock wait, a standby that cannot catch up, and a kill of PostgreSQL'
     systemctl daemon-reload; systemctl start postgresql@17-sb
     systemd-run --uid=postgres sh -c '(echo "begin; lock t1;"; sleep 900) | psql'`,
   );
-  const titles = () => onHost(NODE, 'ps', '-o', 'args', '-C', 'postgres');
-  await expect.poll(titles).toContain('idle in transaction');
+  const processTitles = () => onHost(NODE, 'ps', '-o', 'args', '-C', 'postgres');
+  await expect.poll(processTitles).toContain('idle in transaction');
   await sh(NODE, `for i in 1 2; do systemd-run --uid=postgres psql -c 'insert into t1 default values'; done`);
-  await expect.poll(titles).toMatch(/INSERT waiting.*INSERT waiting/s);
-  const at = bareDesk(['--nodes', NODE]);
-  const { stdout } = await at.run('status');
+  await expect.poll(processTitles).toMatch(/INSERT waiting.*INSERT waiting/s);
+  const operator = bareDesk(['--nodes', NODE]);
+  const { stdout } = await operator.run('status');
   expect(stdout).toMatch(
     /17-main on node01: a query \(INSERT\) waits for a lock, .* \(idle in transaction\)/,
   );
@@ -67,5 +68,5 @@ it('finds a lock wait, a standby that cannot catch up, and a kill of PostgreSQL'
 
   await sh(NODE, 'systemctl kill -s KILL --kill-whom=main postgresql@17-main');
   await expect.poll(() => sh(NODE, 'systemctl show -P ActiveState postgresql@17-main')).toBe('failed');
-  expect((await at.run('status')).stdout).toContain('17-main on node01: failed, killed by SIGKILL');
+  expect((await operator.run('status')).stdout).toContain('17-main on node01: failed, killed by SIGKILL');
 });

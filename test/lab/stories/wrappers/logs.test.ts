@@ -5,11 +5,11 @@ import { bareDesk, onHost, sh, statusSays } from '../../hosts.ts';
 
 const NODE = 'node01';
 
-const put = (path: string, ...lines: readonly string[]): Promise<string> =>
+const writeHostFile = (path: string, ...lines: readonly string[]): Promise<string> =>
   onHost(NODE, 'sh', '-c', 'mkdir -p "$(dirname "$0")"; printf "%s\\n" "$@" >"$0"', path, ...lines);
 
 const startNginx = async (...lines: readonly string[]): Promise<void> => {
-  await put('/etc/nginx/sites-available/default', ...lines);
+  await writeHostFile('/etc/nginx/sites-available/default', ...lines);
   await sh(NODE, 'usermod -aG adm ops; SYSTEMCTL_SKIP_SYSV=1 systemctl enable -q --now nginx');
 };
 
@@ -20,7 +20,7 @@ const startVisitors = (): Promise<string> =>
     `systemd-run -q --slice=user sh -c 'while sleep .3; do curl -s 127.0.0.1/news 127.0.0.1/cart >/dev/null; done'`,
   );
 
-it('finds an outage in a buffered log of a custom format, in a folder that is a link', async () => {
+it('detects failing requests in a buffered access log with a custom format, in a symlinked folder', async () => {
   await sh(NODE, 'mv /var/log/nginx /srv/nginx-logs; ln -s /srv/nginx-logs /var/log/nginx');
   await startNginx(
     `log_format own '$request_time [$time_local] $status $http_user_agent "$request"';`,
@@ -39,15 +39,15 @@ it('finds an outage in a buffered log of a custom format, in a folder that is a 
   await session.until(/(is|are) healthy/u);
 });
 
-it('gives the same blind spot in the console, in status and in doctor', async () => {
+it('reports a disabled access log as a blind spot in the console, in status and in doctor', async () => {
   await startNginx('server { listen 80; access_log off; root /var/www/html; }');
-  const desk = bareDesk(['--nodes', NODE]);
-  const session = await desk.open(120, 40);
+  const operator = bareDesk(['--nodes', NODE]);
+  const session = await operator.open(120, 40);
   await session.until(/\d blind spot/u);
   await session.press(...palette('blind spots'));
   await session.until(/the requests of nginx on node01: they are not logged\s.*set access_log/su);
   for (const command of ['status', 'doctor'])
-    expect((await desk.run(command)).stdout).toMatch(
+    expect((await operator.run(command)).stdout).toMatch(
       /the requests of nginx: they are not logged\s.*set access_log/su,
     );
 });
@@ -63,7 +63,7 @@ it('checks the certificate of a site whose listen directive is in an included fi
       `openssl req -new -key ${key} -subj /CN=${name} -addext subjectAltName=DNS:${name} |
         openssl x509 -req -copy_extensions copy -key ${key} -days ${days} -out /etc/nginx/${name}.crt`,
     );
-  await put('/etc/nginx/snippets/tls.conf', 'listen 443 ssl;');
+  await writeHostFile('/etc/nginx/snippets/tls.conf', 'listen 443 ssl;');
   const site = (name: string, listen: string): string =>
     `server { ${listen}; server_name ${name}; ssl_certificate ${name}.crt; ssl_certificate_key ${key}; return 200 ok; }`;
   await startNginx(

@@ -19,27 +19,27 @@ const LIMIT_MS = 60_000;
 const ROUND_TRIP_MS = 5;
 const DROPPED: SshFailure = { kind: 'closed', detail: 'the connection ended under the command', remedy: '' };
 
-/** Resolves as soon as `look` does not throw. */
-export const waitFor = async (look: () => void): Promise<void> => {
+/** Resolves as soon as `assertion` does not throw. */
+export const waitFor = async (assertion: () => void): Promise<void> => {
   for (let passedMs = 0; passedMs < LIMIT_MS; passedMs += STEP_MS) {
     try {
-      return look();
+      return assertion();
     } catch {
       await new Promise((resolve) => setTimeout(resolve, STEP_MS));
     }
   }
-  look();
+  assertion();
 };
 
 export const bench = async (options: BenchOptions = {}) => {
   const clock = startVirtualTime();
   let hasFinished = false;
-  const passing = (async () => {
+  const clockLoop = (async () => {
     while (!hasFinished) await clock.advance(STEP_MS);
   })();
   onTestFinished(async () => {
     hasFinished = true;
-    await passing;
+    await clockLoop;
     vi.useRealTimers();
   });
 
@@ -47,7 +47,7 @@ export const bench = async (options: BenchOptions = {}) => {
   let handler: Handler = (_command, reply) => reply(0);
   let refusal: SshFailure | undefined;
   let drop = (): void => {};
-  const run: SshConnection['run'] = async (words, { timeoutMs, signal, input }) => {
+  const run: SshConnection['run'] = async (argv, { timeoutMs, signal, input }) => {
     await new Promise((resolve) => setTimeout(resolve, ROUND_TRIP_MS));
     const obstacle = signal?.aborted ? CANCELLED : refusal;
     if (obstacle) return { ok: false, failure: obstacle, sent: false, durationMs: 0 };
@@ -61,8 +61,8 @@ export const bench = async (options: BenchOptions = {}) => {
       drop = fail(DROPPED);
       const reply: Reply = (exitCode, stdout = '', stderr = '') =>
         resolve({ ok: true, exitCode, stdout, stderr: stderr.trim(), truncated: false, durationMs: 0 });
-      commands.push(remoteCommand(words));
-      handler(remoteCommand(words), reply, input);
+      commands.push(remoteCommand(argv));
+      handler(remoteCommand(argv), reply, input);
     });
   };
   /** Handles all commands from now on. */

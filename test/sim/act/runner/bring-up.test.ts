@@ -1,4 +1,9 @@
-/** Tests bring-ups: one command, then every unit that it starts is tracked until it is back. */
+/**
+ * Tests the bring-up action, which starts all stopped units of a node and tracks them until they are healthy. Each
+ * test plays node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states and failing
+ * checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new
+ * run.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -9,28 +14,28 @@ const bringUp: ActionRequest = { verb: 'bring-up', target: { kind: 'node', node:
 const JOIN = 'flaredb-cluster-join.service';
 const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const UP: Partial<UnitFacts> = { invocation: 'after' };
-const ALL = ['flaredb.service', 'iam.service', JOIN];
-const COMMAND = `sudo -n systemctl start --no-block -- multi-user.target ${ALL.join(' ')}`;
-const RESET = `sudo -n systemctl reset-failed -- ${ALL.join(' ')}`;
+const STOPPED_UNITS = ['flaredb.service', 'iam.service', JOIN];
+const START_COMMAND = `sudo -n systemctl start --no-block -- multi-user.target ${STOPPED_UNITS.join(' ')}`;
+const RESET_COMMAND = `sudo -n systemctl reset-failed -- ${STOPPED_UNITS.join(' ')}`;
 
-const all = (facts: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
-  Object.fromEntries(ALL.map((unit) => [unit, facts]));
+const allUnitsIn = (facts: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
+  Object.fromEntries(STOPPED_UNITS.map((unit) => [unit, facts]));
 
 /** On node02, flaredb, iam and a first-boot step are down. */
-const halfDead = async (changes: Parameters<typeof bench>[0] = {}): Promise<Bench> => {
-  const made = await bench({ units: all(DEAD), ...changes });
-  made.poller.down = ['flaredb@node02', 'iam@node02'];
-  return made;
+const setUpStoppedUnits = async (changes: Parameters<typeof bench>[0] = {}): Promise<Bench> => {
+  const fixture = await bench({ units: allUnitsIn(DEAD), ...changes });
+  fixture.poller.down = ['flaredb@node02', 'iam@node02'];
+  return fixture;
 };
 
 describe('the plan of a bring-up', () => {
   it('clears the start limits and starts the boot target and each unit, without a quorum forecast', async () => {
-    const { planOf } = await halfDead();
+    const { planOf } = await setUpStoppedUnits();
     expect(planOf(bringUp)).toMatchObject({
       unit: 'multi-user.target',
-      commands: [RESET.split(' '), COMMAND.split(' ')],
-      commandLines: [`ssh node02 -- ${RESET}`, `ssh node02 -- ${COMMAND}`],
-      starts: ALL,
+      commands: [RESET_COMMAND.split(' '), START_COMMAND.split(' ')],
+      commandLines: [`ssh node02 -- ${RESET_COMMAND}`, `ssh node02 -- ${START_COMMAND}`],
+      starts: STOPPED_UNITS,
       leftDown: [],
       propagatesTo: [],
       quorum: [],
@@ -50,12 +55,12 @@ describe('the plan of a bring-up', () => {
 
 describe('a bring-up', () => {
   it('ends when every unit is active and every service is healthy', async () => {
-    const { server, runner, planOf, poller, actions, audited } = await halfDead();
+    const { server, runner, planOf, poller, actions, audited } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
-      poller.units = all({ ...DEAD, job: 3 });
+      poller.units = allUnitsIn({ ...DEAD, job: 3 });
       reply(0);
       poller.later(() => {
-        poller.units = all(UP);
+        poller.units = allUnitsIn(UP);
       });
       poller.later(() => {
         poller.down = ['iam@node02'];
@@ -68,7 +73,7 @@ describe('a bring-up', () => {
     expect(action).toMatchObject({
       outcome: 'succeeded',
     });
-    expect([...(action.runs ?? [])]).toEqual(ALL.map((unit) => [unit, 'after']));
+    expect([...(action.runs ?? [])]).toEqual(STOPPED_UNITS.map((unit) => [unit, 'after']));
     const counts = new Set(actions.flatMap(({ message }) => /^\d of 3/u.exec(message) ?? []));
     expect([...counts]).toEqual(expect.arrayContaining(['0 of 3', '2 of 3']));
     expect(audited()).toMatchObject([
@@ -76,17 +81,17 @@ describe('a bring-up', () => {
         phase: 'intent',
         verb: 'bring-up',
         target: 'node02',
-        commands: [RESET.split(' '), COMMAND.split(' ')],
+        commands: [RESET_COMMAND.split(' '), START_COMMAND.split(' ')],
       },
       { phase: 'outcome', outcome: 'succeeded', exitCode: 0 },
     ]);
   });
 
   it('succeeds when a restored member is a second leader, and reports both leaders', async () => {
-    const { server, runner, planOf, poller, world } = await halfDead();
+    const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       world.lead('node01', 'node02');
-      poller.units = all(UP);
+      poller.units = allUnitsIn(UP);
       poller.down = [];
       reply(0);
     });
@@ -98,18 +103,18 @@ describe('a bring-up', () => {
     });
   });
 
-  it('counts a unit that came back by itself before the operator confirmed', async () => {
-    const { server, runner, planOf, poller, world } = await halfDead();
+  it('succeeds if one unit has started by itself before the confirmation', async () => {
+    const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     const plan = planOf(bringUp);
-    const early = { 'flaredb.service': { invocation: 'early' } };
-    poller.units = { ...all(DEAD), ...early };
+    const alreadyStarted = { 'flaredb.service': { invocation: 'early' } };
+    poller.units = { ...allUnitsIn(DEAD), ...alreadyStarted };
     poller.down = ['iam@node02'];
     await waitFor(() => {
       const units = world.facts().units.get('node02')?.units;
       expect(units?.find(({ unit }) => unit === 'flaredb.service')?.active).toBe('active');
     });
     server.handle((_command, reply) => {
-      poller.units = { ...all(UP), ...early };
+      poller.units = { ...allUnitsIn(UP), ...alreadyStarted };
       poller.down = [];
       reply(0);
     });
@@ -117,11 +122,11 @@ describe('a bring-up', () => {
   });
 
   it('is refused when it would start a unit that the plan did not show', async () => {
-    const { server, runner, planOf, poller, world } = await halfDead({
-      units: { ...all(DEAD), 'flaredb.service': {} },
+    const { server, runner, planOf, poller, world } = await setUpStoppedUnits({
+      units: { ...allUnitsIn(DEAD), 'flaredb.service': {} },
     });
     const plan = planOf(bringUp);
-    poller.units = all(DEAD);
+    poller.units = allUnitsIn(DEAD);
     await waitFor(() => {
       const units = world.facts().units.get('node02')?.units;
       expect(units?.find(({ unit }) => unit === 'flaredb.service')?.active).toBe('inactive');
@@ -133,11 +138,11 @@ describe('a bring-up', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('ends at once when no missing unit can start, and says why', async () => {
-    const { server, runner, planOf, poller } = await halfDead({ minWatchMs: 60_000 });
+  it('fails at once, with the reason, when none of the stopped units can start', async () => {
+    const { server, runner, planOf, poller } = await setUpStoppedUnits({ minWatchMs: 60_000 });
     server.handle((_command, reply) => {
       poller.units = {
-        ...all(DEAD),
+        ...allUnitsIn(DEAD),
         'flaredb.service': { ...UP, active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 },
       };
       reply(0);
@@ -149,10 +154,10 @@ describe('a bring-up', () => {
   });
 
   it('waits for a unit that systemd keeps restarting, and names it at the timeout', async () => {
-    const { server, runner, planOf, poller } = await halfDead({ minWatchMs: 1500 });
+    const { server, runner, planOf, poller } = await setUpStoppedUnits({ minWatchMs: 1500 });
     server.handle((_command, reply) => {
       poller.units = {
-        ...all(UP),
+        ...allUnitsIn(UP),
         'iam.service': { ...UP, active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 3 },
       };
       poller.down = ['iam@node02'];
@@ -164,20 +169,20 @@ describe('a bring-up', () => {
     });
   });
 
-  it('names the sudoers line for exactly its command', async () => {
-    const { server, runner, planOf } = await halfDead();
+  it('reports the required sudoers rule when sudo refuses its command', async () => {
+    const { server, runner, planOf } = await setUpStoppedUnits();
     server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     expect((await runner.execute(planOf(bringUp))).message).toBe(
-      `exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/${COMMAND.replace('sudo -n ', '')}`,
+      `exit 1: sudo: a password is required – allow it in sudoers: NOPASSWD: /usr/bin/${START_COMMAND.replace('sudo -n ', '')}`,
     );
   });
 
-  it('is still tracked by its units after the ssh connection was lost', async () => {
-    const { server, runner, planOf, poller } = await halfDead();
+  it('succeeds if its units start after the ssh connection was lost', async () => {
+    const { server, runner, planOf, poller } = await setUpStoppedUnits();
     server.handle(() => {
       server.drop();
       poller.later(() => {
-        poller.units = all(UP);
+        poller.units = allUnitsIn(UP);
         poller.down = [];
       });
     });
@@ -185,7 +190,7 @@ describe('a bring-up', () => {
   });
 
   it('has an unknown outcome when ssh was lost and no unit changed', async () => {
-    const { server, runner, planOf } = await halfDead({ minWatchMs: 1500 });
+    const { server, runner, planOf } = await setUpStoppedUnits({ minWatchMs: 1500 });
     server.handle(() => server.drop());
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
       outcome: 'unknown',
@@ -193,19 +198,19 @@ describe('a bring-up', () => {
   });
 
   it('blocks other actions on its node', async () => {
-    const { server, runner, planOf, plan, poller } = await halfDead();
+    const { server, runner, planOf, plan, poller } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
-      poller.units = all({ ...DEAD, job: 3 });
+      poller.units = allUnitsIn({ ...DEAD, job: 3 });
       reply(0);
     });
     const running = runner.execute(planOf(bringUp));
-    await waitFor(() => expect(server.commands()).toEqual([RESET, COMMAND]));
+    await waitFor(() => expect(server.commands()).toEqual([RESET_COMMAND, START_COMMAND]));
     expect(plan().refusals).toEqual([]);
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
       message: 'bring-up node02 is still running',
     });
-    poller.units = all(UP);
+    poller.units = allUnitsIn(UP);
     poller.down = [];
     await running;
   });

@@ -1,4 +1,9 @@
-/** Tests restarts of units whose conditions are not met: systemd stops them, skips the start and reports success. */
+/**
+ * Tests restarts of units whose conditions are not met: systemd stops them, skips the start and reports success. Each
+ * test plays node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states and failing
+ * checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new
+ * run.
+ */
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import type { ActionRequest } from '../../../../src/model/action.ts';
@@ -16,21 +21,23 @@ const SKIPPED: Partial<UnitFacts> = {
   ...{ condition: false, conditionMs: 90_000 },
 };
 
-const findUnmet = ({ world }: Pick<Bench, 'world'>, ...units: readonly string[]): void =>
+const observeUnmetCondition = ({ world }: Pick<Bench, 'world'>, ...units: readonly string[]): void =>
   world.observe(
     [{ kind: 'conditions', node, asked: units, unmet: new Map(units.map((unit) => [unit, CONDITION])) }],
     Date.now(),
   );
 
-describe('the plan of a restart that systemd would only half do', () => {
-  it('counts as a stop, which needs a typed name', async () => {
-    const tools = await bench();
-    const before = tools.planOf(restart('chainfire'));
+describe('the restart plan of a unit with an unmet condition', () => {
+  it('is treated as a stop, and requires typing the service name', async () => {
+    const fixture = await bench();
+    const before = fixture.planOf(restart('chainfire'));
     expect(before).not.toHaveProperty('confirmationText');
-    findUnmet(tools, 'chainfire.service');
-    const plan = tools.planOf(restart('chainfire'));
+    observeUnmetCondition(fixture, 'chainfire.service');
+    const plan = fixture.planOf(restart('chainfire'));
     expect(plan).toMatchObject({
-      ...{ refusals: [], typed: 'chainfire', risk: { kind: 'stays-down' } },
+      refusals: [],
+      confirmationText: 'chainfire',
+      risk: { kind: 'stays-down' },
       skips: [{ unit: 'chainfire.service', condition: CONDITION }],
     });
     expect(plan.quorum).toMatchObject([
@@ -43,55 +50,55 @@ describe('the plan of a restart that systemd would only half do', () => {
     expect(objectionsSinceConfirmation(plan, plan, 0)).toEqual([]);
   });
 
-  it('does not count first-boot steps that restart along: their condition says that their work is done', async () => {
-    const tools = await bench();
-    findUnmet(tools, 'chainfire-cluster-join.service');
-    expect(tools.planOf(restart('chainfire'))).not.toHaveProperty('skips');
+  it('ignores the unmet condition of a dependent first-boot step, which only means that the step is done', async () => {
+    const fixture = await bench();
+    observeUnmetCondition(fixture, 'chainfire-cluster-join.service');
+    expect(fixture.planOf(restart('chainfire'))).not.toHaveProperty('skips');
   });
 });
 
 describe('a restart whose start is skipped', () => {
-  it('is refused when the condition has failed since the question', async () => {
-    const asked: string[] = [];
-    const tools: Bench = await bench({
+  it('is refused if the condition became unmet after the confirmation', async () => {
+    const queriedUnits: string[] = [];
+    const fixture: Bench = await bench({
       readObstacles: async ({ unit }) => {
-        asked.push(unit);
-        findUnmet(tools, 'fiberlb.service');
+        queriedUnits.push(unit);
+        observeUnmetCondition(fixture, 'fiberlb.service');
       },
     });
-    const { runner, plan, server } = tools;
+    const { runner, plan, server } = fixture;
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
       message: expect.stringContaining('stop fiberlb and not start it again') as unknown,
     });
-    expect(asked).toEqual(['fiberlb.service']);
+    expect(queriedUnits).toEqual(['fiberlb.service']);
     expect(server.commands()).toEqual([]);
   });
 
   it.each<[string, Partial<UnitFacts>, string]>([
-    ['systemd says so', SKIPPED, 'a condition of its unit is not met'],
+    ['systemd reports an unmet condition', SKIPPED, 'a condition of its unit is not met'],
     [
-      'systemd has forgotten the unit',
+      'systemd has unloaded the unit',
       { active: 'inactive', sub: 'dead', invocation: undefined },
       'a unit that it requires',
     ],
-  ])('has failed at once when %s', async (_name, now, why) => {
+  ])('fails at once when %s', async (_name, unitAfter, expectedMessage) => {
     const { server, runner, plan, poller } = await bench({ minWatchMs: 60_000 });
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
-      poller.units = { 'fiberlb.service': now };
+      poller.units = { 'fiberlb.service': unitAfter };
       reply(0);
     });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'failed',
-      message: expect.stringContaining(why),
+      message: expect.stringContaining(expectedMessage),
     });
   });
 
-  it('names the condition if it was known before', async () => {
-    const tools = await bench({ minWatchMs: 60_000 });
-    const { server, runner, planOf, poller } = tools;
-    findUnmet(tools, 'fiberlb.service');
+  it('names the unmet condition in its result if the plan already had it', async () => {
+    const fixture = await bench({ minWatchMs: 60_000 });
+    const { server, runner, planOf, poller } = fixture;
+    observeUnmetCondition(fixture, 'fiberlb.service');
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.units = { 'fiberlb.service': SKIPPED };

@@ -1,22 +1,27 @@
-/** Tests reload, thaw, kill and their kin. systemd's data decides the outcome, not the exit code. */
+/**
+ * Tests that the unit's state, not the exit code, decides the outcome of reload, thaw, kill and similar actions. Each
+ * test plays node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states and failing
+ * checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new
+ * run.
+ */
 import { expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { bench } from './bench.ts';
 
 const UNIT = 'fiberlb.service';
-const RELOADS = { canReload: true };
+const RELOADABLE = { canReload: true };
 type Facts = Partial<UnitFacts>;
 
 it.each<[Verb, string, Facts, Facts]>([
-  ['reload', 'unverified', RELOADS, RELOADS],
-  ['reload', 'failed', RELOADS, { ...RELOADS, hasFailedReload: true }],
-  ['reload', 'failed', RELOADS, { ...RELOADS, invocation: 'after' }],
+  ['reload', 'unverified', RELOADABLE, RELOADABLE],
+  ['reload', 'failed', RELOADABLE, { ...RELOADABLE, hasFailedReload: true }],
+  ['reload', 'failed', RELOADABLE, { ...RELOADABLE, invocation: 'after' }],
   ['stop', 'failed', {}, { invocation: 'after', restarts: 0 }],
   ['daemon-reload', 'succeeded', { needsReload: true }, { needsReload: false }],
   ['thaw', 'succeeded', { isFrozen: true }, {}],
   ['kill', 'succeeded', {}, { active: 'failed', sub: 'failed', result: 'signal' }],
-])('%s ends as %s, from %j to %j', async (verb, outcome, before, after) => {
+])('%s has the outcome %s when the unit changes from %j to %j', async (verb, outcome, before, after) => {
   const { server, runner, planOf, poller } = await bench({
     units: { [UNIT]: { invocation: 'before', ...before } },
     minWatchMs: 20_000,
@@ -29,40 +34,43 @@ it.each<[Verb, string, Facts, Facts]>([
   expect(await runner.execute(plan)).toMatchObject({ outcome });
 });
 
-// The first is what systemd 255 prints now and then; the others are from 257.
-const PARTLY =
+// systemd 255 sometimes prints the first error. The other errors are from systemd 257.
+const PARTIAL_KILL_ERROR =
   'Failed to kill unit fiberlb.service: Failed to send signal SIGKILL to auxiliary processes: Invalid argument';
-const LOST =
+const BUS_LOST_ERROR =
   'D-Bus connection terminated while waiting for jobs.\nFailed to wait for response: Connection reset by peer';
 
 it.each<[Verb, string, Facts, string]>([
-  ['kill', PARTLY, { invocation: 'after' }, 'succeeded'],
-  ['kill', PARTLY, {}, 'unknown'],
-  // The new run is not of this command.
+  ['kill', PARTIAL_KILL_ERROR, { invocation: 'after' }, 'succeeded'],
+  ['kill', PARTIAL_KILL_ERROR, {}, 'unknown'],
+  // The command was denied, so it cannot have caused the new invocation.
   ['kill', 'Failed to kill unit fiberlb.service: Access denied', { invocation: 'after' }, 'failed'],
-  ['restart', LOST, { invocation: 'after' }, 'succeeded'],
-])('%s with exit 1 and "%s" is judged by %j: %s', async (verb, message, after, outcome) => {
-  const { server, runner, planOf, poller, audited } = await bench({
-    units: { [UNIT]: { invocation: 'before' } },
-    minWatchMs: 1000,
-  });
-  server.handle((command, reply) => {
-    if (!command.includes(verb)) return reply(0);
-    poller.units = { [UNIT]: { invocation: 'before', ...after } };
-    reply(1, '', `${message}\n`);
-  });
-  const action = await runner.execute(
-    planOf({ verb, target: { kind: 'instance', service: 'fiberlb', node: 'node02' } }),
-  );
-  expect(action).toMatchObject({
-    outcome,
-    message: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
-  });
-  expect(action.message).not.toContain('ssh connection');
-  expect(audited().at(-1)).toMatchObject({ exitCode: 1 });
-});
+  ['restart', BUS_LOST_ERROR, { invocation: 'after' }, 'succeeded'],
+])(
+  'when %s exits with 1 and prints "%s", the unit state %j gives the outcome %s',
+  async (verb, message, after, outcome) => {
+    const { server, runner, planOf, poller, audited } = await bench({
+      units: { [UNIT]: { invocation: 'before' } },
+      minWatchMs: 1000,
+    });
+    server.handle((command, reply) => {
+      if (!command.includes(verb)) return reply(0);
+      poller.units = { [UNIT]: { invocation: 'before', ...after } };
+      reply(1, '', `${message}\n`);
+    });
+    const action = await runner.execute(
+      planOf({ verb, target: { kind: 'instance', service: 'fiberlb', node: 'node02' } }),
+    );
+    expect(action).toMatchObject({
+      outcome,
+      message: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
+    });
+    expect(action.message).not.toContain('ssh connection');
+    expect(audited().at(-1)).toMatchObject({ exitCode: 1 });
+  },
+);
 
-it('takes a soft reboot, which keeps the boot id, for a new boot', async () => {
+it('a reboot command succeeds after a soft reboot, although the boot ID is unchanged', async () => {
   const { server, runner, planOf, world } = await bench();
   const customCommand = {
     name: 'soft',

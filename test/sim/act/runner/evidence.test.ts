@@ -1,4 +1,9 @@
-/** Tests that a reload or a rerun succeeds only on evidence of its effect. The texts are those of the real programs. */
+/**
+ * Tests that a reload or a rerun succeeds only on evidence of its effect. The texts are those of the real programs.
+ * Each test plays node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states and failing
+ * checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new
+ * run.
+ */
 import { expect, it } from 'vitest';
 import type { LogLine } from '../../../../src/model/observation.ts';
 import type { Inspection } from '../../../../src/observe/processes/inspect.ts';
@@ -6,6 +11,7 @@ import { openSimulated, simulate } from '../../harness/simulated.ts';
 import { sayYes, untilUnit } from '../helpers.ts';
 import { bench } from './bench.ts';
 
+/** Command lines by PID. Process 1 is the unit's main process. */
 type Processes = Readonly<Record<number, string>>;
 
 const UNIT = 'fiberlb.service';
@@ -14,15 +20,15 @@ const WORKER = 'nginx: worker process';
 const HAPROXY = '/usr/sbin/haproxy -Ws -f /etc/haproxy/haproxy.cfg';
 const POSTGRES = { 1: '/usr/lib/postgresql/17/bin/postgres -D /data', 2: 'postgres: checkpointer' };
 
-/** `texts`: oldest first. Process 1 is the main one. */
+/** The processes and log lines (given oldest first) that the runner reads from a unit. */
 const inspection = (processes: Processes, ...texts: readonly string[]): Inspection => ({
   sockets: [],
   processes: new Map(Object.entries(processes).map(([pid, args]) => [Number(pid), args])),
   lines: texts
     .map(
-      (text, at): LogLine => ({
+      (text, index): LogLine => ({
         unit: UNIT,
-        atMs: at + 1,
+        atMs: index + 1,
         priority: 6,
         from: 'unit',
         text,
@@ -32,12 +38,12 @@ const inspection = (processes: Processes, ...texts: readonly string[]): Inspecti
     .toReversed(),
 });
 
-/** Reloads a unit whose node gives these answers in turn, the first before the command and the last from then on. */
-const reloaded = async (answers: Inspection[], statusText = 'Ready.') => {
+/** Reloads a unit, and returns the outcome. The first inspection is read before the command; the last one repeats. */
+const reloadOutcome = async (inspections: Inspection[], statusText = 'Ready.') => {
   const facts = { invocation: 'before', canReload: true, mainPid: 1, statusText: 'Ready.' };
   const { server, runner, planOf, poller } = await bench({
     units: { [UNIT]: facts },
-    inspect: async () => (answers.length > 1 ? answers.shift() : answers[0]) as Inspection,
+    inspect: async () => (inspections.length > 1 ? inspections.shift() : inspections[0]) as Inspection,
   });
   server.handle((_command, reply) => {
     poller.units = { [UNIT]: { ...facts, statusText } };
@@ -58,16 +64,16 @@ it.each<[string, string, Processes, Processes]>([
   ['a script starts another program', 'unverified', { 1: 'sh loop', 2: 'sleep 1' }, { 1: 'sh loop', 3: 'sleep 1' }],
   ['the processes are hidden afterwards', 'unverified', { 1: MASTER, 2: WORKER }, {}],
 ])('a reload after which %s ends as %s', async (_, outcome, before, after) => {
-  expect(await reloaded([inspection(before), inspection(after)])).toBe(outcome);
+  expect(await reloadOutcome([inspection(before), inspection(after)])).toBe(outcome);
 });
 
 it('waits for the workers of a slow reload', async () => {
-  const old = inspection({ 1: MASTER, 2: WORKER });
-  expect(await reloaded([old, old, inspection({ 1: MASTER, 3: WORKER })])).toBe('succeeded');
+  const unchanged = inspection({ 1: MASTER, 2: WORKER });
+  expect(await reloadOutcome([unchanged, unchanged, inspection({ 1: MASTER, 3: WORKER })])).toBe('succeeded');
 });
 
-it('believes a unit that reports a failed reload in its status', async () => {
-  expect(await reloaded([inspection({})], 'Reload failed!')).toBe('failed');
+it('a reload fails if the status text of the unit reports a failure', async () => {
+  expect(await reloadOutcome([inspection({})], 'Reload failed!')).toBe('failed');
 });
 
 it.each([
@@ -77,7 +83,9 @@ it.each([
   ['Configuration reloaded, 0 errors', 'unverified'],
   ['ERROR:  relation "orders" does not exist', 'unverified'],
 ])('a reload that is followed by the line %j ends as %s', async (line, outcome) => {
-  expect(await reloaded([inspection(POSTGRES, 'ready'), inspection(POSTGRES, 'ready', line)])).toBe(outcome);
+  expect(await reloadOutcome([inspection(POSTGRES, 'ready'), inspection(POSTGRES, 'ready', line)])).toBe(
+    outcome,
+  );
 });
 
 it.each([
@@ -113,13 +121,13 @@ it('continues a rollout after an unverified reload, and does not call it a succe
 
 // journald omits the invocation of a process that exits at once.
 it.each(['_SYSTEMD_INVOCATION_ID', 'OTHER'])(
-  'names a step of a fix whose effect could not be verified (%s)',
+  'the result of a fix names a step that exited with 0 but logged an error (journal field %s)',
   async (field) => {
-    const opened = await openSimulated({ scenario: 'join-failure', speed: 10 });
-    const { screen, wires, clock, audit } = opened;
-    await untilUnit(opened, 'node03', 'flaredb-cluster-join', 'failed');
+    const simulation = await openSimulated({ scenario: 'join-failure', speed: 10 });
+    const { screen, fakeSsh, clock, audit } = simulation;
+    await untilUnit(simulation, 'node03', 'flaredb-cluster-join', 'failed');
     await screen.until(/F fix/u);
-    wires.rewrite = (out, { line }) =>
+    fakeSsh.rewrite = (out, { line }) =>
       /journalctl.*flaredb-cluster-join/u.test(line)
         ? out
             .replace(/"MESSAGE":"[^"]*"/gu, '"MESSAGE":"ERROR: the request failed"')
@@ -136,16 +144,22 @@ it.each([
   [{ active: 'inactive', sub: 'dead', result: 'success' }, 'succeeded', /^done in /u],
   [{ active: 'active', sub: 'running' }, 'succeeded', /^started; still running/u],
   [{ active: 'failed', sub: 'failed', result: 'exit-code' }, 'failed', /^failed/u],
-])('the job of a timer without Type=oneshot that is then %j ends as %s', async (after, outcome, words) => {
-  const job = { type: 'simple', triggers: [{ unit: 'fiberlb.timer', active: 'active', sub: 'waiting' }] };
-  const { server, runner, planOf, poller } = await bench({
-    units: { [UNIT]: { ...job, active: 'inactive', sub: 'dead' } },
-    minCommandMs: 5000,
-  });
-  server.handle((_command, reply) => {
-    poller.units = { [UNIT]: { ...job, ...after, invocation: 'after' } };
-    reply(0);
-  });
-  const plan = planOf({ verb: 'rerun', target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
-  expect(await runner.execute(plan)).toMatchObject({ outcome, message: expect.stringMatching(words) });
-});
+])(
+  'a timer-triggered Type=simple service in the state %j after a rerun has the outcome %s',
+  async (after, outcome, expectedMessage) => {
+    const job = { type: 'simple', triggers: [{ unit: 'fiberlb.timer', active: 'active', sub: 'waiting' }] };
+    const { server, runner, planOf, poller } = await bench({
+      units: { [UNIT]: { ...job, active: 'inactive', sub: 'dead' } },
+      minCommandMs: 5000,
+    });
+    server.handle((_command, reply) => {
+      poller.units = { [UNIT]: { ...job, ...after, invocation: 'after' } };
+      reply(0);
+    });
+    const plan = planOf({ verb: 'rerun', target: { kind: 'instance', service: 'fiberlb', node: 'node02' } });
+    expect(await runner.execute(plan)).toMatchObject({
+      outcome,
+      message: expect.stringMatching(expectedMessage),
+    });
+  },
+);

@@ -1,4 +1,9 @@
-/** Tests reruns: two commands, then the unit alone decides the outcome. */
+/**
+ * Tests the rerun of a one-shot unit: reset-failed and restart are sent, and then the unit's state decides the
+ * outcome. Each test plays node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states
+ * and failing checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to
+ * simulate a new run.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -12,28 +17,30 @@ const rerun: ActionRequest = {
   target: { kind: 'step', step: 'flaredb-cluster-join', node: 'node02' },
 };
 
-const step = (changes: Partial<UnitFacts>): Partial<UnitFacts> => ({
+const oneshotUnit = (changes: Partial<UnitFacts>): Partial<UnitFacts> => ({
   type: 'oneshot',
   sub: 'exited',
-  exitHow: 1,
+  execMainCode: 1,
   exitCode: 0,
   ...changes,
 });
-const FAILED = step({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
-const DONE = step({ invocation: 'after', inactiveExitMs: 1000, activeEnterMs: 4000 });
+const FAILED = oneshotUnit({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
+const DONE = oneshotUnit({ invocation: 'after', inactiveExitMs: 1000, activeEnterMs: 4000 });
 
-const failedBench = (changes: Parameters<typeof bench>[0] = {}) =>
+const setUpFailedStep = (changes: Parameters<typeof bench>[0] = {}) =>
   bench({ units: { [STEP]: FAILED }, ...changes });
 
 describe('a rerun that works', () => {
   it('resets the failed state, restarts the step, tracks the new run and audits every command', async () => {
-    const { server, runner, planOf, poller, audited, actions } = await failedBench();
+    const { server, runner, planOf, poller, audited, actions } = await setUpFailedStep();
     server.handle((command, reply) => {
       reply(0);
       if (command !== RESTART) return;
       poller.units = { [STEP]: { ...FAILED, active: 'inactive', sub: 'dead', job: 7 } };
       poller.later(() => {
-        poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after', job: 7 }) };
+        poller.units = {
+          [STEP]: oneshotUnit({ active: 'activating', sub: 'start', invocation: 'after', job: 7 }),
+        };
       });
       poller.later(() => {
         poller.units = { [STEP]: DONE };
@@ -63,7 +70,7 @@ describe('a rerun that works', () => {
     ['systemd has no failed state to reset', `Unit ${STEP} not loaded.`],
     ['sudo does not allow reset-failed', 'sudo: a password is required'],
   ])('continues when %s', async (_name, refusal) => {
-    const { server, handleAll, runner, planOf, poller } = await failedBench();
+    const { server, handleAll, runner, planOf, poller } = await setUpFailedStep();
     handleAll((command, reply) => {
       if (command === RESET) return reply(1, '', `${refusal}\n`);
       poller.units = { [STEP]: DONE };
@@ -74,13 +81,13 @@ describe('a rerun that works', () => {
   });
 
   it('names a dependent that stays stopped', async () => {
-    const CHAIN = 'chainfire-cluster-join.service';
-    const dead = step({ active: 'inactive', sub: 'dead', activeEnterMs: 500 });
+    const EARLIER_STEP = 'chainfire-cluster-join.service';
+    const dead = oneshotUnit({ active: 'inactive', sub: 'dead', activeEnterMs: 500 });
     const { server, runner, planOf, poller } = await bench({
-      units: { [CHAIN]: FAILED, [STEP]: dead, 'iam-initial-setup.service': dead },
+      units: { [EARLIER_STEP]: FAILED, [STEP]: dead, 'iam-initial-setup.service': dead },
     });
     server.handle((_command, reply) => {
-      poller.units = { [CHAIN]: DONE, [STEP]: dead, 'iam-initial-setup.service': dead };
+      poller.units = { [EARLIER_STEP]: DONE, [STEP]: dead, 'iam-initial-setup.service': dead };
       reply(0);
     });
     const plan = planOf({
@@ -121,30 +128,34 @@ describe('a rerun that works', () => {
 
 describe('a rerun that fails', () => {
   it.each<[string, Partial<UnitFacts>, RegExp]>([
-    ['fails for good', { ...FAILED, invocation: 'after' }, /exit 1$/u],
+    ['fails permanently', { ...FAILED, invocation: 'after' }, /exit 1$/u],
     [
       'fails, and is tried again',
       { ...FAILED, active: 'activating', sub: 'auto-restart', invocation: 'after' },
       /exit 1.* again$/u,
     ],
     ['is killed', { ...FAILED, result: 'timeout', invocation: 'after' }, /timed out/u],
-    ['never starts, for its job is given up', step({ active: 'inactive', sub: 'dead' }), /cancelled/u],
+    [
+      'never starts, because its systemd job is cancelled',
+      oneshotUnit({ active: 'inactive', sub: 'dead' }),
+      /cancelled/u,
+    ],
     ['is refused by the start limit', FAILED, /too often/u],
-  ])('reports that it %s', async (_name, now, words) => {
-    const { server, runner, planOf, poller, audited } = await failedBench();
+  ])('reports that the step %s', async (_name, unitAfter, expectedMessage) => {
+    const { server, runner, planOf, poller, audited } = await setUpFailedStep();
     server.handle((_command, reply) => {
-      poller.units = { [STEP]: now };
+      poller.units = { [STEP]: unitAfter };
       reply(0);
     });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'failed',
-      message: expect.stringMatching(words),
+      message: expect.stringMatching(expectedMessage),
     });
     expect(audited().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
   });
 
   it('reports the last log line of the failed run', async () => {
-    const { server, runner, planOf, poller, world } = await failedBench();
+    const { server, runner, planOf, poller, world } = await setUpFailedStep();
     world.observe(
       [{ kind: 'feed', node: 'node02', feed: 'journal', state: { state: 'live', sinceMs: 0 } }],
       Date.now(),
@@ -175,7 +186,7 @@ describe('a rerun that fails', () => {
   });
 
   it('times out when no new run starts', async () => {
-    const { runner, planOf } = await bench({ units: { [STEP]: step({}) }, minCommandMs: 3000 });
+    const { runner, planOf } = await bench({ units: { [STEP]: oneshotUnit({}) }, minCommandMs: 3000 });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'timeout',
     });
@@ -183,8 +194,8 @@ describe('a rerun that fails', () => {
 });
 
 describe('a rerun that loses its connection', () => {
-  it('does not send the restart after a loss during reset-failed, and says so', async () => {
-    const { server, handleAll, runner, planOf } = await failedBench();
+  it('does not send the restart if ssh drops during reset-failed, and reports this', async () => {
+    const { server, handleAll, runner, planOf } = await setUpFailedStep();
     handleAll(() => server.drop());
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       // The rerun cannot cause a later run, so the outcome is failed, not unknown.
@@ -194,8 +205,8 @@ describe('a rerun that loses its connection', () => {
     expect(server.commands()).toEqual([RESET]);
   });
 
-  it('still tracks the new run after a loss during the restart', async () => {
-    const { server, runner, planOf, poller } = await failedBench();
+  it('still tracks the new run if ssh drops during the restart', async () => {
+    const { server, runner, planOf, poller } = await setUpFailedStep();
     server.handle(() => {
       server.drop();
       poller.later(() => {
@@ -208,7 +219,7 @@ describe('a rerun that loses its connection', () => {
   });
 
   it('has an unknown outcome when no new run starts', async () => {
-    const { server, runner, planOf } = await failedBench({ minCommandMs: 3000 });
+    const { server, runner, planOf } = await setUpFailedStep({ minCommandMs: 3000 });
     server.handle(() => server.drop());
     const action = await runner.execute(planOf(rerun));
     expect(action.outcome).toBe('unknown');
@@ -216,9 +227,9 @@ describe('a rerun that loses its connection', () => {
 });
 
 it('stops watching a rerun that is cancelled, and says that systemd continues', async () => {
-  const { server, runner, planOf, poller, actions } = await failedBench();
+  const { server, runner, planOf, poller, actions } = await setUpFailedStep();
   server.handle((_command, reply) => {
-    poller.units = { [STEP]: step({ active: 'activating', sub: 'start', invocation: 'after' }) };
+    poller.units = { [STEP]: oneshotUnit({ active: 'activating', sub: 'start', invocation: 'after' }) };
     reply(0);
   });
   const running = runner.execute(planOf(rerun));

@@ -1,4 +1,9 @@
-/** Tests the action runner. The test answers for the node. */
+/**
+ * Tests the action runner, which audits an action, sends its commands and watches for the recovery. The default plan
+ * restarts fiberlb on node02. Each test plays node02: `server` replies to the runner's ssh commands, and `poller` sets
+ * the unit states and failing checks that later polls report. A unit's systemd invocation ID is 'before' until a test
+ * changes it to simulate a new run.
+ */
 import { mkdirSync, rmSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { pattern, RECOVERED_IN, TWO_LEADERS } from '../../../helpers/screen-text.ts';
@@ -6,7 +11,7 @@ import { options } from '../../../unit/act/world.ts';
 import { bench, type Reply, waitFor } from './bench.ts';
 
 /** The commands of one restart. */
-const RESTART = [
+const RESTART_COMMANDS = [
   'sudo -n systemctl reset-failed -- fiberlb.service',
   'sudo -n systemctl restart -- fiberlb.service',
 ];
@@ -30,7 +35,7 @@ describe('a restart that works', () => {
       outcome: 'succeeded',
     });
     expect(auditedBefore).toEqual(['intent']);
-    expect(server.commands()).toEqual(RESTART);
+    expect(server.commands()).toEqual(RESTART_COMMANDS);
     expect(audited()).toMatchObject([
       {
         phase: 'intent',
@@ -47,9 +52,9 @@ describe('a restart that works', () => {
   });
 
   it('requests polls while the instance is not healthy', async () => {
-    const asked: string[] = [];
+    const polledNodes: string[] = [];
     const { server, runner, plan, poller } = await bench({
-      pollNow: (node) => asked.push(node),
+      pollNow: (node) => polledNodes.push(node),
       minWatchMs: 20_000,
     });
     server.handle((_command, reply) => {
@@ -58,14 +63,14 @@ describe('a restart that works', () => {
       reply(0);
     });
     const done = runner.execute(plan());
-    await waitFor(() => expect(asked.length).toBeGreaterThan(1));
+    await waitFor(() => expect(polledNodes.length).toBeGreaterThan(1));
     poller.down = [];
     expect(await done).toMatchObject({ outcome: 'succeeded' });
-    expect(new Set(asked)).toEqual(new Set(['node02']));
+    expect(new Set(polledNodes)).toEqual(new Set(['node02']));
   });
 });
 
-it('succeeds for one of two leaders, and reports that there are still two', async () => {
+it('the restart of one of two leaders succeeds, and reports that two leaders remain', async () => {
   const { server, runner, plan, poller, world, audited } = await bench();
   world.lead('node01', 'node02');
   await waitFor(() => expect(world.cluster().instances.get('chainfire@node02')?.split).toBe('two-leaders'));
@@ -81,17 +86,17 @@ it('succeeds for one of two leaders, and reports that there are still two', asyn
   expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', message: action.message });
 });
 
-it('uses only the health check when there is no systemd data', async () => {
+it('a restart is verified by the health check alone when there is no systemd data', async () => {
   const { runner, plan } = await bench({ looks: false });
   expect(await runner.execute(plan())).toMatchObject({ outcome: 'succeeded' });
 });
 
 /** A short timeout for recoveries that never happen. */
-const BRIEFLY = { minWatchMs: 1500 };
+const SHORT_WATCH = { minWatchMs: 1500 };
 
 describe('a restart without a recovery', () => {
   it('has an unknown outcome when the last health check is older than the restart', async () => {
-    const { server, runner, plan, poller } = await bench(BRIEFLY);
+    const { server, runner, plan, poller } = await bench(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.on = false;
       reply(0);
@@ -102,7 +107,7 @@ describe('a restart without a recovery', () => {
   });
 
   it('is not healthy while the endpoint refuses connections', async () => {
-    const { server, runner, plan, poller, audited } = await bench(BRIEFLY);
+    const { server, runner, plan, poller, audited } = await bench(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
@@ -114,7 +119,7 @@ describe('a restart without a recovery', () => {
   });
 
   it('has failed when the unit has failed, even if the endpoint answers', async () => {
-    const { server, runner, plan, poller } = await bench(BRIEFLY);
+    const { server, runner, plan, poller } = await bench(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.active = 'failed';
       poller.invocation = 'after';
@@ -126,14 +131,14 @@ describe('a restart without a recovery', () => {
   });
 
   it('is not healthy while systemd still shows the old invocation', async () => {
-    const { runner, plan } = await bench(BRIEFLY);
+    const { runner, plan } = await bench(SHORT_WATCH);
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'not-healthy',
     });
   });
 
   it('is not healthy while the health check passes and fails in turn', async () => {
-    const { server, runner, plan, poller } = await bench({ ...BRIEFLY, stableMs: () => 20_000 });
+    const { server, runner, plan, poller } = await bench({ ...SHORT_WATCH, stableMs: () => 20_000 });
     server.handle((_command, reply) => {
       poller.invocation = 'after';
       reply(0);
@@ -182,7 +187,7 @@ describe('a restart whose command does not return', () => {
   });
 
   it('has an unknown outcome after a lost connection when the unit shows no restart', async () => {
-    const { server, runner, plan, audited } = await bench(BRIEFLY);
+    const { server, runner, plan, audited } = await bench(SHORT_WATCH);
     server.handle(() => server.drop());
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'unknown',
@@ -192,13 +197,13 @@ describe('a restart whose command does not return', () => {
   });
 
   it('has an unknown outcome without systemd data, even if the endpoint is healthy', async () => {
-    const { server, runner, plan } = await bench({ ...BRIEFLY, looks: false });
+    const { server, runner, plan } = await bench({ ...SHORT_WATCH, looks: false });
     server.handle(() => server.drop());
     expect(await runner.execute(plan())).toMatchObject({ outcome: 'unknown' });
   });
 
   it('times out when the connection stays up', async () => {
-    const { server, runner, plan } = await bench({ ...BRIEFLY, minCommandMs: 3000 });
+    const { server, runner, plan } = await bench({ ...SHORT_WATCH, minCommandMs: 3000 });
     server.handle(() => {});
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'timeout',
@@ -220,7 +225,7 @@ describe('a confirmed action', () => {
     expect(audited()).toEqual([]);
   });
 
-  it('is refused when the guard objects by now', async () => {
+  it('is refused if the ssh connection has gone since the confirmation', async () => {
     const { server, runner, plan, world, audited } = await bench();
     const confirmed = plan();
     world.connection(Date.now(), 'node02', { state: 'none' });
@@ -258,7 +263,7 @@ describe('a confirmed action', () => {
     expect(await done).not.toMatchObject({ outcome: 'refused' });
   });
 
-  it('is refused when it would now break a quorum, although a name was typed for a lower risk', async () => {
+  it('is refused when it would now break a quorum, even after a typed confirmation of a lower risk', async () => {
     const { server, runner, planOf, poller, world } = await bench();
     const confirmed = planOf({
       verb: 'stop',
@@ -274,28 +279,31 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('is refused when it would now affect more capabilities than a name was typed for', async () => {
+  it('is refused when it would now break capabilities that its confirmation did not list', async () => {
     const { server, runner, planOf, poller, world } = await bench();
     poller.down = ['novanet@node01', 'novanet@node03'];
     await waitFor(() => expect(world.cluster().instances.get('novanet@node03')?.verdict).toBe('down'));
     const target = { kind: 'instance', service: 'novanet', node: 'node02' } as const;
-    const shown = planOf({ verb: 'stop', target });
-    expect(shown.risk).toMatchObject({ kind: 'capability' });
-    expect(runner.objections(shown, {})).toEqual([]);
-    const less = { ...shown, risk: { kind: 'capability', titles: ['something else'] } } as const;
-    expect(await runner.execute(less)).toMatchObject({
+    const confirmed = planOf({ verb: 'stop', target });
+    expect(confirmed.risk).toMatchObject({ kind: 'capability' });
+    expect(runner.objections(confirmed, {})).toEqual([]);
+    const confirmedForOtherRisk = {
+      ...confirmed,
+      risk: { kind: 'capability', titles: ['something else'] },
+    } as const;
+    expect(await runner.execute(confirmedForOtherRisk)).toMatchObject({
       outcome: 'refused',
       message: expect.stringMatching(/^it would make .* fail now: check the plan again$/u) as unknown,
     });
     expect(server.commands()).toEqual([]);
   });
 
-  it('is allowed as a start or reset-failed when further units have failed since', async () => {
-    const dead = { active: 'failed', sub: 'failed', result: 'exit-code' };
-    const { runner, planOf, poller, world } = await bench({ units: { 'iam.service': dead } });
+  it('to start or reset a node is still allowed after more units have failed', async () => {
+    const failedUnit = { active: 'failed', sub: 'failed', result: 'exit-code' };
+    const { runner, planOf, poller, world } = await bench({ units: { 'iam.service': failedUnit } });
     const target = { kind: 'node', node: 'node02' } as const;
-    const shown = (['start', 'reset-failed'] as const).map((verb) => planOf({ verb, target }));
-    poller.units = { 'iam.service': dead, 'flashdns.service': dead };
+    const confirmed = (['start', 'reset-failed'] as const).map((verb) => planOf({ verb, target }));
+    poller.units = { 'iam.service': failedUnit, 'flashdns.service': failedUnit };
     await waitFor(() =>
       expect(
         world
@@ -304,10 +312,10 @@ describe('a confirmed action', () => {
           ?.units.filter(({ active }) => active === 'failed'),
       ).toHaveLength(2),
     );
-    for (const plan of shown) expect(runner.objections(plan, {})).toEqual([]);
+    for (const plan of confirmed) expect(runner.objections(plan, {})).toEqual([]);
   });
 
-  it('is refused when another restart, confirmed before it began, already takes a vote', async () => {
+  it('is refused when it would break the quorum together with a restart that has begun since', async () => {
     const { server, runner, plan } = await bench();
     const first = plan('chainfire@node01');
     const second = plan('chainfire@node02');
@@ -340,7 +348,7 @@ describe('a confirmed action', () => {
       release = () => reply(0);
     });
     const first = runner.execute(plan());
-    await waitFor(() => expect(server.commands()).toEqual(RESTART));
+    await waitFor(() => expect(server.commands()).toEqual(RESTART_COMMANDS));
     expect(runner.running()).toMatchObject([{ phase: 'running', plan: { target: { service: 'fiberlb' } } }]);
     expect(await runner.execute(plan('novanet@node02'))).toMatchObject({
       outcome: 'refused',
@@ -348,14 +356,15 @@ describe('a confirmed action', () => {
     });
     release();
     expect(await first).toMatchObject({ outcome: 'succeeded' });
-    expect(server.commands()).toEqual(RESTART);
+    expect(server.commands()).toEqual(RESTART_COMMANDS);
   });
 });
 
-describe('an action that follows a watched one', () => {
-  const watched = async () => {
-    const tools = await bench();
-    const { runner, plan, poller, actions } = tools;
+describe('an action submitted while an earlier action awaits recovery', () => {
+  /** Starts a restart that does not recover yet, and queues a second restart of the same instance. */
+  const queueSecondRestart = async () => {
+    const fixture = await bench();
+    const { runner, plan, poller, actions } = fixture;
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
@@ -365,13 +374,13 @@ describe('an action that follows a watched one', () => {
       phase: 'waiting',
       message: 'waits until restart fiberlb@node02 ends',
     });
-    return { ...tools, first, second };
+    return { ...fixture, first, second };
   };
   const phases = (audited: () => Record<string, unknown>[]) => audited().map(({ id, phase }) => [id, phase]);
 
-  it('is sent and audited when the watched one has ended', async () => {
-    const { server, poller, audited, first, second } = await watched();
-    expect(server.commands()).toEqual(RESTART);
+  it('is sent and audited after the earlier action has ended', async () => {
+    const { server, poller, audited, first, second } = await queueSecondRestart();
+    expect(server.commands()).toEqual(RESTART_COMMANDS);
     expect(audited()).toHaveLength(1);
     server.handle((_command, reply) => {
       poller.invocation = 'again';
@@ -381,7 +390,7 @@ describe('an action that follows a watched one', () => {
     poller.down = [];
     const [one, other] = await Promise.all([first, second]);
     expect([one.outcome, other.outcome]).toEqual(['succeeded', 'succeeded']);
-    expect(server.commands()).toEqual([...RESTART, ...RESTART]);
+    expect(server.commands()).toEqual([...RESTART_COMMANDS, ...RESTART_COMMANDS]);
     expect(phases(audited)).toEqual([
       [one.id, 'intent'],
       [one.id, 'outcome'],
@@ -391,21 +400,21 @@ describe('an action that follows a watched one', () => {
   });
 
   it('can be cancelled: it is not sent, not audited and not reported as still running', async () => {
-    const { server, runner, audited, first, second } = await watched();
+    const { server, runner, audited, first, second } = await queueSecondRestart();
     runner.cancel(runner.running()[1]?.id ?? '');
     expect(await second).toMatchObject({ outcome: 'cancelled', message: 'cancelled: nothing was sent' });
     const third = runner.execute((await second).plan);
-    const unseen = await runner.close();
-    expect(unseen).toEqual([await first]);
+    const unfinished = await runner.close();
+    expect(unfinished).toEqual([await first]);
     expect(await third).toMatchObject({ outcome: 'cancelled' });
-    expect(server.commands()).toEqual(RESTART);
+    expect(server.commands()).toEqual(RESTART_COMMANDS);
     expect(audited()).toHaveLength(2);
   });
 
   it.each([
     ['its unit is masked by then', 'masked', 'is masked on node02'],
     ['the console is read-only by then', 'read-only', 'read-only'],
-  ])('is refused when its turn comes and %s', async (_, change, words) => {
+  ])('is refused when its turn comes and %s', async (_, change, expectedMessage) => {
     let isReadOnly = false;
     const { server, runner, plan, poller, actions, audited } = await bench({ isReadOnly: () => isReadOnly });
     poller.down = ['fiberlb@node02'];
@@ -418,15 +427,18 @@ describe('an action that follows a watched one', () => {
     poller.invocation = 'after';
     poller.down = [];
     await first;
-    expect(await second).toMatchObject({ outcome: 'refused', message: expect.stringContaining(words) });
-    expect(server.commands()).toEqual(RESTART);
+    expect(await second).toMatchObject({
+      outcome: 'refused',
+      message: expect.stringContaining(expectedMessage),
+    });
+    expect(server.commands()).toEqual(RESTART_COMMANDS);
     expect(audited()).toHaveLength(2);
   });
 
   it('runs in turn with another queued action, and neither is refused', async () => {
     const { server, runner, plan, planOf, poller, actions } = await bench();
     poller.down = ['fiberlb@node02', 'novanet@node02'];
-    const whole = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
+    const nodeRestart = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
     const others = [runner.execute(plan()), runner.execute(plan('novanet@node02'))];
     await waitFor(() =>
@@ -437,14 +449,14 @@ describe('an action that follows a watched one', () => {
           .slice(1),
       ).toEqual(['waiting', 'waiting']),
     );
-    const held: Reply[] = [];
-    server.handle((_command, reply) => held.push(reply));
+    const pendingReplies: Reply[] = [];
+    server.handle((_command, reply) => pendingReplies.push(reply));
     runner.cancel(runner.running()[0]?.id ?? '');
-    await whole;
-    await waitFor(() => expect(held).toHaveLength(1));
+    await nodeRestart;
+    await waitFor(() => expect(pendingReplies).toHaveLength(1));
     expect(runner.running().map(({ phase }) => phase)).toEqual(['running', 'waiting']);
     server.handle((_command, reply) => reply(0));
-    for (const reply of held) reply(0);
+    for (const reply of pendingReplies) reply(0);
     await waitFor(() => expect(server.commands()).toHaveLength(6));
     await runner.close();
     for (const { outcome } of await Promise.all(others)) expect(outcome).not.toBe('refused');
@@ -467,7 +479,7 @@ describe('cancelling an action', () => {
     const { server, runner, plan, audited } = await bench();
     server.handle(() => {});
     const running = runner.execute(plan());
-    await waitFor(() => expect(server.commands()).toEqual(RESTART));
+    await waitFor(() => expect(server.commands()).toEqual(RESTART_COMMANDS));
     for (const action of runner.running()) runner.cancel(action.id);
     expect(await running).toMatchObject({
       outcome: 'cancelled',
@@ -476,11 +488,11 @@ describe('cancelling an action', () => {
     expect(audited().at(-1)).toMatchObject({ outcome: 'cancelled' });
   });
 
-  it('also happens when the console closes: the action is audited and returned as unfinished', async () => {
+  it('by closing the console audits it, and returns it as unfinished', async () => {
     const { server, runner, plan, audited } = await bench();
     server.handle(() => {});
     const running = runner.execute(plan());
-    await waitFor(() => expect(server.commands()).toEqual(RESTART));
+    await waitFor(() => expect(server.commands()).toEqual(RESTART_COMMANDS));
     expect(await runner.close()).toEqual([await running]);
     expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'cancelled' });
     expect(await runner.close()).toEqual([]);

@@ -1,4 +1,8 @@
-/** Tests start, stop and reset-failed, on one unit and on a node. systemd's data decides the outcome. */
+/**
+ * Tests start, stop and reset-failed, on one unit and on a node. systemd's data decides the outcome. Each test plays
+ * node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states and failing checks that
+ * later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new run.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -6,19 +10,22 @@ import { topology } from '../../../unit/act/world.ts';
 import { bench, waitFor } from './bench.ts';
 
 const node = 'node02';
-const on = (verb: ActionRequest['verb'], service: string): ActionRequest => ({
+const instanceRequest = (verb: ActionRequest['verb'], service: string): ActionRequest => ({
   verb,
   target: { kind: 'instance', service, node },
 });
-const whole = (verb: ActionRequest['verb']): ActionRequest => ({ verb, target: { kind: 'node', node } });
+const nodeRequest = (verb: ActionRequest['verb']): ActionRequest => ({
+  verb,
+  target: { kind: 'node', node },
+});
 const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
 const UP: Partial<UnitFacts> = { active: 'active', sub: 'running', invocation: 'after' };
 const IAM = 'iam.service';
 const SETUP = 'iam-initial-setup.service';
-const services = topology.services.map(({ unit }) => unit);
-const all = (changes: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
-  Object.fromEntries(services.map((unit) => [unit, changes]));
+const serviceUnits = topology.services.map(({ unit }) => unit);
+const allServicesIn = (changes: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
+  Object.fromEntries(serviceUnits.map((unit) => [unit, changes]));
 
 describe('a stop', () => {
   it('ends when the unit and its dependents are down, and names the dependents', async () => {
@@ -31,7 +38,7 @@ describe('a stop', () => {
         poller.units = { [IAM]: DEAD, [SETUP]: DEAD };
       });
     });
-    const action = await runner.execute(planOf(on('stop', 'iam')));
+    const action = await runner.execute(planOf(instanceRequest('stop', 'iam')));
     expect(action.outcome).toBe('succeeded');
     expect(action.message).toMatch(/^stopped in (?:<1|\d+) s; iam-initial-setup stopped with it$/);
     expect(actions.map(({ message }) => message)).toContainEqual(expect.stringContaining('stop-sigterm'));
@@ -45,21 +52,21 @@ describe('a stop', () => {
   it.each([
     ['timeout', 'succeeded', /; iam reached systemd's stop timeout$/u],
     ['core-dump', 'failed', /^iam: stopped, but failed/u],
-  ])('judges a unit that stops with Result=%s as %s', async (result, outcome, words) => {
+  ])('of a unit that ends with Result=%s has the outcome %s', async (result, outcome, expectedMessage) => {
     const { server, runner, planOf, poller } = await bench();
     server.handle((_command, reply) => {
       poller.units = { [IAM]: { ...FAILED, result }, [SETUP]: DEAD };
       reply(0);
     });
-    expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
       outcome,
-      message: expect.stringMatching(words),
+      message: expect.stringMatching(expectedMessage),
     });
   });
 
   it('times out when the unit stays active', async () => {
     const { runner, planOf } = await bench({ minCommandMs: 3000 });
-    expect(await runner.execute(planOf(on('stop', 'fiberlb')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('stop', 'fiberlb')))).toMatchObject({
       outcome: 'timeout',
     });
   });
@@ -73,11 +80,11 @@ describe('a stop', () => {
       minCommandMs: 3000,
       minWatchMs: 1500,
     });
-    const plan = planOf(on(verb, 'iam'));
+    const plan = planOf(instanceRequest(verb, 'iam'));
     handleAll((_command, reply) => {
       poller.on = false;
-      const look = world.facts().units.get(node);
-      const others = (look?.units ?? []).filter(({ unit }) => unit !== IAM && unit !== SETUP);
+      const snapshot = world.facts().units.get(node);
+      const others = (snapshot?.units ?? []).filter(({ unit }) => unit !== IAM && unit !== SETUP);
       const atMs = Date.now() + 1000;
       world.observe([{ kind: 'units', node, snapshot: { atMs, units: others } }], atMs);
       reply(0);
@@ -96,7 +103,7 @@ describe('a stop', () => {
       });
     });
     expect(world.cluster().nodes.get(node)?.connection.state).toBe('up');
-    expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
       outcome: 'succeeded',
       message: expect.stringMatching(/^stopped in/),
     });
@@ -105,14 +112,14 @@ describe('a stop', () => {
   it('has an unknown outcome when the connection ended and the unit did not change', async () => {
     const { server, runner, planOf } = await bench({ minCommandMs: 3000 });
     server.handle(() => server.drop());
-    expect(await runner.execute(planOf(on('stop', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
       outcome: 'unknown',
     });
   });
 
-  it('ends for a node when all its services and steps are down', async () => {
+  it('of a whole node succeeds when all its services and steps are down', async () => {
     const { server, runner, planOf, poller } = await bench();
-    const steps = { ...all(DEAD), 'chainfire-cluster-join.service': DEAD, [SETUP]: DEAD };
+    const steps = { ...allServicesIn(DEAD), 'chainfire-cluster-join.service': DEAD, [SETUP]: DEAD };
     server.handle((_command, reply) => {
       poller.active = 'inactive';
       poller.units = { ...steps, 'flaredb-cluster-join.service': { sub: 'exited' } };
@@ -121,15 +128,15 @@ describe('a stop', () => {
         poller.units = { ...steps, 'flaredb-cluster-join.service': DEAD };
       });
     });
-    const action = await runner.execute(planOf(whole('stop')));
+    const action = await runner.execute(planOf(nodeRequest('stop')));
     expect(action).toMatchObject({ outcome: 'succeeded' });
     expect(action.message).toMatch(/; 3 steps stopped with it$/);
-    expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${services.join(' ')}`]);
+    expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${serviceUnits.join(' ')}`]);
   });
 
   it('is refused when it would stop more units than the plan showed', async () => {
     const { server, runner, planOf, poller, world } = await bench({ units: { [IAM]: DEAD, [SETUP]: DEAD } });
-    const plan = planOf(on('stop', 'flaredb'));
+    const plan = planOf(instanceRequest('stop', 'flaredb'));
     expect(plan.propagatesTo).not.toContain(IAM);
     poller.units = {};
     await waitFor(() => {
@@ -160,7 +167,7 @@ describe('a start', () => {
         poller.down = [];
       });
     });
-    const action = await runner.execute(planOf(on('start', 'iam')));
+    const action = await runner.execute(planOf(instanceRequest('start', 'iam')));
     expect(action).toMatchObject({ outcome: 'succeeded' });
     expect(action.runs).toEqual(new Map([[IAM, 'after']]));
     expect(poller.down).toEqual([]);
@@ -174,12 +181,12 @@ describe('a start', () => {
       poller.units = { [IAM]: UP };
       reply(0);
     });
-    expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
       outcome: 'not-healthy',
     });
   });
 
-  it('names the remedy when it may not clear the start limit, and systemd refuses the start', async () => {
+  it('advises reset-failed when the start limit is hit and sudo does not allow clearing it', async () => {
     const { server, handleAll, runner, planOf } = await bench({
       units: { [IAM]: { ...FAILED, result: 'start-limit-hit' } },
     });
@@ -188,7 +195,7 @@ describe('a start', () => {
         ? reply(1, '', 'sudo: a password is required\n')
         : reply(1, '', `Job for ${IAM} failed because start of the service was attempted too often.\n`),
     );
-    expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
       outcome: 'failed',
       message: `exit 1: Job for ${IAM} failed because start of the service was attempted too often. – systemctl reset-failed ${IAM} first, which docs/rights.md allows`,
     });
@@ -206,16 +213,16 @@ describe('a start', () => {
         poller.units = { [IAM]: UP, 'flaredb.service': UP, [SETUP]: DEAD };
       });
     });
-    expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
       outcome: 'succeeded',
       message: expect.stringMatching(/iam and flaredb.*iam-initial-setup$/),
     });
   });
 
-  it('ends for a first-boot step when its run has ended', async () => {
+  it('of a first-boot step succeeds when the step has finished', async () => {
     const { server, runner, planOf, poller } = await bench({ units: { [SETUP]: DEAD } });
     server.handle((_command, reply) => {
-      poller.units = { [SETUP]: { ...UP, sub: 'exited', exitHow: 1, exitCode: 0 } };
+      poller.units = { [SETUP]: { ...UP, sub: 'exited', execMainCode: 1, exitCode: 0 } };
       reply(0);
     });
     const step = { kind: 'step', step: 'iam-initial-setup', node } as const;
@@ -225,7 +232,7 @@ describe('a start', () => {
     });
   });
 
-  it('reports for a node which services are not up', async () => {
+  it('of a whole node reports which services are not up', async () => {
     const { server, runner, planOf, poller } = await bench({
       units: { [IAM]: DEAD, 'novanet.service': DEAD },
       minWatchMs: 1500,
@@ -234,7 +241,7 @@ describe('a start', () => {
       poller.units = { [IAM]: UP, 'novanet.service': { ...FAILED, invocation: 'after' } };
       reply(0);
     });
-    expect(await runner.execute(planOf(whole('start')))).toMatchObject({
+    expect(await runner.execute(planOf(nodeRequest('start')))).toMatchObject({
       outcome: 'failed',
       message: expect.stringMatching(/^novanet: .*exit 3/u),
     });
@@ -252,12 +259,12 @@ describe('a start', () => {
       /allow it in sudoers: NOPASSWD: .*systemctl start -- iam/,
     ],
     ['no such unit', 5, `Failed to start ${IAM}: Unit ${IAM} not found.\n`, /check the unit name/],
-  ])('reports a remedy when there is %s', async (_name, code, stderr, words) => {
+  ])('reports a remedy when there is %s', async (_name, code, stderr, expectedMessage) => {
     const { server, runner, planOf } = await bench({ units: { [IAM]: DEAD } });
     server.handle((_command, reply) => reply(code, '', stderr));
-    expect(await runner.execute(planOf(on('start', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
       outcome: 'failed',
-      message: expect.stringMatching(words),
+      message: expect.stringMatching(expectedMessage),
     });
   });
 });
@@ -267,21 +274,21 @@ describe('a restart of a node', () => {
     const { server, runner, planOf, poller } = await bench();
     server.handle((_command, reply) => {
       poller.invocation = 'after';
-      poller.units = { ...all(UP), 'chainfire.service': { active: 'activating', sub: 'start' } };
+      poller.units = { ...allServicesIn(UP), 'chainfire.service': { active: 'activating', sub: 'start' } };
       reply(0);
       poller.later(() => {
         const steps = ['chainfire-cluster-join.service', 'flaredb-cluster-join.service', SETUP];
-        poller.units = { ...all(UP), ...Object.fromEntries(steps.map((unit) => [unit, UP])) };
+        poller.units = { ...allServicesIn(UP), ...Object.fromEntries(steps.map((unit) => [unit, UP])) };
       });
     });
-    const action = await runner.execute(planOf(whole('restart')));
+    const action = await runner.execute(planOf(nodeRequest('restart')));
     expect(action).toMatchObject({ outcome: 'succeeded' });
-    expect(action.runs?.size).toBe(services.length + 3);
+    expect(action.runs?.size).toBe(serviceUnits.length + 3);
   });
 
   it('is reported as not healthy when a service has not restarted', async () => {
     const { runner, planOf } = await bench({ minWatchMs: 1500 });
-    expect(await runner.execute(planOf(whole('restart')))).toMatchObject({
+    expect(await runner.execute(planOf(nodeRequest('restart')))).toMatchObject({
       outcome: 'not-healthy',
     });
   });
@@ -296,7 +303,7 @@ describe('a reset-failed', () => {
         poller.units = { [IAM]: DEAD };
       });
     });
-    expect(await runner.execute(planOf(on('reset-failed', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('reset-failed', 'iam')))).toMatchObject({
       outcome: 'succeeded',
     });
     expect(server.commands()).toEqual([`sudo -n systemctl reset-failed -- ${IAM}`]);
@@ -305,7 +312,7 @@ describe('a reset-failed', () => {
   it('is reported as failed when the unit stays failed', async () => {
     const { handleAll, runner, planOf } = await bench({ units: { [IAM]: FAILED }, minWatchMs: 1500 });
     handleAll((_command, reply) => reply(0));
-    expect(await runner.execute(planOf(on('reset-failed', 'iam')))).toMatchObject({
+    expect(await runner.execute(planOf(instanceRequest('reset-failed', 'iam')))).toMatchObject({
       outcome: 'failed',
     });
   });

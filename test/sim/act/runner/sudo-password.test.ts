@@ -8,56 +8,60 @@ const restart: ActionRequest = {
   verb: 'restart',
   target: { kind: 'instance', service: 'fiberlb', node: 'node02' },
 };
-const WRONG = 'Sorry, try again.\n\nsudo: no password was provided\nsudo: 1 incorrect password attempt\n';
-const LEAD = 'sudo -S --prompt=';
+const WRONG_PASSWORD_ERROR =
+  'Sorry, try again.\n\nsudo: no password was provided\nsudo: 1 incorrect password attempt\n';
+const SUDO_PREFIX = 'sudo -S --prompt=';
 
-/** A bench whose operator gives these answers, one for each question. */
-const asking = async (...answers: (string | undefined)[]) => {
-  const questions: string[] = [];
-  const password = createSudoPassword(async (question) => {
-    questions.push(question);
-    return answers.shift();
+/**
+ * Sets up an action runner whose operator types these passwords, one for each prompt. The correct one is "secret".
+ */
+const setUpWithPasswords = async (...passwords: (string | undefined)[]) => {
+  const prompts: string[] = [];
+  const password = createSudoPassword(async (prompt) => {
+    prompts.push(prompt);
+    return passwords.shift();
   });
-  const tools = await bench({ password, sudoNeedsPassword: true });
-  tools.handleAll((command, reply, input) => {
-    if (input !== 'secret\n') return reply(1, '', WRONG);
-    if (command.includes(' restart ')) tools.poller.invocation = `after ${tools.server.commands().length}`;
+  const fixture = await bench({ password, sudoNeedsPassword: true });
+  fixture.handleAll((command, reply, input) => {
+    if (input !== 'secret\n') return reply(1, '', WRONG_PASSWORD_ERROR);
+    if (command.includes(' restart '))
+      fixture.poller.invocation = `after ${fixture.server.commands().length}`;
     return reply(0);
   });
-  return { ...tools, questions };
+  return { ...fixture, prompts };
 };
 
-it('asks once, and gives the password only to the input of sudo', async () => {
-  const { runner, planOf, server, audited, actions, questions } = await asking('secret');
+it('prompts once for two actions, and passes the password only to the standard input of sudo', async () => {
+  const { runner, planOf, server, audited, actions, prompts } = await setUpWithPasswords('secret');
   const plan = planOf(restart);
   expect(plan.commandLines.at(-1)).toBe('ssh -t node02 -- sudo systemctl restart -- fiberlb.service');
   for (let times = 0; times < 2; times += 1) {
     expect(await runner.execute(planOf(restart))).toMatchObject({ outcome: 'succeeded' });
   }
-  expect(questions).toEqual(['sudo on node02 asks for your password: ']);
-  const both = [
-    `${LEAD} systemctl reset-failed -- fiberlb.service`,
-    `${LEAD} systemctl restart -- fiberlb.service`,
+  expect(prompts).toEqual(['sudo on node02 asks for your password: ']);
+  const restartCommands = [
+    `${SUDO_PREFIX} systemctl reset-failed -- fiberlb.service`,
+    `${SUDO_PREFIX} systemctl restart -- fiberlb.service`,
   ];
-  expect(server.commands()).toEqual([`${LEAD} -v`, ...both, ...both]);
-  expect(audited()[0]).toMatchObject({ commands: both.map((command) => command.split(' ')) });
+  expect(server.commands()).toEqual([`${SUDO_PREFIX} -v`, ...restartCommands, ...restartCommands]);
+  expect(audited()[0]).toMatchObject({ commands: restartCommands.map((command) => command.split(' ')) });
   expect(JSON.stringify([audited(), actions, server.commands()])).not.toContain('secret');
 });
 
 it('tries a wrong password once, sends nothing else, and asks again at the next action', async () => {
-  const { runner, planOf, server, audited, questions } = await asking('guess', 'secret');
+  const { runner, planOf, server, audited, prompts } = await setUpWithPasswords('guess', 'secret');
   expect(await runner.execute(planOf(restart))).toMatchObject({
     outcome: 'refused',
     message: 'sudo on node02 refused the password; nothing was sent',
   });
-  expect(server.commands()).toEqual([`${LEAD} -v`]);
+  expect(server.commands()).toEqual([`${SUDO_PREFIX} -v`]);
   expect(audited()).toEqual([]);
   expect(await runner.execute(planOf(restart))).toMatchObject({ outcome: 'succeeded' });
-  expect(questions).toHaveLength(2);
+  expect(prompts).toHaveLength(2);
 });
 
 it('sends nothing when the operator gives no password', async () => {
-  const { runner, planOf, server } = await asking(undefined, '');
+  const { runner, planOf, server } = await setUpWithPasswords(undefined, '');
   for (let times = 0; times < 2; times += 1) {
     expect(await runner.execute(planOf(restart))).toMatchObject({
       outcome: 'refused',

@@ -1,8 +1,13 @@
+/**
+ * Tests parsing and filtering of the audit log. An action writes two JSON lines with the same id: an intent before
+ * its command runs, and an outcome afterwards.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { matchesAuditFilter, readAudit } from '../../../../src/act/audit/read.ts';
 
-const common = {
+const COMMON_FIELDS = {
   v: 1,
   cluster: 'prod',
   verb: 'restart',
@@ -16,35 +21,47 @@ const common = {
   pid: 4711,
   pidStart: '99',
 };
-const intent = (id: string, ts: string, more: object = {}): string =>
-  JSON.stringify({ ...common, phase: 'intent', id, ts, before: { 'chainfire.service': 'a1' }, ...more });
-const outcome = (id: string, ts: string, more: object = {}): string =>
+const intentLine = (id: string, ts: string, overrides: object = {}): string =>
   JSON.stringify({
-    ...common,
+    ...COMMON_FIELDS,
+    phase: 'intent',
+    id,
+    ts,
+    previousRuns: { 'chainfire.service': 'a1' },
+    ...overrides,
+  });
+const outcomeLine = (id: string, ts: string, overrides: object = {}): string =>
+  JSON.stringify({
+    ...COMMON_FIELDS,
     phase: 'outcome',
     id,
     ts,
     outcome: 'succeeded',
     message: 'recovered in 6 s',
-    ...more,
+    ...overrides,
   });
 const T1 = '2026-11-23T09:00:00.000Z';
 const T2 = '2026-11-23T09:00:06.000Z';
 const T3 = '2026-11-23T09:05:00.000Z';
 
 describe('the audit reader', () => {
-  it('recognises an action that was no longer watched', () => {
-    const left = (line: string): boolean | undefined => readAudit([line]).entries[0]?.end?.left;
-    expect(left(outcome('a', T1, { outcome: 'cancelled', message: 'left', left: true }))).toBe(true);
-    expect(left(outcome('a', T1, { outcome: 'cancelled', message: 'nothing was sent' }))).toBe(false);
-    expect(left(outcome('a', T1))).toBe(false);
+  it('flags an outcome that was written because the console stopped watching the action', () => {
+    const wasLeftUnwatched = (line: string): boolean | undefined =>
+      readAudit([line]).entries[0]?.end?.interrupted;
+    expect(
+      wasLeftUnwatched(outcomeLine('a', T1, { outcome: 'cancelled', message: 'left', interrupted: true })),
+    ).toBe(true);
+    expect(
+      wasLeftUnwatched(outcomeLine('a', T1, { outcome: 'cancelled', message: 'nothing was sent' })),
+    ).toBe(false);
+    expect(wasLeftUnwatched(outcomeLine('a', T1))).toBe(false);
   });
 
   it('pairs intent and outcome, and leaves an intent without an outcome open', () => {
     const { entries, invalidLineCount } = readAudit([
-      intent('a', T1, { reason: 'it leaks' }),
-      intent('b', T2),
-      outcome('a', T3, { durationMs: 300_000, exitCode: 0, runs: { 'chainfire.service': 'b2' } }),
+      intentLine('a', T1, { reason: 'it leaks' }),
+      intentLine('b', T2),
+      outcomeLine('a', T3, { durationMs: 300_000, exitCode: 0, runs: { 'chainfire.service': 'b2' } }),
     ]);
     expect(invalidLineCount).toBe(0);
     expect(entries).toMatchObject([
@@ -56,7 +73,7 @@ describe('the audit reader', () => {
         user: { name: 'root', sudoUser: 'alice' },
         writer: { host: 'jump1', pid: 4711, start: '99' },
         reason: 'it leaks',
-        before: new Map([['chainfire.service', 'a1']]),
+        previousRuns: new Map([['chainfire.service', 'a1']]),
         end: {
           atMs: Date.parse(T3),
           outcome: 'succeeded',
@@ -70,23 +87,23 @@ describe('the audit reader', () => {
   });
 
   it('accepts an outcome without an intent, and one that is recorded before its intent', () => {
-    expect(readAudit([outcome('a', T1)]).entries).toMatchObject([
+    expect(readAudit([outcomeLine('a', T1)]).entries).toMatchObject([
       { id: 'a', target: 'chainfire@node02', end: { outcome: 'succeeded' } },
     ]);
-    expect(readAudit([outcome('a', T3), intent('a', T1)]).entries).toMatchObject([
+    expect(readAudit([outcomeLine('a', T3), intentLine('a', T1)]).entries).toMatchObject([
       { atMs: Date.parse(T1), end: { atMs: Date.parse(T3) } },
     ]);
   });
 
   it('counts invalid lines, and finds a record that follows half of another on the same line', () => {
-    const torn = intent('torn', T1).slice(0, 60);
+    const truncatedLine = intentLine('torn', T1).slice(0, 60);
     const { entries, invalidLineCount } = readAudit([
       'nonsense',
       '{"id":"x"}',
       '[]',
       '',
-      `${torn}${intent('b', T2)}`,
-      intent('c', T3),
+      `${truncatedLine}${intentLine('b', T2)}`,
+      intentLine('c', T3),
     ]);
     expect(invalidLineCount).toBe(4);
     expect(entries.map(({ id }) => id)).toEqual(['b', 'c']);
@@ -94,43 +111,43 @@ describe('the audit reader', () => {
 
   it('uses the last of several outcomes', () => {
     const { entries } = readAudit([
-      intent('a', T1),
-      outcome('a', T2, { outcome: 'unknown' }),
-      outcome('a', T3),
+      intentLine('a', T1),
+      outcomeLine('a', T2, { outcome: 'unknown' }),
+      outcomeLine('a', T3),
     ]);
     expect(entries).toMatchObject([{ end: { outcome: 'succeeded' } }]);
   });
 
   it('never throws and removes control characters, whatever the lines contain', () => {
-    const hostile = fc.oneof(
+    const hostileLine = fc.oneof(
       fc.string(),
       fc.json(),
       fc
         .dictionary(
-          fc.constantFrom('message', 'target', 'node', 'user', 'units', 'before', 'outcome'),
+          fc.constantFrom('message', 'target', 'node', 'user', 'units', 'previousRuns', 'outcome'),
           fc.jsonValue(),
         )
-        .map((more) => outcome('a', T1, more)),
+        .map((overrides) => outcomeLine('a', T1, overrides)),
       fc
         .string({ unit: fc.constantFrom('\u001b', '[', '2', 'J', '\u009b', '\u202e', '\n', 'x') })
-        .map((message) => outcome('a', T1, { message, target: message, user: { name: message } })),
+        .map((message) => outcomeLine('a', T1, { message, target: message, user: { name: message } })),
     );
     fc.assert(
-      fc.property(fc.array(hostile), (lines) => {
+      fc.property(fc.array(hostileLine), (lines) => {
         const { entries } = readAudit(lines);
-        const all = JSON.stringify(
-          entries.map(({ before, end, ...rest }) => [rest, end?.message, [...before]]),
+        const serialized = JSON.stringify(
+          entries.map(({ previousRuns, end, ...rest }) => [rest, end?.message, [...previousRuns]]),
         );
-        expect(all).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202e]|\\u00[0189]/u);
+        expect(serialized).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202e]|\\u00[0189]/u);
       }),
     );
   });
 });
 
 describe('the audit filter', () => {
-  const [entry] = readAudit([intent('a', T1), outcome('a', T2)]).entries;
-  const [open] = readAudit([intent('a', T1)]).entries;
-  if (entry === undefined || open === undefined) throw new Error('no entries');
+  const [entry] = readAudit([intentLine('a', T1), outcomeLine('a', T2)]).entries;
+  const [openEntry] = readAudit([intentLine('a', T1)]).entries;
+  if (entry === undefined || openEntry === undefined) throw new Error('no entries');
 
   it.each([
     [{}, true],
@@ -151,12 +168,12 @@ describe('the audit filter', () => {
     [{ outcome: 'failed' }, false],
     [{ open: true }, false],
     [{ node: 'node02', verb: 'stop' }, false],
-  ])('with %j accepts the record: %s', (filter, is) => {
-    expect(matchesAuditFilter(entry, filter)).toBe(is);
+  ])('with %j accepts the record: %s', (filter, matches) => {
+    expect(matchesAuditFilter(entry, filter)).toBe(matches);
   });
 
   it('treats an action without an outcome as open', () => {
-    expect(matchesAuditFilter(open, { open: true })).toBe(true);
-    expect(matchesAuditFilter(open, { outcome: 'succeeded' })).toBe(false);
+    expect(matchesAuditFilter(openEntry, { open: true })).toBe(true);
+    expect(matchesAuditFilter(openEntry, { outcome: 'succeeded' })).toBe(false);
   });
 });

@@ -32,16 +32,16 @@ export type Batch = ReadonlyMap<number, Operation>;
 
 export type Harm = 'quorum lost' | 'last working instance lost' | 'data lost' | 'two primaries';
 
-const is =
+const hasCondition =
   (...conditions: readonly Condition[]) =>
   ({ condition }: Member): boolean =>
     conditions.includes(condition);
 
-const isHealthy = is('healthy');
+const isHealthy = hasCondition('healthy');
 /** The member votes and replicates. */
-export const takesPart = is('healthy', 'failing');
-export const answers = is('healthy', 'failing', 'isolated', 'stale');
-export const isDown = is('stopped', 'failed');
+export const takesPart = hasCondition('healthy', 'failing');
+export const answers = hasCondition('healthy', 'failing', 'isolated', 'stale');
+export const isDown = hasCondition('stopped', 'failed');
 
 const isWriter = ({ role }: Member): boolean => role === 'primary' || role === 'former primary';
 
@@ -55,15 +55,15 @@ export const hasQuorum = (members: readonly Member[]): boolean =>
   members.filter(takesPart).length > members.length / 2;
 
 /** Returns the members that clients can use for all their requests, after a failover if there is one. */
-const servers = (kind: Kind, members: readonly Member[]): readonly Member[] => {
+const usableMembers = (kind: Kind, members: readonly Member[]): readonly Member[] => {
   if (kind === 'quorum' && !hasQuorum(members)) return [];
   return members.filter((member) => takesPart(member) && (kind !== 'replicas' || isWriter(member)));
 };
 
-const stops = (member: Member, operation?: Operation): boolean =>
+const isStoppedBy = (member: Member, operation?: Operation): boolean =>
   member.condition !== 'unreachable' && (operation === 'stop' || operation === 'restart');
 
-const starts = (member: Member, operation?: Operation): boolean =>
+const isStartedBy = (member: Member, operation?: Operation): boolean =>
   (operation === 'restart' && member.condition !== 'unreachable') ||
   (operation === 'start' && isDown(member)) ||
   (operation === 'thaw' && member.condition === 'frozen');
@@ -78,10 +78,13 @@ const harmOfStops = ({ kind, members }: Group, during: readonly Member[], after:
     during.some(answers)
   )
     return 'data lost';
-  const serving = servers(kind, members);
-  if (serving.some(isHealthy) && !servers(kind, during).some(isHealthy)) return 'last working instance lost';
+  const serving = usableMembers(kind, members);
+  if (serving.some(isHealthy) && !usableMembers(kind, during).some(isHealthy))
+    return 'last working instance lost';
   // A member that fails most requests may be restarted as a repair, but it is better than no member.
-  return serving.length > 0 && servers(kind, after).length === 0 ? 'last working instance lost' : undefined;
+  return serving.length > 0 && usableMembers(kind, after).length === 0
+    ? 'last working instance lost'
+    : undefined;
 };
 
 /** The start of a member that did not answer before. It may be faster than all other starts of its batch. */
@@ -94,7 +97,7 @@ const harmOfStart = (kind: Kind, member: Member, operation: Operation, others: r
   return kind === 'failover' && !hasAllData(member) && !others.some(offersAllData) ? 'data lost' : undefined;
 };
 
-const started = (kind: Kind, { role }: Member): Member => ({
+const afterStart = (kind: Kind, { role }: Member): Member => ({
   role: kind === 'failover' && role === 'former primary' ? 'replica' : role,
   condition: 'healthy',
 });
@@ -103,25 +106,25 @@ const started = (kind: Kind, { role }: Member): Member => ({
  * Returns the first harm that the batches do, or undefined. Each batch is assumed to repair the members that it starts,
  * because a rollout does not continue otherwise.
  */
-export const harmOf = (group: Group, [batch, ...later]: readonly Batch[]): Harm | undefined => {
+export const harmOf = (group: Group, [batch, ...laterBatches]: readonly Batch[]): Harm | undefined => {
   if (batch === undefined) return undefined;
   const { kind, members } = group;
-  const stopped = (member: Member, index: number): Member =>
-    stops(member, batch.get(index)) ? { ...member, condition: 'stopped' } : member;
-  const during = members.map(stopped);
+  const afterStop = (member: Member, index: number): Member =>
+    isStoppedBy(member, batch.get(index)) ? { ...member, condition: 'stopped' } : member;
+  const during = members.map(afterStop);
   const after = members.map((member, index) =>
-    starts(member, batch.get(index)) ? started(kind, member) : stopped(member, index),
+    isStartedBy(member, batch.get(index)) ? afterStart(kind, member) : afterStop(member, index),
   );
   const harmsOfStarts = members.map((member, index) => {
     const operation = batch.get(index) ?? 'none';
-    return starts(member, operation) && !answers(member)
+    return isStartedBy(member, operation) && !answers(member)
       ? harmOfStart(kind, member, operation, during.toSpliced(index, 1))
       : undefined;
   });
   return (
     harmOfStops(group, during, after) ??
     harmsOfStarts.find(Boolean) ??
-    harmOf({ kind, members: after }, later)
+    harmOf({ kind, members: after }, laterBatches)
   );
 };
 
@@ -131,20 +134,22 @@ const withRole = (role: Role, conditions: readonly Condition[]): readonly Member
   conditions.map((condition) => ({ role, condition }));
 
 /** Returns all choices of `count` members, with repetition and regardless of order. */
-const choices = (from: readonly Member[], count: number): readonly (readonly Member[])[] =>
+const combinations = (from: readonly Member[], count: number): readonly (readonly Member[])[] =>
   count === 0
     ? [[]]
-    : from.flatMap((first, index) => choices(from.slice(index), count - 1).map((rest) => [first, ...rest]));
+    : from.flatMap((first, index) =>
+        combinations(from.slice(index), count - 1).map((rest) => [first, ...rest]),
+      );
 
 /** Returns every state of a group of this kind, in one order of its members. */
 export const statesOf = (kind: Kind): readonly (readonly Member[])[] => {
-  if (kind === 'single') return choices(withRole('member', CONDITIONS), 1);
-  if (kind === 'stateless') return choices(withRole('member', CONDITIONS), 3);
-  if (kind === 'quorum') return choices(withRole('member', [...CONDITIONS, 'isolated']), 3);
+  if (kind === 'single') return combinations(withRole('member', CONDITIONS), 1);
+  if (kind === 'stateless') return combinations(withRole('member', CONDITIONS), 3);
+  if (kind === 'quorum') return combinations(withRole('member', [...CONDITIONS, 'isolated']), 3);
   const replicas = withRole('replica', [...CONDITIONS, 'stale']);
   const formerPrimaries = withRole('former primary', ['stopped', 'failed', 'frozen']);
   const pairs = [
-    ...choices(replicas, 2),
+    ...combinations(replicas, 2),
     ...formerPrimaries.flatMap((former) => replicas.map((replica) => [former, replica])),
   ];
   return withRole('primary', CONDITIONS).flatMap((primary) => pairs.map((pair) => [primary, ...pair]));

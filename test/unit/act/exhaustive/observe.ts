@@ -1,4 +1,7 @@
-/** Turns a group of the model into the observations that its nodes would give, and lets the real core judge them. */
+/**
+ * Converts a group of the reference model (model.ts) into the observations that its nodes would produce, and
+ * evaluates them with the real diagnosis.
+ */
 
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
@@ -33,11 +36,15 @@ export const JOB_UNIT = 'dump.service';
 export const BOOT_TARGET = 'multi-user.target';
 const TIMER = 'dump.timer';
 
-const page = { id: 'page', kind: 'http', port: 80 };
-const role = { ...page, fields: [{ name: 'role', role: 'raft' }] };
-const progress = {
-  ...page,
-  fields: [...role.fields, { name: 'position', role: 'position' }, { name: 'replicas', role: 'replicas' }],
+const PAGE_CHECK = { id: 'page', kind: 'http', port: 80 };
+const ROLE_CHECK = { ...PAGE_CHECK, fields: [{ name: 'role', role: 'raft' }] };
+const REPLICATION_CHECK = {
+  ...PAGE_CHECK,
+  fields: [
+    ...ROLE_CHECK.fields,
+    { name: 'position', role: 'position' },
+    { name: 'replicas', role: 'replicas' },
+  ],
 };
 
 const topologyWith = (service: object) =>
@@ -53,11 +60,11 @@ const topologyWith = (service: object) =>
 
 /** These resemble nginx, etcd, Patroni and Redis in `known/`. */
 const TOPOLOGIES = {
-  single: topologyWith({ checks: [page] }),
-  stateless: topologyWith({ checks: [page] }),
-  quorum: topologyWith({ checks: [role, { id: 'peer', kind: 'tcp', port: 81 }], quorum: {} }),
-  failover: topologyWith({ checks: [progress], quorum: { votes: 1 }, replication: 'async' }),
-  replicas: topologyWith({ checks: [role], replication: 'async' }),
+  single: topologyWith({ checks: [PAGE_CHECK] }),
+  stateless: topologyWith({ checks: [PAGE_CHECK] }),
+  quorum: topologyWith({ checks: [ROLE_CHECK, { id: 'peer', kind: 'tcp', port: 81 }], quorum: {} }),
+  failover: topologyWith({ checks: [REPLICATION_CHECK], quorum: { votes: 1 }, replication: 'async' }),
+  replicas: topologyWith({ checks: [ROLE_CHECK], replication: 'async' }),
 } satisfies Record<Kind, unknown>;
 
 const POLL_MS = 5000;
@@ -66,7 +73,7 @@ const POLLS_PER_PHASE = 7;
 const PHASE_MS = POLL_MS * POLLS_PER_PHASE;
 const UPTIME_MS = 86_400_000;
 
-const onNodeClock = (atMs: number): number => UPTIME_MS + atMs - START;
+const toNodeMonotonicMs = (atMs: number): number => UPTIME_MS + atMs - START;
 
 /**
  * Returns the three phases that lead to a state. At first all members are healthy. Then the replicas and the former
@@ -89,12 +96,12 @@ const faultTimeOf = (member: Member): number => START + PHASE_MS * (member.role 
 
 const UNIT_STATES: Partial<Record<Condition, Partial<UnitFacts>>> = {
   stopped: { active: 'inactive', sub: 'dead' },
-  failed: { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 1 },
+  failed: { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode: 1 },
   frozen: { isFrozen: true },
 };
 
 const unitsOf = (member: Member): readonly UnitFacts[] => {
-  const endedMs = onNodeClock(faultTimeOf(member));
+  const endedMs = toNodeMonotonicMs(faultTimeOf(member));
   return [
     unit(MEMBER_UNIT, {
       unitFile: 'enabled',
@@ -127,7 +134,7 @@ const trafficOf = (node: string, member: Member, atMs: number): Observation => {
   return { kind: 'traffic', node, response };
 };
 
-const polledOverSsh = (node: string, member: Member, atMs: number): readonly Observation[] => {
+const sshObservations = (node: string, member: Member, atMs: number): readonly Observation[] => {
   if (member.condition === 'unreachable') {
     const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
     return [
@@ -140,29 +147,29 @@ const polledOverSsh = (node: string, member: Member, atMs: number): readonly Obs
     {
       kind: 'units',
       node,
-      snapshot: { ...system, atMs, monotonicMs: onNodeClock(atMs), units: unitsOf(member) },
+      snapshot: { ...system, atMs, monotonicMs: toNodeMonotonicMs(atMs), units: unitsOf(member) },
     },
     trafficOf(node, member, atMs),
   ];
 };
 
-const settings = (name: string, isActive: boolean, values: Record<string, string[]>): UnitSettings => ({
+const unitSettings = (name: string, isActive: boolean, values: Record<string, string[]>): UnitSettings => ({
   unit: name,
   load: 'loaded',
   isActive,
   values: new Map(Object.entries(values)),
 });
 
-/** Returns the answers of the collectors that run before a confirmation. */
-const readForPlan = (node: string, member: Member, atMs: number): readonly Observation[] => [
+/** Returns the results of the collectors that run before a confirmation. */
+const preConfirmationObservations = (node: string, member: Member, atMs: number): readonly Observation[] => [
   {
     kind: 'unitSettings',
     node,
     response: [
-      settings(MEMBER_UNIT, !isDown(member), { RequiredBy: [JOB_UNIT] }),
-      settings(JOB_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'], TriggeredBy: [TIMER] }),
-      settings(TIMER, true, {}),
-      settings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
+      unitSettings(MEMBER_UNIT, !isDown(member), { RequiredBy: [JOB_UNIT] }),
+      unitSettings(JOB_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'], TriggeredBy: [TIMER] }),
+      unitSettings(TIMER, true, {}),
+      unitSettings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
     ],
   },
   {
@@ -184,8 +191,8 @@ const reportedRole = ({ kind, members }: Group, member: Member): string => {
   }
   if (member.role === 'primary') return 'leader';
   // Redis reports a broken link to its primary. Patroni shows it only by a position that does not advance.
-  const isFed = takesPart(member) && members.some((one) => one.role === 'primary' && answers(one));
-  return isFed || kind === 'failover' ? 'follower' : 'candidate';
+  const isReceivingData = takesPart(member) && members.some((one) => one.role === 'primary' && answers(one));
+  return isReceivingData || kind === 'failover' ? 'follower' : 'candidate';
 };
 
 const probe = (group: Group, target: CheckTarget, atMs: number): ProbeResult => {
@@ -207,23 +214,23 @@ const afterPhase = (before: World, group: Group): World => {
   for (let polls = 0; polls < POLLS_PER_PHASE; polls += 1) {
     const atMs = world.nowMs + POLL_MS;
     const observations = group.members.flatMap((member, index) =>
-      polledOverSsh(nodeName(index + 1), member, atMs),
+      sshObservations(nodeName(index + 1), member, atMs),
     );
     world = round(seen(world, observations), (target) => probe(group, target, atMs), POLL_MS);
   }
   return world;
 };
 
-/** Many states begin with the same phases. */
-const histories = new Map<string, World>();
+/** Caches the world after each sequence of phases, because many states begin with the same phases. */
+const worldCache = new Map<string, World>();
 
-const afterPhases = (kind: Kind, phases: readonly (readonly Member[])[], opened: World): World => {
+const afterPhases = (kind: Kind, phases: readonly (readonly Member[])[], initialWorld: World): World => {
   const members = phases.at(-1);
-  if (members === undefined) return opened;
+  if (members === undefined) return initialWorld;
   const earlier = phases.slice(0, -1);
-  const key = JSON.stringify([kind, opened.nowMs, earlier]);
-  const before = histories.get(key) ?? afterPhases(kind, earlier, opened);
-  histories.set(key, before);
+  const key = JSON.stringify([kind, initialWorld.nowMs, earlier]);
+  const before = worldCache.get(key) ?? afterPhases(kind, earlier, initialWorld);
+  worldCache.set(key, before);
   return afterPhase(before, { kind, members: members.map((member) => ({ ...member })) });
 };
 
@@ -238,8 +245,10 @@ export const observed = ({ kind, members }: Group, opened: Opened): Cluster => {
     opened === 'before'
       ? afterPhases(kind, phasesOf(members), { ...empty, options })
       : afterPhases(kind, [members], { ...empty, options, nowMs: START + 3 * PHASE_MS });
-  const answered = members.flatMap((member, index) =>
-    member.condition === 'unreachable' ? [] : readForPlan(nodeName(index + 1), member, world.nowMs),
+  const collectorResults = members.flatMap((member, index) =>
+    member.condition === 'unreachable'
+      ? []
+      : preConfirmationObservations(nodeName(index + 1), member, world.nowMs),
   );
-  return judged(seen(world, answered));
+  return judged(seen(world, collectorResults));
 };

@@ -1,6 +1,7 @@
 /**
- * Tries every request in every state of every kind of group, and checks that a plain yes never does harm. That takes
- * minutes, so only `npm run test:deep` tries everything. `npm test` leaves out states and rollouts that resemble others.
+ * Checks that a plan which runs on a plain yes, that is without a typed name, never does harm according to the
+ * reference model in model.ts. `npm run test:deep` tries every request in every state of every kind of group, which
+ * takes minutes. `npm test` leaves out states and rollouts that resemble others.
  */
 
 import { describe, expect, it } from 'vitest';
@@ -31,11 +32,14 @@ const mayHarm = (group: Group, { scope, operation }: Case): boolean => {
   );
 };
 
-const isBasic = ({ condition }: Member): boolean => condition === 'healthy' || condition === 'stopped';
+const isHealthyOrStopped = ({ condition }: Member): boolean =>
+  condition === 'healthy' || condition === 'stopped';
 
+/** Whether `npm test` includes the state: most of its members must be healthy or stopped. */
 const isQuickState = (members: readonly Member[], opened: Opened): boolean =>
-  members.length === 1 || members.filter(isBasic).length >= (opened === 'before' ? 2 : 3);
+  members.length === 1 || members.filter(isHealthyOrStopped).length >= (opened === 'before' ? 2 : 3);
 
+/** Whether `npm test` includes the request: all on a single node, and the most common rollouts. */
 const isQuickCase = ({ form, scope, operation }: Case): boolean =>
   scope.startsWith('node') ||
   (scope === 'all' && (operation === 'start' || ['fix', 'restart member', 'reboot node'].includes(form)));
@@ -63,11 +67,12 @@ const harmfulCases = (group: Group, opened: Opened) => {
 
 const planOf = (form: string, scope: string, kind: Kind, state: string): RolloutPlan => {
   const group = { kind, members: statesOf(kind).find((one) => describeMembers(one) === state) ?? [] };
-  const found = casesFor(nodesOf(group)).find((one) => one.form === form && one.scope === scope);
-  if (found === undefined) throw new Error(`no case "${form}" on ${scope}`);
-  return planRequest({ ...found.request, cluster: observed(group, 'before'), sudo: false });
+  const requestCase = casesFor(nodesOf(group)).find((one) => one.form === form && one.scope === scope);
+  if (requestCase === undefined) throw new Error(`no case "${form}" on ${scope}`);
+  return planRequest({ ...requestCase.request, cluster: observed(group, 'before'), sudo: false });
 };
 
+/** A harm that the model must find for each kind, which shows that the search is not vacuous. */
 const TYPICAL_HARM: Readonly<Record<Kind, Harm>> = {
   single: 'last working instance lost',
   stateless: 'last working instance lost',
@@ -76,48 +81,50 @@ const TYPICAL_HARM: Readonly<Record<Kind, Harm>> = {
   replicas: 'two primaries',
 };
 
-it('the model knows every verb', () => {
+it('the reference model has an operation for every verb', () => {
   expect(Object.keys(OPERATIONS).toSorted()).toEqual(ALL_VERBS.toSorted());
 });
 
 describe.each<Opened>(['before', 'after'])('in a console that was opened %s the faults', (opened) => {
-  it.each(KINDS)('a plain yes does no harm to a group of the kind %s', (kind) => {
+  it.each(KINDS)('every harmful plan for a %s group is refused or requires a typed name', (kind) => {
     const harmful = groupsOf(kind, opened).flatMap((group) => harmfulCases(group, opened));
     const violations = Map.groupBy(
       harmful.filter(({ runs }) => runs),
       ({ harm, form }) => `${harm}: ${form}`,
     );
     expect(
-      [...violations].map(([title, all]) => `${title}, in ${all.length} cases such as ${all[0]?.example}`),
+      [...violations].map(
+        ([title, examples]) => `${title}, in ${examples.length} cases such as ${examples[0]?.example}`,
+      ),
     ).toEqual([]);
     expect(harmful.map(({ harm }) => harm)).toContain(TYPICAL_HARM[kind]);
   });
 });
 
 // The tests above would prove nothing if the guard refused a verb because of how these clusters are built.
-it.each(KINDS)('each verb can run on a group of the kind %s, at least with the name', (kind) => {
-  const untried = new Set<string>(ALL_VERBS);
+it.each(KINDS)('each verb is allowed in at least one state of a %s group', (kind) => {
+  const verbsNotYetAllowed = new Set<string>(ALL_VERBS);
   for (const members of statesOf(kind)) {
-    if (untried.size === 0) break;
+    if (verbsNotYetAllowed.size === 0) break;
     const group = { kind, members };
     const cluster = observed(group, 'before');
     for (const { request } of casesFor(nodesOf(group))) {
       if (
-        untried.has(request.verb) &&
+        verbsNotYetAllowed.has(request.verb) &&
         planRequest({ ...request, cluster, sudo: false }).refusals.length === 0
       )
-        untried.delete(request.verb);
+        verbsNotYetAllowed.delete(request.verb);
     }
   }
-  expect([...untried]).toEqual([]);
+  expect([...verbsNotYetAllowed]).toEqual([]);
 });
 
-describe('a plain yes is enough', () => {
+describe('no typed name is required', () => {
   const HEALTHY = 'healthy, healthy, healthy';
   const REPLICATING = 'healthy primary, healthy replica, healthy replica';
 
   // biome-ignore format: one case in a line
-  it.each<[string, string, Kind, string]>([
+  it.each<[form: string, scope: string, kind: Kind, state: string]>([
     ['restart member', 'all', 'quorum', HEALTHY],
     ['restart member', 'all', 'stateless', HEALTHY],
     ['restart member', 'all', 'failover', REPLICATING],
@@ -140,6 +147,6 @@ describe('a plain yes is enough', () => {
   ])('for "%s" on %s of a %s group that is [%s]', (form, scope, kind, state) => {
     const { refusals, confirmationText, leftOut, steps } = planOf(form, scope, kind, state);
     const hazards = steps.flatMap(({ plan }) => plan.hazards ?? []);
-    expect({ refusals, typed: confirmationText, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });
+    expect({ refusals, confirmationText, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });
   });
 });

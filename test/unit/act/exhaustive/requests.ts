@@ -24,7 +24,7 @@ export const OPERATIONS: Readonly<Record<Verb, { readonly named: Operation; read
     run: { named: 'restart', pulledIn: 'none' },
   };
 
-const CUSTOM: CustomCommand = {
+const CUSTOM_COMMAND: CustomCommand = {
   name: 'custom',
   services: [],
   run: ['upgrade-and-restart'],
@@ -40,6 +40,7 @@ const TARGETS = {
   node: (node) => ({ kind: 'node', node }),
 } satisfies Record<string, (node: string) => ActionTarget>;
 
+/** A verb together with the kind of target that it is applied to. */
 type Form = {
   readonly verb: Verb;
   readonly on: keyof typeof TARGETS;
@@ -50,8 +51,8 @@ const formsOf = (verb: Verb): readonly Form[] =>
   verb === 'run'
     ? [
         { verb, on: 'node', customCommand: REBOOT },
-        { verb, on: 'node', customCommand: CUSTOM },
-        { verb, on: 'member', customCommand: { ...CUSTOM, services: ['app'] } },
+        { verb, on: 'node', customCommand: CUSTOM_COMMAND },
+        { verb, on: 'member', customCommand: { ...CUSTOM_COMMAND, services: ['app'] } },
       ]
     : (['member', 'job', 'node'] as const)
         .filter((on) => verbs[verb].targets.includes(on === 'node' ? 'node' : 'instance'))
@@ -72,25 +73,25 @@ export const casesFor = (nodes: readonly string[]): readonly Case[] => [
   ...ALL_VERBS.flatMap(formsOf).flatMap(({ on, ...action }) => {
     const form = `${action.customCommand?.name ?? action.verb} ${on}`;
     const operation = OPERATIONS[action.verb][on === 'job' ? 'pulledIn' : 'named'];
-    const all = { ...action, name: 'all', targets: nodes.map((node) => TARGETS[on](node)) };
+    const rolloutRequest = { ...action, name: 'all', targets: nodes.map((node) => TARGETS[on](node)) };
     return [
-      ...all.targets.map((target) => ({
+      ...rolloutRequest.targets.map((target) => ({
         form,
         operation,
         scope: target.node,
         request: { ...action, target },
       })),
-      { form, operation, scope: 'all', request: { ...all, batch: 1 } },
-      { form, operation, scope: 'all, 2 at a time', request: { ...all, batch: 2 } },
+      { form, operation, scope: 'all', request: { ...rolloutRequest, batch: 1 } },
+      { form, operation, scope: 'all, 2 at a time', request: { ...rolloutRequest, batch: 2 } },
     ];
   }),
 ];
 
 /** Only the commands are read, because all other parts of a plan are predictions of the guard. */
 const operationOf = ({ verb, commands }: Plan): Operation => {
-  const words = commands.at(-1) ?? [];
-  if (verb === 'run' || words.includes(MEMBER_UNIT)) return OPERATIONS[verb].named;
-  return words.includes(JOB_UNIT) || words.includes(BOOT_TARGET) ? OPERATIONS[verb].pulledIn : 'none';
+  const argv = commands.at(-1) ?? [];
+  if (verb === 'run' || argv.includes(MEMBER_UNIT)) return OPERATIONS[verb].named;
+  return argv.includes(JOB_UNIT) || argv.includes(BOOT_TARGET) ? OPERATIONS[verb].pulledIn : 'none';
 };
 
 /** Returns what the plan does to the members. Without a health gate, no step waits for another to recover. */
@@ -100,9 +101,9 @@ export const batchesOf = (
 ): readonly Batch[] => {
   const batches = Map.groupBy(steps, ({ stage }, index) => stage ?? (gated ? Math.floor(index / batch) : 0));
   return [...batches.values()].map(
-    (together) =>
+    (batchSteps) =>
       new Map(
-        together
+        batchSteps
           .map(({ plan }) => [nodes.indexOf(plan.target.node), operationOf(plan)] as const)
           .filter(([, operation]) => operation !== 'none'),
       ),

@@ -1,3 +1,8 @@
+/**
+ * Tests `regressionOf`, which detects that a unit is worse after a restart: it has lost a listening port, or keeps
+ * logging a new error. Its arguments are the units, and the readings before the restart, first after it, and now.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { regressionOf } from '../../../../src/act/outcome/regression.ts';
 import type { LogLine } from '../../../../src/model/observation.ts';
@@ -6,7 +11,7 @@ import { socketsIn } from '../../../../src/observe/sockets/sockets.ts';
 const UNITS = ['lb.service'];
 
 /** Each socket is "protocol address unit", and becomes a row of `ss`. */
-const listening = (...sockets: readonly string[]) => ({
+const readingWithSockets = (...sockets: readonly string[]) => ({
   lines: [],
   sockets: socketsIn(
     sockets.map((socket) => {
@@ -26,28 +31,28 @@ describe('the ports of a restarted unit', () => {
     ['tcp 10.0.0.1:5000 lb', 'tcp 0.0.0.0:5000 lb', undefined],
     ['udp 0.0.0.0:40123 lb', 'udp 0.0.0.0:51234 lb', undefined],
     ['tcp 0.0.0.0:5000 neighbour', 'tcp 0.0.0.0:80 lb', undefined],
-  ])('were %s, and are %s', (before, after, lost) => {
-    expect(regressionOf(UNITS, listening(before), undefined, listening(after))?.message).toBe(
-      lost && `it no longer listens on ${lost}`,
-    );
+  ])('a change from "%s" to "%s" is reported as the loss of: %s', (before, after, lostPort) => {
+    expect(
+      regressionOf(UNITS, readingWithSockets(before), undefined, readingWithSockets(after))?.message,
+    ).toBe(lostPort && `it no longer listens on ${lostPort}`);
   });
 
-  it('are not called lost if the node does not list them afterwards', () => {
-    const unread = { sockets: undefined, lines: undefined };
-    expect(regressionOf(UNITS, listening('tcp *:80 lb'), undefined, unread)).toBeUndefined();
+  it('are not reported as lost if the sockets cannot be read after the restart', () => {
+    const failedReading = { sockets: undefined, lines: undefined };
+    expect(regressionOf(UNITS, readingWithSockets('tcp *:80 lb'), undefined, failedReading)).toBeUndefined();
   });
 });
 
 describe('the log of a restarted unit', () => {
-  /** The log after so many of these lines, which are one second apart. */
-  const logs = (texts: readonly string[]) => (count: number) => ({
+  /** Returns a function that builds a reading of the first `count` lines, which are one second apart. */
+  const logReadings = (texts: readonly string[]) => (count: number) => ({
     sockets: [],
     lines: texts
       .slice(0, count)
       .map(
-        (text, at): LogLine => ({
+        (text, index): LogLine => ({
           unit: 'lb.service',
-          atMs: 1000 * (at + 1),
+          atMs: 1000 * (index + 1),
           priority: 6,
           from: 'unit',
           text,
@@ -56,21 +61,32 @@ describe('the log of a restarted unit', () => {
       .toReversed(),
   });
 
-  it('has a new error only once that has come again after a first look', () => {
-    const log = logs(['ready', 'ERROR job 1: no such table', 'ERROR job 2: no such table']);
-    expect(regressionOf(UNITS, log(1), undefined, log(2))).toMatchObject({ isSettled: false });
-    expect(regressionOf(UNITS, log(1), log(2), log(3))).toEqual({
+  it('confirms a new error only when it recurs after the first reading', () => {
+    const readingAfterLines = logReadings([
+      'ready',
+      'ERROR job 1: no such table',
+      'ERROR job 2: no such table',
+    ]);
+    expect(regressionOf(UNITS, readingAfterLines(1), undefined, readingAfterLines(2))).toMatchObject({
+      isSettled: false,
+    });
+    expect(regressionOf(UNITS, readingAfterLines(1), readingAfterLines(2), readingAfterLines(3))).toEqual({
       message: 'it keeps logging a new error: job 2: no such table',
       isSettled: true,
     });
   });
 
   it.each([
-    ['an error of its start', ['ready', 'FATAL: the database is starting up', 'ready']],
-    ['an error that it always had', ['ERROR peer 1 refused', 'ERROR peer 2 refused', 'ERROR peer 3 refused']],
+    ['an error that occurs only during startup', ['ready', 'FATAL: the database is starting up', 'ready']],
+    [
+      'an error that was also logged before the restart',
+      ['ERROR peer 1 refused', 'ERROR peer 2 refused', 'ERROR peer 3 refused'],
+    ],
     ['a new line that is no error', ['ready', 'took job 1', 'took job 2']],
-  ])('is not worse for %s', (_, texts) => {
-    const log = logs(texts);
-    expect(regressionOf(UNITS, log(1), log(2), log(3))).toBeUndefined();
+  ])('shows no regression for %s', (_, texts) => {
+    const readingAfterLines = logReadings(texts);
+    expect(
+      regressionOf(UNITS, readingAfterLines(1), readingAfterLines(2), readingAfterLines(3)),
+    ).toBeUndefined();
   });
 });

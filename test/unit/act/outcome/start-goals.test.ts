@@ -12,7 +12,7 @@ const NOW = 1_800_000_000_000;
 const UNIT = 'fiberlb.service';
 
 /** The status of fiberlb, whose checks pass, after a restart of `units`. `facts` is undefined if systemd is silent. */
-const statusAfter = (units: readonly string[], facts?: Partial<UnitFacts>) => {
+const statusAfterRestart = (units: readonly string[], facts?: Partial<UnitFacts>) => {
   const cluster = healthyWorld(inventoryOf(1), NOW).cluster();
   const plan = planRestart({ cluster, instance: 'fiberlb@node01', sudo: true });
   const options = { ...cluster, cluster: () => cluster, stableMs: () => 0 };
@@ -21,13 +21,13 @@ const statusAfter = (units: readonly string[], facts?: Partial<UnitFacts>) => {
   return goal.statusOf(UNIT, { cluster, snapshot, sinceMs: 0 });
 };
 
-it('lets the health checks alone decide for one instance, but not for several units', () => {
-  expect(statusAfter([UNIT]).outcome).toBe('succeeded');
-  expect(statusAfter([UNIT, 'novanet.service']).outcome).toBe('unknown');
+it('without systemd data, passing health checks confirm the restart of one unit, but not of several', () => {
+  expect(statusAfterRestart([UNIT]).outcome).toBe('succeeded');
+  expect(statusAfterRestart([UNIT, 'novanet.service']).outcome).toBe('unknown');
 });
 
 it('keeps waiting while systemd is about to start the unit again', () => {
   const facts = { active: 'failed', sub: 'failed-before-auto-restart', result: 'exit-code', invocation: 'b' };
-  expect(statusAfter([UNIT], facts).isFinal).toBeFalsy();
-  expect(statusAfter([UNIT], { ...facts, sub: 'failed' }).isFinal).toBe(true);
+  expect(statusAfterRestart([UNIT], facts).isFinal).toBeFalsy();
+  expect(statusAfterRestart([UNIT], { ...facts, sub: 'failed' }).isFinal).toBe(true);
 });

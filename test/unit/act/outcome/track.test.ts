@@ -1,4 +1,7 @@
-/** Tests the recovery watch while the wall clock is changed. The polls advance a fake clock, so no time passes. */
+/**
+ * Tests `awaitGoal`, which watches a restarted service until it has been healthy for `STABLE_MS`, including when the
+ * wall clock is set back. Each poll advances a fake clock.
+ */
 
 import { afterEach, expect, it } from 'vitest';
 import type { Goal } from '../../../../src/act/outcome/goal.ts';
@@ -11,14 +14,15 @@ import { waitFor } from '../../../helpers/wait-for.ts';
 import { healthyWorld, inventoryOf, type World } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
-const HOUR = 3_600_000;
+const HOUR_MS = 3_600_000;
 const STABLE_MS = 4000;
 const cleanups: (() => void)[] = [];
 afterEach(() => {
   for (const cleanup of cleanups.splice(0)) cleanup();
 });
 
-const watching = () => {
+/** Starts watching a restart of fiberlb on node01, and returns the pending result and controls for the clock. */
+const startWatch = () => {
   const world: World = healthyWorld(inventoryOf(1), NOW);
   const time = { wallMs: NOW + 100, monotonicMs: 5000 };
   const abort = new AbortController();
@@ -69,13 +73,13 @@ const watching = () => {
     stages,
     polls: () => polls,
     /** Lets time pass without a poll. */
-    pass: (ms: number) => {
+    advanceClock: (ms: number) => {
       time.wallMs += ms;
       time.monotonicMs += ms;
     },
     /** Undefined until the goal is reached. */
     tookMs: () => tookMs,
-    setBack: (ms: number) => {
+    setClockBack: (ms: number) => {
       time.wallMs -= ms;
     },
     /** Lets two seconds pass, then polls every check of the node as healthy. */
@@ -88,8 +92,8 @@ const watching = () => {
 };
 
 it('counts polls after the clock was set back, and measures durations by the monotonic clock', async () => {
-  const { end, poll, setBack, tookMs } = watching();
-  setBack(HOUR);
+  const { end, poll, setClockBack, tookMs } = startWatch();
+  setClockBack(HOUR_MS);
   poll();
   for (let index = 0; index < 4; index += 1) poll();
   expect(await end).toMatchObject({ outcome: 'succeeded' });
@@ -97,10 +101,10 @@ it('counts polls after the clock was set back, and measures durations by the mon
 });
 
 it('starts over when the clock is set back: earlier polls do not confirm the recovery', async () => {
-  const { poll, setBack, tookMs, end } = watching();
+  const { poll, setClockBack, tookMs, end } = startWatch();
   poll();
   poll();
-  setBack(HOUR);
+  setClockBack(HOUR_MS);
   poll();
   poll();
   expect(tookMs()).toBeUndefined();
@@ -110,12 +114,12 @@ it('starts over when the clock is set back: earlier polls do not confirm the rec
 });
 
 it('requests the confirming poll instead of waiting for the next regular one', async () => {
-  const { end, poll, pass, stages, polls } = watching();
+  const { end, poll, advanceClock, stages, polls } = startWatch();
   poll();
   expect(stages.at(-1)).toBe('stable');
-  const before = polls();
-  pass(STABLE_MS);
-  await waitFor(() => expect(polls()).toBeGreaterThan(before));
+  const pollsBefore = polls();
+  advanceClock(STABLE_MS);
+  await waitFor(() => expect(polls()).toBeGreaterThan(pollsBefore));
   poll();
   expect(await end).toMatchObject({ outcome: 'succeeded' });
 });

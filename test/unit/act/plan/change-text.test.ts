@@ -1,9 +1,11 @@
+/** Tests the lines that explain why the changes of a plan are safe, or not proved to be safe. */
+
 import { expect, it } from 'vitest';
 import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { planOn, smallCluster } from './small-cluster.ts';
 
-it('has one line for each reason, and leaves a custom command to the hazards', () => {
+it('groups safe changes by reason, and does not list a custom command as an unproved change', () => {
   const customCommand = { ...REBOOT, name: 'upgrade', run: ['upgrade'] };
   const plan = planOn(smallCluster({ services: { app: {}, web: {} } }), 'run', 'node01', { customCommand });
   expect(safeTexts([plan])).toEqual([

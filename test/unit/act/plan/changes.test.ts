@@ -5,7 +5,8 @@ import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
-const listOf = ({ changes }: Plan): readonly string[] =>
+/** Formats each change as "kind unit origin". The origin says how the planner found the unit. */
+const changeLabels = ({ changes }: Plan): readonly string[] =>
   changes.map((change) =>
     'unit' in change ? `${change.kind} ${change.unit} ${change.origin}` : change.kind,
   );
@@ -20,25 +21,28 @@ describe('a systemctl command', () => {
     ['kill', ['kill app.service named', 'stop web.service topology']],
     ['reload', ['reload app.service named']],
     ['daemon-reload', ['daemon-reload app.service named']],
-  ])('lists each unit of a %s once, although both the topology and systemd know it', (verb, expected) => {
-    const settings = [settingsOf('app.service', { Wants: ['db.service'], RequiredBy: ['web.service'] })];
-    expect(listOf(planOn(smallCluster({ services, units, settings }), verb))).toEqual(expected);
-  });
+  ])(
+    'lists each unit of a %s once, even if both the topology and systemd report the dependency',
+    (verb, expected) => {
+      const settings = [settingsOf('app.service', { Wants: ['db.service'], RequiredBy: ['web.service'] })];
+      expect(changeLabels(planOn(smallCluster({ services, units, settings }), verb))).toEqual(expected);
+    },
+  );
 
   it.each([
     ['storage.target', ['start db.service systemd']],
     ['network-online.target', []],
-  ])('follows a start through the active %s to %j', (target, expected) => {
+  ])('for a unit that wants the active %s has the further changes %j', (target, expected) => {
     const settings = [
       settingsOf('app.service', { Wants: [target] }),
       settingsOf(target, { Wants: ['db.service'] }),
     ];
     const plan = planOn(smallCluster({ services: { app: {}, db: {} }, units, settings }), 'restart');
-    expect(listOf(plan).slice(1)).toEqual(expected);
+    expect(changeLabels(plan).slice(1)).toEqual(expected);
     expect(plan.starts).toEqual([]);
   });
 
-  it('verifies the watched services that a start pulls in', () => {
+  it('lists only watched services among the units that a start pulls in', () => {
     const settings = [
       settingsOf('app.service', { Wants: ['db.service', 'other.service'] }),
       settingsOf('other.service', {}, { isActive: false }),
@@ -58,7 +62,7 @@ describe('a systemctl command', () => {
       units: { 'app@node01': STOPPED, 'db@node01': FAILED },
       settings,
     });
-    expect(listOf(planOn(cluster, 'bring-up', 'node01'))).toEqual([
+    expect(changeLabels(planOn(cluster, 'bring-up', 'node01'))).toEqual([
       'start multi-user.target named',
       'start app.service topology',
       'start db.service systemd',
@@ -76,10 +80,10 @@ describe('a systemctl command', () => {
 it.each([
   [false, ['unknown', 'restart app.service custom-command']],
   [true, ['unknown', 'node-down', 'restart app.service reboot']],
-])('a custom command with reboots: %s is an unknown change, and needs the name', (reboots, expected) => {
+])('a custom command (reboots: %s) is an unknown change and requires a typed name', (reboots, expected) => {
   const customCommand = { ...REBOOT, name: 'deploy', run: ['deploy'], reboots };
   const plan = planOn(smallCluster(), 'run', 'node01', { customCommand });
-  expect(listOf(plan)).toEqual(expected);
+  expect(changeLabels(plan)).toEqual(expected);
   expect(plan.changes[0]?.isSafe).toBe(false);
   expect(plan).toMatchObject({
     confirmationText: 'node01',
@@ -87,6 +91,7 @@ it.each([
   });
 });
 
+/** The configuration file of app on node01 is newer than its process. */
 const CHANGED_FILE: Observation = {
   kind: 'manifest',
   node: 'node01',
@@ -102,7 +107,7 @@ const CHANGED_FILE: Observation = {
   },
 };
 
-it.each<[string, Setup, boolean]>([
+it.each<[label: string, setup: Setup, isHazard: boolean]>([
   ['the only instance', { nodes: 1 }, true],
   ['one of two instances', {}, false],
   ['one of two voters', { services: { app: { quorum: {} } } }, true],
@@ -114,20 +119,20 @@ it.each<[string, Setup, boolean]>([
 });
 
 describe('a reboot', () => {
-  const reboot = (setup: Setup): Plan =>
+  const planReboot = (setup: Setup): Plan =>
     planOn(smallCluster(setup), 'run', 'node01', { customCommand: REBOOT });
-  const rebootWith = (facts: Partial<UnitFacts>, WantedBy: readonly string[] = []): Plan =>
-    reboot({ units: { 'app@node01': facts }, settings: [settingsOf('app.service', { WantedBy })] });
+  const planRebootWithUnit = (facts: Partial<UnitFacts>, WantedBy: readonly string[] = []): Plan =>
+    planReboot({ units: { 'app@node01': facts }, settings: [settingsOf('app.service', { WantedBy })] });
 
-  it.each<[Partial<UnitFacts>, string[], string]>([
+  it.each<[facts: Partial<UnitFacts>, wantedBy: string[], why: string]>([
     [{ unitFile: 'disabled' }, [], 'it is disabled'],
     [{ unitFile: 'masked' }, [], 'it is masked'],
     [{ load: 'bad-setting' }, [], 'it has a broken unit file'],
     [{ unitFile: 'transient' }, [], 'it is a transient unit'],
     [{ unitFile: 'enabled-runtime' }, ['multi-user.target'], 'it is enabled only until then'],
     [{ unitFile: 'static' }, [], 'no other unit starts it'],
-  ])('names a service with %j as one that may not come back', (facts, parents, why) => {
-    const { hazards, confirmationText } = rebootWith(facts, parents);
+  ])('names a service with %j as one that may not come back', (facts, wantedBy, why) => {
+    const { hazards, confirmationText } = planRebootWithUnit(facts, wantedBy);
     expect(hazards).toContain(`app on node01 may not come back after the reboot: ${why}`);
     expect(confirmationText).toBe('node01');
   });
@@ -137,14 +142,14 @@ describe('a reboot', () => {
     [{ unitFile: 'enabled-runtime' }, ['postgresql.service', 'multi-user.target']],
     [{ unitFile: 'static' }, ['site.target']],
     [{ unitFile: 'static', triggers: [{ unit: 'app.socket' }] }, []],
-  ])('needs a plain yes for a redundant service with %j that %j pull in', (facts, parents) => {
-    const plan = rebootWith(facts, parents);
-    expect(listOf(plan)).toEqual(['node-down', 'restart app.service reboot']);
+  ])('requires no typed name for a redundant service with %j that is wanted by %j', (facts, wantedBy) => {
+    const plan = planRebootWithUnit(facts, wantedBy);
+    expect(changeLabels(plan)).toEqual(['node-down', 'restart app.service reboot']);
     expect(plan.confirmationText).toBeUndefined();
   });
 
-  it('does not rely on a job to start a disabled service', () => {
-    const { hazards } = reboot({
+  it('warns about a disabled service that only an inactive job requires', () => {
+    const { hazards } = planReboot({
       units: { 'app@node01': { unitFile: 'disabled' } },
       settings: [
         settingsOf('app.service', { RequiredBy: ['backup.service'] }),
@@ -154,8 +159,8 @@ describe('a reboot', () => {
     expect(hazards).toContainEqual(expect.stringContaining('after the reboot: it is disabled'));
   });
 
-  it('does not rely on a disabled unit to start another one', () => {
-    const { hazards } = reboot({
+  it('warns about a static service that only a disabled unit requires', () => {
+    const { hazards } = planReboot({
       services: { app: {}, web: {} },
       units: { 'app@node01': { unitFile: 'static' }, 'web@node01': { unitFile: 'disabled' } },
       settings: [settingsOf('app.service', { RequiredBy: ['web.service'] })],
@@ -170,34 +175,37 @@ describe('a reboot', () => {
     [{ ...STOPPED, unitFile: 'disabled' }, []],
     [{ ...STOPPED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] }, []],
   ])('lists a unit that is down with %j as %j', (facts, expected) => {
-    expect(listOf(rebootWith(facts)).slice(1)).toEqual(expected);
+    expect(changeLabels(planRebootWithUnit(facts)).slice(1)).toEqual(expected);
   });
 
-  it.each<[object, Partial<UnitFacts>, boolean]>([
+  it.each<[other: object, facts: Partial<UnitFacts>, isListed: boolean]>([
     [{ job: true }, {}, false],
     [{ system: true }, {}, false],
     [{ system: true }, STOPPED, false],
     [{ system: true }, { unitFile: 'static' }, false],
     [{ system: true }, { unitFile: 'disabled', triggers: [{ unit: 'other.socket' }] }, false],
     [{ system: true }, { unitFile: 'disabled' }, true],
-  ])('lists a unit of %j with %j only if it would stay down', (other, facts, isListed) => {
-    const plan = reboot({ services: { app: {}, other }, units: { 'other@node01': facts } });
-    expect(listOf(plan).slice(2)).toEqual(isListed ? ['restart other.service reboot'] : []);
+  ])(
+    'lists a job or system service (%j, %j) only if it would stay down after the boot',
+    (other, facts, isListed) => {
+      const plan = planReboot({ services: { app: {}, other }, units: { 'other@node01': facts } });
+      expect(changeLabels(plan).slice(2)).toEqual(isListed ? ['restart other.service reboot'] : []);
+    },
+  );
+
+  it('is not proved safe on a node that has only system services', () => {
+    expect(planReboot({ services: { ssh: { system: true } } }).risk).toEqual({ kind: 'unproved' });
   });
 
-  it('needs the name for a node without a watched service', () => {
-    expect(reboot({ services: { ssh: { system: true } } }).risk).toEqual({ kind: 'unproved' });
-  });
-
-  it('checks changed files as a restart does', () => {
-    expect(reboot({ nodes: 1, observations: [CHANGED_FILE] }).hazards).toEqual([
+  it('warns that the only instance would start with changed files', () => {
+    expect(planReboot({ nodes: 1, observations: [CHANGED_FILE] }).hazards).toEqual([
       expect.stringContaining('would start with changed files'),
     ]);
   });
 
   it('is not refused for a unit that refuses a manual stop', () => {
     const settings = [settingsOf('app.service', { RefuseManualStop: ['yes'], FailureAction: ['reboot'] })];
-    const { refusals, confirmationText } = reboot({ settings });
-    expect({ refusals, typed: confirmationText }).toEqual({ refusals: [] });
+    const { refusals, confirmationText } = planReboot({ settings });
+    expect({ refusals, confirmationText }).toEqual({ refusals: [] });
   });
 });

@@ -1,3 +1,8 @@
+/**
+ * Tests `chooseVerb`, which replaces the requested verb by the verb that suits the target: a restart of a one-shot
+ * job becomes a rerun, and a start of a node becomes a bring-up, which starts the boot target.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { chooseVerb } from '../../../../src/act/plan/choose-verb.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
@@ -9,15 +14,20 @@ import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 type Units = Readonly<Record<string, Partial<UnitFacts>>>;
-const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
+const STOPPED: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'start-limit-hit' };
-const RETRIED: Partial<UnitFacts> = { active: 'activating', sub: 'auto-restart', result: 'exit-code' };
-const JOB: Partial<UnitFacts> = { ...DEAD, type: 'oneshot', triggers: [{ unit: 'fiberlb.timer' }] };
+const RETRYING: Partial<UnitFacts> = { active: 'activating', sub: 'auto-restart', result: 'exit-code' };
+const IDLE_TIMER_JOB: Partial<UnitFacts> = {
+  ...STOPPED,
+  type: 'oneshot',
+  triggers: [{ unit: 'fiberlb.timer' }],
+};
 
-const service = (name: string): ActionTarget => ({ kind: 'instance', service: name, node: 'node02' });
-const step: ActionTarget = { kind: 'step', step: 'flaredb-cluster-join', node: 'node02' };
-const node = (name = 'node02'): ActionTarget => ({ kind: 'node', node: name });
+const serviceTarget = (name: string): ActionTarget => ({ kind: 'instance', service: name, node: 'node02' });
+const stepTarget: ActionTarget = { kind: 'step', step: 'flaredb-cluster-join', node: 'node02' };
+const nodeTarget = (name = 'node02'): ActionTarget => ({ kind: 'node', node: name });
 
+/** Returns a healthy cluster of three nodes, with these unit states on node02 and node03. */
 const clusterWith = (node02: Units, node03: Units = {}): Cluster => {
   const world = healthyWorld(inventoryOf(3), NOW, []);
   world.look(NOW, 'node02', node02);
@@ -25,129 +35,171 @@ const clusterWith = (node02: Units, node03: Units = {}): Cluster => {
   return { ...world.cluster(), facts: world.facts() };
 };
 
-/** The commands that would be sent, or "refused". */
-const sent = (cluster: Cluster, asked: Verb, target: ActionTarget): string => {
-  const { verb, why } = chooseVerb(cluster, asked, [target]);
-  expect(why !== undefined).toBe(verb !== asked);
+/** Returns the systemctl subcommands that the request would run, or "refused". */
+const plannedSubcommands = (cluster: Cluster, requestedVerb: Verb, target: ActionTarget): string => {
+  const { verb, why } = chooseVerb(cluster, requestedVerb, [target]);
+  expect(why !== undefined).toBe(verb !== requestedVerb);
   const { commands, refusals } = planAction({ verb, target, cluster, sudo: false });
   if (refusals.length > 0) return 'refused';
-  return commands.map((words) => words.slice(1, words.indexOf('--')).join(' ')).join(', ');
+  return commands.map((argv) => argv.slice(1, argv.indexOf('--')).join(' ')).join(', ');
 };
 
-const RERUN = 'reset-failed, restart --no-block';
-const START = 'reset-failed, start';
+const RERUN_COMMANDS = 'reset-failed, restart --no-block';
+const START_COMMANDS = 'reset-failed, start';
 
-describe('the verb that a target needs', () => {
-  it.each<[string, Verb, ActionTarget, Units, string]>([
-    ['a finished step', 'restart', step, {}, RERUN],
-    ['a failed step', 'restart', step, { 'flaredb-cluster-join.service': FAILED }, RERUN],
-    ['the job of a timer', 'restart', service('fiberlb'), { 'fiberlb.service': JOB }, RERUN],
+describe('chooseVerb', () => {
+  it.each<[label: string, requestedVerb: Verb, target: ActionTarget, units: Units, commands: string]>([
+    ['a finished step', 'restart', stepTarget, {}, RERUN_COMMANDS],
+    ['a failed step', 'restart', stepTarget, { 'flaredb-cluster-join.service': FAILED }, RERUN_COMMANDS],
+    [
+      'the job of a timer',
+      'restart',
+      serviceTarget('fiberlb'),
+      { 'fiberlb.service': IDLE_TIMER_JOB },
+      RERUN_COMMANDS,
+    ],
     [
       'a failed service',
       'restart',
-      service('fiberlb'),
+      serviceTarget('fiberlb'),
       { 'fiberlb.service': FAILED },
       'reset-failed, restart',
     ],
-    ['a node', 'restart', node(), { 'fiberlb.service': DEAD }, 'reset-failed, restart'],
-    ['a node', 'start', node(), { 'fiberlb.service': DEAD }, 'reset-failed, start --no-block'],
+    ['a node', 'restart', nodeTarget(), { 'fiberlb.service': STOPPED }, 'reset-failed, restart'],
+    ['a node', 'start', nodeTarget(), { 'fiberlb.service': STOPPED }, 'reset-failed, start --no-block'],
     [
       'a node with a failed service',
       'start',
-      node(),
-      { 'fiberlb.service': FAILED, 'iam.service': DEAD },
-      START,
+      nodeTarget(),
+      { 'fiberlb.service': FAILED, 'iam.service': STOPPED },
+      START_COMMANDS,
     ],
-    ['a healthy node', 'start', node(), {}, 'refused'],
-    ['a service at its start limit', 'start', service('fiberlb'), { 'fiberlb.service': FAILED }, START],
+    ['a healthy node', 'start', nodeTarget(), {}, 'refused'],
     [
-      'a service whose need is down',
+      'a service at its start limit',
       'start',
-      service('iam'),
-      { 'iam.service': DEAD, 'flaredb.service': DEAD },
-      START,
+      serviceTarget('fiberlb'),
+      { 'fiberlb.service': FAILED },
+      START_COMMANDS,
     ],
-    ['the job of a timer', 'start', service('fiberlb'), { 'fiberlb.service': JOB }, RERUN],
-    ['a unit between two tries', 'start', service('fiberlb'), { 'fiberlb.service': RETRIED }, RERUN],
     [
-      'one that running units require',
+      'a service whose dependency is down',
       'start',
-      service('chainfire'),
-      { 'chainfire.service': RETRIED },
+      serviceTarget('iam'),
+      { 'iam.service': STOPPED, 'flaredb.service': STOPPED },
+      START_COMMANDS,
+    ],
+    [
+      'the job of a timer',
+      'start',
+      serviceTarget('fiberlb'),
+      { 'fiberlb.service': IDLE_TIMER_JOB },
+      RERUN_COMMANDS,
+    ],
+    [
+      'a unit that waits for an automatic restart',
+      'start',
+      serviceTarget('fiberlb'),
+      { 'fiberlb.service': RETRYING },
+      RERUN_COMMANDS,
+    ],
+    [
+      'a retrying unit that running units require',
+      'start',
+      serviceTarget('chainfire'),
+      { 'chainfire.service': RETRYING },
       'refused',
     ],
     [
       'a job that is running',
       'restart',
-      service('fiberlb'),
-      { 'fiberlb.service': { ...JOB, active: 'activating', sub: 'start' } },
+      serviceTarget('fiberlb'),
+      { 'fiberlb.service': { ...IDLE_TIMER_JOB, active: 'activating', sub: 'start' } },
       'refused',
     ],
     [
       'a job that stays active',
       'start',
-      service('fiberlb'),
-      { 'fiberlb.service': { ...JOB, active: 'active', sub: 'exited' } },
+      serviceTarget('fiberlb'),
+      { 'fiberlb.service': { ...IDLE_TIMER_JOB, active: 'active', sub: 'exited' } },
       'refused',
     ],
-    ['a running service', 'start', service('fiberlb'), {}, 'refused'],
-    ['a finished step', 'start', step, {}, 'refused'],
-    ['a node', 'stop', node(), {}, 'stop'],
-  ])('%s: %s', (_, asked, target, units, commands) => {
-    expect(sent(clusterWith(units), asked, target)).toBe(commands);
-  });
+    ['a running service', 'start', serviceTarget('fiberlb'), {}, 'refused'],
+    ['a finished step', 'start', stepTarget, {}, 'refused'],
+    ['a node', 'stop', nodeTarget(), {}, 'stop'],
+  ])(
+    'chooses the systemctl commands for %s when a %s is requested',
+    (_, requestedVerb, target, units, commands) => {
+      expect(plannedSubcommands(clusterWith(units), requestedVerb, target)).toBe(commands);
+    },
+  );
 
-  it('is a start by name where sudo does not allow the boot target', () => {
-    const cluster = clusterWith({ 'fiberlb.service': DEAD });
-    const may = new Map([
+  it('starts the units of a node by name if sudo does not allow starting the boot target', () => {
+    const cluster = clusterWith({ 'fiberlb.service': STOPPED });
+    const allowedCommands = new Map([
       ['systemctl start -- fiberlb.service', true],
       ['systemctl start --no-block -- multi-user.target', false],
     ]);
-    const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may } as const]]);
-    expect(sent({ ...cluster, facts: { ...cluster.facts, rights } }, 'start', node())).toBe(START);
+    const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may: allowedCommands } as const]]);
+    expect(
+      plannedSubcommands({ ...cluster, facts: { ...cluster.facts, rights } }, 'start', nodeTarget()),
+    ).toBe(START_COMMANDS);
   });
 
   it('starts each unit of a node by itself where sudo allows only single units', () => {
-    const cluster = clusterWith({ 'fiberlb.service': DEAD });
-    const may = new Map([
+    const cluster = clusterWith({ 'fiberlb.service': STOPPED });
+    const allowedCommands = new Map([
       ['systemctl start --no-block -- plasmatop-any.service', false],
       ['systemctl start --no-block -- multi-user.target', true],
     ]);
-    const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may } as const]]);
-    const limited = { ...cluster, facts: { ...cluster.facts, rights } };
-    const { commands } = planAction({ cluster: limited, sudo: true, verb: 'bring-up', target: node() });
+    const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may: allowedCommands } as const]]);
+    const restrictedCluster = { ...cluster, facts: { ...cluster.facts, rights } };
+    const { commands } = planAction({
+      cluster: restrictedCluster,
+      sudo: true,
+      verb: 'bring-up',
+      target: nodeTarget(),
+    });
     expect(commands.slice(-2).map((argv) => argv.slice(3).join(' '))).toEqual([
       'start --no-block -- fiberlb.service',
       'start --no-block -- multi-user.target',
     ]);
   });
 
-  it('says that it clears a start limit, of its own units alone', () => {
-    const cluster = clusterWith({ 'fiberlb.service': FAILED, 'iam.service': DEAD });
-    const said = (name: string) =>
+  it('notes a cleared start limit only in the plan of the unit that hit the limit', () => {
+    const cluster = clusterWith({ 'fiberlb.service': FAILED, 'iam.service': STOPPED });
+    const startLimitNotes = (name: string) =>
       clearedLimitEntries(
-        [planAction({ verb: 'start', target: service(name), cluster, sudo: true })],
+        [planAction({ verb: 'start', target: serviceTarget(name), cluster, sudo: true })],
         cluster.facts,
       );
-    expect(said('fiberlb')).toMatchObject([{ text: 'the start limit of fiberlb is cleared first' }]);
-    expect(said('iam')).toEqual([]);
+    expect(startLimitNotes('fiberlb')).toMatchObject([
+      { text: 'the start limit of fiberlb is cleared first' },
+    ]);
+    expect(startLimitNotes('iam')).toEqual([]);
   });
 
-  it('kills no running job that stands among other targets', () => {
-    const cluster = clusterWith({ 'fiberlb.service': { ...JOB, active: 'activating', sub: 'start' } });
-    const target = service('fiberlb');
-    const { verb } = chooseVerb(cluster, 'restart', [service('novanet'), target]);
+  it('refuses to restart a running job that is one of several targets', () => {
+    const cluster = clusterWith({
+      'fiberlb.service': { ...IDLE_TIMER_JOB, active: 'activating', sub: 'start' },
+    });
+    const target = serviceTarget('fiberlb');
+    const { verb } = chooseVerb(cluster, 'restart', [serviceTarget('novanet'), target]);
     expect(planAction({ verb, target, cluster, sudo: false }).refusals).toEqual([
       'fiberlb on node02 is running',
     ]);
   });
 
-  it('is one for all targets: the plain one if they differ', () => {
-    const stopped = { 'fiberlb.service': DEAD };
-    const both = [node(), node('node03')];
-    expect(chooseVerb(clusterWith(stopped, stopped), 'start', both).verb).toBe('bring-up');
-    expect(chooseVerb(clusterWith(stopped), 'start', both).verb).toBe('bring-up');
-    expect(chooseVerb(clusterWith(stopped, { 'iam.service': FAILED }), 'start', both).verb).toBe('start');
-    expect(chooseVerb(clusterWith(stopped), 'start', [node(), service('fiberlb')]).verb).toBe('start');
+  it('chooses one verb for all targets, and keeps the requested verb if they need different verbs', () => {
+    const stopped = { 'fiberlb.service': STOPPED };
+    const bothNodes = [nodeTarget(), nodeTarget('node03')];
+    expect(chooseVerb(clusterWith(stopped, stopped), 'start', bothNodes).verb).toBe('bring-up');
+    expect(chooseVerb(clusterWith(stopped), 'start', bothNodes).verb).toBe('bring-up');
+    expect(chooseVerb(clusterWith(stopped, { 'iam.service': FAILED }), 'start', bothNodes).verb).toBe(
+      'start',
+    );
+    expect(chooseVerb(clusterWith(stopped), 'start', [nodeTarget(), serviceTarget('fiberlb')]).verb).toBe(
+      'start',
+    );
   });
 });

@@ -7,16 +7,20 @@ import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { unmetCondition } from './situations.ts';
 import { FAILED, planOn, STOPPED, smallCluster } from './small-cluster.ts';
 
-const commandOf = ({ commands }: Plan) => commands.at(-1)?.join(' ');
+const lastCommandOf = ({ commands }: Plan) => commands.at(-1)?.join(' ');
 
 it('uses sudo for a reboot, but does not add it to a custom command', () => {
   const cluster = smallCluster({ services: { app: {}, web: {}, db: {} } });
   const customCommand = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app', 'db'] };
-  const custom = planOn(cluster, 'run', 'app@node01', { customCommand, sudo: true, sudoNeedsPassword: true });
-  expect(custom).toMatchObject({ customCommand, units: ['app.service', 'db.service'], leftDown: [] });
-  expect(custom.commandLines).toEqual([expect.stringContaining('flush')]);
-  expect(custom.commandLines[0]).not.toContain('sudo');
-  expect(commandOf(planOn(cluster, 'run', 'node01', { customCommand: REBOOT, sudo: true }))).toMatch(
+  const customPlan = planOn(cluster, 'run', 'app@node01', {
+    customCommand,
+    sudo: true,
+    sudoNeedsPassword: true,
+  });
+  expect(customPlan).toMatchObject({ customCommand, units: ['app.service', 'db.service'], leftDown: [] });
+  expect(customPlan.commandLines).toEqual([expect.stringContaining('flush')]);
+  expect(customPlan.commandLines[0]).not.toContain('sudo');
+  expect(lastCommandOf(planOn(cluster, 'run', 'node01', { customCommand: REBOOT, sudo: true }))).toMatch(
     /^sudo -n systemctl .*reboot/u,
   );
 });
@@ -30,11 +34,14 @@ it.each([
   [{ isFrozen: true }, 'thaw'],
   [{ isSuspended: true }, 'CONT'],
   [{ isSuspended: true, isFrozen: true }, 'thaw'],
-] as const)('resumes a unit with %j by %s, and still stops it by stop', (facts, word) => {
-  const cluster = withUnits(smallCluster(), 'node01', () => facts);
-  expect(commandOf(planOn(cluster, 'thaw'))).toContain(word);
-  expect(commandOf(planOn(cluster, 'stop'))).toContain(' stop ');
-});
+] as const)(
+  'resumes a unit with %j using %s, and stops it with an ordinary systemctl stop',
+  (facts, commandPart) => {
+    const cluster = withUnits(smallCluster(), 'node01', () => facts);
+    expect(lastCommandOf(planOn(cluster, 'thaw'))).toContain(commandPart);
+    expect(lastCommandOf(planOn(cluster, 'stop'))).toContain(' stop ');
+  },
+);
 
 it('treats only the rerun of a unit with a timer as a job', () => {
   const job = { ...FAILED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] };
@@ -60,7 +67,7 @@ it('leaves system services running when all services of a node stop', () => {
   expect(planOn(cluster, 'stop', 'node01').units).toEqual(['app.service']);
 });
 
-it('restarts a disabled service with its node only if it runs', () => {
+it('includes a disabled service in the restart of its node only if the service is running', () => {
   const units = {
     'app@node01': { unitFile: 'disabled' },
     'web@node01': { ...STOPPED, unitFile: 'disabled' },

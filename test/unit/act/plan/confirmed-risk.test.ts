@@ -1,3 +1,5 @@
+/** Tests that a risk counts as higher than the confirmed risk if users would lose a further capability. */
+
 import { expect, it } from 'vitest';
 import { isHigherRisk } from '../../../../src/act/plan/risk.ts';
 

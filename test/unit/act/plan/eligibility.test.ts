@@ -8,7 +8,7 @@ import { unit } from '../../diagnose/world.ts';
 const stopped = { active: 'inactive', sub: 'dead' };
 const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
 const starting = { active: 'activating', sub: 'start' };
-const job = { type: 'oneshot', triggers: [{ unit: 'web.timer' }] };
+const timerJob = { type: 'oneshot', triggers: [{ unit: 'web.timer' }] };
 
 const STATES = {
   running: {},
@@ -27,15 +27,16 @@ const STATES = {
   'in another attempt': { ...starting, restarts: 3 },
   'preparing another attempt': { ...starting, sub: 'start-pre', restarts: 3 },
   'waiting for its socket': { ...stopped, triggers: [{ unit: 'web.socket' }] },
-  'an idle job': { ...stopped, ...job },
-  'a running job': { ...starting, ...job },
-  'a failed job': { ...failed, ...job },
+  'an idle job': { ...stopped, ...timerJob },
+  'a running job': { ...starting, ...timerJob },
+  'a failed job': { ...failed, ...timerJob },
 } satisfies Record<string, Partial<UnitFacts>>;
 type State = keyof typeof STATES;
 
 const VERBS: readonly Verb[] = ['restart', 'start', 'stop', 'reset-failed', 'reload', 'kill', 'thaw'];
 
-const answer = (verb: Verb, state: State) =>
+/** Returns true if the verb applies to a unit in this state, and otherwise the reason for the refusal. */
+const eligibilityOf = (verb: Verb, state: State) =>
   eligibility(
     { verb, target: { kind: 'instance', service: 'web', node: 'node01' } },
     unit('web', STATES[state]),
@@ -56,8 +57,8 @@ it.each<[State, string]>([
   ['an idle job', ''],
   ['a running job', 'stop kill'],
   ['a failed job', 'reset-failed'],
-])('a unit that is %s is offered "%s"', (state, offered) => {
-  expect(VERBS.filter((verb) => isOffered(verb, unit('web', STATES[state]))).join(' ')).toBe(offered);
+])('a unit that is %s is offered "%s"', (state, offeredVerbs) => {
+  expect(VERBS.filter((verb) => isOffered(verb, unit('web', STATES[state]))).join(' ')).toBe(offeredVerbs);
 });
 
 it('a unit without data is offered only a restart and a stop', () => {
@@ -79,10 +80,10 @@ it.each<[Verb, State]>([
   ['restart', 'a failed job'],
   ['reload', 'reloadable'],
 ])('%s applies to a unit that is %s', (verb, state) => {
-  expect(answer(verb, state)).toBe(true);
+  expect(eligibilityOf(verb, state)).toBe(true);
 });
 
-it.each<[Verb, State, string]>([
+it.each<[verb: Verb, state: State, reason: string]>([
   ['start', 'an idle job', 'is a job'],
   ['start', 'between attempts', 'again'],
   ['start', 'about to be retried', 'again'],
@@ -102,5 +103,5 @@ it.each<[Verb, State, string]>([
   ['reload', 'reloading', 'only a running unit'],
   ['kill', 'stopped', 'is not running'],
 ])('%s is refused for a unit that is %s: %s', (verb, state, reason) => {
-  expect(answer(verb, state)).toEqual(expect.stringContaining(reason));
+  expect(eligibilityOf(verb, state)).toEqual(expect.stringContaining(reason));
 });

@@ -1,4 +1,4 @@
-/** Tests which steps the fix offers, and what it leaves to the operator. */
+/** Tests which repair steps the automatic fix offers on a small cluster, and which it leaves to the operator. */
 
 import { expect, it } from 'vitest';
 import { causesRemainingAfter, hasProvedStep, whyUnproved } from '../../../../src/act/plan/fix-steps.ts';
@@ -10,26 +10,27 @@ import { maintenanceOf } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const services = { app: {}, web: {} };
+/** Makes every restart of app hazardous, because a failure would reboot the node. */
 const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
-const decision = (why: string) => expect.stringMatching(`app.* needs your decision: .*${why}`);
+const needsDecision = (why: string) => expect.stringMatching(`app.* needs your decision: .*${why}`);
 
 // biome-ignore format: one case in a line
-it.each<[string, Setup, unknown, string[]]>([
+it.each<[label: string, setup: Setup, expectedOffer: unknown, unfixedTargets: string[]]>([
   ['nothing has failed', {}, undefined, []],
   ['a unit has failed', { units: { 'app@node01': FAILED } }, true, []],
   ['units are stopped', { units: { 'app@node01': STOPPED, 'web@node01': STOPPED } }, true, []],
-  ['the only step has a hazard', { settings, units: { 'app@node01': FAILED } }, decision('the node reboots'), ['app@node01']],
+  ['the only step has a hazard', { settings, units: { 'app@node01': FAILED } }, needsDecision('the node reboots'), ['app@node01']],
   ['one of two steps has a hazard', { settings, units: { 'app@node01': FAILED, 'web@node02': FAILED } }, true, ['app@node01']],
-  ['the only step is refused', { units: { 'app@node01': { ...FAILED, unitFile: 'disabled' } } }, decision('is disabled'), ['app@node01']],
-])('says whether there is a fix, and what it leaves broken, if %s', (_, setup, offer, left) => {
+  ['the only step is refused', { units: { 'app@node01': { ...FAILED, unitFile: 'disabled' } } }, needsDecision('is disabled'), ['app@node01']],
+])('reports whether a fix is available, and which targets it leaves out, if %s', (_, setup, expectedOffer, unfixedTargets) => {
   const cluster = smallCluster({ services, ...setup });
   const fix = planRequest({ verb: 'fix', cluster, sudo: false });
-  expect(hasProvedStep(cluster)).toEqual(offer);
-  expect(causesRemainingAfter(cluster, fix).flatMap(({ subjects }) => subjects.map(subjectName))).toEqual(left);
-  expect(fix.leftOut.map(({ target }) => subjectName(target))).toEqual(left);
+  expect(hasProvedStep(cluster)).toEqual(expectedOffer);
+  expect(causesRemainingAfter(cluster, fix).flatMap(({ subjects }) => subjects.map(subjectName))).toEqual(unfixedTargets);
+  expect(fix.leftOut.map(({ target }) => subjectName(target))).toEqual(unfixedTargets);
 });
 
-it('keeps a cause that the fix repairs on only some of its nodes', () => {
+it('reports a cause as remaining if the fix repairs only some of its nodes', () => {
   const units = { 'app@node01': FAILED, 'app@node02': FAILED };
   const cluster = smallCluster({ units, nodes: 3 });
   const fix = planRequest({ verb: 'fix', cluster, sudo: false });
@@ -40,16 +41,19 @@ it('keeps a cause that the fix repairs on only some of its nodes', () => {
 it.each([
   ['db@node01', 'it would start a unit that is down for maintenance'],
   ['db@node02', undefined],
-])('checks the dependencies that a rerun starts against the maintenance of %s', (name, why) => {
-  const cluster = smallCluster({
-    services: { db: {}, cache: {}, app: { wants: ['db.service', 'cache.service'] } },
-    units: { 'app@node01': FAILED, 'db@node01': STOPPED, 'cache@node01': STOPPED },
-    observations: [maintenanceOf(name)],
-  });
-  expect(whyUnproved(cluster, planOn(cluster, 'rerun'))).toBe(why);
-});
+])(
+  'objects to a rerun only if it would start a dependency in maintenance (maintenance on %s)',
+  (name, why) => {
+    const cluster = smallCluster({
+      services: { db: {}, cache: {}, app: { wants: ['db.service', 'cache.service'] } },
+      units: { 'app@node01': FAILED, 'db@node01': STOPPED, 'cache@node01': STOPPED },
+      observations: [maintenanceOf(name)],
+    });
+    expect(whyUnproved(cluster, planOn(cluster, 'rerun'))).toBe(why);
+  },
+);
 
-it.each<[string, Setup, string[]]>([
+it.each<[label: string, setup: Setup, expected: string[]]>([
   ['between two attempts', { units: { 'app@node01': RETRYING } }, ['restart app@node01']],
   ['during an attempt', { units: { 'app@node01': { ...RETRYING, sub: 'start' } } }, ['restart app@node01']],
   ['in maintenance', { units: { 'app@node01': RETRYING }, observations: [maintenanceOf('app@node01')] }, []],

@@ -1,4 +1,4 @@
-/** Tests whose vote counts, and which risk is forecast. */
+/** Tests which members of a quorum count as voters, and which risk is forecast for an action on app@node01. */
 
 import { expect, it } from 'vitest';
 import { holdsVote } from '../../../../src/act/plan/forecast.ts';
@@ -6,16 +6,17 @@ import type { Risk, Verb } from '../../../../src/model/action.ts';
 import { reporting, underWay, unmetCondition, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
-const voter = { ...WITH_ROLES, quorum: {} };
-const voters = (...roles: readonly (string | undefined)[]): Setup => ({
-  services: { app: voter },
+const QUORUM_SERVICE = { ...WITH_ROLES, quorum: {} };
+/** Sets up one node for each role. A `down` member is stopped, and an undefined one runs but reports no role. */
+const groupWithRoles = (...roles: readonly (string | undefined)[]): Setup => ({
+  services: { app: QUORUM_SERVICE },
   nodes: roles.length,
   answers: reporting(...roles),
   units: Object.fromEntries(
     roles.map((role, index) => [`app@node0${index + 1}`, role === 'down' ? STOPPED : {}]),
   ),
 });
-const healthy = voters('follower', 'leader', 'follower');
+const HEALTHY_GROUP = groupWithRoles('follower', 'leader', 'follower');
 
 // biome-ignore format: one case in a line
 it.each<[(string | undefined)[], boolean | undefined]>([
@@ -29,23 +30,23 @@ it.each<[(string | undefined)[], boolean | undefined]>([
   [[undefined, 'leader', 'follower'], false],
   [[undefined, undefined, 'down'], false],
   [[undefined, 'leader', 'down', 'down', 'down'], false],
-])('the first of the members %j has a vote: %s', (roles, expected) => {
-  const cluster = smallCluster(voters(...roles));
+])('in a group with the roles %j, the first member holds a vote: %s', (roles, expected) => {
+  const cluster = smallCluster(groupWithRoles(...roles));
   expect(cluster.topology.services.map((service) => holdsVote(cluster, service, 'node01'))).toEqual([expected]);
 });
 
 // biome-ignore format: one case in a line
-it.each<[Verb, string, Setup, Risk['kind'] | undefined]>([
-  ['restart', 'a voter', healthy, undefined],
-  ['stop', 'a voter', healthy, 'stays-down'],
-  ['kill', 'a voter', healthy, 'may-stay-down'],
-  ['kill', 'a voter with a dependant', { ...healthy, services: { app: voter, web: { requires: ['app.service'] } } }, 'may-stay-down'],
-  ['stop', 'one of five voters', voters('follower', 'leader', 'follower', 'follower', 'follower'), 'stays-down'],
-  ['stop', 'a member that is cut off', voters('candidate', 'leader', 'follower'), undefined],
-  ['restart', 'the last candidate', voters('candidate', 'down', 'down'), undefined],
-  ['stop', 'the last candidate', voters('candidate', 'down', 'down'), 'quorum'],
-  ['restart', 'a voter that would not start again', { ...healthy, observations: [unmetCondition('app.service')] }, 'stays-down'],
-  ['restart', 'one of two leaders', voters('leader', 'leader', 'follower'), 'split'],
+it.each<[verb: Verb, label: string, setup: Setup, kind: Risk['kind'] | undefined]>([
+  ['restart', 'a voter', HEALTHY_GROUP, undefined],
+  ['stop', 'a voter', HEALTHY_GROUP, 'stays-down'],
+  ['kill', 'a voter', HEALTHY_GROUP, 'may-stay-down'],
+  ['kill', 'a voter with a dependant', { ...HEALTHY_GROUP, services: { app: QUORUM_SERVICE, web: { requires: ['app.service'] } } }, 'may-stay-down'],
+  ['stop', 'one of five voters', groupWithRoles('follower', 'leader', 'follower', 'follower', 'follower'), 'stays-down'],
+  ['stop', 'a member that is cut off', groupWithRoles('candidate', 'leader', 'follower'), undefined],
+  ['restart', 'the last candidate', groupWithRoles('candidate', 'down', 'down'), undefined],
+  ['stop', 'the last candidate', groupWithRoles('candidate', 'down', 'down'), 'quorum'],
+  ['restart', 'a voter that would not start again', { ...HEALTHY_GROUP, observations: [unmetCondition('app.service')] }, 'stays-down'],
+  ['restart', 'one of two leaders', groupWithRoles('leader', 'leader', 'follower'), 'split'],
   ['restart', 'the only watched voter', { services: { app: { quorum: {} } }, nodes: 1 }, 'unknown-votes'],
   ['restart', 'the only watched voter after its failure', { services: { app: { quorum: {} } }, nodes: 1, units: { 'app@node01': FAILED } }, undefined],
   ['restart', 'a timer of the system', { services: { app: { unit: 'app.timer', system: true } } }, undefined],
@@ -54,7 +55,7 @@ it.each<[Verb, string, Setup, Risk['kind'] | undefined]>([
   expect(planOn(smallCluster(setup), verb).risk?.kind).toBe(kind);
 });
 
-it('says that the impact of a partly watched group is not known, and still forecasts that of its dependants', () => {
+it('reports an unknown user impact for a partly watched group, but forecasts the impact of its dependants', () => {
   const cluster = smallCluster({
     services: { app: { quorum: {} }, web: { requires: ['app.service'] } },
     nodes: 1,
@@ -73,13 +74,13 @@ it('forecasts the vote that a start brings back, even if it also starts another 
     settingsOf('app.service', { Wants: ['a.socket'] }),
     settingsOf('a.socket', {}, { isActive: false }),
   ];
-  expect(planOn(smallCluster({ ...voters('down', 'candidate', 'down'), settings }), 'start').quorum).toEqual([
-    { service: 'app', expected: 3, needed: 2, now: 1, during: 1, after: 2, breaks: false },
-  ]);
+  expect(
+    planOn(smallCluster({ ...groupWithRoles('down', 'candidate', 'down'), settings }), 'start').quorum,
+  ).toEqual([{ service: 'app', expected: 3, needed: 2, now: 1, during: 1, after: 2, breaks: false }]);
 });
 
-it('misses only the votes of unfinished actions on the same service', () => {
-  const cluster = smallCluster({ ...healthy, services: { app: voter, web: {} } });
+it('subtracts votes only for unfinished actions on the same service', () => {
+  const cluster = smallCluster({ ...HEALTHY_GROUP, services: { app: QUORUM_SERVICE, web: {} } });
   const restartOf = (name: string) => planOn(cluster, 'restart', name);
   const running = [
     underWay(restartOf('app@node02')),

@@ -1,3 +1,5 @@
+/** Tests `refusalsFor`, the guard that lists the reasons why an action must not run, on a simulated cluster. */
+
 import { describe, expect, it } from 'vitest';
 import { refusalsFor } from '../../../../src/act/plan/guard.ts';
 import type { Action } from '../../../../src/model/action.ts';
@@ -8,11 +10,12 @@ import { createWorld, healthyWorld, inventoryOf, topology, type World } from '..
 
 const NOW = 1_800_000_000_000;
 
-const refusals = (
+/** Returns the refusals for a restart, by default of fiberlb on node02. */
+const restartRefusals = (
   world: World,
-  changes: { service?: string; node?: string; running?: readonly Action[]; rights?: NodeRights } = {},
+  overrides: { service?: string; node?: string; running?: readonly Action[]; rights?: NodeRights } = {},
 ) => {
-  const { service = 'fiberlb', node = 'node02', running = [], rights } = changes;
+  const { service = 'fiberlb', node = 'node02', running = [], rights } = overrides;
   const { inventory } = world;
   const unit = `${service}.service`;
   const snapshot = world.facts().units.get(node);
@@ -35,7 +38,12 @@ const refusals = (
   });
 };
 
-const jobOn = (world: World, phase: Action['phase'], hasReturned = phase === 'watching'): Action => ({
+/** Returns a restart of flaredb on node02 in this phase. `hasReturned` means that systemctl has exited. */
+const flaredbRestartIn = (
+  world: World,
+  phase: Action['phase'],
+  hasReturned = phase === 'watching',
+): Action => ({
   ...(hasReturned ? { hasReturned } : {}),
   id: '1',
   plan: planRestart({
@@ -50,8 +58,8 @@ const jobOn = (world: World, phase: Action['phase'], hasReturned = phase === 'wa
 
 describe('the guard', () => {
   it('allows the restart of a healthy instance and of a broken one', () => {
-    expect(refusals(healthyWorld(inventoryOf(3), NOW))).toEqual([]);
-    expect(refusals(healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02']))).toEqual([]);
+    expect(restartRefusals(healthyWorld(inventoryOf(3), NOW))).toEqual([]);
+    expect(restartRefusals(healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02']))).toEqual([]);
   });
 
   it('refuses a command that sudo does not allow', () => {
@@ -64,8 +72,8 @@ describe('the guard', () => {
         ['systemctl stop -- fiberlb.service', true],
       ]),
     });
-    expect(refusals(world, { rights: rights(true) })).toEqual([]);
-    expect(refusals(world, { rights: rights(false) })).toEqual([
+    expect(restartRefusals(world, { rights: rights(true) })).toEqual([]);
+    expect(restartRefusals(world, { rights: rights(false) })).toEqual([
       expect.stringMatching(
         /no permission for `sudo -n systemctl restart -- fiberlb.service` on node02: allow it in/,
       ),
@@ -74,29 +82,33 @@ describe('the guard', () => {
 
   it('refuses an unknown node, and a service that does not run on the node', () => {
     const world = healthyWorld(inventoryOf(3, ['chainfire']), NOW);
-    expect(refusals(world, { node: 'node09' })).toEqual(['there is no node node09']);
-    expect(refusals(world)).toEqual(['fiberlb does not run on node02']);
+    expect(restartRefusals(world, { node: 'node09' })).toEqual(['there is no node node09']);
+    expect(restartRefusals(world)).toEqual(['fiberlb does not run on node02']);
   });
 
   it('refuses an action without an ssh connection, with the reason and a remedy', () => {
     const world = createWorld(inventoryOf(3), NOW);
-    expect(refusals(world)).toEqual(['there is no ssh connection to node02 yet']);
+    expect(restartRefusals(world)).toEqual(['there is no ssh connection to node02 yet']);
     world.connection(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
-    expect(refusals(world)).toEqual(['ssh to node02 is still connecting']);
+    expect(restartRefusals(world)).toEqual(['ssh to node02 is still connecting']);
     const failure = {
       kind: 'auth',
       detail: 'Permission denied (publickey).',
       remedy: 'check the key',
     } as const;
     world.connection(NOW, 'node02', { state: 'connecting', sinceMs: NOW, after: failure });
-    expect(refusals(world)).toEqual(['no ssh to node02: Permission denied (publickey). – check the key']);
+    expect(restartRefusals(world)).toEqual([
+      'no ssh to node02: Permission denied (publickey). – check the key',
+    ]);
     world.connection(NOW, 'node02', { state: 'failed', sinceMs: NOW, failure });
-    expect(refusals(world)).toEqual(['no ssh to node02: Permission denied (publickey). – check the key']);
+    expect(restartRefusals(world)).toEqual([
+      'no ssh to node02: Permission denied (publickey). – check the key',
+    ]);
     const noSsh: Inventory = {
       cluster: 'test',
       nodes: inventoryOf(3).nodes.map(({ ssh: _ssh, ...node }) => node),
     };
-    expect(refusals(createWorld(noSsh, NOW))).toEqual(['ssh to node02 is not configured']);
+    expect(restartRefusals(createWorld(noSsh, NOW))).toEqual(['ssh to node02 is not configured']);
   });
 
   const timedOut = (atMs: number): ProbeResult => ({
@@ -108,26 +120,26 @@ describe('the guard', () => {
 
   it('refuses an unreachable node, unless ssh still reaches it', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const others = topology.services.flatMap(({ name }) => [
+    const otherInstances = topology.services.flatMap(({ name }) => [
       instanceId(name, 'node01'),
       instanceId(name, 'node03'),
     ]);
     for (const atMs of [NOW + 2000, NOW + 4000]) {
       // The other nodes must answer: if none did, this host would count as cut off.
-      world.poll(atMs, [], others);
-      const unreachable = [...world.facts().checks.values()].filter(
+      world.poll(atMs, [], otherInstances);
+      const node02Checks = [...world.facts().checks.values()].filter(
         (check) => check.target.node === 'node02',
       );
       world.observe(
-        unreachable.map(({ target }) => ({ kind: 'probe', check: target.id, result: timedOut(atMs) })),
+        node02Checks.map(({ target }) => ({ kind: 'probe', check: target.id, result: timedOut(atMs) })),
         atMs,
       );
     }
     expect(world.cluster().nodes.get('node02')?.reachable).toBe(false);
-    expect(refusals(world)).toEqual([]);
+    expect(restartRefusals(world)).toEqual([]);
     const failure = { kind: 'timeout', detail: 'timed out', remedy: 'check the network' } as const;
     world.connection(NOW + 4000, 'node02', { state: 'failed', sinceMs: NOW, failure });
-    expect(refusals(world)).toEqual([
+    expect(restartRefusals(world)).toEqual([
       'node02 is unreachable',
       'no ssh to node02: timed out – check the network',
     ]);
@@ -136,24 +148,28 @@ describe('the guard', () => {
   it('refuses a unit that does not exist or is masked', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.look(NOW, 'node02', { 'fiberlb.service': { load: 'not-found', active: 'inactive' } });
-    expect(refusals(world)).toEqual(['fiberlb.service does not exist on node02']);
+    expect(restartRefusals(world)).toEqual(['fiberlb.service does not exist on node02']);
     world.look(NOW + 1, 'node02', { 'fiberlb.service': { load: 'masked', active: 'inactive' } });
-    expect(refusals(world)).toEqual(['fiberlb.service is masked on node02: systemctl unmask it first']);
+    expect(restartRefusals(world)).toEqual([
+      'fiberlb.service is masked on node02: systemctl unmask it first',
+    ]);
   });
 
   it('allows only one running command per node', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     for (const phase of ['audit', 'running'] as const) {
-      expect(refusals(world, { running: [jobOn(world, phase)] })).toEqual([
+      expect(restartRefusals(world, { running: [flaredbRestartIn(world, phase)] })).toEqual([
         'restart flaredb@node02 is still running',
       ]);
-      expect(refusals(world, { node: 'node01', running: [jobOn(world, phase)] })).toEqual([]);
+      expect(restartRefusals(world, { node: 'node01', running: [flaredbRestartIn(world, phase)] })).toEqual(
+        [],
+      );
     }
     // After a lost connection or a queued command, systemd may still be working.
-    expect(refusals(world, { running: [jobOn(world, 'watching', false)] })).toHaveLength(1);
+    expect(restartRefusals(world, { running: [flaredbRestartIn(world, 'watching', false)] })).toHaveLength(1);
     // Actions that wait, are only watched or have ended do not block.
     for (const phase of ['waiting', 'watching', 'done'] as const) {
-      expect(refusals(world, { running: [jobOn(world, phase)] })).toEqual([]);
+      expect(restartRefusals(world, { running: [flaredbRestartIn(world, phase)] })).toEqual([]);
     }
   });
 });

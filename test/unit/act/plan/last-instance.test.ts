@@ -12,25 +12,25 @@ import { judged, looked, nodeName, seen, unit, type World, worldOf } from '../..
 const topology = topologyOf(`
 name: x
 services:
-  - { name: own, unit: own.service }
+  - { name: app, unit: app.service }
   - { name: cache, unit: cache.service, impact: [{ severity: degraded, text: Pages are slow }] }
   - { name: ssh, unit: ssh.service, system: true }
   - { name: base, unit: base.service }
   - { name: web, unit: web.service, requires: [base.service], impact: [{ severity: lost, text: No pages }] }
 `);
 
-type Changes = Readonly<Record<string, Partial<UnitFacts>>>;
+type UnitStates = Readonly<Record<string, Partial<UnitFacts>>>;
 
 /** One node for each entry. Its units run, unless the entry says otherwise. */
-const cluster = (...nodes: readonly Changes[]): World =>
+const worldWith = (...nodes: readonly UnitStates[]): World =>
   nodes.reduce(
     (world, changes, index) => {
       const node = nodeName(index + 1);
-      const linked = seen(world, [
+      const connectedWorld = seen(world, [
         { kind: 'connection', node, connection: { state: 'up', sinceMs: world.nowMs } },
       ]);
       return looked(
-        linked,
+        connectedWorld,
         node,
         topology.services.map(({ name }) => unit(name, changes[name])),
       );
@@ -38,86 +38,102 @@ const cluster = (...nodes: readonly Changes[]): World =>
     worldOf(nodes.length, undefined, topology),
   );
 
-const planning = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
-const plan = (verb: Verb, service: string, world: World): Plan =>
-  planAction({ ...planning(world), verb, target: { kind: 'instance', service, node: 'node01' } });
+const planInputOf = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
+const planOnNode01 = (verb: Verb, service: string, world: World): Plan =>
+  planAction({ ...planInputOf(world), verb, target: { kind: 'instance', service, node: 'node01' } });
 
 const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
 const starting = { active: 'activating', sub: 'start' };
 
-it('needs the name to interrupt a system unit that runs, but not to repair one', () => {
+it('requires a typed name to interrupt a running system unit, but not to repair a failed one', () => {
   for (const verb of ['stop', 'restart'] as const)
-    expect(plan(verb, 'ssh', cluster({}, {}))).toMatchObject({
+    expect(planOnNode01(verb, 'ssh', worldWith({}, {}))).toMatchObject({
       confirmationText: 'ssh',
       risk: { kind: 'system' },
     });
   for (const verb of ['start', 'restart', 'rerun'] as const)
-    expect(plan(verb, 'ssh', cluster({ ssh: failed }, {}))).not.toHaveProperty('confirmationText');
+    expect(planOnNode01(verb, 'ssh', worldWith({ ssh: failed }, {}))).not.toHaveProperty('confirmationText');
 });
 
 describe('the last working instance', () => {
-  it.each(['stop', 'restart'] as const)('needs its name for a %s, although no impact is written', (verb) => {
-    const { confirmationText, risk } = plan(verb, 'own', cluster({}));
-    expect([confirmationText, risk && riskTexts(risk).sentence]).toEqual([
-      'own',
-      'This stops the last working instance of own.',
-    ]);
-    expect(plan(verb, 'own', cluster({}, { own: failed }))).toMatchObject({ confirmationText: 'own' });
-    expect(plan(verb, 'own', cluster({}, {}))).not.toHaveProperty('confirmationText');
+  it.each(['stop', 'restart'] as const)(
+    'requires a typed name for a %s, even if the topology describes no user impact',
+    (verb) => {
+      const { confirmationText, risk } = planOnNode01(verb, 'app', worldWith({}));
+      expect([confirmationText, risk && riskTexts(risk).sentence]).toEqual([
+        'app',
+        'This stops the last working instance of app.',
+      ]);
+      expect(planOnNode01(verb, 'app', worldWith({}, { app: failed }))).toMatchObject({
+        confirmationText: 'app',
+      });
+      expect(planOnNode01(verb, 'app', worldWith({}, {}))).not.toHaveProperty('confirmationText');
+    },
+  );
+
+  it('requires a typed name while its peer is still starting', () => {
+    expect(planOnNode01('restart', 'app', worldWith({}, { app: starting }))).toMatchObject({
+      confirmationText: 'app',
+    });
+    expect(planOnNode01('restart', 'web', worldWith({}, { web: starting }))).toMatchObject({
+      confirmationText: 'web',
+    });
   });
 
-  it('is the last one while the other only starts', () => {
-    expect(plan('restart', 'own', cluster({}, { own: starting }))).toMatchObject({ confirmationText: 'own' });
-    expect(plan('restart', 'web', cluster({}, { web: starting }))).toMatchObject({ confirmationText: 'web' });
+  it('is a risk to interrupt even if its loss only degrades the service for users', () => {
+    expect(planOnNode01('restart', 'cache', worldWith({}))).toMatchObject({
+      risk: { kind: 'last-instance' },
+    });
+    expect(planOnNode01('stop', 'cache', worldWith({}))).toMatchObject({ risk: { kind: 'last-instance' } });
   });
 
-  it('needs its name even if the topology says that users can do without it', () => {
-    expect(plan('restart', 'cache', cluster({}))).toMatchObject({ risk: { kind: 'last-instance' } });
-    expect(plan('stop', 'cache', cluster({}))).toMatchObject({ risk: { kind: 'last-instance' } });
-  });
-
-  it('is no reason to make a repair harder', () => {
-    expect(plan('restart', 'own', cluster({ own: failed }))).not.toHaveProperty('confirmationText');
-    expect(plan('restart', 'own', cluster({ own: starting }))).not.toHaveProperty('confirmationText');
-    const targets = ['node01', 'node02'].map((node) => ({ kind: 'instance', service: 'own', node }) as const);
-    const request = { verb: 'restart', targets, name: 'own', batch: 1 } as const;
-    expect(planRollout({ ...planning(cluster({}, { own: failed })), ...request })).not.toHaveProperty(
+  it('requires no typed name once it has failed or is starting, or if its peer is repaired first', () => {
+    expect(planOnNode01('restart', 'app', worldWith({ app: failed }))).not.toHaveProperty('confirmationText');
+    expect(planOnNode01('restart', 'app', worldWith({ app: starting }))).not.toHaveProperty(
+      'confirmationText',
+    );
+    const targets = ['node01', 'node02'].map((node) => ({ kind: 'instance', service: 'app', node }) as const);
+    const request = { verb: 'restart', targets, name: 'app', batch: 1 } as const;
+    expect(planRollout({ ...planInputOf(worldWith({}, { app: failed })), ...request })).not.toHaveProperty(
       'confirmationText',
     );
   });
 });
 
-describe('an action that systemd would refuse', () => {
-  const refusals = (verb: Verb, service: string, changes: Changes): string =>
-    plan(verb, service, cluster(changes, {})).refusals.join('\n');
+describe('an action that systemd would reject', () => {
+  const refusalText = (verb: Verb, service: string, changes: UnitStates): string =>
+    planOnNode01(verb, service, worldWith(changes, {})).refusals.join('\n');
 
-  it.each(['bad-setting', 'error'])('is a restart of a running unit that is loaded as %s', (load) => {
-    expect(refusals('restart', 'own', { own: { load } })).toMatch(
-      /^own.service on node01: .*systemd-analyze verify/u,
-    );
-    expect(refusals('stop', 'own', { own: { load } })).toBe('');
-  });
+  it.each(['bad-setting', 'error'])(
+    'is refused: restarting a running unit whose load state is %s',
+    (load) => {
+      expect(refusalText('restart', 'app', { app: { load } })).toMatch(
+        /^app.service on node01: .*systemd-analyze verify/u,
+      );
+      expect(refusalText('stop', 'app', { app: { load } })).toBe('');
+    },
+  );
 
-  it('is a restart of a sound unit that requires a broken one, or takes one along', () => {
-    expect(refusals('restart', 'web', { base: { load: 'bad-setting' } })).toMatch(
+  it('is refused: restarting a unit whose dependency or dependant has a broken unit file', () => {
+    expect(refusalText('restart', 'web', { base: { load: 'bad-setting' } })).toMatch(
       /^base.service .* bad setting/u,
     );
-    expect(refusals('restart', 'web', { base: { load: 'masked' } })).toMatch(/^base.service .* masked/u);
-    expect(refusals('restart', 'base', { web: { load: 'bad-setting' } })).toMatch(
+    expect(refusalText('restart', 'web', { base: { load: 'masked' } })).toMatch(/^base.service .* masked/u);
+    expect(refusalText('restart', 'base', { web: { load: 'bad-setting' } })).toMatch(
       /^web.service .* bad setting/u,
     );
-    expect(refusals('restart', 'base', { web: { load: 'masked' } })).toBe('');
+    expect(refusalText('restart', 'base', { web: { load: 'masked' } })).toBe('');
   });
 
-  it.each(['frozen', 'frozen-by-parent'])('is a restart or a stop of a unit that is %s', (state) => {
-    const [own = {}] = parseShow(
-      `Id=own.service\nLoadState=loaded\nActiveState=active\nSubState=running\nFreezerState=${state}\n`,
+  it.each(['frozen', 'frozen-by-parent'])('is refused: restarting or stopping a unit that is %s', (state) => {
+    const [frozenUnit = {}] = parseShow(
+      `Id=app.service\nLoadState=loaded\nActiveState=active\nSubState=running\nFreezerState=${state}\n`,
     );
     for (const verb of ['restart', 'stop'] as const)
-      expect(refusals(verb, 'own', { own: own })).toBe(
-        'own.service on node01: unit is frozen – systemctl thaw own.service',
+      expect(refusalText(verb, 'app', { app: frozenUnit })).toBe(
+        'app.service on node01: unit is frozen – systemctl thaw app.service',
       );
-    expect(judged(cluster({ own: own })).instances.get('own@node01')).toMatchObject({
+    expect(judged(worldWith({ app: frozenUnit })).instances.get('app@node01')).toMatchObject({
       verdict: 'down',
       label: 'frozen',
     });

@@ -7,42 +7,42 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { FAILED, planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
 
 const DISABLED = { unitFile: 'disabled' } as const;
-const PLACED = { ...DISABLED, manager: 'Pacemaker' } as const;
+const PACEMAKER_MANAGED = { ...DISABLED, manager: 'Pacemaker' } as const;
 const STANDBY = { ...STOPPED, unitFile: 'static' } as const;
 
 const hazardsOf = (setup: Setup, verb: Verb, target?: string) =>
   planOn(smallCluster(setup), verb, target).hazards ?? [];
 
-describe('a unit beside a running peer', () => {
-  const moves = 'Pacemaker decides where app runs: it may take this for a failure, and move it';
-  const disabled = 'app is disabled on node01: it may be meant to stay down, or to run elsewhere';
-  const armed = { unit: 'app.socket' };
-  const disarmed = { unit: 'app.path', active: 'inactive' };
+describe('a unit whose peer is running', () => {
+  const moveHazard = 'Pacemaker decides where app runs: it may take this for a failure, and move it';
+  const disabledHazard = 'app is disabled on node01: it may be meant to stay down, or to run elsewhere';
+  const activeTrigger = { unit: 'app.socket' };
+  const inactiveTrigger = { unit: 'app.path', active: 'inactive' };
 
   // biome-ignore format: one case in a line
-  it.each<[Verb, Partial<UnitFacts>, string[]]>([
-    ['restart', PLACED, [moves]],
-    ['stop', PLACED, [moves]],
-    ['kill', PLACED, [moves]],
-    ['reload', PLACED, []],
-    ['start', { ...PLACED, ...FAILED }, ['Pacemaker decides where app runs: a start from here may run it twice']],
-    ['stop', { ...PLACED, ...FAILED }, []],
-    ['kill', { ...PLACED, ...FAILED }, []],
+  it.each<[verb: Verb, facts: Partial<UnitFacts>, expected: string[]]>([
+    ['restart', PACEMAKER_MANAGED, [moveHazard]],
+    ['stop', PACEMAKER_MANAGED, [moveHazard]],
+    ['kill', PACEMAKER_MANAGED, [moveHazard]],
+    ['reload', PACEMAKER_MANAGED, []],
+    ['start', { ...PACEMAKER_MANAGED, ...FAILED }, ['Pacemaker decides where app runs: a start from here may run it twice']],
+    ['stop', { ...PACEMAKER_MANAGED, ...FAILED }, []],
+    ['kill', { ...PACEMAKER_MANAGED, ...FAILED }, []],
     ['restart', STANDBY, ['app is stopped on node01, and runs elsewhere: it may be meant to run once']],
     ['start', STANDBY, []],
     ['restart', { ...STANDBY, ...FAILED }, []],
-    ['restart', { ...STANDBY, triggers: [armed] }, []],
+    ['restart', { ...STANDBY, triggers: [activeTrigger] }, []],
     ['restart', STOPPED, []],
     ['restart', DISABLED, []],
-    ['start', { ...DISABLED, ...STOPPED }, [disabled]],
-    ['start', { ...DISABLED, ...FAILED, triggers: [disarmed] }, [disabled]],
-    ['start', { ...DISABLED, ...FAILED, triggers: [disarmed, armed] }, []],
-  ])('has these hazards in a %s with %j: %j', (verb, facts, expected) => {
+    ['start', { ...DISABLED, ...STOPPED }, [disabledHazard]],
+    ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger] }, [disabledHazard]],
+    ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger, activeTrigger] }, []],
+  ])('a %s in the state %j has the hazards %j', (verb, facts, expected) => {
     expect(hazardsOf({ units: { 'app@node01': facts } }, verb)).toEqual(expected);
   });
 });
 
-it('takes no static unit for a standby if the service runs nowhere', () => {
+it('does not treat a stopped static unit as a standby if the service runs on no node', () => {
   expect(hazardsOf({ units: { 'app@node01': STANDBY, 'app@node02': STANDBY } }, 'restart')).toEqual([]);
 });
 
@@ -60,25 +60,25 @@ it('does not assume that a custom command starts a disabled unit', () => {
 });
 
 // biome-ignore format: one case in a line
-it.each<[string, string[], Setup['units'], string | undefined]>([
+it.each<[name: string, others: string[], units: Setup['units'], manager: string | undefined]>([
   ['pacemaker', [], {}, 'Pacemaker'],
   ['pacemaker', [], { 'pacemaker@node01': FAILED }, undefined],
   ['corosync', ['pacemaker'], {}, 'Pacemaker'],
   ['corosync', ['pacemaker'], { 'pacemaker@node01': STOPPED }, undefined],
   ['corosync', ['app'], {}, undefined],
-  ['corosync', ['app'], { 'app@node01': PLACED }, 'Pacemaker'],
-  ['corosync', ['app'], { 'app@node01': { ...PLACED, ...STOPPED } }, undefined],
+  ['corosync', ['app'], { 'app@node01': PACEMAKER_MANAGED }, 'Pacemaker'],
+  ['corosync', ['app'], { 'app@node01': { ...PACEMAKER_MANAGED, ...STOPPED } }, undefined],
   ['app', ['pacemaker'], {}, undefined],
   ['keepalived', ['app'], {}, undefined],
   ['keepalived', ['app'], { 'app@node01': DISABLED }, 'Keepalived'],
-])('a restart of %s beside %j with %j moves the resources of %s', (name, others, units, manager) => {
+])('a restart of %s on a node that also runs %j (%j) warns about the cluster manager: %s', (name, others, units, manager) => {
   const services = Object.fromEntries([name, ...others].map((one) => [one, {}]));
   expect(hazardsOf({ services, units }, 'restart', `${name}@node01`)).toEqual(
     manager ? [`${manager} stops or moves what it runs on node01`] : [],
   );
 });
 
-it('warns of a manager that restarts with all services of its node', () => {
+it('warns if restarting all services of a node also restarts Pacemaker', () => {
   expect(hazardsOf({ services: { app: {}, pacemaker: {} } }, 'restart', 'node01')).toEqual([
     'Pacemaker stops or moves what it runs on node01',
   ]);

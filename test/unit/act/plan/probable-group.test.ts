@@ -1,4 +1,8 @@
-/** A service whose members talk to each other, beside one whose members do not. No check tells a role. */
+/**
+ * Tests plans for a service that probably needs a quorum, although no check reports a role. The instances of db
+ * connect to each other on a peer port. The instances of web are independent.
+ */
+
 import { expect, test } from 'vitest';
 import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
@@ -16,16 +20,17 @@ services:
   - { name: web, unit: web.service, ports: [{ port: 80, name: open }], checks: [{ id: port, kind: tcp, port: 80 }] }
 `);
 
-const DEAD: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 };
+const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 };
 
+/** `dead` instances have failed, `hung` ones run without responding, and db is suspended on the node `suspended`. */
 type Faults = { readonly dead?: string[]; readonly hung?: string[]; readonly suspended?: string };
 
 const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = {}): Cluster => {
-  const polled = rounds(rounds(worldOf(nodes, undefined, topology), 8), 3, silentOn(...dead, ...hung));
+  const polledWorld = rounds(rounds(worldOf(nodes, undefined, topology), 8), 3, silentOn(...dead, ...hung));
   return judged(
-    polled.inventory.nodes.reduce((world, { name: node }) => {
+    polledWorld.inventory.nodes.reduce((world, { name: node }) => {
       const units = ['db', 'web'].map((name) =>
-        unit(name, { invocation: 'a1', ...(dead.includes(`${name}@${node}`) && DEAD) }),
+        unit(name, { invocation: 'a1', ...(dead.includes(`${name}@${node}`) && FAILED) }),
       );
       const processes =
         node === suspended ? [{ unit: 'db.service', invocation: 'a1', fault: 'suspended' as const }] : [];
@@ -37,25 +42,25 @@ const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = 
         node,
         units,
       );
-    }, polled),
+    }, polledWorld),
   );
 };
 
-const restart = (cluster: Cluster, service: string, node: string) =>
+const restartPlan = (cluster: Cluster, service: string, node: string) =>
   planAction({ verb: 'restart', target: { kind: 'instance', service, node }, cluster, sudo: false });
 
-const fixOf = (cluster: Cluster) => planRequest({ verb: 'fix', cluster, sudo: false });
+const fixPlan = (cluster: Cluster) => planRequest({ verb: 'fix', cluster, sudo: false });
 
-test('one of three healthy peers restarts on a plain yes', () => {
-  expect(restart(clusterOf(3), 'db', 'node01')).not.toHaveProperty('confirmationText');
+test('restarting one of three healthy peers requires no typed name', () => {
+  expect(restartPlan(clusterOf(3), 'db', 'node01')).not.toHaveProperty('confirmationText');
 });
 
 test.each([
   [2, []],
   [3, ['db@node02']],
   [5, ['db@node02']],
-])('of %i peers, with %j down, a further one needs the name', (nodes, dead) => {
-  expect(restart(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
+])('with %i peers and %j down, restarting a running peer requires a typed name', (nodes, dead) => {
+  expect(restartPlan(clusterOf(nodes, { dead }), 'db', 'node01')).toMatchObject({
     confirmationText: 'db',
     hazards: [
       'db may stop working without this instance: its instances connect to each other on port 4567, so they may need a quorum or a primary',
@@ -63,46 +68,46 @@ test.each([
   });
 });
 
-test('instances that do not talk to each other, and a peer that is down, have no hazard', () => {
+test('restarting an independent instance, or a peer that is already down, has no hazard', () => {
   const cluster = clusterOf(3, { dead: ['db@node02', 'db@node03', 'web@node02'] });
-  expect(restart(cluster, 'web', 'node01').hazards).toBeUndefined();
-  expect(restart(cluster, 'db', 'node02').hazards).toBeUndefined();
+  expect(restartPlan(cluster, 'web', 'node01').hazards).toBeUndefined();
+  expect(restartPlan(cluster, 'db', 'node02').hazards).toBeUndefined();
 });
 
-test('a batch that takes two peers at once needs the name', () => {
+test('restarting two peers in one batch requires a typed name', () => {
   const targets = ['node01', 'node02', 'node03'].map(
     (node) => ({ kind: 'instance', service: 'db', node }) as const,
   );
-  const typed = (batch: number) =>
+  const typedNameForBatch = (batch: number) =>
     planRequest({ verb: 'restart', targets, name: 'db', batch, cluster: clusterOf(3), sudo: false })
       .confirmationText;
-  expect([typed(1), typed(2)]).toEqual([undefined, 'db']);
+  expect([typedNameForBatch(1), typedNameForBatch(2)]).toEqual([undefined, 'db']);
 });
 
-test('the guess changes no verdict, but the fix starts the peers together', () => {
+test('a probable quorum changes no verdict, but makes the fix start the failed peers together', () => {
   const cluster = clusterOf(3, { dead: ['db@node02', 'db@node03', 'web@node02', 'web@node03'] });
   expect(cluster.services.get('db')?.verdict).toBe(cluster.services.get('web')?.verdict);
-  const { steps } = fixOf(cluster);
+  const { steps } = fixPlan(cluster);
   expect(steps.map(({ plan, stage }) => `${stage} ${actionName(plan)}`)).toEqual([
     '1 restart db@node02',
     '1 restart db@node03',
     '2 restart web@node02',
     '3 restart web@node03',
   ]);
-  const during = (first: number) =>
+  const nextStepWhileRunning = (runningIndex: number) =>
     dueFixStep(
       cluster,
-      steps.slice(first + 1).map((step) => ({ ...step, state: 'waiting' })),
-      steps.slice(first, first + 1).map((step) => ({ ...step, state: 'running' })),
+      steps.slice(runningIndex + 1).map((step) => ({ ...step, state: 'waiting' })),
+      steps.slice(runningIndex, runningIndex + 1).map((step) => ({ ...step, state: 'running' })),
     );
-  expect(during(0)?.target).toMatchObject({ service: 'db', node: 'node03' });
-  expect(during(2)).toBeUndefined();
+  expect(nextStepWhileRunning(0)?.target).toMatchObject({ service: 'db', node: 'node03' });
+  expect(nextStepWhileRunning(2)).toBeUndefined();
 });
 
-test('the fix leaves out a last resort and says so; without another step it is not offered', () => {
+test('no fix is offered if its only steps are restarts of hung instances, which may not help', () => {
   const cluster = clusterOf(3, { hung: ['db@node02', 'db@node03'] });
   const why = expect.stringContaining('a restart is not certain to help');
-  expect(fixOf(cluster)).toMatchObject({
+  expect(fixPlan(cluster)).toMatchObject({
     steps: [],
     leftOut: [{ why }, { why }],
     refusals: ['no step is proved safe'],
@@ -110,8 +115,8 @@ test('the fix leaves out a last resort and says so; without another step it is n
   expect(hasProvedStep(cluster)).toBeUndefined();
 });
 
-test('the fix resumes a suspended process, and lists the last resort that it does not take', () => {
-  const { steps, leftOut } = fixOf(clusterOf(3, { suspended: 'node02', hung: ['web@node03'] }));
+test('the fix resumes a suspended process, and lists the restart of a hung instance as left out', () => {
+  const { steps, leftOut } = fixPlan(clusterOf(3, { suspended: 'node02', hung: ['web@node03'] }));
   expect(steps.map(({ plan }) => plan.commands)).toEqual([
     [['systemctl', 'kill', '-s', 'CONT', '--', 'db.service']],
   ]);

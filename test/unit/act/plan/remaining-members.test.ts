@@ -1,4 +1,4 @@
-/** Tests which of the other members an interruption may rely on. */
+/** Tests which of the other members count as working when a plan interrupts app on node01. */
 
 import { expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -8,72 +8,89 @@ import { FAILED, planOn, smallCluster } from './small-cluster.ts';
 
 const STOPPING = { active: 'deactivating', sub: 'stop' };
 
-it.each<[string, Partial<UnitFacts>, string | undefined]>([
+it.each<[name: string, facts: Partial<UnitFacts>, typedName: string | undefined]>([
   ['app@node02', STOPPING, 'app'],
   ['app@node02', { active: 'activating', sub: 'start' }, 'app'],
   ['web@node02', STOPPING, undefined],
-])('the restart of a voter while %s has %j needs the name: %s', (name, facts, typed) => {
+])('restarting a voter while %s is in the state %j requires the typed name: %s', (name, facts, typedName) => {
   const services = { app: { ...WITH_ROLES, quorum: {} }, web: {} };
   expect(
     planOn(smallCluster({ services, nodes: 3, units: { [name]: facts } }), 'restart').confirmationText,
-  ).toBe(typed);
+  ).toBe(typedName);
 });
 
 it.each([
   [3, 'node03 may not vote while unhealthy'],
   [5, undefined],
-])('in a group of %i, a follower with a silent port raises the doubt: %s', (nodes, doubt) => {
-  const cluster = smallCluster({
-    services: { app: { quorum: {}, checks: [...WITH_ROLES.checks, { id: 'peer', kind: 'tcp', port: 81 }] } },
-    nodes,
-    answers: ({ node, spec }, atMs) =>
-      node === 'node03' && spec.id === 'peer' ? fail(atMs, 'timeout') : undefined,
-  });
-  const { quorum, changes } = planOn(cluster, 'restart');
-  expect([quorum[0]?.uncertainty, changes[0]?.reason]).toEqual([
-    doubt,
-    doubt ?? 'the quorum holds without it',
-  ]);
-});
+])(
+  'in a group of %i, a follower whose peer port times out adds this uncertainty to the forecast: %s',
+  (nodes, uncertainty) => {
+    const cluster = smallCluster({
+      services: {
+        app: { quorum: {}, checks: [...WITH_ROLES.checks, { id: 'peer', kind: 'tcp', port: 81 }] },
+      },
+      nodes,
+      answers: ({ node, spec }, atMs) =>
+        node === 'node03' && spec.id === 'peer' ? fail(atMs, 'timeout') : undefined,
+    });
+    const { quorum, changes } = planOn(cluster, 'restart');
+    expect([quorum[0]?.uncertainty, changes[0]?.reason]).toEqual([
+      uncertainty,
+      uncertainty ?? 'the quorum holds without it',
+    ]);
+  },
+);
 
 it.each([
-  ['that reports its role', true, 'node03 may not vote while unhealthy'],
-  ['of something else', false, undefined],
-])('decides whether to doubt a follower with a bad status in a check %s', (_, isSameCheck, doubt) => {
-  const status = { name: 'state', role: 'status', equals: 'running' };
-  const role = { name: 'role', role: 'raft' };
-  const checks = (isSameCheck ? [[role, status], []] : [[role], [status]]).map((fields, index) => ({
-    id: `check${index}`,
-    kind: 'http',
-    port: 80,
-    fields,
-  }));
-  const cluster = smallCluster({
-    services: { app: { quorum: {}, checks } },
-    nodes: 3,
-    answers: (target, atMs) => pass(target, atMs, target.node === 'node03' ? { state: 'stopped' } : {}),
-  });
-  expect(planOn(cluster, 'restart').quorum.map((one) => one.uncertainty)).toEqual([doubt]);
-});
+  ['same check', true, 'node03 may not vote while unhealthy'],
+  ['other check', false, undefined],
+])(
+  'a bad status makes a vote uncertain only if it comes from the role check (%s)',
+  (_, isSameCheck, uncertainty) => {
+    const status = { name: 'state', role: 'status', equals: 'running' };
+    const role = { name: 'role', role: 'raft' };
+    const checks = (isSameCheck ? [[role, status], []] : [[role], [status]]).map((fields, index) => ({
+      id: `check${index}`,
+      kind: 'http',
+      port: 80,
+      fields,
+    }));
+    const cluster = smallCluster({
+      services: { app: { quorum: {}, checks } },
+      nodes: 3,
+      answers: (target, atMs) => pass(target, atMs, target.node === 'node03' ? { state: 'stopped' } : {}),
+    });
+    expect(planOn(cluster, 'restart').quorum.map((one) => one.uncertainty)).toEqual([uncertainty]);
+  },
+);
 
 it.each([
   [false, 'last-instance'],
   [true, undefined],
-])('a degraded instance without a peer, which refuses requests: %s, has the risk %s', (refuses, kind) => {
-  const fields = [
-    { name: 'disk', role: 'fault', equals: 'full', means: 'cannot save', ...(refuses && { refuses }) },
-  ];
-  const cluster = smallCluster({
-    services: { app: { checks: [{ id: 'state', kind: 'http', port: 80, fields }] } },
-    nodes: 1,
-    answers: (target, atMs) => pass(target, atMs, { disk: 'full' }),
-  });
-  expect(planOn(cluster, 'restart').risk?.kind).toBe(kind);
-});
+])(
+  'restarting the only instance while it is degraded (rejects requests: %s) has the risk %s',
+  (rejectsClients, kind) => {
+    const fields = [
+      {
+        name: 'disk',
+        role: 'fault',
+        equals: 'full',
+        message: 'cannot save',
+        ...(rejectsClients && { rejectsClients }),
+      },
+    ];
+    const cluster = smallCluster({
+      services: { app: { checks: [{ id: 'state', kind: 'http', port: 80, fields }] } },
+      nodes: 1,
+      answers: (target, atMs) => pass(target, atMs, { disk: 'full' }),
+    });
+    expect(planOn(cluster, 'restart').risk?.kind).toBe(kind);
+  },
+);
 
-it('blames an action only for the losses that it causes', () => {
-  const losing = (text: string) => ({ impact: [{ severity: 'lost', text }] });
-  const services = { app: losing('No orders'), web: losing('No pages') };
+it('lists only the user impact that the action causes, not that of existing failures', () => {
+  const serviceWithImpact = (text: string) => ({ impact: [{ severity: 'lost', text }] });
+  const services = { app: serviceWithImpact('No orders'), web: serviceWithImpact('No pages') };
   const units = { 'web@node01': FAILED, 'web@node02': FAILED };
   expect(planOn(smallCluster({ services, units, nodes: 1 }), 'stop')).toMatchObject({
     users: [expect.stringContaining('No orders')],

@@ -1,4 +1,5 @@
-/** Tests the plan of a rerun: its commands, effects and refusals. */
+/** Tests the commands, effects and refusals of a rerun, which runs a one-shot boot step or a failed unit again. */
+
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { ActionTarget } from '../../../../src/model/action.ts';
@@ -7,14 +8,19 @@ import { failedWithExit } from '../../../helpers/screen-text.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
-const JOIN = 'flaredb-cluster-join.service';
+const JOIN_UNIT = 'flaredb-cluster-join.service';
 const node = 'node02';
 const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 };
-const join: ActionTarget = { kind: 'step', step: 'flaredb-cluster-join', node };
+const joinStep: ActionTarget = { kind: 'step', step: 'flaredb-cluster-join', node };
 
-const plan = (target: ActionTarget, units: Readonly<Record<string, Partial<UnitFacts>>>, isSeen = true) => {
+/** Plans a rerun in a healthy cluster of three nodes, with these unit states on node02. */
+const planRerun = (
+  target: ActionTarget,
+  units: Readonly<Record<string, Partial<UnitFacts>>>,
+  hasSnapshot = true,
+) => {
   const world = healthyWorld(inventoryOf(3), NOW);
-  if (isSeen) world.look(NOW, node, units);
+  if (hasSnapshot) world.look(NOW, node, units);
   return planAction({
     verb: 'rerun',
     target,
@@ -25,11 +31,11 @@ const plan = (target: ActionTarget, units: Readonly<Record<string, Partial<UnitF
 
 describe('a rerun', () => {
   it('resets the failed state of a step first', () => {
-    expect(plan(join, { [JOIN]: FAILED })).toMatchObject({
-      unit: JOIN,
+    expect(planRerun(joinStep, { [JOIN_UNIT]: FAILED })).toMatchObject({
+      unit: JOIN_UNIT,
       commands: [
-        ['sudo', '-n', 'systemctl', 'reset-failed', '--', JOIN],
-        ['sudo', '-n', 'systemctl', 'restart', '--no-block', '--', JOIN],
+        ['sudo', '-n', 'systemctl', 'reset-failed', '--', JOIN_UNIT],
+        ['sudo', '-n', 'systemctl', 'restart', '--no-block', '--', JOIN_UNIT],
       ],
       propagatesTo: [],
       leavesStopped: [],
@@ -39,49 +45,56 @@ describe('a rerun', () => {
     });
   });
 
-  it('is also possible between two attempts, and for a finished step', () => {
+  it('is allowed for a step that waits for an automatic restart, and for a finished step', () => {
     for (const facts of [{ ...FAILED, active: 'activating', sub: 'auto-restart' }, { sub: 'exited' }]) {
-      const planned = plan(join, { [JOIN]: facts });
-      expect(planned.commands).toHaveLength(2);
-      expect(planned.refusals).toEqual([]);
+      const plan = planRerun(joinStep, { [JOIN_UNIT]: facts });
+      expect(plan.commands).toHaveLength(2);
+      expect(plan.refusals).toEqual([]);
     }
   });
 
   it('includes running dependents, and lists those that stay stopped', () => {
-    const chain: ActionTarget = { kind: 'step', step: 'chainfire-cluster-join', node };
-    expect(plan(chain, {})).toMatchObject({ propagatesTo: [JOIN], leavesStopped: [] });
-    expect(plan(chain, { [JOIN]: { active: 'inactive' } })).toMatchObject({
+    const chainfireJoinStep: ActionTarget = { kind: 'step', step: 'chainfire-cluster-join', node };
+    expect(planRerun(chainfireJoinStep, {})).toMatchObject({ propagatesTo: [JOIN_UNIT], leavesStopped: [] });
+    expect(planRerun(chainfireJoinStep, { [JOIN_UNIT]: { active: 'inactive' } })).toMatchObject({
       propagatesTo: [],
-      leavesStopped: [JOIN],
+      leavesStopped: [JOIN_UNIT],
     });
   });
 
   it('has a quorum forecast for a failed instance, as a restart has', () => {
     const flaredb: ActionTarget = { kind: 'instance', service: 'flaredb', node };
-    const planned = plan(flaredb, { 'flaredb.service': FAILED });
-    expect(planned.commands.map((command) => command[3])).toEqual(['reset-failed', 'restart']);
-    expect(planned.quorum.map(({ service }) => service)).toEqual(['flaredb']);
-    expect(planned.refusals).toEqual([]);
+    const plan = planRerun(flaredb, { 'flaredb.service': FAILED });
+    expect(plan.commands.map((command) => command[3])).toEqual(['reset-failed', 'restart']);
+    expect(plan.quorum.map(({ service }) => service)).toEqual(['flaredb']);
+    expect(plan.refusals).toEqual([]);
   });
 
-  it.each<[string, ActionTarget, Readonly<Record<string, Partial<UnitFacts>>>, readonly string[]]>([
+  it.each<
     [
-      'what it requires is down',
-      join,
-      { [JOIN]: FAILED, 'flaredb.service': { active: 'failed', result: 'exit-code', exitCode: 3 } },
+      label: string,
+      target: ActionTarget,
+      units: Readonly<Record<string, Partial<UnitFacts>>>,
+      refusals: readonly string[],
+    ]
+  >([
+    [
+      'a required unit is down',
+      joinStep,
+      { [JOIN_UNIT]: FAILED, 'flaredb.service': { active: 'failed', result: 'exit-code', exitCode: 3 } },
       [`flaredb on node02 is not up: ${failedWithExit(3)}`],
     ],
     [
-      'what it requires is on its way',
-      join,
-      { [JOIN]: FAILED, 'flaredb.service': { active: 'activating', sub: 'start' } },
+      'a required unit is still starting',
+      joinStep,
+      { [JOIN_UNIT]: FAILED, 'flaredb.service': { active: 'activating', sub: 'start' } },
       ['flaredb on node02 is not up: starting'],
     ],
     [
-      'more than one is missing',
-      join,
+      'several required units are down',
+      joinStep,
       {
-        [JOIN]: FAILED,
+        [JOIN_UNIT]: FAILED,
         'flaredb.service': { active: 'inactive', sub: 'dead' },
         'chainfire-cluster-join.service': FAILED,
       },
@@ -91,22 +104,22 @@ describe('a rerun', () => {
       ],
     ],
     [
-      'it runs',
-      join,
-      { [JOIN]: { active: 'activating', sub: 'start' } },
+      'the step is running',
+      joinStep,
+      { [JOIN_UNIT]: { active: 'activating', sub: 'start' } },
       ['flaredb-cluster-join on node02 is running'],
     ],
     [
-      'it is queued',
-      join,
-      { [JOIN]: { active: 'inactive', sub: 'dead', job: 12 } },
+      'the step is queued',
+      joinStep,
+      { [JOIN_UNIT]: { active: 'inactive', sub: 'dead', job: 12 } },
       ['flaredb-cluster-join on node02 is queued: systemd will run it'],
     ],
     [
-      'it does not exist',
-      join,
-      { [JOIN]: { load: 'not-found', active: 'inactive' } },
-      [`${JOIN} does not exist on node02`],
+      'the unit does not exist',
+      joinStep,
+      { [JOIN_UNIT]: { load: 'not-found', active: 'inactive' } },
+      [`${JOIN_UNIT} does not exist on node02`],
     ],
     [
       'there is no such step',
@@ -121,10 +134,10 @@ describe('a rerun', () => {
       ['iam on node02 has not failed: use restart instead'],
     ],
   ])('is refused when %s', (_name, target, units, refusals) => {
-    expect(plan(target, units).refusals).toEqual(refusals);
+    expect(planRerun(target, units).refusals).toEqual(refusals);
   });
 
   it('is refused before the first systemd snapshot of the node', () => {
-    expect(plan(join, {}, false).refusals).toEqual(['no data from systemd on node02 yet']);
+    expect(planRerun(joinStep, {}, false).refusals).toEqual(['no data from systemd on node02 yet']);
   });
 });

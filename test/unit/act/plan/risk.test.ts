@@ -1,3 +1,5 @@
+/** Tests the wording of each kind of risk, and how risks rank against each other. */
+
 import { expect, it } from 'vitest';
 import { highestOfRisks, isHigherRisk, riskTexts } from '../../../../src/act/plan/risk.ts';
 import type { Risk } from '../../../../src/model/action.ts';
@@ -13,14 +15,14 @@ it.each<[Risk, RegExp]>([
   [{ kind: 'may-stay-down' }, /redundancy|may not start/u],
   [{ kind: 'hazard' }, /hazard|not known to be safe/u],
   [{ kind: 'unproved' }, /not known to be safe/u],
-])('both the confirmation and the refusal say what is at stake in %j', (risk, stake) => {
+])('the confirmation and the refusal both name the consequence of the risk %j', (risk, consequence) => {
   expect(riskTexts(risk)).toEqual({
-    would: expect.stringMatching(stake),
-    sentence: expect.stringMatching(stake),
+    would: expect.stringMatching(consequence),
+    sentence: expect.stringMatching(consequence),
   });
 });
 
-it.each<[Risk, Risk, boolean]>([
+it.each<[confirmed: Risk, risk: Risk, isCovered: boolean]>([
   [{ kind: 'split' }, { kind: 'quorum' }, false],
   [{ kind: 'quorum' }, { kind: 'split' }, false],
   [{ kind: 'split' }, { kind: 'hazard' }, true],

@@ -1,4 +1,7 @@
-/** Tests the positive reasons that a plain yes needs. */
+/**
+ * Tests the safety assessment of each change in a plan. A change is either safe for a stated reason, or unproved, in
+ * which case the operator must type a name to confirm. Plans target app on node01 by default.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.ts';
@@ -15,12 +18,12 @@ import type { Kind } from '../exhaustive/model.ts';
 import { groupOf, maintenanceOf } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
-const verdictsOf = ({ changes }: Plan): readonly string[] =>
+const safetyLabels = ({ changes }: Plan): readonly string[] =>
   changes.map(({ isSafe, reason }) => `${isSafe ? 'safe' : 'unproved'}: ${reason}`);
 
-describe('the first member of a group', () => {
+describe('an action on the first member of a group', () => {
   // biome-ignore format: one case in a line
-  it.each<[Verb, Kind, string, string]>([
+  it.each<[verb: Verb, kind: Kind, state: string, expected: string]>([
     ['restart', 'stateless', 'healthy, failing, healthy', 'safe: a healthy instance remains on node03'],
     ['restart', 'stateless', 'healthy, failing, unreachable', 'unproved: no other instance is known'],
     ['restart', 'stateless', 'failing, failing, stopped', 'unproved: no other instance is known'],
@@ -44,58 +47,62 @@ describe('the first member of a group', () => {
     ['reload', 'quorum', 'healthy, healthy, stopped', 'unproved: its new configuration may not work, and the quorum'],
     ['daemon-reload', 'single', 'healthy', 'safe: no process starts or stops'],
     ['reset-failed', 'single', 'failed', 'safe: no process starts or stops'],
-  ])('gets a %s in a %s group of [%s]: %s', (verb, kind, state, expected) => {
+  ])('a %s in a %s group of [%s] is assessed as "%s"', (verb, kind, state, expected) => {
     const plan = planOn(groupOf(kind, state), verb);
-    expect(verdictsOf(plan)[0]).toContain(expected);
+    expect(safetyLabels(plan)[0]).toContain(expected);
     if (expected.startsWith('unproved')) expect(plan.confirmationText).toBe('app');
   });
 
-  it('is not thawed on a plain yes after another member has replaced it as the primary', () => {
-    const hazards = (state: string) =>
+  it('thawing a former primary has the hazard of a second primary, but thawing a replica does not', () => {
+    const thawHazards = (state: string) =>
       planOn(groupOf('failover', `${state}, healthy primary, healthy replica`), 'thaw').hazards;
-    expect(hazards('frozen former primary')).toContainEqual(
+    expect(thawHazards('frozen former primary')).toContainEqual(
       expect.stringContaining('second primary beside node02'),
     );
-    expect(hazards('frozen replica')).toBeUndefined();
+    expect(thawHazards('frozen replica')).toBeUndefined();
   });
 });
 
 describe('a unit that is not watched', () => {
-  const DOWN = { isActive: false };
-  const planWith = (verb: Verb, setting: string, other: UnitSettings): Plan =>
+  const INACTIVE = { isActive: false };
+  /** Plans the verb for app, whose systemd `setting` points to the unwatched unit `other`. */
+  const planWithRelatedUnit = (verb: Verb, setting: string, other: UnitSettings): Plan =>
     planOn(smallCluster({ settings: [settingsOf('app.service', { [setting]: [other.unit] }), other] }), verb);
 
-  it.each<[Verb, string, UnitSettings, boolean]>([
+  it.each<[verb: Verb, setting: string, other: UnitSettings, isSafe: boolean]>([
     ['restart', 'ConsistsOf', settingsOf('a.service'), false],
     ['restart', 'ConsistsOf', settingsOf('a.service', { Type: ['oneshot'] }), false],
     ['restart', 'ConsistsOf', settingsOf('a.socket'), true],
-    ['restart', 'Wants', settingsOf('a.service', {}, DOWN), false],
+    ['restart', 'Wants', settingsOf('a.service', {}, INACTIVE), false],
     [
       'restart',
       'Wants',
-      settingsOf('a.service', { Type: ['oneshot'], RemainAfterExit: ['yes'] }, DOWN),
+      settingsOf('a.service', { Type: ['oneshot'], RemainAfterExit: ['yes'] }, INACTIVE),
       false,
     ],
-    ['restart', 'Wants', settingsOf('a.mount', {}, DOWN), false],
-    ['restart', 'Wants', settingsOf('a.service', { Type: ['oneshot'] }, DOWN), true],
-    ['restart', 'Wants', settingsOf('a.service', {}, { ...DOWN, wasSkipped: true }), true],
-    ['restart', 'Wants', settingsOf('a.target', {}, DOWN), true],
+    ['restart', 'Wants', settingsOf('a.mount', {}, INACTIVE), false],
+    ['restart', 'Wants', settingsOf('a.service', { Type: ['oneshot'] }, INACTIVE), true],
+    ['restart', 'Wants', settingsOf('a.service', {}, { ...INACTIVE, wasSkipped: true }), true],
+    ['restart', 'Wants', settingsOf('a.target', {}, INACTIVE), true],
     ['reload', 'PropagatesReloadTo', settingsOf('a.service'), false],
-  ])('needs a reason when a %s reaches it through %s (case %#)', (verb, setting, other, isSafe) => {
-    const plan = planWith(verb, setting, other);
-    expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
-    expect(plan.risk).toEqual(isSafe ? undefined : { kind: 'unproved' });
-  });
+  ])(
+    'is safe or unproved depending on its type when a %s propagates to it through %s (case %#)',
+    (verb, setting, other, isSafe) => {
+      const plan = planWithRelatedUnit(verb, setting, other);
+      expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
+      expect(plan.risk).toEqual(isSafe ? undefined : { kind: 'unproved' });
+    },
+  );
 
-  it('is left out of the fix, whose other steps still need only a plain yes', () => {
+  it('makes the fix leave out the step that would start it, but keep the other steps', () => {
     const cluster = smallCluster({
       services: { app: {}, web: {} },
       units: { 'app@node01': FAILED, 'web@node01': FAILED },
-      settings: [settingsOf('app.service', { Wants: ['a.service'] }), settingsOf('a.service', {}, DOWN)],
+      settings: [settingsOf('app.service', { Wants: ['a.service'] }), settingsOf('a.service', {}, INACTIVE)],
     });
     const { confirmationText, targets, leftOut } = planRequest({ verb: 'fix', cluster, sudo: false });
-    expect({ typed: confirmationText, targets, leftOut }).toMatchObject({
-      typed: undefined,
+    expect({ confirmationText, targets, leftOut }).toMatchObject({
+      confirmationText: undefined,
       targets: [{ service: 'web' }],
       leftOut: [{ why: expect.stringContaining('start of a on node01') }],
     });
@@ -104,15 +111,15 @@ describe('a unit that is not watched', () => {
   it('may be started by the boot target', () => {
     const settings = [
       settingsOf('multi-user.target', { Wants: ['a.service'] }),
-      settingsOf('a.service', {}, DOWN),
+      settingsOf('a.service', {}, INACTIVE),
     ];
     const plan = planOn(smallCluster({ settings, units: { 'app@node01': STOPPED } }), 'bring-up', 'node01');
-    expect(verdictsOf(plan)).toContain('safe: every boot starts it');
+    expect(safetyLabels(plan)).toContain('safe: every boot starts it');
     expect(plan.confirmationText).toBeUndefined();
   });
 
-  it('is named in the confirmation, and ends a plain yes that was given without it', () => {
-    const plan = planWith('restart', 'Wants', settingsOf('a.service', {}, DOWN));
+  it('is named in the confirmation, and invalidates an earlier confirmation that did not list it', () => {
+    const plan = planWithRelatedUnit('restart', 'Wants', settingsOf('a.service', {}, INACTIVE));
     const text = 'start of a on node01: it is not watched, so its purpose is not known';
     expect(unprovedTexts([plan])).toEqual([text]);
     expect(safeTexts([plan])).toEqual(['restart of app on node01: a healthy instance remains on node02']);
@@ -133,10 +140,10 @@ describe('the restart of a watched service', () => {
     expect(objectionsSinceConfirmation(current, current, 0)).toEqual([]);
   });
 
-  it('needs the name for a primary that rejects writes, but still has its data', () => {
+  it('is not proved safe for a primary that rejects writes but still has its data', () => {
     const fields = [
       { name: 'role', role: 'raft' },
-      { name: 'disk', role: 'fault', equals: 'full', means: 'cannot save', refuses: true },
+      { name: 'disk', role: 'fault', equals: 'full', message: 'cannot save', rejectsClients: true },
     ];
     const cluster = smallCluster({
       nodes: 1,
@@ -144,16 +151,16 @@ describe('the restart of a watched service', () => {
       answers: (target, atMs) => pass(target, atMs, { role: 'leader', disk: 'full' }),
     });
     expect(cluster.instances.get('app@node01')?.verdict).toBe('degraded');
-    expect(verdictsOf(planOn(cluster, 'restart'))).toEqual([
+    expect(safetyLabels(planOn(cluster, 'restart'))).toEqual([
       expect.stringContaining('unproved: it is a primary'),
     ]);
   });
 
-  const port = { checks: [{ id: 'port', kind: 'tcp', port: 80 }] };
-  const running = { active: 'activating', sub: 'start', type: 'oneshot' };
+  const withPortCheck = { checks: [{ id: 'port', kind: 'tcp', port: 80 }] };
+  const runningOneShot = { active: 'activating', sub: 'start', type: 'oneshot' };
   const unmet = new Map([['app.service', 'ConditionPathExists=/a']]);
 
-  it.each<[string, Setup, string]>([
+  it.each<[label: string, setup: Setup, expected: string]>([
     [
       'its only peer is in maintenance',
       { observations: [maintenanceOf('node02')] },
@@ -166,7 +173,7 @@ describe('the restart of a watched service', () => {
     ],
     [
       'it hangs',
-      { services: { app: port }, units: { 'app@node02': FAILED }, answers: silentOn('app@node01') },
+      { services: { app: withPortCheck }, units: { 'app@node02': FAILED }, answers: silentOn('app@node01') },
       'safe: it serves no',
     ],
     [
@@ -187,7 +194,7 @@ describe('the restart of a watched service', () => {
     ],
     [
       'it is the running job of a timer',
-      { units: { 'app@node01': { ...running, triggers: [{ unit: 'app.timer' }] } } },
+      { units: { 'app@node01': { ...runningOneShot, triggers: [{ unit: 'app.timer' }] } } },
       'unproved: it is a job',
     ],
     [
@@ -200,8 +207,8 @@ describe('the restart of a watched service', () => {
       { observations: [{ kind: 'conditions', node: 'node01', asked: ['app.service'], unmet }] },
       'unproved: it would not start again',
     ],
-  ])('is assessed if %s', (_, setup, expected) => {
-    expect(verdictsOf(planOn(smallCluster(setup), 'restart'))).toEqual([expect.stringContaining(expected)]);
+  ])('states why it is safe or unproved if %s', (_, setup, expected) => {
+    expect(safetyLabels(planOn(smallCluster(setup), 'restart'))).toEqual([expect.stringContaining(expected)]);
   });
 });
 
@@ -209,7 +216,8 @@ describe('a rolling restart of a group with a faulty member', () => {
   const targets = ['node01', 'node02', 'node03'].map(
     (node) => ({ kind: 'instance', service: 'app', node }) as const,
   );
-  const rollout = (cluster: Cluster, count: number) =>
+  /** Plans a rolling restart of app on the first `count` nodes. */
+  const planRollingRestart = (cluster: Cluster, count: number) =>
     planRollout({
       cluster,
       verb: 'restart',
@@ -221,9 +229,9 @@ describe('a rolling restart of a group with a faulty member', () => {
 
   it('begins with the member whose requests fail, and continues only when it is repaired', () => {
     const cluster = groupOf('stateless', 'healthy, failing, stopped');
-    const { steps, confirmationText } = rollout(cluster, 2);
+    const { steps, confirmationText } = planRollingRestart(cluster, 2);
     const [first, second] = steps.map(({ plan }) => plan) as [Plan, Plan];
-    expect([confirmationText, first.target.node, verdictsOf(second)]).toEqual([
+    expect([confirmationText, first.target.node, safetyLabels(second)]).toEqual([
       undefined,
       'node02',
       ['safe: the instance on node02 is repaired first'],
@@ -257,20 +265,23 @@ describe('a rolling restart of a group with a faulty member', () => {
   });
 
   it('counts a vote that an earlier step restores', () => {
-    const { steps, confirmationText } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 3);
+    const { steps, confirmationText } = planRollingRestart(groupOf('quorum', 'healthy, healthy, failed'), 3);
     expect(confirmationText).toBeUndefined();
-    expect(steps.flatMap(({ plan }) => verdictsOf(plan))[1]).toContain('safe: the quorum holds once');
+    expect(steps.flatMap(({ plan }) => safetyLabels(plan))[1]).toContain('safe: the quorum holds once');
   });
 
   it.each([
     ['failing, stopped, isolated', 'app'],
     ['healthy, stopped, stopped', undefined],
-  ])('of [%s] needs the name if it would break the quorum that it has just restored', (state, typed) => {
-    expect(rollout(groupOf('quorum', state), 3).confirmationText).toBe(typed);
-  });
+  ])(
+    'requires a typed name only if it would break a quorum that it has just restored: [%s]',
+    (state, typedName) => {
+      expect(planRollingRestart(groupOf('quorum', state), 3).confirmationText).toBe(typedName);
+    },
+  );
 
-  it('gains no vote by restarting a member that has one', () => {
-    const { steps } = rollout(groupOf('quorum', 'healthy, healthy, failed'), 2);
+  it('is not proved safe if it restarts only the two healthy voters', () => {
+    const { steps } = planRollingRestart(groupOf('quorum', 'healthy, healthy, failed'), 2);
     expect(steps.map(({ plan }) => plan.changes[0]?.isSafe)).toEqual([false, false]);
   });
 });
@@ -279,7 +290,7 @@ describe('a daemon-reload', () => {
   const services = { app: {}, cache: {}, other: {} };
   const units = { 'cache@node01': { needsReload: true }, 'cache@node02': { needsReload: true } };
 
-  it('needs the name if it applies a changed file to the only instance of another service', () => {
+  it('requires a typed name if it applies a changed unit file to the only instance of another service', () => {
     const { changes, confirmationText } = planOn(
       smallCluster({ services, units, nodes: 1 }),
       'daemon-reload',
@@ -291,7 +302,7 @@ describe('a daemon-reload', () => {
     expect(confirmationText).toBe('app');
   });
 
-  it('relies on no peer that gets the changed file at the same time', () => {
+  it('is not proved safe if all instances get the changed unit file at the same time', () => {
     const cluster = smallCluster({ services, units });
     const targets = ['node01', 'node02'].map((node) => ({ kind: 'node', node }) as const);
     expect(planOn(cluster, 'daemon-reload', 'cache@node01').changes).toMatchObject([{ isSafe: true }]);
@@ -306,8 +317,8 @@ it.each([
   ['active', 10_000, undefined],
   ['inactive', 86_400_000, undefined],
 ])(
-  'a reset of a job with an %s timer and a start limit of %i ms needs the name: %s',
-  (active, withinMs, typed) => {
+  'reset-failed on a job with an %s timer and a start limit interval of %i ms requires the typed name: %s',
+  (active, withinMs, typedName) => {
     const relations = {
       unit: 'app.service',
       requires: [],
@@ -319,6 +330,6 @@ it.each([
       units: { 'app@node01': { ...FAILED, triggers: [{ unit: 'app.timer', active }] } },
       observations: [{ kind: 'relations', node: 'node01', response: [relations] }],
     });
-    expect(planOn(cluster, 'reset-failed').confirmationText).toBe(typed);
+    expect(planOn(cluster, 'reset-failed').confirmationText).toBe(typedName);
   },
 );

@@ -1,3 +1,8 @@
+/**
+ * Tests the hazards of a reboot on a healthy cluster of three nodes: work that the shutdown would kill, and nodes
+ * that the console needs, namely the host that it runs on and its ssh jump host.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
@@ -13,13 +18,14 @@ import { healthyWorld, IDLE_NODE, inventoryOf } from '../world.ts';
 const NOW = 1_000_000;
 const inventory = inventoryOf(3);
 
-const work = (node: string, facts: Partial<ShutdownFacts> = {}): Observation => ({
+const shutdownFacts = (node: string, facts: Partial<ShutdownFacts> = {}): Observation => ({
   kind: 'shutdown',
   node,
   response: { ...IDLE_NODE, ...facts },
 });
 
-const network = (node: string, addresses: readonly string[], sshClient?: string): Observation => ({
+/** Reports the addresses of a node, and the address from which the console's ssh session arrives there. */
+const networkFacts = (node: string, addresses: readonly string[], sshClient?: string): Observation => ({
   kind: 'processStats',
   node,
   response: { processes: [], unanswered: [], addresses, sshClient },
@@ -28,23 +34,23 @@ const network = (node: string, addresses: readonly string[], sshClient?: string)
 const clusterWith = (...observations: readonly Observation[]): Cluster => {
   const world = healthyWorld(inventory, NOW);
   for (const { name } of inventory.nodes) world.look(NOW, name);
-  world.observe([...inventory.nodes.map(({ name }) => work(name)), ...observations], NOW);
+  world.observe([...inventory.nodes.map(({ name }) => shutdownFacts(name)), ...observations], NOW);
   return world.cluster();
 };
 
-const reboot = (facts: Partial<ShutdownFacts>) =>
+const planReboot = (facts: Partial<ShutdownFacts>) =>
   planAction({
     verb: 'run',
     customCommand: REBOOT,
     target: { kind: 'node', node: 'node02' },
-    cluster: clusterWith(work('node02', facts)),
+    cluster: clusterWith(shutdownFacts('node02', facts)),
     sudo: true,
   });
 
-describe('running work', () => {
-  it('leaves an idle node with a plain yes', () => {
-    expect(reboot({}).refusals).toEqual([]);
-    expect(reboot({}).confirmationText).toBeUndefined();
+describe('the check for running work before a reboot', () => {
+  it('requires no typed name for an idle node', () => {
+    expect(planReboot({}).refusals).toEqual([]);
+    expect(planReboot({}).confirmationText).toBeUndefined();
   });
 
   it.each<[Partial<ShutdownFacts>, string]>([
@@ -59,59 +65,60 @@ describe('running work', () => {
     [{ jobs: undefined }, 'the running jobs of node02 could not be read'],
     [{ inhibitors: undefined }, 'the shutdown inhibitors of node02 could not be read'],
     [{ packageManagers: undefined }, 'the package locks of node02 could not be read'],
-  ])('%o needs the name, and refuses a reboot that was confirmed without it', (facts, hazard) => {
-    expect(reboot(facts)).toMatchObject({ confirmationText: 'node02', hazards: [hazard] });
-    expect(objectionsSinceConfirmation(reboot({}), reboot(facts), NOW)).toEqual([
+  ])('requires a typed name for %o, and invalidates an earlier confirmation', (facts, hazard) => {
+    expect(planReboot(facts)).toMatchObject({ confirmationText: 'node02', hazards: [hazard] });
+    expect(objectionsSinceConfirmation(planReboot({}), planReboot(facts), NOW)).toEqual([
       expect.stringContaining(hazard),
     ]);
-    expect(shutdownHazards(clusterWith(work('node02', facts)), 'node03')).toEqual([]);
+    expect(shutdownHazards(clusterWith(shutdownFacts('node02', facts)), 'node03')).toEqual([]);
   });
 
-  it('does not take a node that was never read for an idle one', () => {
+  it('reports a hazard for a node that has not been checked yet', () => {
     expect(shutdownHazards(healthyWorld(inventory, NOW).cluster(), 'node02')).toEqual([
       'node02 has not been checked for running work yet',
     ]);
   });
 
   it('keeps a confirmation when one of two jobs ends, but not when a second one begins', () => {
-    const one = reboot({ jobs: ['a.service'] });
-    const two = reboot({ jobs: ['a.service', 'b.service'] });
-    expect(objectionsSinceConfirmation(two, one, NOW)).toEqual([]);
-    expect(objectionsSinceConfirmation(one, two, NOW)).toHaveLength(1);
+    const oneJobPlan = planReboot({ jobs: ['a.service'] });
+    const twoJobsPlan = planReboot({ jobs: ['a.service', 'b.service'] });
+    expect(objectionsSinceConfirmation(twoJobsPlan, oneJobPlan, NOW)).toEqual([]);
+    expect(objectionsSinceConfirmation(oneJobPlan, twoJobsPlan, NOW)).toHaveLength(1);
   });
 });
 
 describe('the hosts that the console depends on', () => {
   it.each([
-    ['its configured address', [network('node03', [], '10.0.0.2')], 'jump-host'],
+    ['its configured address', [networkFacts('node03', [], '10.0.0.2')], 'jump-host'],
     [
       'another of its addresses',
-      [network('node02', ['fd00::2']), network('node03', [], 'fd00::2')],
+      [networkFacts('node02', ['fd00::2']), networkFacts('node03', [], 'fd00::2')],
       'jump-host',
     ],
-    ['another host', [network('node03', [], '10.0.0.9')], undefined],
-    ['an unknown address', [network('node03', [])], undefined],
-    ['its address to itself', [network('node02', [], '10.0.0.2')], undefined],
+    ['another host', [networkFacts('node03', [], '10.0.0.9')], undefined],
+    ['an unknown address', [networkFacts('node03', [])], undefined],
+    ['its address to itself', [networkFacts('node02', [], '10.0.0.2')], undefined],
     [
       'an address that both have',
-      [network('node02', ['172.17.0.1']), network('node03', ['172.17.0.1'], '172.17.0.1')],
+      [networkFacts('node02', ['172.17.0.1']), networkFacts('node03', ['172.17.0.1'], '172.17.0.1')],
       undefined,
     ],
     [
       'the console on it',
-      [work('node02', { isConsoleHost: true }), network('node03', [], '10.0.0.2')],
-      'own-host',
+      [shutdownFacts('node02', { isConsoleHost: true }), networkFacts('node03', [], '10.0.0.2')],
+      'console-host',
     ],
-  ])('judges a node by a connection from %s', (_, observations, role) => {
+  ])('derives the role of a node from an ssh connection that comes from %s', (_, observations, role) => {
     expect(hostRoleOf(clusterWith(...observations), 'node02')).toBe(role);
   });
 
-  it('knows the own host without an answer if no ssh leads to it', () => {
+  it('recognises a node that is accessed without ssh as the console host', () => {
     const nodes = inventory.nodes.map((node) => ({ ...node, ssh: THIS_HOST }));
-    expect(hostRoleOf(healthyWorld({ ...inventory, nodes }, NOW).cluster(), 'node02')).toBe('own-host');
+    expect(hostRoleOf(healthyWorld({ ...inventory, nodes }, NOW).cluster(), 'node02')).toBe('console-host');
   });
 
-  const rollout = (reboots: boolean) =>
+  /** Plans a custom command on all nodes. The console runs on node02, and node03 is the jump host. */
+  const planOnAllNodes = (reboots: boolean) =>
     planRollout({
       verb: 'run',
       customCommand: { ...REBOOT, reboots },
@@ -119,22 +126,25 @@ describe('the hosts that the console depends on', () => {
       batch: 1,
       sudo: true,
       targets: inventory.nodes.map(({ name }) => ({ kind: 'node', node: name })),
-      cluster: clusterWith(work('node02', { isConsoleHost: true }), network('node01', [], '10.0.0.3')),
+      cluster: clusterWith(
+        shutdownFacts('node02', { isConsoleHost: true }),
+        networkFacts('node01', [], '10.0.0.3'),
+      ),
     });
 
-  it('reboots the jump host after the leader and the own host last, and needs the name', () => {
-    const { steps, confirmationText, why } = rollout(true);
+  it('reboots the leader, then the jump host, then the console host, and requires a typed name', () => {
+    const { steps, confirmationText, why } = planOnAllNodes(true);
     expect(steps.map(({ plan, role }) => [plan.target.node, role, plan.hazards])).toEqual([
       ['node01', 'leader', undefined],
       ['node03', 'jump-host', [expect.stringContaining('node03 is the jump host')]],
-      ['node02', 'own-host', [expect.stringContaining('the console runs on node02')]],
+      ['node02', 'console-host', [expect.stringContaining('the console runs on node02')]],
     ]);
     expect(confirmationText).toBeDefined();
     expect(why).toBe('the leader, the jump host and this host last');
   });
 
-  it('treats them like other nodes in a command that does not reboot', () => {
-    const { steps } = rollout(false);
+  it('get no special order or hazard in a command that does not reboot', () => {
+    const { steps } = planOnAllNodes(false);
     expect(steps.map(({ role }) => role)).toEqual(['plain', 'plain', 'leader']);
     expect(steps.flatMap(({ plan }) => plan.hazards ?? []).join()).not.toMatch(/console|jump host/u);
   });

@@ -1,4 +1,7 @@
-/** Plans actions on units whose settings reach further, from the text of `systemctl show` to the plan. */
+/**
+ * Tests the side effects that a plan derives from systemd settings such as Conflicts= and FailureAction=. A fake ssh
+ * connection returns `systemctl show` output, which the real collector parses. The target is db on node01.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
@@ -12,7 +15,7 @@ import { poolUnits, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
 import { judged, seen } from '../../diagnose/world.ts';
 
 /** Lines of `systemctl show`, by unit. null: systemctl cannot show it. */
-type Shown = Readonly<Record<string, string | null>>;
+type ShowOutputs = Readonly<Record<string, string | null>>;
 type Setup = {
   readonly db?: Partial<UnitFacts>;
   readonly version?: string;
@@ -29,23 +32,28 @@ FailureAction=none
 RefuseManualStop=no
 OnFailureJobMode=replace`;
 
-const nodeWith = (shown: Shown, { scopes = '' }: Setup): SshConnection => {
-  const said = (stdout: string) =>
+const fakeConnection = (showOutputs: ShowOutputs, { scopes = '' }: Setup): SshConnection => {
+  const succeedWith = (stdout: string) =>
     Promise.resolve({ ok: true as const, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 });
-  const block = (unit: string): string =>
-    shown[unit] === null ? '' : `Id=${unit}\n${DEFAULTS}\n${shown[unit] ?? ''}\n`;
+  const showBlock = (unit: string): string =>
+    showOutputs[unit] === null ? '' : `Id=${unit}\n${DEFAULTS}\n${showOutputs[unit] ?? ''}\n`;
   const response = (command: string): string =>
     command.startsWith('echo ')
       ? `${command.slice('echo '.length)}\n`
-      : (command.split(' -- ')[1] ?? '').split(' ').map(block).join('\n');
+      : (command.split(' -- ')[1] ?? '').split(' ').map(showBlock).join('\n');
   const connection: Pick<SshConnection, 'run' | 'runLine'> = {
-    runLine: (line) => said(line.split('; ').map(response).join('')),
-    run: (words) => said(words.includes('docker-*.scope') ? scopes : ''),
+    runLine: (line) => succeedWith(line.split('; ').map(response).join('')),
+    run: (argv) => succeedWith(argv.includes('docker-*.scope') ? scopes : ''),
   };
   return connection as SshConnection;
 };
 
-const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}): Promise<Plan> => {
+/** Reads the settings and plans the verb. If `showOutputs` is undefined, no settings have been read. */
+const planOnDb = async (
+  verb: Verb,
+  showOutputs: ShowOutputs | undefined,
+  setup: Setup = {},
+): Promise<Plan> => {
   const db = {
     canReload: true,
     unitFile: 'enabled',
@@ -54,9 +62,10 @@ const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}):
   };
   const world = poolWorld({ db });
   const snapshot = { atMs: world.nowMs, systemdVersion: setup.version ?? '257', units: poolUnits({ db }) };
-  const watched = [...snapshot.units.map(({ unit }) => unit), 'multi-user.target'];
+  const watchedUnits = [...snapshot.units.map(({ unit }) => unit), 'multi-user.target'];
   const response =
-    shown && (await readUnitSettings({ shell: shellOn(nodeWith(shown, setup)), snapshot }, watched));
+    showOutputs &&
+    (await readUnitSettings({ shell: shellOn(fakeConnection(showOutputs, setup)), snapshot }, watchedUnits));
   const node = 'node01';
   const cluster = judged(
     seen(world, [
@@ -71,17 +80,17 @@ const planned = async (verb: Verb, shown: Shown | undefined, setup: Setup = {}):
   return planAction({ verb, target, sudo: false, cluster });
 };
 
-const said = ({ hazards = [], effects = [], refusals }: Plan): readonly string[] => [
+const sideEffectTexts = ({ hazards = [], effects = [], refusals }: Plan): readonly string[] => [
   ...hazards.map((text) => `hazard: ${text}`),
   ...effects.map((text) => `effect: ${text}`),
   ...refusals.map((text) => `refusal: ${text}`),
 ];
 
-const NOT_FORESEEN = 'whose effect is not predicted';
+const NOT_PREDICTED = 'whose effect is not predicted';
 
-describe('what a plan says of the settings of its units', () => {
+describe('the side effects of unit settings in a plan', () => {
   // biome-ignore format: one case in a line
-  it.each<[Verb, string, Shown, string]>([
+  it.each<[verb: Verb, dbSettings: string, otherUnits: ShowOutputs, sentence: string]>([
     ['restart', 'PropagatesStopTo=a.service', {}, 'hazard: a stops, and stays stopped (PropagatesStopTo=, through db)'],
     ['restart', 'ConsistsOf=a.service', {}, 'effect: a restarts too (PartOf=, through db)'],
     ['restart', 'Wants=a.service', { 'a.service': DOWN }, 'effect: a starts too (Wants=, through db)'],
@@ -98,24 +107,24 @@ describe('what a plan says of the settings of its units', () => {
     ['start', 'StopWhenUnneeded=yes', {}, 'effect: db stops again, unless another unit needs it (StopWhenUnneeded=)'],
     ['kill', 'FailureAction=reboot', {}, 'hazard: the node reboots when db is killed (FailureAction=reboot)'],
     ['stop', 'SuccessAction=poweroff-force', {}, 'hazard: the node shuts down if db ends (SuccessAction=poweroff-force)'],
-    ['restart', 'StartLimitAction=exit', {}, `hazard: db has StartLimitAction=exit, ${NOT_FORESEEN}`],
+    ['restart', 'StartLimitAction=exit', {}, `hazard: db has StartLimitAction=exit, ${NOT_PREDICTED}`],
     ['restart', 'RequiredBy=web.service', { 'web.service': 'JobTimeoutAction=kexec' }, 'hazard: the node reboots if web takes too long (JobTimeoutAction=kexec)'],
     ['restart', 'OnFailure=mail@db.service', {}, 'effect: mail@db will start if db fails (OnFailure=)'],
-    ['kill', 'OnFailure=mail@db.service', {}, `hazard: db has OnFailure=mail@db.service, ${NOT_FORESEEN}`],
-    ['restart', 'OnFailure=reboot.target', {}, `hazard: db has OnFailure=reboot.target, ${NOT_FORESEEN}`],
-    ['start', 'OnFailure=a.service\nOnFailureJobMode=isolate', {}, `hazard: db has OnFailureJobMode=isolate, ${NOT_FORESEEN}`],
-    ['stop', 'OnSuccess=a.service', {}, `hazard: db has OnSuccess=a.service, ${NOT_FORESEEN}`],
+    ['kill', 'OnFailure=mail@db.service', {}, `hazard: db has OnFailure=mail@db.service, ${NOT_PREDICTED}`],
+    ['restart', 'OnFailure=reboot.target', {}, `hazard: db has OnFailure=reboot.target, ${NOT_PREDICTED}`],
+    ['start', 'OnFailure=a.service\nOnFailureJobMode=isolate', {}, `hazard: db has OnFailureJobMode=isolate, ${NOT_PREDICTED}`],
+    ['stop', 'OnSuccess=a.service', {}, `hazard: db has OnSuccess=a.service, ${NOT_PREDICTED}`],
     ['restart', 'RuntimeDirectory=pool', { 'web.service': 'RuntimeDirectory=pool' }, 'hazard: web loses the RuntimeDirectory= that it shares with db'],
     ['restart', 'RefuseManualStop=yes', {}, 'refusal: systemd refuses to restart db on node01 (RefuseManualStop=yes)'],
     ['start', 'RefuseManualStart=yes', {}, 'refusal: systemd refuses to start db on node01 (RefuseManualStart=yes)'],
     ['start', 'Requisite=a.service', { 'a.service': DOWN }, 'refusal: systemd does not start db while a is down (Requisite=)'],
     ['restart', '', { 'db.service': null }, 'hazard: the settings of db could not be read'],
     ['stop', 'BoundBy=a.service', { 'a.service': null }, 'hazard: the settings of a could not be read'],
-  ])('%s with %j and %j', async (verb, own, others, sentence) => {
-    expect(said(await planned(verb, { 'db.service': own, ...others }))).toContain(sentence);
+  ])('reports the side effect of a %s of a unit with %j (related units: %j)', async (verb, dbSettings, otherUnits, sentence) => {
+    expect(sideEffectTexts(await planOnDb(verb, { 'db.service': dbSettings, ...otherUnits }))).toContain(sentence);
   });
 
-  it.each<[Verb, string, Shown]>([
+  it.each<[verb: Verb, dbSettings: string, otherUnits: ShowOutputs]>([
     ['restart', '', {}],
     ['start', '', {}],
     ['kill', 'RefuseManualStop=yes', {}],
@@ -128,53 +137,56 @@ describe('what a plan says of the settings of its units', () => {
     ['stop', 'UpheldBy=a.service', { 'a.service': DOWN }],
     ['restart', 'RuntimeDirectory=pool', { 'web.service': 'RuntimeDirectory=pool2' }],
     ['restart', '', { 'web.service': null }],
-  ])('nothing at a %s with %j and %j', async (verb, own, others) => {
-    expect(said(await planned(verb, { 'db.service': own, ...others }))).toEqual([]);
-  });
+  ])(
+    'reports no side effect for a %s of a unit with %j (related units: %j)',
+    async (verb, dbSettings, otherUnits) => {
+      expect(sideEffectTexts(await planOnDb(verb, { 'db.service': dbSettings, ...otherUnits }))).toEqual([]);
+    },
+  );
 
-  it('needs the name if Docker goes along, and lists its containers apart from the hazard', async () => {
+  it('reports a hazard and lists the running containers if a restart propagates to Docker', async () => {
     const scope = (digit: string): string => `Id=docker-${digit.repeat(64)}.scope\n\n`;
-    const shown = { 'db.service': 'ConsistsOf=docker.service' };
-    const plan = await planned('restart', shown, { scopes: scope('b') + scope('a') });
+    const showOutputs = { 'db.service': 'ConsistsOf=docker.service' };
+    const plan = await planOnDb('restart', showOutputs, { scopes: scope('b') + scope('a') });
     expect(plan.hazards).toEqual([expect.stringContaining('stopping docker may stop its containers')]);
     expect(plan.effects).toContain('running containers: docker-aaaaaaaaaaaa and docker-bbbbbbbbbbbb');
     // With the cgroupfs driver, containers have no scopes.
-    expect((await planned('restart', shown)).hazards).toEqual(plan.hazards);
-    const reload = await planned('reload', { 'db.service': 'PropagatesReloadTo=docker.service' });
+    expect((await planOnDb('restart', showOutputs)).hazards).toEqual(plan.hazards);
+    const reload = await planOnDb('reload', { 'db.service': 'PropagatesReloadTo=docker.service' });
     expect(reload.hazards).toBeUndefined();
   });
 
-  it('knows that a restart passes no stop on in systemd 252', async () => {
-    const shown = { 'db.service': 'PropagatesStopTo=a.service' };
-    expect(said(await planned('restart', shown, { version: '252.39-1' }))).toEqual([]);
-    expect(said(await planned('stop', shown, { version: '252.39-1' }))).toHaveLength(1);
+  it('applies PropagatesStopTo= to a stop but not to a restart on systemd 252', async () => {
+    const showOutputs = { 'db.service': 'PropagatesStopTo=a.service' };
+    expect(sideEffectTexts(await planOnDb('restart', showOutputs, { version: '252.39-1' }))).toEqual([]);
+    expect(sideEffectTexts(await planOnDb('stop', showOutputs, { version: '252.39-1' }))).toHaveLength(1);
   });
 
-  it('takes watched units along that the topology does not tie to it', async () => {
-    const plan = await planned('restart', { 'db.service': 'ConsistsOf=web.service' });
+  it('propagates a restart to a watched unit through a relation that the topology does not list', async () => {
+    const plan = await planOnDb('restart', { 'db.service': 'ConsistsOf=web.service' });
     expect(plan.propagatesTo).toContain('web.service');
   });
 
-  it('counts what users lose with the units that a start stops', async () => {
+  it('includes the user impact of units that a start stops through Conflicts=', async () => {
     const workers = [1, 2, 3, 10].map((id) => `worker@${id}.service`).join(' ');
-    const plan = await planned('start', { 'db.service': `Conflicts=${workers}` }, { db: stopped });
+    const plan = await planOnDb('start', { 'db.service': `Conflicts=${workers}` }, { db: stopped });
     expect(plan.risk).toMatchObject({ kind: 'capability' });
   });
 
-  it('follows a bring-up through the boot target, to what is not watched', async () => {
-    const shown = {
+  it('includes the unwatched units that a bring-up starts through the boot target', async () => {
+    const showOutputs = {
       'multi-user.target': 'Wants=db.service a.service',
       'a.service': `${DOWN}\nConflicts=web.service`,
     };
-    expect(said(await planned('bring-up', shown))).toEqual([
+    expect(sideEffectTexts(await planOnDb('bring-up', showOutputs))).toEqual([
       'hazard: web stops, and stays stopped (Conflicts=, through a)',
       'effect: a starts too (Wants=, through multi-user.target)',
     ]);
   });
 
-  it('does not let a yes from before the settings were read stand', async () => {
-    const fresh = await planned('restart', { 'db.service': 'FailureAction=reboot' });
-    expect(objectionsSinceConfirmation(await planned('restart', undefined), fresh, 0)).toEqual([
+  it('invalidates a confirmation given before a hazardous setting was read', async () => {
+    const currentPlan = await planOnDb('restart', { 'db.service': 'FailureAction=reboot' });
+    expect(objectionsSinceConfirmation(await planOnDb('restart', undefined), currentPlan, 0)).toEqual([
       'the node reboots if db fails (FailureAction=reboot): check the plan again',
     ]);
   });

@@ -8,7 +8,7 @@ import type { Condition, Kind, Role } from '../exhaustive/model.ts';
 import { observed } from '../exhaustive/observe.ts';
 import { targetOf } from '../rollout/three-services.ts';
 
-const groups = new Map<string, Cluster>();
+const groupCache = new Map<string, Cluster>();
 
 /** Builds a group from a text such as "healthy primary, stopped replica". That takes many polls, so it is cached. */
 export const groupOf = (kind: Kind, state: string): Cluster => {
@@ -16,8 +16,8 @@ export const groupOf = (kind: Kind, state: string): Cluster => {
     const [condition, ...role] = text.split(' ');
     return { condition: condition as Condition, role: (role.join(' ') || 'member') as Role };
   });
-  const cluster = groups.get(`${kind} ${state}`) ?? observed({ kind, members }, 'before');
-  groups.set(`${kind} ${state}`, cluster);
+  const cluster = groupCache.get(`${kind} ${state}`) ?? observed({ kind, members }, 'before');
+  groupCache.set(`${kind} ${state}`, cluster);
   // The planner caches its steps by the cluster object, and tests must not share those.
   return { ...cluster };
 };

@@ -36,30 +36,35 @@ export type Setup = {
   readonly observations?: readonly Observation[];
 };
 
+/** Returns the evaluated cluster after a few polls, with ssh up and one systemd snapshot on every node. */
 export const smallCluster = (setup: Setup = {}): Cluster => {
   const { services = { app: {} }, nodes = 2, units = {}, settings = [], answers, observations = [] } = setup;
-  const list = Object.entries(services).map(([name, fields]) => ({
+  const serviceDefinitions = Object.entries(services).map(([name, fields]) => ({
     name,
     unit: `${name}.service`,
     ...fields,
   }));
-  const topology = topologyOf(JSON.stringify({ name: 'small', services: list }));
+  const topology = topologyOf(JSON.stringify({ name: 'small', services: serviceDefinitions }));
   let world = rounds(rounds(worldOf(nodes, undefined, topology), 1), 3, answers);
   for (let index = 1; index <= nodes; index += 1) {
     const node = nodeName(index);
-    const facts = list.map((one) =>
-      unit(one.name, {
-        unit: one.unit,
+    const facts = serviceDefinitions.map((service) =>
+      unit(service.name, {
+        unit: service.unit,
         unitFile: 'enabled',
         invocation: 'first',
         canReload: true,
-        ...units[`${one.name}@${node}`],
+        ...units[`${service.name}@${node}`],
       }),
     );
     world = seen(world, [
       { kind: 'units', node, snapshot: { atMs: world.nowMs, bootId: 'first', units: facts } },
       { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
-      { kind: 'unitSettings', node, response: [...list.map((one) => settingsOf(one.unit)), ...settings] },
+      {
+        kind: 'unitSettings',
+        node,
+        response: [...serviceDefinitions.map((service) => settingsOf(service.unit)), ...settings],
+      },
       {
         kind: 'shutdown',
         node,
@@ -75,12 +80,12 @@ export const planOn = (
   cluster: Cluster,
   verb: Verb,
   name = 'app@node01',
-  more: Partial<PlanInput> = {},
+  overrides: Partial<PlanInput> = {},
 ): Plan => {
-  const [first = '', node] = name.split('@');
+  const [serviceOrNode = '', node] = name.split('@');
   const target =
     node === undefined
-      ? ({ kind: 'node', node: first } as const)
-      : ({ kind: 'instance', service: first, node } as const);
-  return planAction({ cluster, verb, target, sudo: false, ...more });
+      ? ({ kind: 'node', node: serviceOrNode } as const)
+      : ({ kind: 'instance', service: serviceOrNode, node } as const);
+  return planAction({ cluster, verb, target, sudo: false, ...overrides });
 };

@@ -8,13 +8,16 @@ import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
+/** More than the five starts that systemd allows by default. */
+const REPETITIONS = 7;
+
 const NOW = 1_800_000_000_000;
 const node = 'node02';
-const on = (service: string): ActionTarget => ({ kind: 'instance', service, node });
-const whole: ActionTarget = { kind: 'node', node };
-const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
+const serviceTarget = (service: string): ActionTarget => ({ kind: 'instance', service, node });
+const wholeNode: ActionTarget = { kind: 'node', node };
+const STOPPED: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 
-const commandsOf = (
+const plannedCommands = (
   verb: Verb,
   target: ActionTarget,
   units: Readonly<Record<string, Partial<UnitFacts>>> = {},
@@ -29,33 +32,40 @@ const commandsOf = (
   }).commands.map(remoteCommand);
 };
 
-const CHAINFIRE_AND_ITS = ['chainfire.service', 'flaredb.service', 'iam.service'];
+const CHAINFIRE_AND_DEPENDANTS = ['chainfire.service', 'flaredb.service', 'iam.service'];
 
-it.each<[string, readonly string[], readonly string[]]>([
-  ['restart', commandsOf('restart', on('fiberlb')), ['fiberlb.service']],
-  ['restart, with what requires the service', commandsOf('restart', on('chainfire')), CHAINFIRE_AND_ITS],
-  ['restart of a node', commandsOf('restart', whole), CHAINFIRE_AND_ITS],
-  ['rerun', commandsOf('rerun', on('chainfire')), CHAINFIRE_AND_ITS],
+it.each<[label: string, commands: readonly string[], units: readonly string[]]>([
+  ['restart', plannedCommands('restart', serviceTarget('fiberlb')), ['fiberlb.service']],
+  [
+    'restart of a service with dependants',
+    plannedCommands('restart', serviceTarget('chainfire')),
+    CHAINFIRE_AND_DEPENDANTS,
+  ],
+  ['restart of a node', plannedCommands('restart', wholeNode), CHAINFIRE_AND_DEPENDANTS],
+  ['rerun', plannedCommands('rerun', serviceTarget('chainfire')), CHAINFIRE_AND_DEPENDANTS],
   [
     'stop and start',
     [
-      ...commandsOf('stop', on('iam')),
-      ...commandsOf('stop', on('flaredb')),
-      ...commandsOf('start', on('iam'), { 'iam.service': DEAD, 'flaredb.service': DEAD }),
+      ...plannedCommands('stop', serviceTarget('iam')),
+      ...plannedCommands('stop', serviceTarget('flaredb')),
+      ...plannedCommands('start', serviceTarget('iam'), {
+        'iam.service': STOPPED,
+        'flaredb.service': STOPPED,
+      }),
     ],
     ['flaredb.service', 'iam.service'],
   ],
   [
     'stop and bring-up',
     [
-      ...commandsOf('stop', on('flaredb')),
-      ...commandsOf('bring-up', whole, { 'iam.service': DEAD, 'flaredb.service': DEAD }),
+      ...plannedCommands('stop', serviceTarget('flaredb')),
+      ...plannedCommands('bring-up', wholeNode, { 'iam.service': STOPPED, 'flaredb.service': STOPPED }),
     ],
     ['flaredb.service', 'iam.service'],
   ],
-])('can be repeated without reaching the start limit of systemd: %s', (_name, commands, units) => {
+])('a repeated %s does not hit the start limit of systemd', (_name, commands, units) => {
   const world = worldOf('steady');
-  for (let times = 0; times < 7; times += 1) {
+  for (let times = 0; times < REPETITIONS; times += 1) {
     for (const command of commands) run(world, node, command);
     world.advance(world.nowMs + 10_000);
   }

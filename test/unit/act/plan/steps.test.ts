@@ -1,4 +1,7 @@
-/** Tests the projections against which later repair steps are checked. */
+/**
+ * Tests the projected cluster states against which the later steps of a repair are checked, and when a manual step
+ * can be replaced by a rerun.
+ */
 
 import { expect, it } from 'vitest';
 import {
@@ -15,16 +18,16 @@ import { FAILED, type Setup, smallCluster } from './small-cluster.ts';
 
 const rerun = { verb: 'rerun', target: targetOf('app@node01') } as const;
 
-it.each<[string, Partial<UnitFacts>, number]>([
-  ['a repeated start to fail', { ...RETRYING, sub: 'start' }, 0],
-  ['nothing of a first start', STARTING, 1],
-])('expects %s', (_, facts, refusals) => {
+it.each<[label: string, facts: Partial<UnitFacts>, refusalCount: number]>([
+  ['allows a rerun of a unit in a restart loop', { ...RETRYING, sub: 'start' }, 0],
+  ['still refuses a rerun of a unit in its first start', STARTING, 1],
+])('the state projected between automatic restarts %s', (_, facts, refusalCount) => {
   const cluster = smallCluster({ units: { 'app@node01': facts } });
   expect(runGuard(cluster, rerun).refusals).toHaveLength(1);
-  expect(runGuard(projectBetweenRestarts(cluster, 'node01'), rerun).refusals).toHaveLength(refusals);
+  expect(runGuard(projectBetweenRestarts(cluster, 'node01'), rerun).refusals).toHaveLength(refusalCount);
 });
 
-it('counts only the started units of the same node as healthy for a rerun', () => {
+it('projects started units as healthy only on the node of the rerun', () => {
   const cluster = smallCluster({
     services: { app: {}, db: {} },
     units: { 'app@node01': FAILED, 'db@node01': FAILED, 'db@node02': FAILED },
@@ -35,7 +38,7 @@ it('counts only the started units of the same node as healthy for a rerun', () =
 });
 
 // biome-ignore format: one case in a line
-it.each<[string, Setup, boolean]>([
+it.each<[label: string, setup: Setup, isRerun: boolean]>([
   ['is in a restart loop', { units: { 'app@node01': RETRYING } }, true],
   ['has failed for good', { units: { 'app@node01': FAILED } }, false],
   ['runs', {}, false],

@@ -1,4 +1,8 @@
-/** Plans actions on groups of known software whose votes are easy to miscount, and on those where a yes is enough. */
+/**
+ * Tests the quorum forecast with the built-in checks for etcd, MongoDB, Patroni and Vault, whose votes are easy to
+ * miscount. A restart that may break the quorum requires a typed name (`confirmationText`).
+ */
+
 import { describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { planAction } from '../../../../src/act/plan/plan.ts';
@@ -30,16 +34,16 @@ const patroni = known('patroni');
 const vault = known('vault');
 
 type Values = Readonly<Record<string, JsonScalar>>;
-/** What the members answer, from node01 on; undefined: it refuses connections. */
+/** The response fields of each member, from node01 on. An undefined member refuses connections. */
 type Members = readonly (Values | undefined)[];
 
-const answering =
+const probeResponses =
   (members: Members): Answers =>
   ({ node, spec }, atMs): ProbeResult => {
-    const said = members[Number(node.slice(-2)) - 1];
-    if (said === undefined) return fail(atMs, 'refused');
+    const values = members[Number(node.slice(-2)) - 1];
+    if (values === undefined) return fail(atMs, 'refused');
     const json = Object.fromEntries(
-      fieldsOf(spec).flatMap(({ name }) => (name in said ? [[name, said[name] ?? null]] : [])),
+      fieldsOf(spec).flatMap(({ name }) => (name in values ? [[name, values[name] ?? null]] : [])),
     );
     return {
       ok: true,
@@ -52,96 +56,122 @@ const answering =
 const groupOf = (checks: readonly CheckDefinition[], members: Members, quorum: object = {}): World => {
   const services = [{ name: 'db', unit: 'db.service', quorum, checks }];
   const topology = topologyOf(stringify({ name: 'x', services }));
-  return rounds(worldOf(members.length, undefined, topology), 7, answering(members));
+  return rounds(worldOf(members.length, undefined, topology), 7, probeResponses(members));
 };
 
-/** Adds a node of which nobody has said what runs there. */
+/** Adds a node whose services have not been discovered. */
 const withEmptyNode = (world: World): World => {
   const node = { name: 'node09', address: 'node09', ssh: 'node09', services: [], ports: new Map(), tags: [] };
   return { ...world, inventory: { ...world.inventory, nodes: [...world.inventory.nodes, node] } };
 };
 
-const planning = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
+const planInputOf = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
 const targetOn = (node: string) => ({ kind: 'instance', service: 'db', node }) as const;
-const plan = (world: World, node = 'node02', verb: Verb = 'restart'): Plan =>
-  planAction({ ...planning(world), verb, target: targetOn(node) });
-const rollout = (world: World) => {
+const planOnMember = (world: World, node = 'node02', verb: Verb = 'restart'): Plan =>
+  planAction({ ...planInputOf(world), verb, target: targetOn(node) });
+const planRollingRestart = (world: World) => {
   const targets = ['node01', 'node02', 'node03'].map(targetOn);
-  return planRollout({ ...planning(world), verb: 'restart', targets, name: 'db', batch: 1 });
+  return planRollout({ ...planInputOf(world), verb: 'restart', targets, name: 'db', batch: 1 });
 };
 
-const SIZE = '$[?@.isLearner != true]';
-const member = (hasLeader: number, isLeader: number, size = 3): Values => ({
+const VOTER_COUNT_FIELD = '$[?@.isLearner != true]';
+const etcdMember = (hasLeader: number, isLeader: number, size = 3): Values => ({
   etcd_server_has_leader: hasLeader,
   etcd_server_is_leader: isLeader,
   health: String(hasLeader === 1),
-  [SIZE]: size,
+  [VOTER_COUNT_FIELD]: size,
 });
-const leader = member(1, 1);
-const follower = member(1, 0);
-const candidate = member(0, 0);
-const withoutSize = etcd.checks.filter(({ id }) => id !== 'members');
-const PORT = [{ id: 'port', kind: 'tcp', port: 2379 }] as const;
-const PAGE = [{ id: 'health', kind: 'http', port: 2379, path: '/health' }] as const;
+const leader = etcdMember(1, 1);
+const follower = etcdMember(1, 0);
+const candidate = etcdMember(0, 0);
+const checksWithoutSize = etcd.checks.filter(({ id }) => id !== 'members');
+const PORT_CHECKS = [{ id: 'port', kind: 'tcp', port: 2379 }] as const;
+const HEALTH_CHECKS = [{ id: 'health', kind: 'http', port: 2379, path: '/health' }] as const;
 
-describe('a yes is enough', () => {
-  it.each(['node01', 'node02'])('to restart %s of three sound members', (node) => {
-    expect(plan(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty(
+describe('no typed name is required', () => {
+  it.each(['node01', 'node02'])('to restart %s of three healthy members', (node) => {
+    expect(planOnMember(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty(
       'confirmationText',
     );
-    expect(plan(groupOf(withoutSize, [leader, follower, follower]), node)).not.toHaveProperty(
+    expect(planOnMember(groupOf(checksWithoutSize, [leader, follower, follower]), node)).not.toHaveProperty(
       'confirmationText',
     );
-    expect(plan(groupOf(PAGE, [{}, {}, {}]), node)).not.toHaveProperty('confirmationText');
+    expect(planOnMember(groupOf(HEALTH_CHECKS, [{}, {}, {}]), node)).not.toHaveProperty('confirmationText');
   });
 
   it.each(['node01', 'node02'])('to restart %s while the quorum is lost', (node) => {
-    expect(plan(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty(
+    expect(planOnMember(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty(
       'confirmationText',
     );
-    expect(plan(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty(
+    expect(planOnMember(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty(
       'confirmationText',
     );
-    expect(plan(groupOf(PORT, [{}, undefined, undefined]), node)).not.toHaveProperty('confirmationText');
+    expect(planOnMember(groupOf(PORT_CHECKS, [{}, undefined, undefined]), node)).not.toHaveProperty(
+      'confirmationText',
+    );
   });
 
   it('to restart the member that is cut off', () => {
-    expect(plan(groupOf(etcd.checks, [leader, follower, candidate]), 'node03')).not.toHaveProperty(
+    expect(planOnMember(groupOf(etcd.checks, [leader, follower, candidate]), 'node03')).not.toHaveProperty(
       'confirmationText',
     );
   });
 
-  it('beside a node that never answered, if the group tells its size or can spare another vote', () => {
-    expect(plan(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower])))).not.toHaveProperty(
-      'confirmationText',
-    );
-    const five = groupOf(withoutSize, [leader, follower, follower, follower, follower]);
-    expect(plan(withEmptyNode(five))).not.toHaveProperty('confirmationText');
+  it('if a node has never responded, but the group reports its size or can spare another vote', () => {
+    expect(
+      planOnMember(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower]))),
+    ).not.toHaveProperty('confirmationText');
+    const fiveMembers = groupOf(checksWithoutSize, [leader, follower, follower, follower, follower]);
+    expect(planOnMember(withEmptyNode(fiveMembers))).not.toHaveProperty('confirmationText');
   });
 
-  it('beside a node that answers and runs nothing', () => {
-    const world = withEmptyNode(groupOf(withoutSize, [leader, follower, follower]));
+  it('if an additional node responds and runs no member', () => {
+    const world = withEmptyNode(groupOf(checksWithoutSize, [leader, follower, follower]));
     const units = new Map([['node09', { atMs: world.nowMs, units: [] }]]);
-    expect(plan({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty('confirmationText');
+    expect(planOnMember({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty(
+      'confirmationText',
+    );
   });
 });
 
 describe('a member has no vote', () => {
-  const BREAKS = { typed: 'db', risk: { kind: 'quorum' } };
+  const BREAKS_QUORUM = { confirmationText: 'db', risk: { kind: 'quorum' } };
 
   it('while it is cut off from its peers', () => {
     const world = groupOf(etcd.checks, [leader, follower, candidate]);
     expect(judged(world).services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
-    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 3 }] });
-    expect(rollout(world).steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node02', 'node01']);
+    expect(planOnMember(world)).toMatchObject({
+      ...BREAKS_QUORUM,
+      quorum: [{ now: 2, during: 1, expected: 3 }],
+    });
+    expect(planRollingRestart(world).steps.map((step) => step.plan.target.node)).toEqual([
+      'node03',
+      'node02',
+      'node01',
+    ]);
   });
 
   it('while it is a sealed Vault', () => {
-    const one = (sealed: boolean, standby: boolean): Values => ({ sealed, '$.sealed': sealed, standby });
-    const world = groupOf(vault.checks, [one(false, false), one(false, true), one(true, true)]);
-    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 3 }] });
-    expect(plan(world, 'node03')).not.toHaveProperty('confirmationText');
-    const allSealed = groupOf(vault.checks, [one(true, true), one(true, true), one(true, true)]);
+    const vaultMember = (sealed: boolean, standby: boolean): Values => ({
+      sealed,
+      '$.sealed': sealed,
+      standby,
+    });
+    const world = groupOf(vault.checks, [
+      vaultMember(false, false),
+      vaultMember(false, true),
+      vaultMember(true, true),
+    ]);
+    expect(planOnMember(world)).toMatchObject({
+      ...BREAKS_QUORUM,
+      quorum: [{ now: 2, during: 1, expected: 3 }],
+    });
+    expect(planOnMember(world, 'node03')).not.toHaveProperty('confirmationText');
+    const allSealed = groupOf(vault.checks, [
+      vaultMember(true, true),
+      vaultMember(true, true),
+      vaultMember(true, true),
+    ]);
     expect(judged(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, status: 'lost' });
   });
 
@@ -151,50 +181,57 @@ describe('a member has no vote', () => {
       { state: 'secondary', isWritablePrimary: false, voters: 2 },
       { state: 'in no replica set', isreplicaset: true, primary: 'none', isWritablePrimary: false },
     ]);
-    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 2, during: 1, expected: 2 }] });
+    expect(planOnMember(world)).toMatchObject({
+      ...BREAKS_QUORUM,
+      quorum: [{ now: 2, during: 1, expected: 2 }],
+    });
   });
 
   it('on a dead node, but counts towards the size that the others list', () => {
-    const world = groupOf(etcd.checks, [member(1, 1, 4), member(1, 0, 4), member(1, 0, 4)]);
-    expect(plan(world)).toMatchObject({ ...BREAKS, quorum: [{ now: 3, during: 2, expected: 4, needed: 3 }] });
+    const world = groupOf(etcd.checks, [etcdMember(1, 1, 4), etcdMember(1, 0, 4), etcdMember(1, 0, 4)]);
+    expect(planOnMember(world)).toMatchObject({
+      ...BREAKS_QUORUM,
+      quorum: [{ now: 3, during: 2, expected: 4, needed: 3 }],
+    });
   });
 
-  it('while it is down, also where only health tells who votes', () => {
-    expect(plan(groupOf(PAGE, [{}, {}, undefined]))).toMatchObject(BREAKS);
+  it('while it is down, even if the group has only a health check', () => {
+    expect(planOnMember(groupOf(HEALTH_CHECKS, [{}, {}, undefined]))).toMatchObject(BREAKS_QUORUM);
   });
 });
 
-describe('the guard assumes the worst', () => {
-  const doubtOf = ({
+describe('the quorum forecast is marked as uncertain', () => {
+  /** Asserts that the plan has the risk of unknown votes, and returns the text of its forecast. */
+  const uncertainForecastText = ({
     confirmationText,
     risk,
     quorum: [forecast],
   }: Pick<Plan, 'confirmationText' | 'risk' | 'quorum'>): string => {
-    expect({ typed: confirmationText, risk }).toEqual({ typed: 'db', risk: { kind: 'unknown-votes' } });
+    expect({ confirmationText, risk }).toEqual({ confirmationText: 'db', risk: { kind: 'unknown-votes' } });
     return forecast === undefined ? '' : forecastEntry(forecast).text;
   };
 
   it('where only a port is checked', () => {
-    expect(doubtOf(plan(groupOf(PORT, [{}, {}, {}])))).toBe(
+    expect(uncertainForecastText(planOnMember(groupOf(PORT_CHECKS, [{}, {}, {}])))).toBe(
       'NOT SURE for db: 3 votes now, 2 during the action and 3 afterwards; 2 needed; no check reports the voting members',
     );
   });
 
-  it('in a rollout, too, that first brings back what is down', () => {
-    expect(doubtOf(rollout(groupOf(PORT, [{}, {}, undefined])))).toContain(
+  it('where only a port is checked, even if a rollout first restarts the failed member', () => {
+    expect(uncertainForecastText(planRollingRestart(groupOf(PORT_CHECKS, [{}, {}, undefined])))).toContain(
       'no check reports the voting members',
     );
   });
 
   it('where a node that never answered may have a member', () => {
-    const world = withEmptyNode(groupOf(withoutSize, [leader, follower, follower]));
-    expect(doubtOf(plan(world))).toContain('it may have members on node09');
+    const world = withEmptyNode(groupOf(checksWithoutSize, [leader, follower, follower]));
+    expect(uncertainForecastText(planOnMember(world))).toContain('it may have members on node09');
   });
 
   it('where the leader is not among the watched members', () => {
-    expect(doubtOf(plan(groupOf(withoutSize, [follower, follower, follower])))).toContain(
-      'size is not known',
-    );
+    expect(
+      uncertainForecastText(planOnMember(groupOf(checksWithoutSize, [follower, follower, follower]))),
+    ).toContain('size is not known');
   });
 
   it('where the only other replica says that it is stopped', () => {
@@ -203,33 +240,38 @@ describe('the guard assumes the worst', () => {
       { state: 'stopped', role: 'replica' },
     ];
     const world = groupOf(patroni.checks.slice(0, 1), members, { votes: 1 });
-    expect(doubtOf(plan(world, 'node01'))).toContain('node02 may not vote');
-    expect(plan(world, 'node02')).not.toHaveProperty('confirmationText');
+    expect(uncertainForecastText(planOnMember(world, 'node01'))).toContain('node02 may not vote');
+    expect(planOnMember(world, 'node02')).not.toHaveProperty('confirmationText');
   });
 });
 
-describe('a member that runs and tells no role, beside one that works and one that is gone', () => {
-  const running = (world: World): World => looked(world, 'node02', [unit('db')]);
+describe('a running member that reports no role, in a group with one healthy and one dead member', () => {
+  const withUnitRunningOnNode02 = (world: World): World => looked(world, 'node02', [unit('db')]);
 
-  it('may hold the vote that keeps the leader', () => {
+  it('requires a typed name to restart, because the leader may depend on its vote', () => {
     const world = groupOf(etcd.checks, [leader, undefined, undefined]);
-    expect(plan(world)).not.toHaveProperty('confirmationText');
-    expect(plan(running(world))).toMatchObject({ confirmationText: 'db' });
+    expect(planOnMember(world)).not.toHaveProperty('confirmationText');
+    expect(planOnMember(withUnitRunningOnNode02(world))).toMatchObject({ confirmationText: 'db' });
   });
 
-  it.each(['node01', 'node02'])('makes a restart of %s a risk where only health tells', (node) => {
-    expect(plan(running(groupOf(PAGE, [{}, undefined, undefined])), node)).toMatchObject({
-      confirmationText: 'db',
-    });
-  });
+  it.each(['node01', 'node02'])(
+    'makes a restart of %s require a typed name if the group has only a health check',
+    (node) => {
+      expect(
+        planOnMember(withUnitRunningOnNode02(groupOf(HEALTH_CHECKS, [{}, undefined, undefined])), node),
+      ).toMatchObject({
+        confirmationText: 'db',
+      });
+    },
+  );
 });
 
 it('does not promise that a restart brings back the vote of a member whose certificate has expired', () => {
   const members = [{}, {}, {}];
-  const world = rounds(groupOf(PAGE, members), 5, (target, atMs) =>
-    target.node === 'node02' ? fail(atMs, 'tls-expired') : answering(members)(target, atMs),
+  const world = rounds(groupOf(HEALTH_CHECKS, members), 5, (target, atMs) =>
+    target.node === 'node02' ? fail(atMs, 'tls-expired') : probeResponses(members)(target, atMs),
   );
-  const restart = plan(
+  const restart = planOnMember(
     seen(world, [{ kind: 'connection', node: 'node02', connection: { state: 'up', sinceMs: world.nowMs } }]),
   );
   expect(restart.refusals).toEqual([]);

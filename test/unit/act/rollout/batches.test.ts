@@ -1,4 +1,7 @@
-/** Tests which targets of a rollout run, whether they take turns, and how long that may take. */
+/**
+ * Tests which targets of a rollout get a step, the expected duration, and whether the rollout is gated, that is
+ * whether each step waits for the previous one to recover.
+ */
 
 import { expect, it } from 'vitest';
 import {
@@ -12,10 +15,15 @@ import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { FAILED, planOn, type Setup, settingsOf, smallCluster } from '../plan/small-cluster.ts';
 import { rolloutAt, targetOf } from './three-services.ts';
 
-const BOTH = ['app@node01', 'app@node02'];
+const BOTH_INSTANCES = ['app@node01', 'app@node02'];
 const allFailed = { units: { 'app@node01': FAILED, 'app@node02': FAILED } };
 
-const rollout = (setup: Setup, verb: Verb, names = BOTH, more: Partial<RolloutInput> = {}) =>
+const rolloutPlan = (
+  setup: Setup,
+  verb: Verb,
+  names = BOTH_INSTANCES,
+  overrides: Partial<RolloutInput> = {},
+) =>
   planRollout({
     cluster: smallCluster(setup),
     verb,
@@ -23,18 +31,18 @@ const rollout = (setup: Setup, verb: Verb, names = BOTH, more: Partial<RolloutIn
     name: 'all',
     batch: 1,
     sudo: false,
-    ...more,
+    ...overrides,
   });
 
-it('adds up the times of batches and of the steps on one node, and waits longer after slow steps', () => {
+it('sums the durations of batches and of steps on one node, and extends the gate timeout for slow steps', () => {
   const cluster = smallCluster();
   const step = (name: string, expectedMs: number) =>
     ({
       plan: { ...planOn(cluster, 'restart', name), expectedMs, users: ['No orders.'] },
       role: 'plain',
     }) as const;
-  const first = [step('node01', 20_000), step('node01', 20_000), step('node02', 30_000)];
-  expect(totalsOf([first, [step('node02', 60_000)]])).toMatchObject({
+  const firstBatch = [step('node01', 20_000), step('node01', 20_000), step('node02', 30_000)];
+  expect(totalsOf([firstBatch, [step('node02', 60_000)]])).toMatchObject({
     expectedMs: 100_000,
     gateMs: 180_000,
     users: ['No orders.'],
@@ -42,37 +50,42 @@ it('adds up the times of batches and of the steps on one node, and waits longer 
 });
 
 // biome-ignore format: one case in a line
-it.each<[string, Setup, boolean]>([
-  ['one of them runs', { units: { 'app@node01': FAILED } }, true],
+it.each<[label: string, setup: Setup, gated: boolean]>([
+  ['one instance is running', { units: { 'app@node01': FAILED } }, true],
   ['all have failed', allFailed, false],
-  ['all have failed, and turns would not avoid their hazard', { ...allFailed, settings: [settingsOf('app.service', { FailureAction: ['reboot'] })] }, false],
-])('decides whether restarts take turns if %s', (_, setup, gated) => {
-  expect(rollout(setup, 'restart').gated).toBe(gated);
+  ['all have failed, and their hazard does not depend on the order', { ...allFailed, settings: [settingsOf('app.service', { FailureAction: ['reboot'] })] }, false],
+])('decides whether restarts run one at a time if %s', (_, setup, gated) => {
+  expect(rolloutPlan(setup, 'restart').gated).toBe(gated);
 });
 
-it('runs a custom command in turns, even on failed units', () => {
+it('runs a custom command on one target at a time, even on failed units', () => {
   const customCommand = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
-  expect(rollout(allFailed, 'run', BOTH, { customCommand })).toMatchObject({ customCommand, gated: true });
+  expect(rolloutPlan(allFailed, 'run', BOTH_INSTANCES, { customCommand })).toMatchObject({
+    customCommand,
+    gated: true,
+  });
 });
 
-it.each<[string, string, Setup['units'], number]>([
+it.each<[label: string, dependant: string, units: Setup['units'], stepCount: number]>([
   ['on the same node', 'web@node01', {}, 1],
   ['on another node', 'web@node02', {}, 2],
   ['of a refused target', 'web@node01', { 'app@node01': { load: 'masked' } }, 2],
-])('decides whether a dependant %s needs a step of its own', (_, web, units, steps) => {
+])('decides whether a dependant %s needs a step of its own', (_, dependant, units, stepCount) => {
   const services = { app: {}, web: { requires: ['app.service'] } };
-  expect(rollout({ services, units }, 'restart', ['app@node01', web]).steps).toHaveLength(steps);
+  expect(rolloutPlan({ services, units }, 'restart', ['app@node01', dependant]).steps).toHaveLength(
+    stepCount,
+  );
 });
 
-it('is refused with the reason of each target if none can run', () => {
-  expect(rollout({}, 'start')).toMatchObject({
+it('refuses a rollout with the reason for each target if no target can run', () => {
+  expect(rolloutPlan({}, 'start')).toMatchObject({
     leftOut: [],
     refusals: [expect.stringContaining('node01'), expect.stringContaining('node02')],
   });
 });
 
-it('has an empty plan without targets', () => {
-  expect(rollout({}, 'restart', [])).toMatchObject({
+it('refuses a rollout without targets', () => {
+  expect(rolloutPlan({}, 'restart', [])).toMatchObject({
     steps: [],
     leftOut: [],
     quorum: [],
@@ -80,8 +93,8 @@ it('has an empty plan without targets', () => {
   });
 });
 
-it('reserves its nodes until it has ended', () => {
-  const running = rolloutAt(rollout({}, 'restart'), 'running');
+it('a rollout blocks other rollouts on its nodes until it has ended', () => {
+  const running = rolloutAt(rolloutPlan({}, 'restart'), 'running');
   expect(conflictingRollout([targetOf('node02')], [running])).toEqual(['restart all is still running']);
   expect(conflictingRollout([targetOf('node03')], [running])).toEqual([]);
   expect(conflictingRollout([targetOf('node02')], [{ ...running, state: 'done' }])).toEqual([]);

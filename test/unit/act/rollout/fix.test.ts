@@ -1,4 +1,8 @@
-/** Tests which steps a fix has, which of them is due, and when the outage is over. */
+/**
+ * Tests the automatic fix: which steps it plans, which step is due next, and when the outage counts as ended. Each
+ * of three nodes runs db (a quorum), app (which requires db) and web (independent).
+ */
+
 import { describe, expect, it } from 'vitest';
 import {
   dueFixStep,
@@ -23,8 +27,8 @@ import {
   threeServices,
 } from './three-services.ts';
 
-const WEB: Faults = { 'web@node02': FAILED, 'web@node03': FAILED };
-const QUORUM: Faults = {
+const TWO_WEBS_FAILED: Faults = { 'web@node02': FAILED, 'web@node03': FAILED };
+const QUORUM_LOST: Faults = {
   'db@node02': FAILED,
   'db@node03': FAILED,
   'app@node02': STOPPED,
@@ -32,13 +36,14 @@ const QUORUM: Faults = {
 };
 const QUEUED = { ...STOPPED, job: 4 };
 
-const nameOf = (plan: Plan | undefined) => plan && `${plan.verb} ${targetName(plan.target)}`;
-const stepsOf = ({ steps }: RolloutPlan) => steps.map(({ stage, plan }) => `${stage} ${nameOf(plan)}`);
+const planLabel = (plan: Plan | undefined) => plan && `${plan.verb} ${targetName(plan.target)}`;
+/** Formats each step as "stage verb target". Steps of the same stage may run in parallel. */
+const stepLabels = ({ steps }: RolloutPlan) => steps.map(({ stage, plan }) => `${stage} ${planLabel(plan)}`);
 
 describe('the plan of a fix', () => {
   it('starts the members of a quorum together, and then their dependants', () => {
-    const fix = threeServices(QUORUM).fix();
-    expect(stepsOf(fix)).toEqual([
+    const fix = threeServices(QUORUM_LOST).fix();
+    expect(stepLabels(fix)).toEqual([
       '1 rerun db@node02',
       '1 rerun db@node03',
       '2 bring-up node02',
@@ -54,8 +59,8 @@ describe('the plan of a fix', () => {
   });
 
   it('has no bring-up for a service without dependants', () => {
-    const fix = threeServices(WEB).fix();
-    expect([stepsOf(fix), fix.leftOut]).toEqual([['1 rerun web@node02', '2 rerun web@node03'], []]);
+    const fix = threeServices(TWO_WEBS_FAILED).fix();
+    expect([stepLabels(fix), fix.leftOut]).toEqual([['1 rerun web@node02', '2 rerun web@node03'], []]);
   });
 
   it('brings up a queued dependant, which the rerun may stop', () => {
@@ -68,7 +73,7 @@ describe('the plan of a fix', () => {
     expect(threeServices().fix()).toMatchObject({ steps: [], refusals: ['no automatic fix is available'] });
   });
 
-  it('leaves out a restart that is only a guess', () => {
+  it('leaves out a restart that is not certain to help', () => {
     expect(threeServices({ 'web@node02': {} }).fix()).toMatchObject({
       leftOut: [{ target: targetOf('web@node02'), why: 'a restart is not certain to help' }],
       refusals: ['no step is proved safe'],
@@ -78,16 +83,16 @@ describe('the plan of a fix', () => {
   it('leaves out a step with a hazard, and the bring-up that would follow it', () => {
     const { observe, fix } = threeServices({ 'db@node02': FAILED, 'web@node03': FAILED });
     observe([{ kind: 'unitSettings', node: 'node02', response: [] }]);
-    expect(stepsOf(fix())).toEqual(['1 rerun web@node03']);
+    expect(stepLabels(fix())).toEqual(['1 rerun web@node03']);
     expect(fix().leftOut).toEqual([
       { target: targetOf('db@node02'), why: expect.stringContaining('settings') },
     ]);
   });
 
-  it('expects problems of failing services and of the units that it starts, and of nothing else', () => {
-    const { cluster, fix } = threeServices(QUORUM);
-    const known = [...fixBaseline(cluster(), fix()).knownProblems];
-    expect(known).toEqual(expect.arrayContaining(['db', 'db@node02']));
+  it('records only the failing services and the units to be started as known problems', () => {
+    const { cluster, fix } = threeServices(QUORUM_LOST);
+    const knownProblems = [...fixBaseline(cluster(), fix()).knownProblems];
+    expect(knownProblems).toEqual(expect.arrayContaining(['db', 'db@node02']));
     expect([...fixBaseline(threeServices().cluster(), fix()).knownProblems]).toEqual([
       'app@node02',
       'app@node03',
@@ -97,20 +102,20 @@ describe('the plan of a fix', () => {
 
 describe('a confirmed step of a fix', () => {
   it.each<[string | undefined, Faults]>([
-    [undefined, WEB],
+    [undefined, TWO_WEBS_FAILED],
     ['no longer needed', {}],
     ['not needed at present', { 'web@node03': FAILED }],
     ['not needed at present', { 'app@node02': FAILED }],
     ['web on node02 has not failed: use restart instead', { 'web@node02': STOPPED }],
   ])('has the objection "%s" with the faults %j', (why, faults) => {
-    const { cluster, fix, poll } = threeServices(WEB);
+    const { cluster, fix, poll } = threeServices(TWO_WEBS_FAILED);
     const first = fix().steps[0]?.plan as Plan;
     poll(faults);
     expect(fixStepObstacle(cluster(), first)).toBe(why);
   });
 
   it('names its own refusal, and not that of another step', () => {
-    const { cluster, fix, poll, observe } = threeServices(WEB);
+    const { cluster, fix, poll, observe } = threeServices(TWO_WEBS_FAILED);
     const { steps } = fix();
     poll({ 'web@node03': FAILED });
     observe([
@@ -122,36 +127,43 @@ describe('a confirmed step of a fix', () => {
     ]);
   });
 
-  it('runs beside a step of its stage only, on another node, and if it stops nothing', () => {
-    const { cluster, fix, poll } = threeServices(QUORUM);
+  it('runs in parallel only with steps of its stage on other nodes, and only if it stops no unit', () => {
+    const { cluster, fix, poll } = threeServices(QUORUM_LOST);
     const { steps } = rolloutAt(fix());
-    const due = (waiting: number, ...running: number[]) =>
-      nameOf(
+    const dueStepLabel = (waitingIndex: number, ...runningIndexes: number[]) =>
+      planLabel(
         dueFixStep(
           cluster(),
-          steps.slice(waiting, waiting + 1),
-          steps.filter((_, at) => running.includes(at)),
+          steps.slice(waitingIndex, waitingIndex + 1),
+          steps.filter((_, index) => runningIndexes.includes(index)),
         ),
       );
-    expect(due(1, 0)).toBe('rerun db@node03');
-    expect([due(1, 2), due(1, 1), due(1, 0, 2)]).toEqual([undefined, undefined, undefined]);
+    expect(dueStepLabel(1, 0)).toBe('rerun db@node03');
+    expect([dueStepLabel(1, 2), dueStepLabel(1, 1), dueStepLabel(1, 0, 2)]).toEqual([
+      undefined,
+      undefined,
+      undefined,
+    ]);
 
     poll({ 'db@node02': FAILED, 'db@node03': FAILED });
-    const together = rolloutAt(fix()).steps.map((step) => ({ ...step, stage: 1 }));
-    expect(dueFixStep(cluster(), together.slice(1, 2), together.slice(0, 1))).toBeUndefined();
-    expect(nameOf(dueFixStep(cluster(), together.slice(1, 2), []))).toBe('rerun db@node03');
+    const sameStageSteps = rolloutAt(fix()).steps.map((step) => ({ ...step, stage: 1 }));
+    expect(dueFixStep(cluster(), sameStageSteps.slice(1, 2), sameStageSteps.slice(0, 1))).toBeUndefined();
+    expect(planLabel(dueFixStep(cluster(), sameStageSteps.slice(1, 2), []))).toBe('rerun db@node03');
   });
 
-  it.each<[string, Faults, string[]]>([
+  it.each<[label: string, app: Faults, propagatesTo: string[]]>([
     ['queued', { 'app@node02': QUEUED }, ['app.service']],
     ['stopped', { 'app@node02': STOPPED }, []],
     ['running', {}, []],
-  ])('covers a stopped dependant only if that is queued by now: %s', (_, app, propagatesTo) => {
-    const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
-    const { steps } = rolloutAt(fix());
-    poll({ 'db@node02': RETRYING, ...app });
-    expect(dueFixStep(cluster(), steps, [])).toMatchObject({ verb: 'rerun', propagatesTo });
-  });
+  ])(
+    'propagates to a previously stopped dependant only if its start is now queued: %s',
+    (_, app, propagatesTo) => {
+      const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
+      const { steps } = rolloutAt(fix());
+      poll({ 'db@node02': RETRYING, ...app });
+      expect(dueFixStep(cluster(), steps, [])).toMatchObject({ verb: 'rerun', propagatesTo });
+    },
+  );
 
   it('brings up only the units that are still down', () => {
     const { cluster, fix, poll } = threeServices({
@@ -168,7 +180,7 @@ describe('a confirmed step of a fix', () => {
 });
 
 describe('the outage', () => {
-  it.each<[Faults, boolean, boolean]>([
+  it.each<[faults: Faults, hasEnded: boolean, recovers: boolean]>([
     [{}, true, false],
     [{ 'web@node02': FAILED }, false, false],
     [{ 'web@node02': STARTING }, false, true],
@@ -177,7 +189,7 @@ describe('the outage', () => {
     expect([hasOutageEnded(cluster, []), isRecovering(cluster)]).toEqual([hasEnded, recovers]);
   });
 
-  it('has not ended while the answers are old, or the cluster as a whole is down', () => {
+  it('has not ended while the check results are outdated or the cluster verdict is down', () => {
     const cluster = threeServices().cluster();
     expect(hasOutageEnded({ ...cluster, oldestOutdatedAgeMs: 30_000 }, [])).toBe(false);
     expect(hasOutageEnded({ ...cluster, verdict: 'down' }, [])).toBe(false);
@@ -200,7 +212,7 @@ describe('the outage', () => {
     [['db@node02', 'web@node02'], false],
     [['node02'], false],
     [['web@node02'], true],
-  ])('has ended after steps on %j, although app logs no more requests: %s', (targets, hasEnded) => {
+  ])('with steps on %j, counts as ended although app receives no requests: %s', (targets, hasEnded) => {
     const { cluster, readLog, plan } = threeServices();
     readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START, perSecond: 5 } });
     expect(hasOutageEnded(cluster(), rolloutAt(plan('restart', targets)).steps)).toBe(hasEnded);
@@ -208,9 +220,12 @@ describe('the outage', () => {
 
   it('has not ended while a degraded instance still has a step of the fix', () => {
     const { cluster, poll, plan } = threeServices();
-    const endsAfter = (...targets: string[]) =>
+    const hasEndedWithStepsOn = (...targets: string[]) =>
       hasOutageEnded(cluster(), rolloutAt(plan('restart', targets)).steps);
     poll({}, ({ instance }, atMs) => (instance === 'web@node02' ? fail(atMs, 'body') : undefined));
-    expect([endsAfter('web@node01'), endsAfter('web@node01', 'web@node02')]).toEqual([true, false]);
+    expect([hasEndedWithStepsOn('web@node01'), hasEndedWithStepsOn('web@node01', 'web@node02')]).toEqual([
+      true,
+      false,
+    ]);
   });
 });

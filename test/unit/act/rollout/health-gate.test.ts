@@ -1,3 +1,8 @@
+/**
+ * Tests the health gate of a rollout, which holds back the next batch until the cluster is as healthy as its
+ * baseline, the state recorded before the batch.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { type Baseline, baselineOf, whyGateIsClosed } from '../../../../src/act/rollout/health-gate.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
@@ -10,18 +15,19 @@ import { FAILED, failingUntil, type ThreeServices, targetOf, threeServices } fro
 const NOW = 1_800_000_000_000;
 const NODES = ['node01', 'node02', 'node03'] as const;
 
-const sight = (
+/** Returns why the gate is closed, or undefined if it is open. `sinceMs` is the end of the last batch. */
+const gateObjection = (
   world: World,
   baseline: Baseline,
   sinceMs = NOW,
-  next: readonly string[] = [],
-  touched: readonly string[] = [],
-) => whyGateIsClosed(baseline, world.cluster(), sinceMs, new Set(touched), next);
+  nextNodes: readonly string[] = [],
+  touchedNodes: readonly string[] = [],
+) => whyGateIsClosed(baseline, world.cluster(), sinceMs, new Set(touchedNodes), nextNodes);
 
 describe('the gate between two batches', () => {
   it('opens when the cluster is as healthy as before', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    expect(sight(world, baselineOf(world.cluster()))).toBeUndefined();
+    expect(gateObjection(world, baselineOf(world.cluster()))).toBeUndefined();
   });
 
   it('waits for every vote that was there before, and for no others', () => {
@@ -29,22 +35,22 @@ describe('the gate between two batches', () => {
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['chainfire@node02']);
     world.poll(NOW + 4000, ['chainfire@node02']);
-    expect(sight(world, baseline)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
+    expect(gateObjection(world, baseline)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
     world.poll(NOW + 6000);
-    expect(sight(world, baseline)).toBeUndefined();
+    expect(gateObjection(world, baseline)).toBeUndefined();
 
-    const short = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
-    expect(sight(short, baselineOf(short.cluster()))).toBeUndefined();
+    const oneVoteShort = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
+    expect(gateObjection(oneVoteShort, baselineOf(oneVoteShort.cluster()))).toBeUndefined();
   });
 
   it('also waits for the members that earlier batches restored', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
     const before = baselineOf(world.cluster());
-    const fixed = baselineOf(world.cluster(), before, [
+    const afterRepair = baselineOf(world.cluster(), before, [
       { kind: 'instance', service: 'chainfire', node: 'node03' },
     ]);
-    expect(sight(world, before)).toBeUndefined();
-    expect(sight(world, fixed)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
+    expect(gateObjection(world, before)).toBeUndefined();
+    expect(gateObjection(world, afterRepair)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
   });
 
   it('does not wait for a vote that only the next batch can bring back', () => {
@@ -52,8 +58,10 @@ describe('the gate between two batches', () => {
     const baseline = baselineOf(world.cluster());
     for (const afterMs of [2000, 4000]) world.poll(NOW + afterMs, ['chainfire@node03', 'flaredb@node03']);
     expect(world.cluster().instances.get('flaredb@node03')?.verdict).toBe('blocked');
-    expect(sight(world, baseline, NOW, ['node01'])).toEqual('waiting for 3 of 3 votes: flaredb has 2');
-    expect(sight(world, baseline, NOW, ['node03'])).toBeUndefined();
+    expect(gateObjection(world, baseline, NOW, ['node01'])).toEqual(
+      'waiting for 3 of 3 votes: flaredb has 2',
+    );
+    expect(gateObjection(world, baseline, NOW, ['node03'])).toBeUndefined();
   });
 
   it('does not wait for the vote of a learner', () => {
@@ -64,21 +72,21 @@ describe('the gate between two batches', () => {
     const baseline = baselineOf(world.cluster(), baselineOf(world.cluster()), [target]);
     expect(baseline.quorums.get('chainfire')?.voters).toEqual(new Set(NODES));
     world.poll(NOW + 2000);
-    expect(sight(world, baseline)).toBeUndefined();
+    expect(gateObjection(world, baseline)).toBeUndefined();
   });
 
   it('ignores polls from before the end of the batch', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
-    expect(sight(world, baseline, NOW + 1)).toEqual(
+    expect(gateObjection(world, baseline, NOW + 1)).toEqual(
       'waiting for 3 of 3 votes: chainfire on node01 has not answered yet',
     );
     world.poll(NOW + 1, [], ['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
-    expect(sight(world, baseline, NOW + 1)).toEqual(
+    expect(gateObjection(world, baseline, NOW + 1)).toEqual(
       'waiting for 3 of 3 votes: flaredb on node01 has not answered yet',
     );
     world.poll(NOW + 2);
-    expect(sight(world, baseline, NOW + 1)).toBeUndefined();
+    expect(gateObjection(world, baseline, NOW + 1)).toBeUndefined();
   });
 
   it('does not count a vote after a failed poll, even while the verdict is still ok', () => {
@@ -86,24 +94,24 @@ describe('the gate between two batches', () => {
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['chainfire@node03']);
     expect(world.cluster().services.get('chainfire')?.verdict).toBe('ok');
-    expect(sight(world, baseline)).toBeDefined();
+    expect(gateObjection(world, baseline)).toBeDefined();
   });
 
   /** Makes the members that are up answer 503, as members without a leader do. */
-  const leaderless = (world: World, atMs: number, down: readonly InstanceId[]): void => {
+  const pollWithoutLeader = (world: World, atMs: number, down: readonly InstanceId[]): void => {
     world.lead();
     world.poll(atMs, down);
     const checks = [...world.facts().checks.values()].filter(
       ({ target }) => target.spec.kind === 'https' && target.spec.json && !down.includes(target.instance),
     );
-    const answers = checks.flatMap(({ target, last }): Observation[] => {
+    const failedProbes = checks.flatMap(({ target, last }): Observation[] => {
       if (last?.response?.kind !== 'http' || last.response.json?.raft === undefined) return [];
       const failure = { kind: 'status', detail: '503 Service Unavailable' } as const;
       const result = { ...last, ok: false, failure, response: { ...last.response, status: 503 } } as const;
       return [{ kind: 'probe', check: target.id, result }];
     });
-    expect(answers.length).toBeGreaterThan(0);
-    world.observe(answers, atMs);
+    expect(failedProbes.length).toBeGreaterThan(0);
+    world.observe(failedProbes, atMs);
   };
 
   it('accepts 503 from members without a leader, because the next batch may bring the leader back', () => {
@@ -112,47 +120,51 @@ describe('the gate between two batches', () => {
       `flaredb@${node}`,
     ]);
     const world = healthyWorld(inventoryOf(3), NOW, down);
-    leaderless(world, NOW + 2000, down);
+    pollWithoutLeader(world, NOW + 2000, down);
     const baseline = baselineOf(world.cluster());
-    expect(sight(world, baseline, NOW + 3000)).toMatch(/has not answered yet$/u);
-    leaderless(world, NOW + 4000, down);
-    expect(sight(world, baseline, NOW + 3000)).toBeUndefined();
+    expect(gateObjection(world, baseline, NOW + 3000)).toMatch(/has not answered yet$/u);
+    pollWithoutLeader(world, NOW + 4000, down);
+    expect(gateObjection(world, baseline, NOW + 3000)).toBeUndefined();
 
     // If the group had a leader before, the gate waits until it has one again.
-    const held = healthyWorld(inventoryOf(3), NOW);
-    const before = baselineOf(held.cluster());
-    leaderless(held, NOW + 4000, []);
-    expect(sight(held, before, NOW + 3000)).toEqual('waiting for 3 of 3 votes: chainfire has no leader');
+    const worldWithLeader = healthyWorld(inventoryOf(3), NOW);
+    const before = baselineOf(worldWithLeader.cluster());
+    pollWithoutLeader(worldWithLeader, NOW + 4000, []);
+    expect(gateObjection(worldWithLeader, before, NOW + 3000)).toEqual(
+      'waiting for 3 of 3 votes: chainfire has no leader',
+    );
   });
 
   it('does not treat a step that was blocked all along as newly broken', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02']);
     const steps = topology.firstBoot.steps.map(({ unit }) => unit);
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 };
-    const unitsAre = (chainfire: Partial<UnitFacts>): void =>
+    const snapshotWithChainfire = (chainfire: Partial<UnitFacts>): void =>
       world.look(NOW, 'node02', {
         ...Object.fromEntries(steps.map((unit) => [unit, dead])),
         'chainfire.service': chainfire,
       });
-    unitsAre({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 });
+    snapshotWithChainfire({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 });
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000);
-    unitsAre({ activeEnterMs: 5000 });
-    const left = world.cluster().causes.filter(({ kind }) => kind === 'left-behind');
-    expect(left.flatMap(({ subjects }) => subjects.map(subjectName))).toContain(
+    snapshotWithChainfire({ activeEnterMs: 5000 });
+    const stoppedWithDependency = world
+      .cluster()
+      .causes.filter(({ kind }) => kind === 'stopped-with-dependency');
+    expect(stoppedWithDependency.flatMap(({ subjects }) => subjects.map(subjectName))).toContain(
       'chainfire-cluster-join@node02',
     );
-    expect(sight(world, baseline)).toBeUndefined();
+    expect(gateObjection(world, baseline)).toBeUndefined();
   });
 
   it('waits for an instance that broke since the rollout began, and ignores older failures', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['fiberlb@node03']);
     const baseline = baselineOf(world.cluster());
     expect(world.cluster().causes).toHaveLength(1);
-    expect(sight(world, baseline)).toBeUndefined();
+    expect(gateObjection(world, baseline)).toBeUndefined();
     for (const atMs of [NOW + 2000, NOW + 4000]) world.poll(atMs, ['fiberlb@node03', 'novanet@node01']);
-    const gate = sight(world, baseline);
-    expect(gate).toMatch(/^waiting for novanet on node01: .+, which is a new problem$/u);
+    const reason = gateObjection(world, baseline);
+    expect(reason).toMatch(/^waiting for novanet on node01: .+, which is a new problem$/u);
   });
 
   it('does not treat the rest of a partly fixed cause as a new one', () => {
@@ -161,7 +173,7 @@ describe('the gate between two batches', () => {
     world.poll(NOW + 2000, ['fiberlb@node03']);
     world.poll(NOW + 4000, ['fiberlb@node03']);
     expect(world.cluster().causes.map(({ where }) => where)).toEqual(['fiberlb on node03']);
-    expect(sight(world, baseline)).toBeUndefined();
+    expect(gateObjection(world, baseline)).toBeUndefined();
   });
 
   it('waits for units that start on the nodes of the batch, and not for those on other nodes', () => {
@@ -173,18 +185,18 @@ describe('the gate between two batches', () => {
       world.poll(atMs, ['iam@node02']);
       world.look(atMs, 'node02', { 'iam.service': starting });
     }
-    const gate = sight(world, baseline, NOW, [], ['node02']);
-    expect(gate).toMatch(/^waiting for iam on node02: starting/u);
-    const others = { ...baseline, problem: new Set(['iam@node02']) };
-    expect(sight(world, others, NOW, [], ['node01'])).toBeUndefined();
+    const reason = gateObjection(world, baseline, NOW, [], ['node02']);
+    expect(reason).toMatch(/^waiting for iam on node02: starting/u);
+    const baselineWithKnownProblem = { ...baseline, knownProblems: new Set(['iam@node02']) };
+    expect(gateObjection(world, baselineWithKnownProblem, NOW, [], ['node01'])).toBeUndefined();
   });
 
   it('waits for ssh to the nodes of the next batch only', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     world.connection(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
-    expect(sight(world, baseline, NOW, NODES)).toEqual('waiting for ssh to node03');
-    expect(sight(world, baseline, NOW, ['node02'])).toBeUndefined();
+    expect(gateObjection(world, baseline, NOW, NODES)).toEqual('waiting for ssh to node03');
+    expect(gateObjection(world, baseline, NOW, ['node02'])).toBeUndefined();
   });
 });
 

@@ -1,4 +1,7 @@
-/** Tests the roles that order a rollout, and the stages of a fix. */
+/**
+ * Tests the roles that determine the order of a rollout, and how a fix groups its steps into parallel stages. In the
+ * expected stages, `|` separates one stage from the next.
+ */
 
 import { expect, it } from 'vitest';
 import { orderSummary, roleOf, stagesOf } from '../../../../src/act/rollout/order.ts';
@@ -19,7 +22,7 @@ it.each<[StepRole[], string]>([
   expect(orderSummary(roles)).toBe(summary);
 });
 
-it.each<[string, object, string[], StepRole]>([
+it.each<[name: string, fields: object, roles: string[], role: StepRole]>([
   ['app@node01', { quorum: {} }, ['candidate', 'leader', 'follower'], 'down'],
   ['app@node01', {}, ['candidate', 'down'], 'plain'],
   ['app@node01', {}, ['leader', 'follower'], 'leader'],
@@ -27,26 +30,29 @@ it.each<[string, object, string[], StepRole]>([
   ['node02', { quorum: {} }, ['leader', 'follower', 'follower'], 'plain'],
   ['app@node09', {}, ['leader', 'follower'], 'plain'],
   ['unknown@node01', {}, ['leader', 'follower'], 'plain'],
-])('gives %s in a service with %j and the members %j the role %s', (name, fields, roles, role) => {
-  const services = { app: { ...WITH_ROLES, ...fields }, web: {} };
-  const cluster = smallCluster({ services, nodes: roles.length, answers: reporting(...roles) });
-  expect(roleOf(cluster, { target: targetOf(name) })).toBe(role);
-});
+])(
+  '%s, in a service with %j whose members report %j, has the rollout role %s',
+  (name, fields, roles, role) => {
+    const services = { app: { ...WITH_ROLES, ...fields }, web: {} };
+    const cluster = smallCluster({ services, nodes: roles.length, answers: reporting(...roles) });
+    expect(roleOf(cluster, { target: targetOf(name) })).toBe(role);
+  },
+);
 
 // biome-ignore format: one case in a line
 it.each([
-  ['voters together', 'vote@node01 web@node01 vote@node02', 'vote@node01 vote@node02 | web@node01'],
-  ['the earlier steps of a voter with it', 'vote@node01 web@node02 vote@node02', 'vote@node01 web@node02 vote@node02'],
-  ['no interruption early', 'vote@node01 web@node02 up@node02 vote@node02', 'vote@node01 | web@node02 | up@node02 | vote@node02'],
-  ['voters together after other steps', 'web@node02 vote@node01 vote@node02', 'web@node02 | vote@node01 vote@node02'],
-  ['running voters in turn', 'up@node01 up@node02', 'up@node01 | up@node02'],
+  ['voters together', 'voter@node01 web@node01 voter@node02', 'voter@node01 voter@node02 | web@node01'],
+  ['the earlier steps on the node of a voter in the same stage as that voter', 'voter@node01 web@node02 voter@node02', 'voter@node01 web@node02 voter@node02'],
+  ['every step in turn if a running unit would otherwise be interrupted early', 'voter@node01 web@node02 running@node02 voter@node02', 'voter@node01 | web@node02 | running@node02 | voter@node02'],
+  ['voters together after other steps', 'web@node02 voter@node01 voter@node02', 'web@node02 | voter@node01 voter@node02'],
+  ['running voters in turn', 'running@node01 running@node02', 'running@node01 | running@node02'],
   ['replicas in turn', 'db@node01 db@node02', 'db@node01 | db@node02'],
   ['independent instances in turn', 'web@node01 web@node02', 'web@node01 | web@node02'],
 ])('a fix runs %s', (_, steps, expected) => {
   const names = steps.split(' ');
   const cluster = smallCluster({
-    services: { vote: { quorum: {} }, up: { quorum: {} }, db: { quorum: { votes: 1 }, replication: 'async' }, web: {} },
-    units: Object.fromEntries(names.map((name) => [name, name.startsWith('up@') ? {} : FAILED])),
+    services: { voter: { quorum: {} }, running: { quorum: {} }, db: { quorum: { votes: 1 }, replication: 'async' }, web: {} },
+    units: Object.fromEntries(names.map((name) => [name, name.startsWith('running@') ? {} : FAILED])),
   });
   const stages = stagesOf(cluster, names.map((name) => planOn(cluster, 'restart', name)));
   expect(stages.map((stage) => stage.map(({ target }) => targetName(target)).join(' ')).join(' | ')).toBe(expected);

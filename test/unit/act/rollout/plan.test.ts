@@ -1,3 +1,8 @@
+/**
+ * Tests `planRollout`: the order of the steps, their combined impact, refusals and omitted targets. In the simulated
+ * cluster, chainfire and flaredb are Raft groups led by node01, and flaredb requires chainfire.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { planRollout, type RolloutInput, TARGETS_MAX } from '../../../../src/act/rollout/plan.ts';
 import type { ActionTarget } from '../../../../src/model/action.ts';
@@ -11,10 +16,11 @@ import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
 
-const planned = (
+/** Plans a restart of these instances, one at a time, unless `overrides` says otherwise. */
+const rolloutPlan = (
   world: World,
   instances: readonly InstanceId[],
-  changes: Partial<RolloutInput> = {},
+  overrides: Partial<RolloutInput> = {},
 ): RolloutPlan =>
   planRollout({
     verb: 'restart',
@@ -23,18 +29,18 @@ const planned = (
     batch: 1,
     cluster: world.cluster(),
     sudo: true,
-    ...changes,
+    ...overrides,
   });
 
-const nodes = (plan: RolloutPlan): readonly string[] => plan.steps.map((step) => step.plan.target.node);
-const allOf = (world: World, service: string): readonly InstanceId[] =>
+const nodeOrder = (plan: RolloutPlan): readonly string[] => plan.steps.map((step) => step.plan.target.node);
+const instancesOf = (world: World, service: string): readonly InstanceId[] =>
   world.inventory.nodes.map(({ name }) => instanceId(service, name));
 
 describe('the order of a rollout', () => {
-  it('has the followers first and the leader last, and says so', () => {
+  it('has the followers first and the leader last, with an explanation', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const plan = planned(world, allOf(world, 'chainfire'));
-    expect(nodes(plan)).toEqual(['node02', 'node03', 'node01']);
+    const plan = rolloutPlan(world, instancesOf(world, 'chainfire'));
+    expect(nodeOrder(plan)).toEqual(['node02', 'node03', 'node01']);
     expect(plan.steps.map(({ role }) => role)).toEqual(['follower', 'follower', 'leader']);
     expect(plan.why).toBe('the leader last');
     expect(plan).toMatchObject({ gated: true, refusals: [], leftOut: [], gateMs: 120_000 });
@@ -56,59 +62,61 @@ describe('the order of a rollout', () => {
     return { world, down };
   };
 
-  it('is all at once for members that are down, stopped or in a crash loop: alone, none gets its quorum', () => {
+  it('is parallel for members that are down if no single member can restore the quorum', () => {
     const { world, down } = withoutChainfire(5);
-    expect(planned(world, down)).toMatchObject({ gated: false });
-    expect(planned(world, allOf(world, 'chainfire'))).toMatchObject({ gated: true });
+    expect(rolloutPlan(world, down)).toMatchObject({ gated: false });
+    expect(rolloutPlan(world, instancesOf(world, 'chainfire'))).toMatchObject({ gated: true });
   });
 
-  it('is one by one where one is enough for the quorum, and what is restarted along would lose its own', () => {
+  it('is sequential if one member restores the quorum and parallel restarts would break that of a dependant', () => {
     const { world, down } = withoutChainfire(3);
-    const plan = planned(world, down);
+    const plan = rolloutPlan(world, down);
     expect(plan).toMatchObject({ gated: true });
     expect(plan.confirmationText).toBeUndefined();
   });
 
   it('has members that are down first, because their restart takes no vote', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
-    const plan = planned(world, allOf(world, 'chainfire'));
-    expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
+    const plan = rolloutPlan(world, instancesOf(world, 'chainfire'));
+    expect(nodeOrder(plan)).toEqual(['node03', 'node02', 'node01']);
     expect(plan.why).toBe('what is already down first, the leader last');
   });
 
   it('has an isolated second leader first, because the other members are needed for the quorum', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const cluster = splitBrain(world.cluster());
-    const plan = planned(world, allOf(world, 'chainfire'), { cluster });
-    expect(nodes(plan)).toEqual(['node03', 'node02', 'node01']);
+    const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { cluster });
+    expect(nodeOrder(plan)).toEqual(['node03', 'node02', 'node01']);
     expect(plan.steps.map(({ role }) => role)).toEqual(['alone', 'follower', 'leader']);
     expect(plan.why).toBe('the isolated leader before the others, the leader last');
-    const said = planEntries(
+    const confirmationLines = planEntries(
       { plan },
       { ...sampleStore('healthy').getState(), topology, cluster, facts: world.facts() },
       'full',
     ).map(({ text }) => text);
-    expect(said).toContain('1. node03 (isolated leader)  2. node02 (follower)  3. node01 (leader)');
-    expect(said).toContain('two leaders: these votes are not from one cluster');
+    expect(confirmationLines).toContain(
+      '1. node03 (isolated leader)  2. node02 (follower)  3. node01 (leader)',
+    );
+    expect(confirmationLines).toContain('two leaders: these votes are not from one cluster');
   });
 
   it('follows the request when any order would do', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const plan = planned(world, ['fiberlb@node03', 'fiberlb@node01']);
-    expect(nodes(plan)).toEqual(['node03', 'node01']);
+    const plan = rolloutPlan(world, ['fiberlb@node03', 'fiberlb@node01']);
+    expect(nodeOrder(plan)).toEqual(['node03', 'node01']);
     expect(plan.why).toBe('');
   });
 
   it('has each target only once', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    expect(nodes(planned(world, ['fiberlb@node02', 'fiberlb@node02']))).toEqual(['node02']);
+    expect(nodeOrder(rolloutPlan(world, ['fiberlb@node02', 'fiberlb@node02']))).toEqual(['node02']);
   });
 });
 
 describe('the impact of a rollout', () => {
   it('is that of its worst step, without a typed name while every quorum holds', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const plan = planned(world, allOf(world, 'chainfire'));
+    const plan = rolloutPlan(world, instancesOf(world, 'chainfire'));
     expect(plan.quorum.map(({ service, now, during, breaks }) => ({ service, now, during, breaks }))).toEqual(
       [
         { service: 'chainfire', now: 3, during: 2, breaks: false },
@@ -120,17 +128,19 @@ describe('the impact of a rollout', () => {
 
   it('counts all members of a batch as away at once', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const plan = planned(world, allOf(world, 'chainfire'), { batch: 2 });
+    const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { batch: 2 });
     expect(plan.quorum[0]).toMatchObject({ during: 1, breaks: true });
     expect(plan.confirmationText).toBe('chainfire');
-    const five = healthyWorld(inventoryOf(5), NOW);
-    expect(planned(five, allOf(five, 'chainfire'), { batch: 2 })).not.toHaveProperty('confirmationText');
+    const fiveNodes = healthyWorld(inventoryOf(5), NOW);
+    expect(rolloutPlan(fiveNodes, instancesOf(fiveNodes, 'chainfire'), { batch: 2 })).not.toHaveProperty(
+      'confirmationText',
+    );
   });
 
   it('counts all stopped members as away together, and requires a typed name for each step', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     for (const { name } of world.inventory.nodes) world.look(NOW, name);
-    const plan = planned(world, allOf(world, 'chainfire'), { verb: 'stop' });
+    const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { verb: 'stop' });
     expect(plan).toMatchObject({
       gated: false,
       confirmationText: 'chainfire',
@@ -145,45 +155,45 @@ describe('the impact of a rollout', () => {
     ]);
     // Each step is checked against this risk when it runs: it was confirmed with the others stopped.
     expect(plan.steps.map((step) => step.plan.risk?.kind)).toEqual(['quorum', 'quorum', 'quorum']);
-    expect(nodes(plan).at(-1)).toBe('node01');
+    expect(nodeOrder(plan).at(-1)).toBe('node01');
   });
 
   it('includes what users lose through all stops together, even when two of them share a node', () => {
     const world = healthyWorld(inventoryOf(2), NOW);
     for (const { name } of world.inventory.nodes) world.look(NOW, name);
     const both = ['novanet@node01', 'novanet@node02'] as const;
-    const { users } = planned(world, both, { verb: 'stop' });
+    const { users } = rolloutPlan(world, both, { verb: 'stop' });
     expect(users).toHaveLength(1);
     // The steps keep the requested order, so the last one shares its node with the first.
-    const more = planned(world, [...both, 'fiberlb@node01'], { verb: 'stop' });
-    expect(nodes(more)).toEqual(['node01', 'node02', 'node01']);
+    const widerPlan = rolloutPlan(world, [...both, 'fiberlb@node01'], { verb: 'stop' });
+    expect(nodeOrder(widerPlan)).toEqual(['node01', 'node02', 'node01']);
     expect(users.join()).toContain('new networks');
-    expect(more.users.join().toLowerCase()).toContain('new networks');
-    expect(more.risk).toMatchObject({ kind: 'capability' });
+    expect(widerPlan.users.join().toLowerCase()).toContain('new networks');
+    expect(widerPlan.risk).toMatchObject({ kind: 'capability' });
   });
 
   it('names every capability that any of its steps takes away', () => {
     const world = healthyWorld(inventoryOf(1), NOW);
     world.look(NOW, 'node01');
-    const titles = (...instances: readonly InstanceId[]) => {
-      const { risk } = planned(world, instances, { verb: 'stop' });
+    const lostCapabilities = (...instances: readonly InstanceId[]) => {
+      const { risk } = rolloutPlan(world, instances, { verb: 'stop' });
       return risk?.kind === 'capability' ? risk.titles : [];
     };
-    const one = titles('novanet@node01');
-    const other = titles('lightningstor@node01');
-    expect(one).not.toEqual([]);
-    expect(other.filter((title) => !one.includes(title))).not.toEqual([]);
-    expect(titles('novanet@node01', 'lightningstor@node01')).toEqual(
-      expect.arrayContaining([...one, ...other]),
+    const networkLosses = lostCapabilities('novanet@node01');
+    const storageLosses = lostCapabilities('lightningstor@node01');
+    expect(networkLosses).not.toEqual([]);
+    expect(storageLosses.filter((title) => !networkLosses.includes(title))).not.toEqual([]);
+    expect(lostCapabilities('novanet@node01', 'lightningstor@node01')).toEqual(
+      expect.arrayContaining([...networkLosses, ...storageLosses]),
     );
   });
 
   it('counts the vote of a member that an earlier step restores', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
-    const plan = planned(world, ['chainfire@node02', 'chainfire@node03']);
-    expect(nodes(plan)).toEqual(['node03', 'node02']);
+    const plan = rolloutPlan(world, ['chainfire@node02', 'chainfire@node03']);
+    expect(nodeOrder(plan)).toEqual(['node03', 'node02']);
     expect(plan.steps[1]?.plan.quorum[0]).toMatchObject({ now: 3, during: 2, breaks: false });
-    expect(planned(world, ['chainfire@node02']).confirmationText).toBe('chainfire');
+    expect(rolloutPlan(world, ['chainfire@node02']).confirmationText).toBe('chainfire');
   });
 
   it('includes the votes after the whole rollout, not after its worst step', () => {
@@ -191,17 +201,17 @@ describe('the impact of a rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW, down);
     for (const { name } of world.inventory.nodes) world.look(NOW, name);
     const both = ['chainfire@node02', 'chainfire@node03'] as const;
-    expect(planned(world, both).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
-    expect(planned(world, both, { batch: 2 }).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
-    const started = planned(world, both, { verb: 'start' });
-    expect(started.gated).toBe(false);
-    expect(started.quorum[0]).toMatchObject({ now: 1, after: 3, breaks: false });
+    expect(rolloutPlan(world, both).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
+    expect(rolloutPlan(world, both, { batch: 2 }).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
+    const startPlan = rolloutPlan(world, both, { verb: 'start' });
+    expect(startPlan.gated).toBe(false);
+    expect(startPlan.quorum[0]).toMatchObject({ now: 1, after: 3, breaks: false });
   });
 
   it('leaves all votes in place after a rolling restart, whatever the batch size', () => {
     const world = healthyWorld(inventoryOf(5), NOW);
     for (const batch of [1, 2]) {
-      const [chainfire] = planned(world, allOf(world, 'chainfire'), { batch }).quorum;
+      const [chainfire] = rolloutPlan(world, instancesOf(world, 'chainfire'), { batch }).quorum;
       expect(chainfire).toMatchObject({ now: 5, during: 5 - batch, after: 5 });
     }
   });
@@ -209,13 +219,13 @@ describe('the impact of a rollout', () => {
   it('includes stopped members as votes that stay lost', () => {
     const world = healthyWorld(inventoryOf(5), NOW);
     for (const { name } of world.inventory.nodes) world.look(NOW, name);
-    const plan = planned(world, ['chainfire@node02', 'chainfire@node03'], { verb: 'stop' });
+    const plan = rolloutPlan(world, ['chainfire@node02', 'chainfire@node03'], { verb: 'stop' });
     expect(plan.quorum[0]).toMatchObject({ now: 5, during: 3, after: 3 });
   });
 
   it('requires a typed name when the rollout does not restart the member that is down', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
-    const plan = planned(world, ['chainfire@node01', 'chainfire@node02']);
+    const plan = rolloutPlan(world, ['chainfire@node01', 'chainfire@node02']);
     expect(plan.confirmationText).toBe('chainfire');
     expect(plan.users).not.toEqual([]);
   });
@@ -225,53 +235,53 @@ describe('the refusal of a rollout', () => {
   it('has the reason of a step that is refused', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.connection(NOW, 'node03', { state: 'none' });
-    expect(planned(world, allOf(world, 'fiberlb')).refusals).toEqual([
+    expect(rolloutPlan(world, instancesOf(world, 'fiberlb')).refusals).toEqual([
       'there is no ssh connection to node03 yet',
     ]);
   });
 
   it('names another rollout that still runs on the same node', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const plan = planned(world, ['fiberlb@node02', 'iam@node02']);
+    const plan = rolloutPlan(world, ['fiberlb@node02', 'iam@node02']);
     const running = { id: '1', plan, state: 'gate', steps: [], startedAtMs: NOW, message: '' } as const;
     expect(
-      planned(world, ['chainfire@node01', 'chainfire@node02'], { rollouts: [running] }).refusals,
+      rolloutPlan(world, ['chainfire@node01', 'chainfire@node02'], { rollouts: [running] }).refusals,
     ).toEqual([expect.stringContaining(plan.name)]);
     expect(
-      planned(world, ['chainfire@node01', 'chainfire@node03'], { rollouts: [running] }).refusals,
+      rolloutPlan(world, ['chainfire@node01', 'chainfire@node03'], { rollouts: [running] }).refusals,
     ).toEqual([]);
     const ended = { ...running, state: 'done' } as const;
-    expect(planned(world, ['chainfire@node01', 'chainfire@node02'], { rollouts: [ended] }).refusals).toEqual(
-      [],
-    );
+    expect(
+      rolloutPlan(world, ['chainfire@node01', 'chainfire@node02'], { rollouts: [ended] }).refusals,
+    ).toEqual([]);
   });
 
-  it('is due to no targets, or to more than the maximum', () => {
+  it('applies if there are no targets, or more than the maximum', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    expect(planned(world, []).refusals).toEqual(['no targets']);
+    expect(rolloutPlan(world, []).refusals).toEqual(['no targets']);
     const targets = Array.from(
       { length: TARGETS_MAX + 1 },
       (_, index): ActionTarget => ({ kind: 'node', node: `n${index}` }),
     );
-    expect(planned(world, [], { targets }).refusals).toEqual(['101 targets are too many: 100 at most']);
+    expect(rolloutPlan(world, [], { targets }).refusals).toEqual(['101 targets are too many: 100 at most']);
   });
 });
 
-describe('the targets that a rollout leaves out', () => {
-  it('are those that another target already includes', () => {
+describe('a rollout leaves out', () => {
+  it('a target that is already restarted as a dependant of another target', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    const plan = planned(world, ['flaredb@node02', 'chainfire@node02', 'fiberlb@node02']);
+    const plan = rolloutPlan(world, ['flaredb@node02', 'chainfire@node02', 'fiberlb@node02']);
     expect(plan.steps.map(({ plan: { unit } }) => unit)).toEqual(['chainfire.service', 'fiberlb.service']);
     expect(plan.leftOut).toEqual([
       { target: instanceTarget('flaredb@node02'), why: 'already included with chainfire' },
     ]);
   });
 
-  it('are those that cannot be acted on, when the steps do not wait for each other', () => {
+  it('a refused target if its steps do not wait for each other', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.connection(NOW, 'node03', { state: 'none' });
     world.look(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });
-    const plan = planned(world, [], {
+    const plan = rolloutPlan(world, [], {
       verb: 'bring-up',
       targets: [
         { kind: 'node', node: 'node01' },
@@ -279,7 +289,7 @@ describe('the targets that a rollout leaves out', () => {
       ],
     });
     expect(plan).toMatchObject({ gated: false, refusals: [] });
-    expect(nodes(plan)).toEqual(['node01']);
+    expect(nodeOrder(plan)).toEqual(['node01']);
     expect(plan.leftOut.map(({ why }) => why)).toEqual(['there is no ssh connection to node03 yet']);
   });
 });

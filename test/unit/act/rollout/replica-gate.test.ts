@@ -7,30 +7,32 @@ import { groupOf } from '../plan/situations.ts';
 import { targetOf } from './three-services.ts';
 
 /** A healthy group with its primary on node01, in which the replicas on these nodes are not proved to be current. */
-const unprovedOn = (nodes: readonly string[]): Cluster => {
+const clusterWithUnprovedReplicas = (nodes: readonly string[]): Cluster => {
   const cluster = groupOf('failover', 'healthy primary, healthy replica, healthy replica');
   const instances = new Map(cluster.instances);
-  for (const one of instances.values()) {
-    if (one.replica && nodes.includes(one.node))
-      instances.set(one.id, { ...one, replica: { ...one.replica, status: 'unproved' } });
+  for (const instance of instances.values()) {
+    if (instance.replica && nodes.includes(instance.node))
+      instances.set(instance.id, { ...instance, replica: { ...instance.replica, status: 'unproved' } });
   }
   return { ...cluster, instances };
 };
 
-const BOTH = ['node02', 'node03'];
+const BOTH_REPLICAS = ['node02', 'node03'];
 
-it.each<[string, string[], string, string[], boolean]>([
+it.each<[label: string, unprovedBefore: string[], target: string, unprovedAfter: string[], waits: boolean]>([
   ['has caught up', [], 'app@node02', [], false],
   ['was current before', [], 'app@node03', ['node02'], true],
   ['was restarted', ['node02'], 'app@node02', ['node02'], true],
   ['was restarted with its node', ['node02'], 'node02', ['node02'], true],
-  ['was restarted, and whose peer was current before', ['node02'], 'app@node02', BOTH, true],
+  ['was restarted, and whose peer was current before', ['node02'], 'app@node02', BOTH_REPLICAS, true],
   ['was neither current nor restarted', ['node02'], 'app@node03', ['node02'], false],
   ['only shares its node with the target', ['node02'], 'dump@node02', ['node02'], false],
-  ['belongs to a group that never shows its progress', BOTH, 'app@node02', BOTH, false],
-])('decides whether to wait for a replica that %s', (_, before, target, after, waits) => {
-  const cluster = unprovedOn(after);
-  const baseline = baselineOf(cluster, baselineOf(unprovedOn(before)), [targetOf(target)]);
+  ['belongs to a group that never shows its progress', BOTH_REPLICAS, 'app@node02', BOTH_REPLICAS, false],
+])('decides whether to wait for a replica that %s', (_, unprovedBefore, target, unprovedAfter, waits) => {
+  const cluster = clusterWithUnprovedReplicas(unprovedAfter);
+  const baseline = baselineOf(cluster, baselineOf(clusterWithUnprovedReplicas(unprovedBefore)), [
+    targetOf(target),
+  ]);
   expect(whyGateIsClosed(baseline, cluster, 0, new Set(), [])).toBe(
     waits ? 'waiting for app on node02 to catch up with its leader' : undefined,
   );
@@ -38,5 +40,7 @@ it.each<[string, string[], string, string[], boolean]>([
 
 it('does not wait for a replica that has become the primary', () => {
   const promoted = groupOf('failover', 'healthy replica, healthy primary, healthy replica');
-  expect(whyGateIsClosed(baselineOf(unprovedOn([])), promoted, 0, new Set(), [])).toBeUndefined();
+  expect(
+    whyGateIsClosed(baselineOf(clusterWithUnprovedReplicas([])), promoted, 0, new Set(), []),
+  ).toBeUndefined();
 });

@@ -1,4 +1,4 @@
-/** Simulates a cluster for rollouts: restarts take votes and return them, leaders move, and polls are judged. */
+/** Simulates a cluster for rollouts: restarts take votes and return them, leaders move, and polls are evaluated. */
 
 import type { AuditRecord } from '../../../../src/act/audit/records.ts';
 import type { AuditResult } from '../../../../src/act/audit-file/audit.ts';
@@ -12,12 +12,15 @@ import type { Rollout, RolloutPlan, RolloutRequest } from '../../../../src/model
 import { healthyWorld, inventoryOf, type World } from '../world.ts';
 
 const START = 1_800_000_000_000;
-const SNAPSHOT_MS = 2000;
+const POLL_INTERVAL_MS = 2000;
 
 export type Rolling = {
   readonly world: World;
   readonly rollouts: Rollouts;
-  readonly plan: (batch?: number, other?: Partial<Pick<RolloutRequest, 'verb' | 'targets'>>) => RolloutPlan;
+  readonly plan: (
+    batch?: number,
+    overrides?: Partial<Pick<RolloutRequest, 'verb' | 'targets'>>,
+  ) => RolloutPlan;
   /** In the order in which they were restarted. */
   readonly restarted: NodeName[];
   readonly records: AuditRecord[];
@@ -35,7 +38,7 @@ export type RollingOptions = {
   readonly nodes: number;
   readonly down?: readonly NodeName[];
   /** Returns who leads from the next poll on, of the members that are up. */
-  readonly elect?: (up: readonly NodeName[], before: NodeName | undefined) => NodeName | undefined;
+  readonly elect?: (upNodes: readonly NodeName[], before: NodeName | undefined) => NodeName | undefined;
   /** These members lead whenever they are up, whatever `elect` returns. */
   readonly rivals?: readonly NodeName[];
   /** How the restart of a member ends; `succeeded` by default. */
@@ -44,6 +47,7 @@ export type RollingOptions = {
   readonly onRestart?: (node: NodeName, request?: ExecuteOptions) => void;
   /** Called before each poll, except the first two. */
   readonly onLook?: (cluster: Rolling) => void;
+  /** The objections that the runner raises against every step. */
   readonly refuses?: readonly string[];
   /** `chainfire` alone by default. */
   readonly services?: readonly string[];
@@ -54,8 +58,8 @@ export type RollingOptions = {
 /** Runs chainfire on `nodes` nodes and plans a restart of all of them. Time passes only with a poll. */
 export const rolling = ({
   nodes,
-  down: dead = [],
-  elect = (up, before) => (before !== undefined && up.includes(before) ? before : up[0]),
+  down: initiallyDown = [],
+  elect = (upNodes, before) => (before !== undefined && upNodes.includes(before) ? before : upNodes[0]),
   rivals = [],
   outcome = () => 'succeeded',
   onRestart = () => {},
@@ -64,32 +68,32 @@ export const rolling = ({
   services = ['chainfire'],
   audited = () => ({ ok: true }),
 }: RollingOptions): Rolling => {
-  const down = new Set(dead);
+  const down = new Set(initiallyDown);
   const inventory = inventoryOf(nodes, services);
-  const names = inventory.nodes.map(({ name }) => name);
-  const up = (): readonly NodeName[] => names.filter((name) => !down.has(name));
-  const instances = (): readonly `${string}@${string}`[] =>
+  const nodeNames = inventory.nodes.map(({ name }) => name);
+  const upNodes = (): readonly NodeName[] => nodeNames.filter((name) => !down.has(name));
+  const downInstances = (): readonly `${string}@${string}`[] =>
     [...down].map((name) => instanceId('chainfire', name));
-  const world = healthyWorld(inventory, START, instances());
-  let begun: Rolling | undefined;
+  const world = healthyWorld(inventory, START, downInstances());
+  let simulation: Rolling | undefined;
   let nowMs = START;
   let leader: NodeName | undefined = 'node01';
 
-  const look = (): void => {
-    if (begun !== undefined) onLook(begun);
-    nowMs += SNAPSHOT_MS;
-    leader = elect(up(), leader);
+  const poll = (): void => {
+    if (simulation !== undefined) onLook(simulation);
+    nowMs += POLL_INTERVAL_MS;
+    leader = elect(upNodes(), leader);
     const leading = rivals.length > 0 ? rivals : leader === undefined ? [] : [leader];
     world.lead(...leading.filter((name) => !down.has(name)));
-    world.poll(nowMs, instances());
+    world.poll(nowMs, downInstances());
   };
-  look();
-  look();
+  poll();
+  poll();
 
   const restarted: NodeName[] = [];
   const records: AuditRecord[] = [];
-  const told: Rollout[] = [];
-  const action = (plan: Plan, end: ActionOutcome): Action => ({
+  const reports: Rollout[] = [];
+  const endedAction = (plan: Plan, end: ActionOutcome): Action => ({
     id: `action ${plan.target.node}`,
     plan,
     phase: 'done',
@@ -99,7 +103,7 @@ export const rolling = ({
     message:
       end === 'succeeded' ? 'recovered in 6 s' : 'restarted, but not healthy after 30 s: down, refused',
   });
-  const breathe = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  const yieldToEventLoop = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
   let awaitsFirstPoll = false;
   const rollouts = createRollouts({
     clusterName: 'test',
@@ -110,7 +114,7 @@ export const rolling = ({
       awaitsFirstPoll = true;
       setImmediate(() => {
         awaitsFirstPoll = false;
-        look();
+        poll();
       });
     },
     clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs },
@@ -120,7 +124,7 @@ export const rolling = ({
         return audited(record);
       },
     },
-    onRollout: (rollout) => told.push(rollout),
+    onRollout: (rollout) => reports.push(rollout),
     runner: {
       objections: () => refuses,
       cancel: () => {},
@@ -129,37 +133,37 @@ export const rolling = ({
         onRestart(node, request);
         restarted.push(node);
         down.add(node);
-        look();
-        look();
-        await breathe();
+        poll();
+        poll();
+        await yieldToEventLoop();
         const end = outcome(node);
         if (end === 'succeeded') down.delete(node);
-        look();
-        look();
-        return { ...action(plan, end), part: request?.part };
+        poll();
+        poll();
+        return { ...endedAction(plan, end), part: request?.part };
       },
     },
   });
-  begun = {
+  simulation = {
     world,
     rollouts,
     restarted,
     records,
-    told,
+    told: reports,
     down,
     leader: () => leader,
-    votes: () => up().length,
-    look,
-    plan: (batch = 1, other = {}) =>
+    votes: () => upNodes().length,
+    look: poll,
+    plan: (batch = 1, overrides = {}) =>
       planRollout({
         verb: 'restart',
-        targets: names.map((node) => ({ kind: 'instance', service: 'chainfire', node })),
+        targets: nodeNames.map((node) => ({ kind: 'instance', service: 'chainfire', node })),
         name: `chainfire on ${nodes} nodes`,
         batch,
-        ...other,
+        ...overrides,
         cluster: world.cluster(),
         sudo: true,
       }),
   };
-  return begun;
+  return simulation;
 };

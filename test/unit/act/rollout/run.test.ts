@@ -1,3 +1,8 @@
+/**
+ * Tests the execution of a rollout on a simulated Raft group that node01 leads at first: order, health gate, audit
+ * records, pause and abort.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { actionCountText } from '../../../../src/act/plan/rollout-text.ts';
@@ -6,13 +11,13 @@ import type { Rollout } from '../../../../src/model/rollout.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { type Rolling, rolling } from './rolling.ts';
 
-const states = ({ told }: Rolling): readonly string[] => told.map(({ state }) => state);
+const reportedStates = ({ told }: Rolling): readonly string[] => told.map(({ state }) => state);
 /** The state of each step, or its outcome once it has ended, by target. */
 const progressOf = ({ steps }: Rollout) =>
   steps.map(({ plan, state, action }) => [targetName(plan.target), action?.outcome ?? state]);
-const until = async (cluster: Rolling, holds: (rollout: Rollout) => boolean): Promise<Rollout> => {
+const waitForReport = async (cluster: Rolling, matches: (rollout: Rollout) => boolean): Promise<Rollout> => {
   for (;;) {
-    const found = cluster.told.findLast(holds);
+    const found = cluster.told.findLast(matches);
     if (found !== undefined) return found;
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -21,27 +26,27 @@ const until = async (cluster: Rolling, holds: (rollout: Rollout) => boolean): Pr
 describe('a rolling restart', () => {
   it('restarts one member after the other, the leader last, and says how long it took', async () => {
     const cluster = rolling({ nodes: 3 });
-    const ended = await cluster.rollouts.execute(cluster.plan());
+    const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
-    expect(ended.state).toBe('done');
-    expect(ended.message).toMatch(/^3 of 3 done in 0:\d\d$/u);
+    expect(result.state).toBe('done');
+    expect(result.message).toMatch(/^3 of 3 done in 0:\d\d$/u);
     expect(cluster.rollouts.running()).toEqual([]);
   });
 
-  it('checks who leads before each step', async () => {
-    const moves: string[] = [];
+  it('reorders the remaining steps when the leadership moves', async () => {
+    const restarts: string[] = [];
     const cluster = rolling({
       nodes: 3,
       // The first restart moves the leadership to the member that would be next.
-      onRestart: () => moves.push('restart'),
+      onRestart: () => restarts.push('restart'),
       elect: (up, before) => {
-        if (moves.length === 1 && up.includes('node03')) return 'node03';
+        if (restarts.length === 1 && up.includes('node03')) return 'node03';
         return before !== undefined && up.includes(before) ? before : up[0];
       },
     });
-    const ended = await cluster.rollouts.execute(cluster.plan());
+    const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node01', 'node03']);
-    const last = ended.steps[2];
+    const last = result.steps[2];
     expect(last).toMatchObject({ role: 'leader' });
   });
 
@@ -50,13 +55,13 @@ describe('a rolling restart', () => {
       nodes: 3,
       outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
     });
-    const ended = await cluster.rollouts.execute(cluster.plan());
+    const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03']);
-    expect(ended.state).toBe('stopped');
-    expect(ended.message).toBe(
+    expect(result.state).toBe('stopped');
+    expect(result.message).toBe(
       'stopped after a failure; done node02; node03: restarted, but not healthy after 30 s: down, refused; not started node01 (leader)',
     );
-    expect(ended.steps.map(({ state }) => state)).toEqual(['ended', 'ended', 'skipped']);
+    expect(result.steps.map(({ state }) => state)).toEqual(['ended', 'ended', 'skipped']);
   });
 
   it('goes on with the other nodes after a failure if the steps do not wait for each other', async () => {
@@ -69,58 +74,58 @@ describe('a rolling restart', () => {
       ['fiberlb', 'novanet'].map((service) => ({ kind: 'instance', service, node }) as const),
     );
     const plan = { ...cluster.plan(1, { targets }), gated: false };
-    const ended = await cluster.rollouts.execute(plan);
-    expect(ended.state).toBe('stopped');
+    const result = await cluster.rollouts.execute(plan);
+    expect(result.state).toBe('stopped');
     expect(cluster.restarted.toSorted()).toEqual(['node02', 'node03', 'node03']);
   });
 
   it('continues in a group that has two leaders throughout', async () => {
     const cluster = rolling({ nodes: 3, rivals: ['node01', 'node03'] });
-    const ended = await cluster.rollouts.execute(cluster.plan());
+    const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.world.cluster().instances.get('chainfire@node03')?.split).toBe('two-leaders');
-    expect(ended.state).toBe('done');
+    expect(result.state).toBe('done');
     expect([...cluster.restarted].toSorted()).toEqual(['node01', 'node02', 'node03']);
   });
 
   it('waits at the health gate until all votes are back', async () => {
-    const atSecond: number[] = [];
-    let looks = 0;
+    const votesAtSecondRestart: number[] = [];
+    let polls = 0;
     const flapping = rolling({
       nodes: 3,
       // The member has recovered, but fails again for a while before the next restart.
       onLook: ({ restarted, down }) => {
         if (restarted.length !== 1) return;
-        looks += 1;
-        if (looks === 4) down.add('node02');
-        if (looks === 8) down.delete('node02');
+        polls += 1;
+        if (polls === 4) down.add('node02');
+        if (polls === 8) down.delete('node02');
       },
-      onRestart: (node) => node === 'node03' && atSecond.push(flapping.votes()),
+      onRestart: (node) => node === 'node03' && votesAtSecondRestart.push(flapping.votes()),
     });
-    const ended = await flapping.rollouts.execute(flapping.plan());
-    expect(atSecond).toEqual([3]);
-    expect(ended.state).toBe('done');
-    expect(states(flapping)).toContain('gate');
+    const result = await flapping.rollouts.execute(flapping.plan());
+    expect(votesAtSecondRestart).toEqual([3]);
+    expect(result.state).toBe('done');
+    expect(reportedStates(flapping)).toContain('gate');
   });
 
   it('stops when the health gate does not open in time', async () => {
-    let looks = 0;
+    let polls = 0;
     const cluster = rolling({
       nodes: 3,
       onLook: ({ restarted, down }) => {
-        looks += restarted.length;
-        if (looks === 4) down.add('node02');
+        polls += restarted.length;
+        if (polls === 4) down.add('node02');
       },
     });
-    const ended = await cluster.rollouts.execute(cluster.plan());
-    expect(ended.state).toBe('stopped');
-    expect(ended.message).toContain(cluster.told.findLast(({ state }) => state === 'gate')?.message);
+    const result = await cluster.rollouts.execute(cluster.plan());
+    expect(result.state).toBe('stopped');
+    expect(result.message).toContain(cluster.told.findLast(({ state }) => state === 'gate')?.message);
     expect(cluster.restarted).toEqual(['node02']);
   });
 
   it('runs nothing and writes no record when its first step would be refused', async () => {
     const cluster = rolling({ nodes: 3, refuses: ['read-only: nothing is changed from this console'] });
-    const ended = await cluster.rollouts.execute(cluster.plan());
-    expect(ended).toMatchObject({
+    const result = await cluster.rollouts.execute(cluster.plan());
+    expect(result).toMatchObject({
       state: 'stopped',
       message: 'nothing ran: read-only: nothing is changed from this console',
     });
@@ -130,23 +135,23 @@ describe('a rolling restart', () => {
 
   it('writes its own audit records before and after its steps', async () => {
     const cluster = rolling({ nodes: 3 });
-    const ended = await cluster.rollouts.execute(cluster.plan());
-    const common = { id: ended.id, verb: 'restart', target: 'chainfire on 3 nodes', batch: 1 };
+    const result = await cluster.rollouts.execute(cluster.plan());
+    const common = { id: result.id, verb: 'restart', target: 'chainfire on 3 nodes', batch: 1 };
     const targets = ['chainfire@node02', 'chainfire@node03', 'chainfire@node01'];
     expect(cluster.records).toMatchObject([
       { phase: 'rollout-begin', ...common, targets },
-      { phase: 'rollout-end', ...common, targets, outcome: 'done', message: ended.message },
+      { phase: 'rollout-end', ...common, targets, outcome: 'done', message: result.message },
     ]);
   });
 });
 
-describe('a rollout of one', () => {
+describe('a rollout with one target', () => {
   it('has the id of its action, and neither a gate nor audit records of its own', async () => {
     const cluster = rolling({ nodes: 3 });
     const target = { kind: 'instance', service: 'chainfire', node: 'node02' } as const;
-    const ended = await cluster.rollouts.execute(cluster.plan(1, { targets: [target] }));
-    expect(progressOf(ended)).toEqual([['chainfire@node02', 'succeeded']]);
-    expect(ended).toMatchObject({ id: ended.steps[0]?.action?.id, state: 'done', plan: { gated: false } });
+    const result = await cluster.rollouts.execute(cluster.plan(1, { targets: [target] }));
+    expect(progressOf(result)).toEqual([['chainfire@node02', 'succeeded']]);
+    expect(result).toMatchObject({ id: result.steps[0]?.action?.id, state: 'done', plan: { gated: false } });
     expect(cluster.records).toEqual([]);
   });
 });
@@ -158,9 +163,9 @@ describe('the count of finished actions', () => {
     const twoRunning = cluster.told.find(({ steps }) => steps[1]?.state === 'running');
     expect(twoRunning?.steps[0]?.state).toBe('running');
     expect(twoRunning && actionCountText(twoRunning)).toBe('0 of 5 done');
-    const numbers = cluster.told.map(actionCountText);
-    expect(numbers).toEqual(numbers.toSorted());
-    expect(numbers.at(-1)).toBe('5 of 5 done');
+    const countTexts = cluster.told.map(actionCountText);
+    expect(countTexts).toEqual(countTexts.toSorted());
+    expect(countTexts.at(-1)).toBe('5 of 5 done');
   });
 });
 
@@ -173,9 +178,9 @@ describe('the end of a rollout that cannot be audited', () => {
           ? { ok: false, problem: 'the disk is full', remedy: 'free it' }
           : { ok: true },
     });
-    const ended = await cluster.rollouts.execute(cluster.plan());
-    expect(ended.message).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
-    expect(cluster.told.at(-1)).toEqual(ended);
+    const result = await cluster.rollouts.execute(cluster.plan());
+    expect(result.message).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
+    expect(cluster.told.at(-1)).toEqual(result);
   });
 });
 
@@ -186,12 +191,16 @@ describe('a running rollout', () => {
   const services = ['chainfire', 'flaredb', 'iam', 'fiberlb'];
 
   it('drops steps of the current batch that wait for their node when it is aborted', async () => {
-    const cluster = rolling({ nodes: 3, services, onRestart: () => cluster.rollouts.steer(id(), 'abort') });
-    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
-    const ended = await cluster.rollouts.execute(cluster.plan(2, onOneNode));
+    const cluster = rolling({
+      nodes: 3,
+      services,
+      onRestart: () => cluster.rollouts.steer(rolloutId(), 'abort'),
+    });
+    const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const result = await cluster.rollouts.execute(cluster.plan(2, onOneNode));
     expect(cluster.restarted).toEqual(['node01']);
-    expect(ended.state).toBe('stopped');
-    expect(progressOf(ended)).toEqual([
+    expect(result.state).toBe('stopped');
+    expect(progressOf(result)).toEqual([
       ['fiberlb@node01', 'succeeded'],
       ['iam@node01', 'skipped'],
     ]);
@@ -201,50 +210,50 @@ describe('a running rollout', () => {
     const cluster = rolling({
       nodes: 3,
       services,
-      onRestart: () => cluster.restarted.length === 0 && cluster.rollouts.steer(id(), 'pause'),
+      onRestart: () => cluster.restarted.length === 0 && cluster.rollouts.steer(rolloutId(), 'pause'),
     });
-    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
-    const done = cluster.rollouts.execute(cluster.plan(2, onOneNode));
-    await until(cluster, ({ state, endedAtMs }) => state === 'paused' || endedAtMs !== undefined);
+    const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const completion = cluster.rollouts.execute(cluster.plan(2, onOneNode));
+    await waitForReport(cluster, ({ state, endedAtMs }) => state === 'paused' || endedAtMs !== undefined);
     expect(cluster.restarted).toEqual(['node01']);
-    cluster.rollouts.steer(id(), 'resume');
-    expect(await done).toMatchObject({ state: 'done' });
+    cluster.rollouts.steer(rolloutId(), 'resume');
+    expect(await completion).toMatchObject({ state: 'done' });
     expect(cluster.restarted).toEqual(['node01', 'node01']);
   });
 
   it('pauses after the present step, and continues when resumed', async () => {
     const cluster = rolling({
       nodes: 3,
-      onRestart: (node) => node === 'node02' && cluster.rollouts.steer(id(), 'pause'),
+      onRestart: (node) => node === 'node02' && cluster.rollouts.steer(rolloutId(), 'pause'),
     });
-    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
-    const done = cluster.rollouts.execute(cluster.plan());
-    const paused = await until(cluster, ({ state }) => state === 'paused');
+    const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const completion = cluster.rollouts.execute(cluster.plan());
+    const paused = await waitForReport(cluster, ({ state }) => state === 'paused');
     expect(paused).toMatchObject({ message: 'paused; node03 next', pendingRequest: 'pause' });
-    for (let looks = 0; looks < 5; looks += 1) cluster.look();
+    for (let polls = 0; polls < 5; polls += 1) cluster.look();
     expect(cluster.restarted).toEqual(['node02']);
-    cluster.rollouts.steer(id(), 'resume');
-    expect(await done).toMatchObject({ state: 'done' });
+    cluster.rollouts.steer(rolloutId(), 'resume');
+    expect(await completion).toMatchObject({ state: 'done' });
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
   });
 
   it('ends after the present step when it is aborted', async () => {
-    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.steer(id(), 'abort') });
-    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
-    const ended = await cluster.rollouts.execute(cluster.plan());
-    expect(ended.state).toBe('stopped');
-    expect(progressOf(ended).map(([, state]) => state)).toEqual(['succeeded', 'skipped', 'skipped']);
+    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.steer(rolloutId(), 'abort') });
+    const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const result = await cluster.rollouts.execute(cluster.plan());
+    expect(result.state).toBe('stopped');
+    expect(progressOf(result).map(([, state]) => state)).toEqual(['succeeded', 'skipped', 'skipped']);
     expect(cluster.restarted).toEqual(['node02']);
   });
 
   it('ends when the console closes during a pause, and ignores a pause in its last step', async () => {
-    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.steer(id(), 'pause') });
-    const id = (): string => cluster.rollouts.running()[0]?.id ?? '';
-    const done = cluster.rollouts.execute(cluster.plan());
-    await until(cluster, ({ state }) => state === 'paused');
+    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.steer(rolloutId(), 'pause') });
+    const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
+    const completion = cluster.rollouts.execute(cluster.plan());
+    await waitForReport(cluster, ({ state }) => state === 'paused');
     await cluster.rollouts.close();
-    expect(await done).toMatchObject({ state: 'stopped' });
-    expect(cluster.records.at(-1)).toMatchObject({ phase: 'rollout-end', left: true });
+    expect(await completion).toMatchObject({ state: 'stopped' });
+    expect(cluster.records.at(-1)).toMatchObject({ phase: 'rollout-end', interrupted: true });
 
     const last = rolling({
       nodes: 3,
@@ -270,33 +279,33 @@ describe('a rolling restart of any group', () => {
         ),
         fc.infiniteStream(fc.nat(99)),
         async ({ nodes, dead }, stream) => {
-          const dice = (): number => stream.next().value ?? 0;
+          const nextRandom = (): number => stream.next().value ?? 0;
           const needed = Math.floor(nodes / 2) + 1;
-          let fails = 0;
+          let extraFailures = 0;
           const cluster = rolling({
             nodes,
             down: dead,
             elect: (up, before) => {
-              const roll = dice();
-              const keeps = before !== undefined && up.includes(before) && roll < 60;
-              return keeps ? before : up[roll % Math.max(1, up.length)];
+              const roll = nextRandom();
+              const keepsLeader = before !== undefined && up.includes(before) && roll < 60;
+              return keepsLeader ? before : up[roll % Math.max(1, up.length)];
             },
-            outcome: () => (dice() < 90 ? 'succeeded' : 'not-healthy'),
+            outcome: () => (nextRandom() < 90 ? 'succeeded' : 'not-healthy'),
             onLook: ({ down }) => {
-              if (fails > 1 || dice() < 95) return;
+              if (extraFailures > 1 || nextRandom() < 95) return;
               // Another member fails by itself and is not restarted.
-              fails += 1;
-              down.add(`node0${(dice() % nodes) + 1}`);
+              extraFailures += 1;
+              down.add(`node0${(nextRandom() % nodes) + 1}`);
             },
             onRestart: (node) => {
-              const left = cluster.votes() - (cluster.down.has(node) ? 0 : 1);
-              if (!cluster.down.has(node)) expect(left).toBeGreaterThanOrEqual(needed);
+              const remainingVotes = cluster.votes() - (cluster.down.has(node) ? 0 : 1);
+              if (!cluster.down.has(node)) expect(remainingVotes).toBeGreaterThanOrEqual(needed);
             },
           });
           const plan = cluster.plan();
           fc.pre(plan.confirmationText === undefined && plan.refusals.length === 0);
-          const ended = await cluster.rollouts.execute(plan);
-          expect(['done', 'stopped']).toContain(ended.state);
+          const result = await cluster.rollouts.execute(plan);
+          expect(['done', 'stopped']).toContain(result.state);
         },
       ),
       { numRuns: cases(60, 6) },

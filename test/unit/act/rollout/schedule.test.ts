@@ -19,13 +19,24 @@ import {
   threeServices,
 } from './three-services.ts';
 
-const WEBS = ['web@node01', 'web@node02', 'web@node03'];
+const GATE_TIMEOUT_MS = 120_000;
+const RECOVERY_TIMEOUT_MS = 15_000;
+
+const WEB_INSTANCES = ['web@node01', 'web@node02', 'web@node03'];
 const TWO_FAILED: Faults = { 'web@node02': FAILED, 'web@node03': FAILED };
 const ONE_FAILED: Faults = { 'web@node03': FAILED };
 
-const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+const flushPromises = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-const begin = async (world: ThreeServices, plan: RolloutPlan, { canAudit = true, refused = '' } = {}) => {
+/**
+ * Starts the plan with a fake runner and clock. A step runs until the test calls `end`, and `wait` advances the
+ * clock. The runner refuses the target named in `refused`.
+ */
+const startRollout = async (
+  world: ThreeServices,
+  plan: RolloutPlan,
+  { canAudit = true, refused = '' } = {},
+) => {
   const running = new Map<string, (outcome: ActionOutcome) => void>();
   const listeners = new Set<() => void>();
   const reports: Rollout[] = [];
@@ -69,10 +80,10 @@ const begin = async (world: ThreeServices, plan: RolloutPlan, { canAudit = true,
   const wait = (ms: number): Promise<void> => {
     waitedMs += ms;
     for (const listener of [...listeners]) listener();
-    return settle();
+    return flushPromises();
   };
   void rollouts.execute(plan);
-  await settle();
+  await flushPromises();
   return {
     rollouts,
     reports,
@@ -90,28 +101,28 @@ const begin = async (world: ThreeServices, plan: RolloutPlan, { canAudit = true,
       expect([...running.keys()]).toContain(target);
       running.get(target)?.(outcome);
       running.delete(target);
-      return settle();
+      return flushPromises();
     },
-    steer: (how: 'pause' | 'resume' | 'abort') => {
-      rollouts.steer(reports.at(-1)?.id ?? 'action', how);
-      return settle();
+    steer: (control: 'pause' | 'resume' | 'abort') => {
+      rollouts.steer(reports.at(-1)?.id ?? 'action', control);
+      return flushPromises();
     },
   };
 };
 
-const beginFix = (faults: Faults) => {
+const startFix = (faults: Faults) => {
   const world = threeServices(faults);
-  return begin(world, world.fix());
+  return startRollout(world, world.fix());
 };
 
-const beginRestart = (targets = WEBS, batch = 1) => {
+const startRestart = (targets = WEB_INSTANCES, batch = 1) => {
   const world = threeServices();
-  return begin(world, world.plan('restart', targets, batch));
+  return startRollout(world, world.plan('restart', targets, batch));
 };
 
 describe('a fix', () => {
-  it('begins a step that stops nothing without another poll, and ends when nothing is down', async () => {
-    const fix = await beginFix(TWO_FAILED);
+  it('starts a step that stops no unit without waiting for a poll, and ends when nothing is down', async () => {
+    const fix = await startFix(TWO_FAILED);
     expect(fix.running()).toEqual(['web@node02']);
     await fix.end('web@node02');
     await fix.end('web@node03');
@@ -123,7 +134,7 @@ describe('a fix', () => {
   });
 
   it('starts the members of a quorum together', async () => {
-    const fix = await beginFix({
+    const fix = await startFix({
       'db@node02': FAILED,
       'db@node03': FAILED,
       'app@node02': STOPPED,
@@ -133,14 +144,14 @@ describe('a fix', () => {
   });
 
   it('waits for the vote of a repaired member before a step that stops a running unit', async () => {
-    const fix = await beginFix({ 'db@node02': FAILED, 'db@node03': FAILED });
+    const fix = await startFix({ 'db@node02': FAILED, 'db@node03': FAILED });
     await fix.end('db@node02');
     expect(fix.status()).toMatch(/^gate: waiting for 2 of 3 votes/u);
     await fix.poll({ 'db@node03': FAILED });
     expect(fix.running()).toEqual(['db@node03']);
   });
 
-  it.each<[string, Faults, ActionOutcome, RegExp]>([
+  it.each<[label: string, faults: Faults, outcome: ActionOutcome, status: RegExp]>([
     ['continues after a failed step that stopped nothing', TWO_FAILED, 'failed', /^running/u],
     ['stops after a cancelled step', TWO_FAILED, 'cancelled', /^stopped: stopped after a failure/u],
     [
@@ -150,7 +161,7 @@ describe('a fix', () => {
       /^stopped: stopped after a failure/u,
     ],
   ])('%s', async (_, faults, outcome, status) => {
-    const fix = await beginFix(faults);
+    const fix = await startFix(faults);
     await fix.end(fix.running()[0] ?? '', outcome);
     expect(fix.status()).toMatch(status);
   });
@@ -159,7 +170,7 @@ describe('a fix', () => {
     const world = threeServices(TWO_FAILED);
     const plan = world.fix();
     world.poll(ONE_FAILED);
-    const fix = await begin(world, plan, { refused: 'web@node02' });
+    const fix = await startRollout(world, plan, { refused: 'web@node02' });
     expect(fix.status()).toMatch(/^running: skipped \w+ web@node02 \(not needed at present\)$/u);
     await fix.poll({ 'web@node02': FAILED });
     await fix.end('web@node03');
@@ -167,28 +178,28 @@ describe('a fix', () => {
   });
 
   it('gives up 15 s after its last step if nothing recovers', async () => {
-    const fix = await beginFix(ONE_FAILED);
+    const fix = await startFix(ONE_FAILED);
     await fix.end('web@node03');
     const { length } = fix.reports;
-    await fix.wait(14_999);
+    await fix.wait(RECOVERY_TIMEOUT_MS - 1);
     expect(fix.reports).toHaveLength(length);
     await fix.wait(1);
     expect(fix.status()).toMatch(/^stopped: not fixed: web on node03, /u);
     expect(fix.records.at(-1)).toMatchObject({ outcome: 'stopped' });
   });
 
-  it('waits for a starting unit, but no longer than a gate does', async () => {
-    const fix = await beginFix(ONE_FAILED);
+  it('waits for a starting unit until the health gate times out', async () => {
+    const fix = await startFix(ONE_FAILED);
     await fix.poll({ 'web@node03': STARTING });
     await fix.end('web@node03');
-    await fix.wait(119_999);
+    await fix.wait(GATE_TIMEOUT_MS - 1);
     expect(fix.status()).toBe(`gate: ${RECOVERING}`);
     await fix.wait(1);
     expect(fix.status()).toMatch(/^stopped: not fixed/u);
   });
 
   it('can be paused after its last step', async () => {
-    const fix = await beginFix(ONE_FAILED);
+    const fix = await startFix(ONE_FAILED);
     await fix.steer('pause');
     await fix.end('web@node03');
     expect(fix.status()).toBe('paused: paused');
@@ -196,8 +207,8 @@ describe('a fix', () => {
 });
 
 describe('a rolling restart', () => {
-  it('begins a batch only after the whole batch before it, and a new poll of all voters', async () => {
-    const rollout = await beginRestart(WEBS, 2);
+  it('starts a batch only after the previous batch has ended and the cluster was polled again', async () => {
+    const rollout = await startRestart(WEB_INSTANCES, 2);
     await rollout.end('web@node01');
     await rollout.poll();
     expect(rollout.running()).toEqual(['web@node02']);
@@ -207,14 +218,14 @@ describe('a rolling restart', () => {
     expect(rollout.running()).toEqual(['web@node03']);
   });
 
-  it('polls the voters at the gate, even if they are no targets', async () => {
-    const rollout = await beginRestart(WEBS.slice(0, 2));
+  it('polls all voters at the health gate, including nodes that are not targets', async () => {
+    const rollout = await startRestart(WEB_INSTANCES.slice(0, 2));
     await rollout.end('web@node01');
     expect([...rollout.polled]).toEqual(['node01', 'node02', 'node03']);
   });
 
   it('waits for a starting unit only on the nodes that it has touched', async () => {
-    const rollout = await beginRestart();
+    const rollout = await startRestart();
     await rollout.end('web@node01');
     await rollout.poll({ 'app@node01': STARTING });
     expect(rollout.status()).toMatch(/^gate: waiting for app on node01: starting/u);
@@ -222,19 +233,19 @@ describe('a rolling restart', () => {
     expect(rollout.running()).toEqual(['web@node02']);
   });
 
-  it('spares the last healthy instance while the restarted one still fails requests', async () => {
+  it('does not restart the last healthy instance while the restarted instance still fails requests', async () => {
     const world = threeServices({ 'web@node03': FAILED });
     world.readLog({ ...failingUntil(world.now() + 9000), atMs: world.now() + 9000 });
-    const rollout = await begin(world, world.plan('restart', WEBS.slice(0, 2)));
+    const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES.slice(0, 2)));
     await rollout.end('web@node01');
     await rollout.poll({ 'web@node03': FAILED });
     expect(rollout.status()).toMatch(/^gate: waiting for web on node01: /u);
   });
 
-  it('stops when the gate has been closed for its whole time', async () => {
-    const rollout = await beginRestart();
+  it('stops when the health gate stays closed for two minutes', async () => {
+    const rollout = await startRestart();
     await rollout.end('web@node01');
-    await rollout.wait(119_999);
+    await rollout.wait(GATE_TIMEOUT_MS - 1);
     expect(rollout.status()).toMatch(/^gate/u);
     await rollout.wait(1);
     expect(rollout.status()).toMatch(/^stopped: stopped after 2 min/u);
@@ -242,21 +253,21 @@ describe('a rolling restart', () => {
 
   it('stops after a failure even if the failed step stopped nothing', async () => {
     const world = threeServices(ONE_FAILED);
-    const rollout = await begin(world, world.plan('restart', WEBS));
+    const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES));
     await rollout.end('web@node03', 'failed');
     expect(rollout.status()).toMatch(/^stopped: stopped after a failure/u);
   });
 
   it('cannot be paused or resumed after an abort', async () => {
-    const rollout = await beginRestart();
-    for (const how of ['abort', 'pause', 'resume'] as const) await rollout.steer(how);
+    const rollout = await startRestart();
+    for (const control of ['abort', 'pause', 'resume'] as const) await rollout.steer(control);
     await rollout.end('web@node01');
     expect(rollout.status()).toMatch(/^stopped: aborted/u);
     expect(rollout.cancelled).toEqual([]);
   });
 
   it('ignores a resume without a pause', async () => {
-    const rollout = await beginRestart();
+    const rollout = await startRestart();
     await rollout.end('web@node01');
     const { length } = rollout.reports;
     await rollout.steer('resume');
@@ -265,17 +276,17 @@ describe('a rolling restart', () => {
 });
 
 describe('a rollout without gates', () => {
-  const beginStop = () => {
+  const startStop = () => {
     const world = threeServices();
-    return begin(world, world.plan('stop', ['app@node01', 'web@node01', 'app@node02', 'web@node02']));
+    return startRollout(world, world.plan('stop', ['app@node01', 'web@node01', 'app@node02', 'web@node02']));
   };
 
   it.each<[ActionOutcome, string[]]>([
     ['succeeded', ['web@node01', 'web@node02']],
     ['failed', ['web@node02']],
     ['cancelled', []],
-  ])('continues after a step on node01 that has %s with %j', async (outcome, next) => {
-    const rollout = await beginStop();
+  ])('after a step on node01 ends as %s, continues with %j', async (outcome, next) => {
+    const rollout = await startStop();
     await rollout.end('app@node01', outcome);
     await rollout.end('app@node02');
     expect(rollout.running()).toEqual(next);
@@ -287,9 +298,9 @@ describe('a rollout without gates', () => {
 describe('a confirmed plan', () => {
   it('does not run without its audit record', async () => {
     const world = threeServices();
-    const rollout = await begin(
+    const rollout = await startRollout(
       world,
-      { ...world.plan('restart', WEBS), customCommand: REBOOT },
+      { ...world.plan('restart', WEB_INSTANCES), customCommand: REBOOT },
       { canAudit: false },
     );
     expect(rollout.records).toMatchObject([{ phase: 'rollout-begin', customCommand: 'reboot' }]);
@@ -301,13 +312,13 @@ describe('a confirmed plan', () => {
 
   it('does not run without steps', async () => {
     const world = threeServices();
-    expect((await begin(world, { ...world.fix(), refusals: [] })).status()).toBe(
+    expect((await startRollout(world, { ...world.fix(), refusals: [] })).status()).toBe(
       'stopped: nothing ran: no targets',
     );
   });
 
   it('with one step is cancelled by an abort, but not by a pause', async () => {
-    const rollout = await beginRestart(['web@node01']);
+    const rollout = await startRestart(['web@node01']);
     await rollout.steer('pause');
     expect(rollout.cancelled).toEqual([]);
     await rollout.steer('abort');

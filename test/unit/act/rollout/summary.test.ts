@@ -18,66 +18,62 @@ import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
 import { FAILED, rolloutAt, targetOf, threeServices } from './three-services.ts';
 
-const WEBS = [1, 2, 3, 4, 5, 6].map((number) => `web@node0${number}`);
+const WEB_INSTANCES = [1, 2, 3, 4, 5, 6].map((number) => `web@node0${number}`);
 const TWO_FAILED = { 'web@node02': FAILED, 'web@node03': FAILED };
 
-const six = threeServices({}, 6);
-const restart = six.plan('restart', WEBS);
+const sixNodes = threeServices({}, 6);
+const restartPlan = sixNodes.plan('restart', WEB_INSTANCES);
 
 describe('the name of a rollout', () => {
-  const ofJobs = (plan: RolloutPlan): RolloutPlan => ({
+  const asTimerJobs = (plan: RolloutPlan): RolloutPlan => ({
     ...plan,
     steps: plan.steps.map((step) => ({ ...step, plan: { ...step.plan, isJob: true } })),
   });
 
   it('begins with its verb', () => {
-    expect(rolloutName(restart)).toBe('restart the marked');
-    expect(rolloutName(ofJobs(restart))).toBe('run the marked');
-    expect(rolloutName(ofJobs(threeServices(TWO_FAILED).fix()))).toBe('fix the cluster');
-    expect(rolloutName({ ...restart, verb: 'run', customCommand: REBOOT, name: 'reboot all' })).toBe(
+    expect(rolloutName(restartPlan)).toBe('restart the marked');
+    expect(rolloutName(asTimerJobs(restartPlan))).toBe('run the marked');
+    expect(rolloutName(asTimerJobs(threeServices(TWO_FAILED).fix()))).toBe('fix the cluster');
+    expect(rolloutName({ ...restartPlan, verb: 'run', customCommand: REBOOT, name: 'reboot all' })).toBe(
       'reboot all',
     );
   });
 
   it('counts the targets only if some but not all are left out', () => {
-    expect(rolloutTitle(restart)).toBe('Restart the marked');
-    expect(rolloutTitle({ ...restart, steps: [] })).toBe('Restart the marked');
-    const resets = threeServices(TWO_FAILED).plan('reset-failed', ['node01', 'node02', 'node03']);
-    expect(rolloutTitle(resets)).toMatch(/ 2 of 3 targets$/u);
+    expect(rolloutTitle(restartPlan)).toBe('Restart the marked');
+    expect(rolloutTitle({ ...restartPlan, steps: [] })).toBe('Restart the marked');
+    const resetPlan = threeServices(TWO_FAILED).plan('reset-failed', ['node01', 'node02', 'node03']);
+    expect(rolloutTitle(resetPlan)).toMatch(/ 2 of 3 targets$/u);
   });
 
   it('names the service of a step only if there are several', () => {
     const web = targetOf('web@node01');
     const join = { kind: 'step', step: 'join', node: 'node01' } as const;
-    expect(stepLabel(restart, web)).toBe('node01');
-    expect(stepLabel({ ...restart, targets: [web, targetOf('db@node01')] }, web)).toBe('web@node01');
-    expect(stepLabel({ ...restart, targets: [join] }, join)).toBe('join@node01');
+    expect(stepLabel(restartPlan, web)).toBe('node01');
+    expect(stepLabel({ ...restartPlan, targets: [web, targetOf('db@node01')] }, web)).toBe('web@node01');
+    expect(stepLabel({ ...restartPlan, targets: [join] }, join)).toBe('join@node01');
   });
 });
 
 describe('the progress of a rollout', () => {
-  it.each<[string, Parameters<typeof rolloutAt>[1][], Partial<Rollout>]>([
+  it.each<[text: string, progress: Parameters<typeof rolloutAt>[1][], overrides: Partial<Rollout>]>([
     ['starting', [], {}],
     ['working on node02', ['failed', 'running'], {}],
     ['working on node01, node02, node03', ['running', 'running', 'running'], {}],
     ['working on 4 steps', ['running', 'running', 'running', 'running'], {}],
     ['working on node01, then pausing', ['running'], { pendingRequest: 'pause' }],
-    [
-      'working on node01, then stopping; a remark',
-      ['running'],
-      { pendingRequest: 'abort', message: 'a remark' },
-    ],
+    ['working on node01, then stopping; a note', ['running'], { pendingRequest: 'abort', message: 'a note' }],
     ['node03 is next, waiting', ['succeeded', 'succeeded'], { state: 'gate', message: 'waiting' }],
     [RECOVERING, ['succeeded'], { state: 'gate', message: RECOVERING }],
     ['paused', ['succeeded'], { state: 'paused', message: 'paused' }],
-  ])('is "%s"', (text, progress, more) => {
-    const rollout = { ...rolloutAt(restart, ...progress), ...more };
+  ])('is described as "%s"', (text, progress, overrides) => {
+    const rollout = { ...rolloutAt(restartPlan, ...progress), ...overrides };
     expect(rolloutText(rollout)).toBe(text);
   });
 
   it('counts only the successful actions as done', () => {
-    expect(actionCountText(rolloutAt(restart, 'running', 'running'))).toBe('0 of 6 done');
-    expect(actionCountText(rolloutAt(restart, 'succeeded', 'failed', 'running'))).toBe(
+    expect(actionCountText(rolloutAt(restartPlan, 'running', 'running'))).toBe('0 of 6 done');
+    expect(actionCountText(rolloutAt(restartPlan, 'succeeded', 'failed', 'running'))).toBe(
       '1 of 6 done, 1 unsuccessful',
     );
   });
@@ -90,8 +86,8 @@ describe('the progress of a rollout', () => {
     expect(rolloutText(rolloutAt(fix, 'succeeded', 'running'))).toBe('working on restart web@node02');
   });
 
-  it('is that of the action if there is only one', () => {
-    const plan = six.plan('restart', ['web@node01']);
+  it('shows the message of the action if there is only one step', () => {
+    const plan = sixNodes.plan('restart', ['web@node01']);
     expect(rolloutText({ ...rolloutAt(plan, 'refused'), message: 'no ssh' })).toBe('refused: no ssh');
     expect(rolloutText({ ...rolloutAt(plan, 'failed'), message: 'exit 1' })).toBe('exit 1');
   });
@@ -99,17 +95,19 @@ describe('the progress of a rollout', () => {
 
 describe('the summary of a rollout', () => {
   it('lists at most four names and four failures', () => {
-    const summary = (rollout: Rollout): string => stoppedSummary('aborted', rollout, six.cluster());
-    expect(summary(rolloutAt(restart, 'succeeded', 'unverified'))).toBe(
+    const summary = (rollout: Rollout): string => stoppedSummary('aborted', rollout, sixNodes.cluster());
+    expect(summary(rolloutAt(restartPlan, 'succeeded', 'unverified'))).toBe(
       'aborted; done node01, node02; node02: unverified; not started node03, node04, node05, node06',
     );
-    expect(summary(rolloutAt(restart))).toMatch(/^aborted; none done; not started node01, .* and \d \w+$/u);
-    expect(summary(rolloutAt(restart, ...WEBS.map(() => 'failed' as const))).match(/failed/gu)).toHaveLength(
-      4,
+    expect(summary(rolloutAt(restartPlan))).toMatch(
+      /^aborted; none done; not started node01, .* and \d \w+$/u,
     );
+    expect(
+      summary(rolloutAt(restartPlan, ...WEB_INSTANCES.map(() => 'failed' as const))).match(/failed/gu),
+    ).toHaveLength(4);
   });
 
-  it('explains the steps that a fix has not run, but not the targets that another rollout has left out', () => {
+  it('lists skipped and omitted steps with reasons for a fix, but no omitted targets for a restart', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
     const rollout = rolloutAt({ ...fix(), leftOut }, 'succeeded');
@@ -118,10 +116,12 @@ describe('the summary of a rollout', () => {
     expect(stoppedSummary('aborted', rollout, cluster())).toBe(
       'aborted; done restart web@node02; not started restart web@node03 (no longer needed); left out app@node01 (no ssh)',
     );
-    expect(doneSummary(rolloutAt({ ...restart, leftOut }), six.cluster(), 1000)).not.toContain('left out');
+    expect(doneSummary(rolloutAt({ ...restartPlan, leftOut }), sixNodes.cluster(), 1000)).not.toContain(
+      'left out',
+    );
   });
 
-  it('admits that the reason for an unfinished fix is not known', () => {
-    expect(notFixedText(six.cluster())).toBe('not fixed: something is still down');
+  it('says "something is still down" if an unfinished fix has no known cause', () => {
+    expect(notFixedText(sixNodes.cluster())).toBe('not fixed: something is still down');
   });
 });

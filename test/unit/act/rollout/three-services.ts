@@ -1,4 +1,4 @@
-/** A small cluster whose faults a test sets directly. It is much faster to judge than the built-in topology. */
+/** A small cluster whose faults a test sets directly. It is much faster to evaluate than the built-in topology. */
 
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import type { Action, ActionOutcome, ActionTarget, Plan, Verb } from '../../../../src/model/action.ts';
@@ -27,7 +27,7 @@ services:
   - { name: web, unit: web.service, checks: [{ id: port, kind: tcp, port: 3 }] }
 `);
 
-export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 1 };
+export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode: 1 };
 export const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 999_000 };
 export const STARTING = { active: 'activating', sub: 'start', inactiveExitMs: 1_000_000 };
 export const RETRYING = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 3 };
@@ -42,9 +42,9 @@ export const targetOf = (name: string): ActionTarget => {
 };
 
 /** Every node runs `db`, which has a quorum, `app`, which requires it, and `web`, which is independent. */
-export const threeServices = (initial: Faults = {}, nodes = 3) => {
+export const threeServices = (initialFaults: Faults = {}, nodes = 3) => {
   let world = worldOf(nodes, undefined, topology);
-  const names = world.inventory.nodes.map(({ name }) => name);
+  const nodeNames = world.inventory.nodes.map(({ name }) => name);
   const observe = (observations: readonly Observation[]): void => {
     world = seen(world, observations);
     world = { ...world, previous: judged(world) };
@@ -62,25 +62,28 @@ export const threeServices = (initial: Faults = {}, nodes = 3) => {
     return { kind: 'units', node, snapshot };
   };
   /** Replaces all faults, and polls twice in 4 s. */
-  const poll = (faults: Faults = {}, answers?: Answers): void => {
-    const leader = names.find((node) => faults[`db@${node}`] === undefined);
-    const usual: Answers = (target, atMs) =>
+  const poll = (faults: Faults = {}, responseOverride?: Answers): void => {
+    const leader = nodeNames.find((node) => faults[`db@${node}`] === undefined);
+    const defaultResponse: Answers = (target, atMs) =>
       faults[target.instance]
         ? fail(atMs, 'refused')
         : pass(target, atMs, { role: target.node === leader ? 'leader' : 'follower' });
     for (let polls = 0; polls < 2; polls += 1) {
       world = seen(
         world,
-        names.map((node) => snapshotOf(node, faults)),
+        nodeNames.map((node) => snapshotOf(node, faults)),
       );
-      world = round(world, (target, atMs) => answers?.(target, atMs) ?? usual(target, atMs));
+      world = round(
+        world,
+        (target, atMs) => responseOverride?.(target, atMs) ?? defaultResponse(target, atMs),
+      );
     }
   };
   world = seen(
     world,
-    names.map((node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START } })),
+    nodeNames.map((node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START } })),
   );
-  poll(initial);
+  poll(initialFaults);
   const cluster = () => world.previous ?? judged(world);
   return {
     cluster,
@@ -96,12 +99,12 @@ export const threeServices = (initial: Faults = {}, nodes = 3) => {
     now: () => world.nowMs,
     /** Reads the access log of a unit on node01. */
     readLog: (traffic: Partial<UnitTraffic>): void => {
-      const usual = { unit: 'web.service', atMs: world.nowMs, perSecond: 5, failedShare: 0 };
+      const defaultTraffic = { unit: 'web.service', atMs: world.nowMs, perSecond: 5, failedShare: 0 };
       observe([
         {
           kind: 'traffic',
           node: 'node01',
-          response: [{ ...usual, failures: [], workingPaths: [], ...traffic }],
+          response: [{ ...defaultTraffic, failures: [], workingPaths: [], ...traffic }],
         },
       ]);
     },

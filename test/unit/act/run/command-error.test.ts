@@ -1,3 +1,7 @@
+/**
+ * Tests `failureSummary`, which turns the stderr of a failed sudo or systemctl command into a message with a remedy.
+ */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { failureSummary } from '../../../../src/act/run/command-error.ts';
@@ -6,24 +10,24 @@ import { planRestart } from '../../../helpers/plan-restart.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
 const world = healthyWorld(inventoryOf(3), 1_800_000_000_000);
-const planOf = (instance: `${string}@${string}`) =>
+const restartPlan = (instance: `${string}@${string}`) =>
   planRestart({
     cluster: world.cluster(),
     instance,
     sudo: true,
   });
 /** Returns recorded error output of systemctl or sudo. */
-const said = (name: string): string =>
+const recordedStderr = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/ssh/${name}`, import.meta.url), 'utf8');
 
-const failed = (instance: `${string}@${string}`, exitCode: number, stderr: string): string => {
-  const plan = planOf(instance);
+const summaryOfFailure = (instance: `${string}@${string}`, exitCode: number, stderr: string): string => {
+  const plan = restartPlan(instance);
   return failureSummary(plan, plan.commands.at(-1) ?? [], exitCode, stderr);
 };
 
 describe('the text of a failed command', () => {
-  it('names requiretty, against which no rule for the command helps', () => {
-    const text = failed('iam@node02', 1, 'sudo: sorry, you must have a tty to run sudo');
+  it('suggests !requiretty, and no NOPASSWD rule, if sudo demands a tty', () => {
+    const text = summaryOfFailure('iam@node02', 1, 'sudo: sorry, you must have a tty to run sudo');
     expect(text).toContain('!requiretty');
     expect(text).not.toContain('NOPASSWD');
   });
@@ -34,24 +38,32 @@ describe('the text of a failed command', () => {
     "sudo: I'm sorry ops. I'm afraid I can't do that",
     'Sorry, user ops is not allowed to execute /usr/bin/systemctl as root on node02.',
     'sudo: Ein Passwort ist notwendig',
-  ])('names the sudoers line, however sudo refuses: %s', (words) => {
-    expect(failed('fiberlb@node02', 1, `${words}\n`)).toBe(
-      `exit 1: ${words} – allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- fiberlb.service`,
+  ])('suggests a sudoers line for the sudo error: %s', (message) => {
+    expect(summaryOfFailure('fiberlb@node02', 1, `${message}\n`)).toBe(
+      `exit 1: ${message} – allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- fiberlb.service`,
     );
   });
 
-  it('names the rule of NixOS, where systemctl and the rules are elsewhere', () => {
-    const plan = planOf('fiberlb@node02');
+  it('suggests security.sudo.extraRules on NixOS', () => {
+    const plan = restartPlan('fiberlb@node02');
     const path = '/run/current-system/sw/bin/systemctl';
-    const words = failureSummary(plan, plan.commands.at(-1) ?? [], 1, 'sudo: a password is required\n', path);
-    expect(words).toBe(
+    const message = failureSummary(
+      plan,
+      plan.commands.at(-1) ?? [],
+      1,
+      'sudo: a password is required\n',
+      path,
+    );
+    expect(message).toBe(
       `exit 1: sudo: a password is required – allow it in security.sudo.extraRules: "${path} restart -- fiberlb.service" with NOPASSWD`,
     );
   });
 
-  it('does not take a warning of sudo for the reason', () => {
-    const warned = 'sudo: Rechner node02 unbekannt\nJob for fiberlb.service failed.\n';
-    expect(failed('fiberlb@node02', 1, warned)).toContain('Job for fiberlb.service failed. – read its log');
+  it('skips a sudo warning and reports the systemctl error', () => {
+    const stderrWithWarning = 'sudo: Rechner node02 unbekannt\nJob for fiberlb.service failed.\n';
+    expect(summaryOfFailure('fiberlb@node02', 1, stderrWithWarning)).toContain(
+      'Job for fiberlb.service failed. – read its log',
+    );
   });
 
   it.each([
@@ -85,18 +97,18 @@ describe('the text of a failed command', () => {
       1,
       'exit 1: Job for flaredb.service failed because a timeout was exceeded. – read its log: journalctl -u fiberlb.service',
     ],
-  ])('explains %s', (name, exitCode, words) => {
-    expect(failed('fiberlb@node02', exitCode, said(name))).toBe(words);
+  ])('gives the error and a remedy for the recorded stderr %s', (name, exitCode, message) => {
+    expect(summaryOfFailure('fiberlb@node02', exitCode, recordedStderr(name))).toBe(message);
   });
 
-  it('says that units stopped with it may stay stopped', () => {
-    expect(failed('chainfire@node02', 1, said('restart-chainfire-failing.err'))).toBe(
+  it('warns that dependent units may stay stopped', () => {
+    expect(summaryOfFailure('chainfire@node02', 1, recordedStderr('restart-chainfire-failing.err'))).toBe(
       'exit 1: Job for chainfire.service failed because the control process exited with error code. – read its log: journalctl -u chainfire.service; 5 units that require it may stay stopped',
     );
   });
 
-  it('says so when there was no error message', () => {
-    expect(failed('fiberlb@node02', 3, '')).toBe('exit 3: no error message');
+  it('says "no error message" if stderr is empty', () => {
+    expect(summaryOfFailure('fiberlb@node02', 3, '')).toBe('exit 3: no error message');
   });
 });
 
@@ -106,6 +118,6 @@ it.each([
   ['systemctl reboot', 'Operation denied due to active block inhibitor', /– wait for the work/u],
 ])('points to inhibitors when "%s" fails with "%s"', (line, error, remedy) => {
   const command = line.split(' ');
-  const plan = { ...planOf('fiberlb@node01'), customCommand: REBOOT, commands: [command] };
+  const plan = { ...restartPlan('fiberlb@node01'), customCommand: REBOOT, commands: [command] };
   expect(failureSummary(plan, command, 1, `Call to Reboot failed: ${error}`)).toMatch(remedy);
 });

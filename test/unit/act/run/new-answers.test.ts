@@ -1,4 +1,8 @@
-/** Tests which old answers a plan may not rely on. test/sim/act/new-answers.test.ts has the whole course of an action. */
+/**
+ * Tests `checkWithFreshResults`: just before a restart, a peer counts as working only if it has a new, successful
+ * check result. The tests in test/sim/act cover the whole course of such an action.
+ */
+
 import { expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
@@ -21,7 +25,7 @@ import {
   worldOf,
 } from '../../diagnose/world.ts';
 
-const linked = (world: World, node: string, connection: SshState): World =>
+const withConnection = (world: World, node: string, connection: SshState): World =>
   seen(world, [{ kind: 'connection', node, connection }]);
 
 /** Plans a restart on node01 in `before`, confirms it with a plain yes, and returns the objections in `after`. */
@@ -31,15 +35,15 @@ const objectionsTo = (service: string, before: World, after: World): Promise<rea
   const plan = planIn(judged(before));
   expect(plan.confirmationText).toBeUndefined();
   const cluster = judged(after);
-  // Each reading of the served time is a minute later, so the members' time to answer is over at once.
-  let servedMs = 0;
-  const served = (): number => {
-    servedMs += 60_000;
-    return servedMs;
+  // Each call advances the clock by a minute, so the wait for fresh results times out at once.
+  let elapsedMs = 0;
+  const activeMs = (): number => {
+    elapsedMs += 60_000;
+    return elapsedMs;
   };
-  const clock = { now: () => cluster.atMs, monotonic: () => 0, served, every: () => () => {} };
+  const clock = { now: () => cluster.atMs, monotonic: () => 0, activeMs, every: () => () => {} };
   const options = { clock, cluster: () => cluster, subscribe: () => () => {}, pollNow: () => {} };
-  const objections = (now: Cluster) => objectionsSinceConfirmation(plan, planIn(now), 0);
+  const objections = (current: Cluster) => objectionsSinceConfirmation(plan, planIn(current), 0);
   return checkWithFreshResults(
     options as unknown as RunnerOptions,
     plan,
@@ -51,10 +55,14 @@ const objectionsTo = (service: string, before: World, after: World): Promise<rea
 it('does not count an instance without checks whose node has lost its ssh connection', async () => {
   let before = worldOf(2, undefined, topologyOf('name: site\nservices: [{ name: web, unit: web.service }]'));
   for (const node of ['node01', 'node02'])
-    before = looked(linked(before, node, { state: 'up', sinceMs: START }), node, [unit('web')]);
+    before = looked(withConnection(before, node, { state: 'up', sinceMs: START }), node, [unit('web')]);
   const failure = { kind: 'closed', detail: 'the connection was closed', remedy: '' } as const;
-  const cut = linked(later(before, 500), 'node02', { state: 'failed', sinceMs: START + 500, failure });
-  const after = looked(cut, 'node01', [unit('web')]);
+  const disconnected = withConnection(later(before, 500), 'node02', {
+    state: 'failed',
+    sinceMs: START + 500,
+    failure,
+  });
+  const after = looked(disconnected, 'node01', [unit('web')]);
   expect(judged(after).instances.get('web@node02')?.verdict).toBe('ok');
   expect(await objectionsTo('web', before, after)).toEqual([
     expect.stringMatching(/^no good answer from web on node02 .* the last working instance/u),

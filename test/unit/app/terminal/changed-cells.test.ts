@@ -1,9 +1,15 @@
+/**
+ * Tests the escape sequences that update only the changed cells of the screen, by writing them to a terminal emulator.
+ */
+
 import xterm from '@xterm/headless';
 import { Chalk } from 'chalk';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { changedCells } from '../../../../src/app/terminal/frame-stream.ts';
 import { clip } from '../../../../src/views/text.ts';
+
+const WRAP_OFF = '\u001b[?7l';
 
 const COLUMNS = 30;
 const chalk = new Chalk({ level: 2 });
@@ -26,20 +32,20 @@ const screen = fc.array(line, { maxLength: 3 });
 /** Each cell with its colours, as a terminal shows them after these writes. */
 const cellsAfter = async (...writes: readonly string[]): Promise<readonly string[]> => {
   const terminal = new xterm.Terminal({ cols: COLUMNS, rows: 3, allowProposedApi: true });
-  for (const one of ['\u001b[?7l', ...writes])
-    await new Promise<void>((resolve) => terminal.write(one, resolve));
+  for (const chunk of [WRAP_OFF, ...writes])
+    await new Promise<void>((resolve) => terminal.write(chunk, resolve));
   const { active } = terminal.buffer;
-  return Array.from({ length: 3 * COLUMNS }, (_, at) => {
-    const cell = active.getLine(Math.floor(at / COLUMNS))?.getCell(at % COLUMNS);
+  return Array.from({ length: 3 * COLUMNS }, (_, index) => {
+    const cell = active.getLine(Math.floor(index / COLUMNS))?.getCell(index % COLUMNS);
     if (cell === undefined) throw new Error('the screen is smaller than expected');
     const isSolid = cell.isInverse() !== 0 || !cell.isBgDefault();
-    const look = `${cell.getFgColor()} ${cell.getBgColor()} ${cell.isBold()} ${cell.isDim()} ${cell.isInverse()}`;
-    return cell.getChars().trim() === '' && !isSolid ? ' ' : `${cell.getChars()} ${look}`;
+    const attributes = `${cell.getFgColor()} ${cell.getBgColor()} ${cell.isBold()} ${cell.isDim()} ${cell.isInverse()}`;
+    return cell.getChars().trim() === '' && !isSolid ? ' ' : `${cell.getChars()} ${attributes}`;
   });
 };
 
-describe('the cells that have changed', () => {
-  it('turn any screen into any other', async () => {
+describe('changedCells', () => {
+  it('produces the same screen as a full redraw, for any sequence of screens', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(screen, { minLength: 2, maxLength: 5 }), async (screens) => {
         const writes = screens.map((lines, index) => changedCells(screens[index - 1], lines));
@@ -49,14 +55,14 @@ describe('the cells that have changed', () => {
     );
   });
 
-  it('are all that is sent', () => {
+  it('writes only the cells that differ', () => {
     const row = (latency: string): string => `▸ iam  ${chalk.green('●')} ${latency} ms    ok`;
     expect(changedCells([row('12'), ''], [row('17'), ''])).toBe('\u001b[1;11H7');
     expect(changedCells([row('12')], [row('12')])).toBe('');
   });
 
-  it('are not shown in part when many arrive in pieces', async () => {
-    const written = changedCells(
+  it('wraps a large update in synchronized output, so that no partial frame is displayed', async () => {
+    const output = changedCells(
       [],
       Array(3).fill(
         chalk
@@ -66,13 +72,13 @@ describe('the cells that have changed', () => {
       ),
     );
     const terminal = new xterm.Terminal({ cols: COLUMNS, rows: 3, allowProposedApi: true });
-    const isHeldAfter = (piece: string): Promise<boolean> =>
+    const isSynchronizedAfter = (piece: string): Promise<boolean> =>
       new Promise((resolve) => terminal.write(piece, () => resolve(terminal.modes.synchronizedOutputMode)));
-    expect(await isHeldAfter(written.slice(0, 200))).toBe(true);
-    expect(await isHeldAfter(written.slice(200))).toBe(false);
+    expect(await isSynchronizedAfter(output.slice(0, 200))).toBe(true);
+    expect(await isSynchronizedAfter(output.slice(200))).toBe(false);
   });
 
-  it('are the whole line after a character on whose width terminals disagree', () => {
+  it('rewrites the whole line if it has a character of ambiguous width', () => {
     expect(changedCells(['a ⚠️ b'], ['a ⚠️ c'])).toBe('\u001b[1;1H\u001b[Ka ⚠️ c');
   });
 });

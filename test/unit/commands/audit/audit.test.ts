@@ -12,13 +12,14 @@ const cleanups: (() => void)[] = [];
 afterEach(() => {
   for (const cleanup of cleanups.splice(0)) cleanup();
 });
-const directory = (): string => {
+const temporaryDirectory = (): string => {
   const path = mkdtempSync(join(tmpdir(), 'pt-audit-read-'));
   cleanups.push(() => rmSync(path, { recursive: true, force: true }));
   return path;
 };
 
-const line = (id: string, minute: number, more: object = {}): string =>
+/** Builds the audit line of a restart that begins at 09:`minute` UTC. */
+const auditLine = (id: string, minute: number, overrides: object = {}): string =>
   `${JSON.stringify({
     v: 1,
     phase: 'intent',
@@ -32,19 +33,19 @@ const line = (id: string, minute: number, more: object = {}): string =>
     user: { name: 'ops' },
     host: 'jump1',
     pid: 12,
-    ...more,
+    ...overrides,
   })}\n`;
 
 describe('the audit reader', () => {
   it('reads all rotated files in the order of their times, whichever tool rotated them', async () => {
-    const file = join(directory(), 'audit.jsonl');
-    writeFileSync(file, line('f', 50));
-    writeFileSync(`${file}.1`, line('d', 30) + line('e', 40));
-    writeFileSync(`${file}.2`, line('c', 20));
-    writeFileSync(`${file}-20261122`, line('b', 10));
-    writeFileSync(`${file}-20261121.gz`, gzipSync(line('a', 1)));
+    const file = join(temporaryDirectory(), 'audit.jsonl');
+    writeFileSync(file, auditLine('f', 50));
+    writeFileSync(`${file}.1`, auditLine('d', 30) + auditLine('e', 40));
+    writeFileSync(`${file}.2`, auditLine('c', 20));
+    writeFileSync(`${file}-20261122`, auditLine('b', 10));
+    writeFileSync(`${file}-20261121.gz`, gzipSync(auditLine('a', 1)));
     for (const name of ['.lock', '.new', '.bak', 'x', '-prod', '-2', '-20261121.bz2'])
-      writeFileSync(`${file}${name}`, line('no', 2));
+      writeFileSync(`${file}${name}`, auditLine('no', 2));
     const { entries, invalidLineCount } = await readFullAudit(file);
     expect(entries.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd', 'e', 'f']);
     expect(invalidLineCount).toBe(0);
@@ -62,55 +63,58 @@ describe('the audit reader', () => {
     'audit-2026-11-23.jsonl',
     'audit.1.jsonl',
   ])('finds the rotated file %s, and the unfinished actions in it', async (name) => {
-    const path = directory();
+    const path = temporaryDirectory();
     const file = join(path, 'audit.jsonl');
     // This file belongs to another cluster.
-    writeFileSync(join(path, 'audit-2.jsonl'), line('other', 7));
-    const text = line('ended', 9) + line('open', 10);
+    writeFileSync(join(path, 'audit-2.jsonl'), auditLine('other', 7));
+    const text = auditLine('ended', 9) + auditLine('open', 10);
     writeFileSync(join(path, name), name.endsWith('.gz') ? gzipSync(text) : text);
     const ids = async (read: typeof readFullAudit): Promise<readonly string[]> =>
       (await read(file)).entries.map(({ id }) => id);
     // With logrotate's `nocreate`, the current file is missing until the next action.
     expect(await ids(readRecentAudit)).toEqual(['ended', 'open']);
-    writeFileSync(file, line('ended', 11, { phase: 'outcome', outcome: 'succeeded' }) + line('new', 12));
+    writeFileSync(
+      file,
+      auditLine('ended', 11, { phase: 'outcome', outcome: 'succeeded' }) + auditLine('new', 12),
+    );
     expect(await ids(readRecentAudit)).toEqual(['ended', 'open', 'new']);
     expect(await ids(readFullAudit)).toEqual(['ended', 'open', 'new']);
     const { entries } = await readRecentAudit(file);
     expect(entries.flatMap(({ id, end }) => (end === undefined ? [id] : []))).toEqual(['open', 'new']);
   });
 
-  it('reads the rotated files for recent actions, past empty ones', async () => {
-    const file = join(directory(), 'audit.jsonl');
-    const put = (name: string, text: string, minute: number): void => {
-      writeFileSync(`${file}${name}`, text);
-      const at = Date.UTC(2026, 10, 23, 9, minute) / 1000;
-      utimesSync(`${file}${name}`, at, at);
+  it('skips empty rotated files when it reads recent actions', async () => {
+    const file = join(temporaryDirectory(), 'audit.jsonl');
+    const writeWithMtime = (suffix: string, text: string, minute: number): void => {
+      writeFileSync(`${file}${suffix}`, text);
+      const mtimeSeconds = Date.UTC(2026, 10, 23, 9, minute) / 1000;
+      utimesSync(`${file}${suffix}`, mtimeSeconds, mtimeSeconds);
     };
-    put('.1', line('b', 20), 20);
-    put('-20261123', line('c', 30), 30);
-    put('-20261124', '', 31);
-    put('-20261121', line('a', 1), 1);
-    put('', line('d', 40), 40);
+    writeWithMtime('.1', auditLine('b', 20), 20);
+    writeWithMtime('-20261123', auditLine('c', 30), 30);
+    writeWithMtime('-20261124', '', 31);
+    writeWithMtime('-20261121', auditLine('a', 1), 1);
+    writeWithMtime('', auditLine('d', 40), 40);
     expect((await readRecentAudit(file)).entries.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd']);
   });
 
   it('fails when there is no file, except when only recent actions are read', async () => {
-    await expect(readFullAudit(join(directory(), 'audit.jsonl'))).rejects.toThrow('ENOENT');
-    expect(await readRecentAudit(join(directory(), 'audit.jsonl'))).toEqual({
+    await expect(readFullAudit(join(temporaryDirectory(), 'audit.jsonl'))).rejects.toThrow('ENOENT');
+    expect(await readRecentAudit(join(temporaryDirectory(), 'audit.jsonl'))).toEqual({
       entries: [],
       invalidLineCount: 0,
     });
   });
 
   it('reads only the newest records of a large file for recent actions', async () => {
-    const file = join(directory(), 'audit.jsonl');
-    writeFileSync(`${file}.1`, line('old', 1) + line('before', 20));
-    writeFileSync(file, line('now', 30));
+    const file = join(temporaryDirectory(), 'audit.jsonl');
+    writeFileSync(`${file}.1`, auditLine('old', 1) + auditLine('before', 20));
+    writeFileSync(file, auditLine('now', 30));
     expect((await readRecentAudit(file)).entries.map(({ id }) => id)).toEqual(['old', 'before', 'now']);
-    const large = Array.from({ length: 4000 }, (_, index) =>
-      line(`j${index}`, 40, { reason: 'x'.repeat(300) }),
+    const manyRecords = Array.from({ length: 4000 }, (_, index) =>
+      auditLine(`j${index}`, 40, { reason: 'x'.repeat(300) }),
     );
-    writeFileSync(file, large.join(''));
+    writeFileSync(file, manyRecords.join(''));
     const { entries, invalidLineCount } = await readRecentAudit(file);
     expect(entries.at(-1)?.id).toBe('j3999');
     expect(entries.length).toBeLessThan(3000);
@@ -121,15 +125,15 @@ describe('the audit reader', () => {
 describe('the audit output', () => {
   const { entries } = readAudit(
     (
-      line('a', 1, { reason: 'it leaks' }) +
-      line('b', 2, { user: { name: 'root', sudoUser: 'alice' }, verb: 'bring-up', target: 'node02' }) +
-      line('a', 3, {
+      auditLine('a', 1, { reason: 'it leaks' }) +
+      auditLine('b', 2, { user: { name: 'root', sudoUser: 'alice' }, verb: 'bring-up', target: 'node02' }) +
+      auditLine('a', 3, {
         phase: 'outcome',
         outcome: 'succeeded',
         message: 'recovered in 6 s',
         durationMs: 6400,
       }) +
-      line('c', 4, { phase: 'outcome', outcome: 'failed', message: 'exit 1: no', durationMs: 66_000 })
+      auditLine('c', 4, { phase: 'outcome', outcome: 'failed', message: 'exit 1: no', durationMs: 66_000 })
     ).split('\n'),
   );
 

@@ -1,3 +1,5 @@
+/** Tests the help texts of the program and of each command, and that their examples can be parsed. */
+
 import { describe, expect, it } from 'vitest';
 import { commandHelp, programHelp } from '../../../../src/commands/command-line/help.ts';
 import { COMMANDS, type CommandName, loadCommand } from '../../../../src/commands/command-line/list.ts';
@@ -6,7 +8,7 @@ import { commandsOf } from '../../../helpers/example-words.ts';
 
 const helpFor = async (name: CommandName): Promise<string> => commandHelp(name, await loadCommand(name));
 
-it('has at most 20 commands', () => {
+it('plasmatop has at most 20 commands', () => {
   expect(COMMANDS.length).toBeLessThanOrEqual(20);
 });
 
@@ -35,14 +37,15 @@ describe.each(COMMANDS)('plasmatop %s', async (name) => {
     const text = await helpFor(name);
     expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
     for (const flag of Object.keys(spec.flags)) expect(text).toContain(`--${flag}`);
-    for (const [line, why] of spec.examples) expect(text).toContain(`  ${line}\n      ${why}\n`);
+    for (const [line, description] of spec.examples)
+      expect(text).toContain(`  ${line}\n      ${description}\n`);
   });
 
   it.each(spec.examples)('accepts the example: %s', async (line) => {
-    const ours = commandsOf(line).filter(([program]) => program === 'plasmatop');
-    expect(ours).not.toEqual([]);
-    for (const [, ...words] of ours) {
-      const parsed = await parseCommandLine(words);
+    const plasmatopCommands = commandsOf(line).filter(([program]) => program === 'plasmatop');
+    expect(plasmatopCommands).not.toEqual([]);
+    for (const [, ...args] of plasmatopCommands) {
+      const parsed = await parseCommandLine(args);
       expect(parsed).toMatchObject({ name });
     }
   });

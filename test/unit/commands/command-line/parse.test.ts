@@ -1,86 +1,120 @@
+/** Tests how the command line is parsed into a command, flags and arguments, and the errors for invalid input. */
+
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { InvalidValue } from '../../../../src/commands/command-line/flags.ts';
+import { Refusal } from '../../../../src/commands/command.ts';
+import { tokenise } from '../../../../src/commands/command-line/check-arguments.ts';
+import { type Flags, InvalidValue } from '../../../../src/commands/command-line/flags.ts';
 import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
 import { allFlags, parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { refusalText } from '../../../helpers/refusal.ts';
 
-const shownByPs = () => [process.title, readFileSync('/proc/self/cmdline', 'utf8')];
-const AT_START = process.platform === 'linux' ? shownByPs() : undefined;
+const processTitles = () => [process.title, readFileSync('/proc/self/cmdline', 'utf8')];
+const INITIAL_TITLES = process.platform === 'linux' ? processTitles() : undefined;
 
-const parsed = async (...argv: string[]) => {
+const parse = async (...argv: string[]) => {
   const { name, flags, args } = await parseCommandLine(argv);
-  return { command: name, flags, message: args };
+  return { command: name, flags, args };
 };
-const refused = (...argv: string[]): Promise<string> =>
+/** Returns the error message for these arguments, or "accepted". */
+const parseError = (...argv: string[]): Promise<string> =>
   parseCommandLine(argv).then(() => 'accepted', refusalText);
+
+/** The values that Node's parser reads from the arguments of `restart`. */
+const expectedFor = (argv: readonly string[], definitions: Flags) => {
+  const flags: Record<string, unknown> = {};
+  const args: string[] = [];
+  for (const token of tokenise(argv, definitions)) {
+    if (token.kind === 'positional') args.push(token.value);
+    if (token.kind !== 'option') continue;
+    flags[token.name] =
+      token.name === 'node' ? [flags.node ?? [], token.value].flat() : (token.value ?? true);
+  }
+  return { flags, args };
+};
+
+/** Asserts that a switch is read as true, and that the value 007 is read or refused as the flag's type says. */
+const expectFlagIsRead = async (
+  command: string,
+  name: string,
+  { type, many }: ReturnType<typeof allFlags>[string],
+): Promise<void> => {
+  if (type === undefined) expect((await parse(command, `--${name}`)).flags).toEqual({ [name]: true });
+  else {
+    const value = type.read('007');
+    const argument = `--${name}=007`;
+    if (value instanceof InvalidValue)
+      expect(await parseError(command, argument)).toContain(`--${name} 007 is not`);
+    else expect((await parse(command, argument)).flags).toEqual({ [name]: many ? [value] : value });
+  }
+};
 
 describe('the command line parser', () => {
   it('starts the console when there is no command', async () => {
-    expect(await parsed()).toEqual({ command: 'watch', flags: {}, message: [] });
-    expect((await parsed('--read-only')).flags).toEqual({ 'read-only': true });
+    expect(await parse()).toEqual({ command: 'watch', flags: {}, args: [] });
+    expect((await parse('--read-only')).flags).toEqual({ 'read-only': true });
   });
 
   it('reads flags with and without =, short flags and arguments', async () => {
-    expect(await parsed('status', '--json', '-c', 'a.yaml')).toEqual({
+    expect(await parse('status', '--json', '-c', 'a.yaml')).toEqual({
       command: 'status',
       flags: { json: true, config: 'a.yaml' },
-      message: [],
+      args: [],
     });
-    expect((await parsed('demo', '--nodes=5')).flags).toEqual({ nodes: 5 });
-    expect((await parsed('logs', 'iam')).message).toEqual(['iam']);
+    expect((await parse('demo', '--nodes=5')).flags).toEqual({ nodes: 5 });
+    expect((await parse('logs', 'iam')).args).toEqual(['iam']);
   });
 
-  it('finds the command behind flags and their values', async () => {
-    expect((await parsed('--config', '/tmp/demo.yaml', 'status')).command).toBe('status');
-    expect(await parsed('-c', 'status', 'status', '--json')).toEqual({
+  it('finds the command after flags and their values', async () => {
+    expect((await parse('--config', '/tmp/demo.yaml', 'status')).command).toBe('status');
+    expect(await parse('-c', 'status', 'status', '--json')).toEqual({
       command: 'status',
       flags: { config: 'status', json: true },
-      message: [],
+      args: [],
     });
-    expect(await parsed('--config', 'status')).toEqual({
+    expect(await parse('--config', 'status')).toEqual({
       command: 'watch',
       flags: { config: 'status' },
-      message: [],
+      args: [],
     });
-    expect((await parsed('--ascii', 'logs', 'iam')).message).toEqual(['iam']);
-    expect(await parsed('--verb', 'stop', 'audit')).toMatchObject({
+    expect((await parse('--ascii', 'logs', 'iam')).args).toEqual(['iam']);
+    expect(await parse('--verb', 'stop', 'audit')).toMatchObject({
       command: 'audit',
       flags: { verb: 'stop' },
     });
-    expect(await refused('--nodes', 'a', 'trust')).toContain('unknown flag "--nodes"');
+    expect(await parseError('--nodes', 'a', 'trust')).toContain('unknown flag "--nodes"');
   });
 
   it('refuses flags that a command does not have', async () => {
-    expect(await refused('demo', '--topology', 'x')).toContain('demo takes no --topology. Remove it');
-    expect(await refused('--config', 'x', 'completion', 'bash')).toContain(
+    expect(await parseError('demo', '--topology', 'x')).toContain('demo takes no --topology. Remove it');
+    expect(await parseError('--config', 'x', 'completion', 'bash')).toContain(
       'completion takes no --config. Remove it',
     );
-    expect(await refused('demo', '--config', 'x')).toContain(
+    expect(await parseError('demo', '--config', 'x')).toContain(
       'unknown flag "--config". Did you mean --config-out?',
     );
   });
 
-  it('takes other words for nodes, unless they look like a command', async () => {
-    expect(await parsed('log1', '--read-only', 'ops@db')).toEqual({
+  it('treats unknown arguments as node names, unless they resemble a command', async () => {
+    expect(await parse('log1', '--read-only', 'ops@db')).toEqual({
       command: 'watch',
       flags: { nodes: 'log1,ops@db', 'read-only': true },
-      message: [],
+      args: [],
     });
-    expect((await parsed('status', '--nodes', 'a', 'b')).flags).toEqual({ nodes: 'a,b' });
-    expect(await refused('mail')).toContain('If it is a node: plasmatop watch mail');
-    expect((await parsed('watch', 'mail')).flags).toEqual({ nodes: 'mail' });
-    expect((await parsed('watch', 'help')).flags).toEqual({ nodes: 'help' });
-    expect(await refused('node01', 'status')).toContain('the command status must come first');
+    expect((await parse('status', '--nodes', 'a', 'b')).flags).toEqual({ nodes: 'a,b' });
+    expect(await parseError('mail')).toContain('If it is a node: plasmatop watch mail');
+    expect((await parse('watch', 'mail')).flags).toEqual({ nodes: 'mail' });
+    expect((await parse('watch', 'help')).flags).toEqual({ nodes: 'help' });
+    expect(await parseError('node01', 'status')).toContain('the command status must come first');
   });
 
   it('suggests the nearest command and flag', async () => {
-    expect(await refused('--timeout', '5m', 'wiat')).toContain('unknown command "wiat"');
-    expect(await refused('statsu')).toContain('unknown command "statsu". Did you mean status?');
-    expect(await refused('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
-    expect(await refused('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');
+    expect(await parseError('--timeout', '5m', 'wiat')).toContain('unknown command "wiat"');
+    expect(await parseError('statsu')).toContain('unknown command "statsu". Did you mean status?');
+    expect(await parseError('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
+    expect(await parseError('demo', '--scenari', 'x')).toContain('Did you mean --scenario?');
   });
 
   it.each([
@@ -88,62 +122,64 @@ describe('the command line parser', () => {
     ['--timeout 5m bring-up node01', 'plasmatop start'],
     ['reset-failed node01', 'plasmatop systemctl reset-failed'],
     ['kill --help', 'plasmatop systemctl kill'],
-  ])('names what to use in place of %s', async (line, instead) => {
-    expect(await refused(...line.split(' '))).toContain(instead);
+  ])('suggests the correct command for "%s"', async (line, replacement) => {
+    expect(await parseError(...line.split(' '))).toContain(replacement);
   });
 
-  it('checks arguments that have a type', async () => {
-    expect(await refused('completion', 'fosh')).toBe(
+  it('refuses an invalid positional argument, and suggests the nearest value', async () => {
+    expect(await parseError('completion', 'fosh')).toBe(
       'fosh is not a shell with completion. did you mean fish?',
     );
   });
 
-  it('takes a negative number only for a flag that may have one', async () => {
-    expect((await parsed('logs', 'iam', '-b', '-1')).flags).toEqual({ boot: -1 });
-    expect(await refused('logs', 'iam', '-b', '--json')).toContain('--boot needs a value');
-    expect(await refused('logs', 'iam', '-n', '-5')).toContain('--lines needs a value');
+  it('accepts a negative number as the value of --boot, but not of --lines', async () => {
+    expect((await parse('logs', 'iam', '-b', '-1')).flags).toEqual({ boot: -1 });
+    expect(await parseError('logs', 'iam', '-b', '--json')).toContain('--boot needs a value');
+    expect(await parseError('logs', 'iam', '-n', '-5')).toContain('--lines needs a value');
   });
 
   it('refuses missing, repeated and extra values', async () => {
-    expect(await refused('--config')).toContain('--config needs a value');
-    expect(await refused('--config', '--ascii')).toContain('--config needs a value');
-    expect(await refused('--ascii=yes')).toContain('--ascii takes no value');
-    expect(await refused('-c', 'a', '-c', 'b')).toContain('--config is given twice');
-    expect(await refused('completion', 'bash', 'flaredb')).toContain('"flaredb" is one argument too many');
+    expect(await parseError('--config')).toContain('--config needs a value');
+    expect(await parseError('--config', '--ascii')).toContain('--config needs a value');
+    expect(await parseError('--ascii=yes')).toContain('--ascii takes no value');
+    expect(await parseError('-c', 'a', '-c', 'b')).toContain('--config is given twice');
+    expect(await parseError('completion', 'bash', 'flaredb')).toContain('"flaredb" is one argument too many');
   });
 
   it('refuses a value for a switch, and a flag without its value', async () => {
     for (const value of ['yes', '1', 'TRUE', 'true', 'no', '']) {
-      expect(await refused('restart', 'iam', `--dry-run=${value}`)).toContain('--dry-run takes no value');
+      expect(await parseError('restart', 'iam', `--dry-run=${value}`)).toContain('--dry-run takes no value');
     }
-    expect(await refused('restart', 'iam', '--node')).toContain('--node needs a value');
-    expect(await refused('restart', 'iam', '--node', '--yes')).toContain('--node needs a value');
-    expect(await refused('restart', 'iam', '--no-yes')).toContain('unknown flag "--no-yes"');
+    expect(await parseError('restart', 'iam', '--node')).toContain('--node needs a value');
+    expect(await parseError('restart', 'iam', '--node', '--yes')).toContain('--node needs a value');
+    expect(await parseError('restart', 'iam', '--no-yes')).toContain('unknown flag "--no-yes"');
   });
 
   it('keeps values as they are typed, and reads combined short flags', async () => {
-    expect((await parsed('discover', '--out', '-')).flags.out).toBe('-');
-    expect((await parsed('restart', 'iam', '--reason="a disk"')).flags.reason).toBe('"a disk"');
-    expect((await parsed('logs', 'iam', '-fn50')).flags).toEqual({ follow: true, lines: 50 });
+    expect((await parse('discover', '--out', '-')).flags.out).toBe('-');
+    expect((await parse('restart', 'iam', '--reason', '"a disk"')).flags.reason).toBe('"a disk"');
+    expect((await parse('logs', 'iam', '-fn50')).flags).toEqual({ follow: true, lines: 50 });
   });
 
   it('collects the values of a repeatable flag, and any number of targets', async () => {
-    const { flags, message } = await parsed('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
+    const { flags, args } = await parse('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
     expect(flags).toEqual({ node: ['a', 'b'], yes: true });
-    expect(message).toEqual(['iam', 'flaredb']);
-    expect((await parsed('restart', 'iam', '--node', 'a')).flags.node).toEqual(['a']);
-    expect(await refused('restart', 'iam', '--node')).toContain('--node needs a value');
-    expect(await refused('restart', 'iam', '--timeout', '1s', '--timeout', '2s')).toContain('is given twice');
+    expect(args).toEqual(['iam', 'flaredb']);
+    expect((await parse('restart', 'iam', '--node', 'a')).flags.node).toEqual(['a']);
+    expect(await parseError('restart', 'iam', '--node')).toContain('--node needs a value');
+    expect(await parseError('restart', 'iam', '--timeout', '1s', '--timeout', '2s')).toContain(
+      'is given twice',
+    );
   });
 
   it('does not mistake names of Object.prototype for flags or commands', async () => {
-    expect((await parsed('constructor')).flags).toEqual({ nodes: 'constructor' });
-    expect(await refused('--constructor')).toContain('unknown flag');
-    expect(await refused('--__proto__=1')).toContain('unknown flag');
+    expect((await parse('constructor')).flags).toEqual({ nodes: 'constructor' });
+    expect(await parseError('--constructor')).toContain('unknown flag');
+    expect(await parseError('--__proto__=1')).toContain('unknown flag');
   });
 
-  it('reads a switch that begins with no', async () => {
-    expect((await parsed('--no-color', '--ascii')).flags).toEqual({ 'no-color': true, ascii: true });
+  it('reads --no-color as a flag, not as a negation', async () => {
+    expect((await parse('--no-color', '--ascii')).flags).toEqual({ 'no-color': true, ascii: true });
   });
 
   it('passes on any value and any argument unchanged', async () => {
@@ -153,48 +189,90 @@ describe('the command line parser', () => {
       ' ',
       '\n',
     );
-    const odd = fc.oneof(
+    const trickyText = fc.oneof(
       piece,
       fc.array(piece, { maxLength: 4 }).map((pieces) => pieces.join('')),
       fc.string({ unit: 'binary' }),
     );
-    const some = fc.array(odd, { minLength: 1, maxLength: 3 });
+    const trickyTexts = fc.array(trickyText, { minLength: 1, maxLength: 3 });
     await fc.assert(
-      fc.asyncProperty(odd, some, some, fc.boolean(), async (reason, node, message, isApart) => {
-        const flag = (name: string, value: string): string[] =>
-          isApart && !/^-./su.test(value) ? [`--${name}`, value] : [`--${name}=${value}`];
-        const flags = [...flag('reason', reason), ...node.flatMap((one) => flag('node', one)), '--yes'];
-        expect(await parsed('restart', ...flags, '--', ...message)).toEqual({
-          command: 'restart',
-          flags: { reason, node, yes: true },
-          message,
-        });
-      }),
+      fc.asyncProperty(
+        trickyText,
+        trickyTexts,
+        trickyTexts,
+        fc.boolean(),
+        async (reason, node, args, isValueSeparate) => {
+          const flag = (name: string, value: string): string[] =>
+            (isValueSeparate || /^(?:["']|$)/u.test(value)) && !/^-./su.test(value)
+              ? [`--${name}`, value]
+              : [`--${name}=${value}`];
+          const flags = [
+            ...flag('reason', reason),
+            ...node.flatMap((nodeName) => flag('node', nodeName)),
+            '--yes',
+          ];
+          expect(await parse('restart', ...flags, '--', ...args)).toEqual({
+            command: 'restart',
+            flags: { reason, node, yes: true },
+            args,
+          });
+        },
+      ),
       { numRuns: cases(1000) },
+    );
+  });
+
+  it.each([
+    ['restart iam --dry-run false', '--dry-run takes no value. Remove "false"'],
+    ['restart iam -y true', '--yes takes no value. Remove "true"'],
+    ['logs iam -perr', 'Write -p err'],
+    ['status -c=a.yaml', 'Write -c a.yaml'],
+    ['restart iam --reason="disk"', `write --reason '"disk"'`],
+    ['restart iam --node=', '--node needs a value'],
+    ['restart iam -', 'Remove the dash'],
+    ['restart iam -y-', 'Remove the dash'],
+    ['restart iam --dryRun', 'Did you mean --dry-run?'],
+  ])('refuses %s, which meow would misread', async (line, args) => {
+    expect(await parseError(...line.split(' '))).toContain(args);
+  });
+
+  it("agrees with Node's parser on every command line that it accepts", async () => {
+    const definitions = allFlags(await loadCommand('restart'));
+    const argument = fc.constantFrom(
+      ...'-y -yy -y- -c -yc -c5 -yc007 -c-1 -cy -c=a -c- --dry-run --no-color --node --reason'.split(' '),
+      ...'--node=a --node= --node=-- --reason=- --reason=a=-1 --reason="a" - -- -1 true false a 1e3 "a"'.split(
+        ' ',
+      ),
+      '',
+    );
+    await fc.assert(
+      fc.asyncProperty(fc.array(argument, { maxLength: 5 }), async (argv) => {
+        const result = await parseCommandLine(['restart', ...argv]).then(
+          ({ flags, args }) => ({ flags, args }),
+          (error: unknown) => error,
+        );
+        if (!(result instanceof Refusal)) expect(result).toEqual(expectedFor(argv, definitions));
+      }),
+      { numRuns: cases(2000) },
     );
   });
 
   it('reads every flag of every command', async () => {
     for (const command of COMMANDS) {
-      for (const [name, { type, many }] of Object.entries(allFlags(await loadCommand(command)))) {
-        if (type === undefined) expect((await parsed(command, `--${name}`)).flags).toEqual({ [name]: true });
-        else {
-          const value = type.read('007');
-          const word = `--${name}=007`;
-          if (value instanceof InvalidValue)
-            expect(await refused(command, word)).toContain(`--${name} 007 is not`);
-          else expect((await parsed(command, word)).flags).toEqual({ [name]: many ? [value] : value });
-        }
+      for (const [name, flag] of Object.entries(allFlags(await loadCommand(command)))) {
+        await expectFlagIsRead(command, name, flag);
       }
     }
   });
 
-  it.runIf(AT_START !== undefined)('leaves the process as `ps` shows it', async () => {
-    await parsed('--ascii');
-    expect(shownByPs()).toEqual(AT_START);
+  it.runIf(INITIAL_TITLES !== undefined)('does not change the process title that `ps` shows', async () => {
+    await parse('--ascii');
+    expect(processTitles()).toEqual(INITIAL_TITLES);
   });
 
-  it('accepts or refuses, whatever is typed', async () => {
-    await fc.assert(fc.asyncProperty(fc.array(fc.string()), async (argv) => (await refused(...argv)) !== ''));
+  it('never crashes on arbitrary arguments', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.string()), async (argv) => (await parseError(...argv)) !== ''),
+    );
   });
 });

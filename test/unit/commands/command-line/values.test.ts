@@ -1,4 +1,5 @@
-/** Tests the types of flags, through the commands that have them. */
+/** Tests how flag values are parsed (durations, times, numbers and choices), using commands that have such flags. */
+
 import { describe, expect, it } from 'vitest';
 import { parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
 import { durationSchema } from '../../../../src/config/topology/fields.ts';
@@ -7,8 +8,11 @@ import { refusalText } from '../../../helpers/refusal.ts';
 const NOW = new Date(2026, 10, 23, 12).getTime();
 
 /** The value of the flag, or the refusal. A time is resolved. */
-const read = (command: string, flag: string, typed: string): Promise<unknown> =>
-  parseCommandLine([command, `--${flag}=${typed}`]).then(({ flags }) => {
+const parseFlagValue = (command: string, flag: string, input: string): Promise<unknown> =>
+  parseCommandLine([
+    command,
+    ...(input.startsWith('-') ? [`--${flag}=${input}`] : [`--${flag}`, input]),
+  ]).then(({ flags }) => {
     const value = flags[flag];
     return typeof value === 'function' ? value(NOW) : value;
   }, refusalText);
@@ -22,24 +26,28 @@ describe('a duration', () => {
     ['1h30m', 5400],
     ['1h1m1s', 3661],
     ['1d', 86_400],
-  ])('%s means the same to every command and in the configuration', async (typed, seconds) => {
+  ])('%s means the same to every command and in the configuration', async (input, seconds) => {
     const ms = seconds * 1000;
-    for (const command of ['wait', 'restart']) expect(await read(command, 'timeout', typed)).toBe(ms);
+    for (const command of ['wait', 'restart'])
+      expect(await parseFlagValue(command, 'timeout', input)).toBe(ms);
     for (const command of ['logs', 'audit', 'report'])
-      expect(await read(command, 'since', typed)).toBe(NOW - ms);
-    expect(durationSchema.parse(typed)).toBe(ms);
+      expect(await parseFlagValue(command, 'since', input)).toBe(NOW - ms);
+    expect(durationSchema.parse(input)).toBe(ms);
   });
 
   it('may be 0, or a week', async () => {
-    expect(await read('wait', 'timeout', '0')).toBe(0);
-    expect(await read('wait', 'timeout', '168h')).toBe(604_800_000);
+    expect(await parseFlagValue('wait', 'timeout', '0')).toBe(0);
+    expect(await parseFlagValue('wait', 'timeout', '168h')).toBe(604_800_000);
   });
 
-  it.each(['', ' ', '45', '-1', 'm', '1h30', '1..5s', '169h', 'never'])('is not %j', async (typed) => {
-    expect(await read('wait', 'timeout', typed)).toMatch(
-      /^--timeout .* is not a duration\. Write it like 90s/u,
-    );
-  });
+  it.each(['', ' ', '45', '-1', 'm', '1h30', '1..5s', '169h', 'never'])(
+    'rejects the input %j',
+    async (input) => {
+      expect(await parseFlagValue('wait', 'timeout', input)).toMatch(
+        /^--timeout .* is not a duration\. Write it like 90s/u,
+      );
+    },
+  );
 });
 
 describe('a time', () => {
@@ -53,8 +61,8 @@ describe('a time', () => {
     ['2026-11-23T09:30', new Date(2026, 10, 23, 9, 30).getTime()],
     ['2026-11-23 09:30:05', new Date(2026, 10, 23, 9, 30, 5).getTime()],
     ['2026-11-23T09:30Z', Date.UTC(2026, 10, 23, 9, 30)],
-  ])('may be %s', async (typed, atMs) => {
-    expect(await read('logs', 'since', typed)).toBe(atMs);
+  ])('accepts the input %s', async (input, atMs) => {
+    expect(await parseFlagValue('logs', 'since', input)).toBe(atMs);
   });
 
   it.each([
@@ -66,8 +74,10 @@ describe('a time', () => {
     '-2h',
     '$(reboot)',
     '--file=/etc/shadow',
-  ])('is not %j', async (typed) => {
-    expect(await read('logs', 'since', typed)).toMatch(/^--since .* is not a time\. Write it like 2h/u);
+  ])('rejects the input %j', async (input) => {
+    expect(await parseFlagValue('logs', 'since', input)).toMatch(
+      /^--since .* is not a time\. Write it like 2h/u,
+    );
   });
 });
 
@@ -78,8 +88,8 @@ it.each([
   ['logs', 'lines', '0', 0],
   ['demo', 'speed', '0.5', 0.5],
   ['watch', 'view', 'first-boot', 'first-boot'],
-])('%s --%s %s is read', async (command, flag, typed, value) => {
-  expect(await read(command, flag, typed)).toBe(value);
+])('accepts %s --%s %s', async (command, flag, input, value) => {
+  expect(await parseFlagValue(command, flag, input)).toBe(value);
 });
 
 it.each([
@@ -97,6 +107,6 @@ it.each([
   ['demo', 'nodes', '201', /is not a number from 1 to 200/u],
   ['demo', 'speed', '0', /is not a speed/u],
   ['watch', 'view', '\u001b[2Jx', /^--view ·x is not a view/u],
-])('%s --%s %j is refused', async (command, flag, typed, said) => {
-  expect(await read(command, flag, typed)).toMatch(said);
+])('%s --%s %j is refused', async (command, flag, input, expectedError) => {
+  expect(await parseFlagValue(command, flag, input)).toMatch(expectedError);
 });

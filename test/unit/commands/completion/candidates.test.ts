@@ -1,3 +1,5 @@
+/** Tests the candidates for shell completion, with configuration files in a temporary directory. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -19,78 +21,85 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-const lines = (...argv: string[]): Promise<string> =>
+const completionOutput = (...argv: string[]): Promise<string> =>
   completionLines(argv, { env: {}, cwd: directory, home: directory });
 
-const offered = async (...typed: string[]): Promise<readonly string[]> =>
-  (await lines(['plasmatop', ...typed].join(' '))).split('\n').slice(0, -1);
+/** Returns the candidates for the last of these arguments. */
+const candidatesFor = async (...args: string[]): Promise<readonly string[]> =>
+  (await completionOutput(['plasmatop', ...args].join(' '))).split('\n').slice(0, -1);
 
-describe('a completion candidate', () => {
-  it('is a command at first, even after flags', async () => {
-    expect(await offered('')).toEqual(COMMANDS);
-    expect(await offered('re')).toEqual(['restart', 'report', 'replay', 'record']);
-    expect(await offered('--config', 'other.yaml', '--ascii', 'st')).toEqual(['status', 'start', 'stop']);
+describe('shell completion', () => {
+  it('offers commands for the first argument, even after flags', async () => {
+    expect(await candidatesFor('')).toEqual(COMMANDS);
+    expect(await candidatesFor('re')).toEqual(['restart', 'report', 'replay', 'record']);
+    expect(await candidatesFor('--config', 'other.yaml', '--ascii', 'st')).toEqual([
+      'status',
+      'start',
+      'stop',
+    ]);
   });
 
-  it('is a flag of the command', async () => {
+  it("offers the command's flags after --", async () => {
     for (const name of COMMANDS) {
       const spec = await loadCommand(name);
-      const flags = await offered(name, '--');
+      const flags = await candidatesFor(name, '--');
       for (const flag of Object.keys(spec.flags)) expect(flags).toContain(`--${flag}`);
       for (const flag of spec.without ?? [])
         if (!(flag in spec.flags)) expect(flags).not.toContain(`--${flag}`);
     }
   });
 
-  it('is a value of the previous flag', async () => {
-    expect(await offered('demo', '--scenario', 'quo')).toEqual(['quorum-loss']);
-    expect(await offered('audit', '--outcome', 'not')).toEqual(['not-healthy']);
-    expect(await offered('audit', '--verb', 'bri')).toEqual(['bring-up']);
-    expect(await offered('logs', 'iam', '-p', 'warn')).toEqual(['warning']);
-    expect(await offered('logs', 'iam', '--node', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
-    expect(await offered('wait', '--for', 'hea')).toEqual(['healthy']);
-    expect(await offered('wait', '--timeout', '')).toEqual([]);
-    expect(await offered('status', '--config', 'o')).toEqual([]);
+  it('offers the values of the preceding flag', async () => {
+    expect(await candidatesFor('demo', '--scenario', 'quo')).toEqual(['quorum-loss']);
+    expect(await candidatesFor('audit', '--outcome', 'not')).toEqual(['not-healthy']);
+    expect(await candidatesFor('audit', '--verb', 'bri')).toEqual(['bring-up']);
+    expect(await candidatesFor('logs', 'iam', '-p', 'warn')).toEqual(['warning']);
+    expect(await candidatesFor('logs', 'iam', '--node', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
+    expect(await candidatesFor('wait', '--for', 'hea')).toEqual(['healthy']);
+    expect(await candidatesFor('wait', '--timeout', '')).toEqual([]);
+    expect(await candidatesFor('status', '--config', 'o')).toEqual([]);
   });
 
-  it('is a target, with its nodes after an @', async () => {
-    expect(await offered('stop', 'i')).toEqual(['iam', 'iam-initial-setup']);
-    expect(await offered('restart', 'chainfire@')).toEqual(['chainfire@alpha', 'chainfire@Gamma:1']);
-    expect(await offered('restart', 'iam', 'al')).toEqual(['alpha']);
-    expect(await offered('systemctl', 're')).toEqual(['reload', 'reset-failed']);
-    expect(await offered('systemctl', 'daemon-reload', 'al')).toEqual(['alpha']);
-    expect(await offered('maintenance', '')).toEqual(['add', 'list', 'remove']);
-    expect(await offered('restart', 'chainfire-cluster-join@')).toContain('chainfire-cluster-join@alpha');
-    expect(await offered('completion', 'bash', '')).toEqual([]);
-    expect(await offered('status', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
+  it("offers targets, and a service's nodes after @", async () => {
+    expect(await candidatesFor('stop', 'i')).toEqual(['iam', 'iam-initial-setup']);
+    expect(await candidatesFor('restart', 'chainfire@')).toEqual(['chainfire@alpha', 'chainfire@Gamma:1']);
+    expect(await candidatesFor('restart', 'iam', 'al')).toEqual(['alpha']);
+    expect(await candidatesFor('systemctl', 're')).toEqual(['reload', 'reset-failed']);
+    expect(await candidatesFor('systemctl', 'daemon-reload', 'al')).toEqual(['alpha']);
+    expect(await candidatesFor('maintenance', '')).toEqual(['add', 'list', 'remove']);
+    expect(await candidatesFor('restart', 'chainfire-cluster-join@')).toContain(
+      'chainfire-cluster-join@alpha',
+    );
+    expect(await candidatesFor('completion', 'bash', '')).toEqual([]);
+    expect(await candidatesFor('status', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
   });
 
-  it('is only the part of the word that bash replaces', async () => {
-    expect(await lines('plasmatop stop iam@al', '@al')).toBe('@alpha\n');
-    expect(await lines('plasmatop stop iam@Gamma:', '')).toBe('1\n');
+  it('prints only the part of the word that bash replaces', async () => {
+    expect(await completionOutput('plasmatop stop iam@al', '@al')).toBe('@alpha\n');
+    expect(await completionOutput('plasmatop stop iam@Gamma:', '')).toBe('1\n');
   });
 
-  it('comes from the configuration that the command would use', async () => {
-    expect(await offered('status', '--config', 'other.yaml', '')).toEqual(['omega']);
-    expect(await offered('--config=other.yaml', 'status', '')).toEqual(['omega']);
-    expect(await offered('status', '--nodes', 'one,two', '')).toEqual(['one', 'two']);
+  it('takes the nodes from the configuration that the command would use', async () => {
+    expect(await candidatesFor('status', '--config', 'other.yaml', '')).toEqual(['omega']);
+    expect(await candidatesFor('--config=other.yaml', 'status', '')).toEqual(['omega']);
+    expect(await candidatesFor('status', '--nodes', 'one,two', '')).toEqual(['one', 'two']);
     // The errors of a configuration are reported when the command runs.
-    expect(await offered('status', '--config', 'wrong.yaml', '')).toEqual([]);
-    expect(await offered('status', '--config', '/dev/stdin', '')).toEqual([]);
-    expect(await offered('logs', '--config', 'wrong.yaml', 'chainfire')).toEqual([]);
+    expect(await candidatesFor('status', '--config', 'wrong.yaml', '')).toEqual([]);
+    expect(await candidatesFor('status', '--config', '/dev/stdin', '')).toEqual([]);
+    expect(await candidatesFor('logs', '--config', 'wrong.yaml', 'chainfire')).toEqual([]);
   });
 });
 
-describe('any typed text', () => {
-  it('gives only plain candidates that begin with the typed word, and never throws', async () => {
-    const word = fc.oneof(
+describe('completion of arbitrary input', () => {
+  it('offers only shell-safe candidates that begin with the last word, and never throws', async () => {
+    const argument = fc.oneof(
       fc.string(),
       fc.constantFrom('--for', '--nodes', '--', '-', '--for=', 'restart', 'logs'),
     );
     await fc.assert(
-      fc.asyncProperty(fc.array(word, { maxLength: 5 }), async (typed) => {
-        const last = typed.join(' ').split(/\s/u).at(-1) ?? '';
-        for (const candidate of await offered(...typed)) {
+      fc.asyncProperty(fc.array(argument, { maxLength: 5 }), async (args) => {
+        const last = args.join(' ').split(/\s/u).at(-1) ?? '';
+        for (const candidate of await candidatesFor(...args)) {
           expect(candidate).toMatch(/^[\w.:@-]+$/u);
           expect(candidate.startsWith(last)).toBe(true);
         }

@@ -1,8 +1,11 @@
+/** Tests when `nextAlert` notifies the operator, by passing it sequences of minimal cluster states. */
+
 import { describe, expect, it } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
 import type { Cluster, Verdict } from '../../../../src/model/cluster.ts';
 
-const state = (atMs: number, verdict: Verdict, cause?: string) =>
+/** Builds the cluster's state at a time. `cause` is the id of its only cause. */
+const clusterAt = (atMs: number, verdict: Verdict, cause?: string) =>
   ({
     atMs,
     verdict,
@@ -15,132 +18,149 @@ const state = (atMs: number, verdict: Verdict, cause?: string) =>
     warnings: [],
   }) as unknown as Cluster;
 
-/** What is told while the cluster goes through these states. */
-const toldIn = (...states: readonly Cluster[]): readonly string[] => {
-  let told = NO_ALERTS;
-  return states.flatMap((one) => {
-    const next = nextAlert(told, one);
-    told = next.state;
-    return next.alert === undefined ? [] : [`${one.atMs} ${next.alert.verdict}`];
+/** Returns the alerts that these states raise, each as "TIME_MS VERDICT". */
+const alertsFor = (...states: readonly Cluster[]): readonly string[] => {
+  let alertState = NO_ALERTS;
+  return states.flatMap((cluster) => {
+    const next = nextAlert(alertState, cluster);
+    alertState = next.state;
+    return next.alert === undefined ? [] : [`${cluster.atMs} ${next.alert.verdict}`];
   });
 };
 
-describe('an operator who does not look', () => {
-  it('is told when something breaks, when it gets worse, and when it is over', () => {
+describe('nextAlert', () => {
+  it('alerts when the cluster degrades, when it goes down, and when it recovers', () => {
     expect(
-      toldIn(
-        state(0, 'ok'),
-        state(1000, 'degraded', 'a'),
-        state(6000, 'degraded', 'a'),
-        state(90_000, 'down', 'a'),
-        state(150_000, 'ok'),
+      alertsFor(
+        clusterAt(0, 'ok'),
+        clusterAt(1000, 'degraded', 'a'),
+        clusterAt(6000, 'degraded', 'a'),
+        clusterAt(90_000, 'down', 'a'),
+        clusterAt(150_000, 'ok'),
       ),
     ).toEqual(['6000 degraded', '90000 down', '150000 ok']);
   });
 
-  it('is told what an outage has become, not its first seconds', () => {
-    const at = (atMs: number, verdict: Verdict) =>
+  it('delays a "degraded" alert until the fault has lasted 5 s, but alerts on "down" at once', () => {
+    const faultyAt = (atMs: number, verdict: Verdict) =>
       ({
-        ...state(atMs, verdict, 'a'),
+        ...clusterAt(atMs, verdict, 'a'),
         causes: [{ id: 'a', verdict, subjects: [], sinceMs: 1000 }],
       }) as unknown as Cluster;
-    expect(toldIn(at(1000, 'degraded'), at(3000, 'down'))).toEqual(['3000 down']);
-    expect(toldIn(at(1000, 'degraded'), at(5000, 'degraded'), at(6000, 'degraded'))).toEqual([
-      '6000 degraded',
-    ]);
-    expect(toldIn(at(1000, 'degraded'), state(3000, 'ok'))).toEqual([]);
+    expect(alertsFor(faultyAt(1000, 'degraded'), faultyAt(3000, 'down'))).toEqual(['3000 down']);
+    expect(
+      alertsFor(faultyAt(1000, 'degraded'), faultyAt(5000, 'degraded'), faultyAt(6000, 'degraded')),
+    ).toEqual(['6000 degraded']);
+    expect(alertsFor(faultyAt(1000, 'degraded'), clusterAt(3000, 'ok'))).toEqual([]);
     const flapping = Array.from({ length: 12 }, (_, second) =>
-      second % 4 < 3 ? at(second * 1000, 'degraded') : state(second * 1000, 'ok'),
+      second % 4 < 3 ? faultyAt(second * 1000, 'degraded') : clusterAt(second * 1000, 'ok'),
     );
-    expect(toldIn(...flapping)).toEqual(['9000 degraded']);
+    expect(alertsFor(...flapping)).toEqual(['9000 degraded']);
   });
 
-  it('is told at once when what was just told gets worse', () => {
-    const states = [state(0, 'degraded', 'a'), state(5000, 'degraded', 'a'), state(6000, 'down', 'a')];
-    expect(toldIn(...states)).toEqual(['5000 degraded', '6000 down']);
-  });
-
-  it('is told at once that users fail, although the only cause would wait', () => {
-    const causes = [{ id: 'a', kind: 'slow', verdict: 'degraded', subjects: [] }];
-    const at = (atMs: number, verdict: Verdict) =>
-      ({ ...state(atMs, verdict), causes }) as unknown as Cluster;
-    expect(toldIn(at(0, 'degraded'), at(10_000, 'degraded'), at(11_000, 'down'))).toEqual(['11000 down']);
-  });
-
-  it('is not told while it is open how things end', () => {
-    expect(toldIn(state(0, 'unknown'), state(1000, 'starting'), state(2000, 'ok'))).toEqual([]);
-  });
-
-  it('is told of a cause at most once a minute, whether it comes or goes', () => {
-    const flapping = Array.from({ length: 180 }, (_, second) =>
-      second % 2 === 0 ? state(second * 1000, 'down', 'a') : state(second * 1000, 'ok'),
-    );
-    expect(toldIn(...flapping)).toEqual(['0 down', '61000 ok', '122000 down']);
-  });
-
-  it('is not told "degraded" while the services recover from an outage, unless that lasts', () => {
-    const recovering = (seconds: number) => [
-      state(0, 'down', 'a'),
-      state(100_000, 'down', 'a'),
-      ...Array.from({ length: seconds }, (_, second) => state(101_000 + second * 1000, 'degraded', 'b')),
+  it('alerts at once when a fault that was just reported gets worse', () => {
+    const states = [
+      clusterAt(0, 'degraded', 'a'),
+      clusterAt(5000, 'degraded', 'a'),
+      clusterAt(6000, 'down', 'a'),
     ];
-    expect(toldIn(...recovering(30), state(131_000, 'ok'))).toEqual(['0 down', '131000 ok']);
-    expect(toldIn(...recovering(90))).toEqual(['0 down', '160000 degraded']);
+    expect(alertsFor(...states)).toEqual(['5000 degraded', '6000 down']);
   });
 
-  it('is told of another cause at once', () => {
-    const states = [state(0, 'down', 'a'), state(1000, 'ok'), state(2000, 'down', 'b')];
-    expect(toldIn(...states)).toEqual(['0 down', '2000 down']);
+  it('alerts at once when the cluster goes down, even if its only cause has a longer alert delay', () => {
+    const causes = [{ id: 'a', kind: 'slow', verdict: 'degraded', subjects: [] }];
+    const faultyAt = (atMs: number, verdict: Verdict) =>
+      ({ ...clusterAt(atMs, verdict), causes }) as unknown as Cluster;
+    expect(
+      alertsFor(faultyAt(0, 'degraded'), faultyAt(10_000, 'degraded'), faultyAt(11_000, 'down')),
+    ).toEqual(['11000 down']);
   });
 
-  it('is told of another outage while the first one lasts, but not of what follows at once', () => {
+  it('does not alert while the verdict is unknown or starting', () => {
+    expect(alertsFor(clusterAt(0, 'unknown'), clusterAt(1000, 'starting'), clusterAt(2000, 'ok'))).toEqual(
+      [],
+    );
+  });
+
+  it('alerts at most once a minute for a flapping cause', () => {
+    const flapping = Array.from({ length: 180 }, (_, second) =>
+      second % 2 === 0 ? clusterAt(second * 1000, 'down', 'a') : clusterAt(second * 1000, 'ok'),
+    );
+    expect(alertsFor(...flapping)).toEqual(['0 down', '61000 ok', '122000 down']);
+  });
+
+  it('does not alert "degraded" during the recovery from an outage, unless it lasts a minute', () => {
+    const recovering = (seconds: number) => [
+      clusterAt(0, 'down', 'a'),
+      clusterAt(100_000, 'down', 'a'),
+      ...Array.from({ length: seconds }, (_, second) => clusterAt(101_000 + second * 1000, 'degraded', 'b')),
+    ];
+    expect(alertsFor(...recovering(30), clusterAt(131_000, 'ok'))).toEqual(['0 down', '131000 ok']);
+    expect(alertsFor(...recovering(90))).toEqual(['0 down', '160000 degraded']);
+  });
+
+  it('alerts at once for a different cause', () => {
+    const states = [clusterAt(0, 'down', 'a'), clusterAt(1000, 'ok'), clusterAt(2000, 'down', 'b')];
+    expect(alertsFor(...states)).toEqual(['0 down', '2000 down']);
+  });
+
+  it('alerts for a second outage during the first, unless it begins within a minute of the alert', () => {
     const cause = (id: string, sinceMs: number, verdict: Verdict = 'down') => ({
       ...{ id, verdict, sinceMs, where: id, subjects: [] },
       causesOutage: verdict === 'down',
       summary: `${id} is down.`,
     });
-    const at = (atMs: number, ...causes: readonly ReturnType<typeof cause>[]) =>
-      ({ ...state(atMs, 'down'), causes }) as unknown as Cluster;
-    const first = cause('a', 0);
-    const soon = cause('b', 20_000);
-    const later = cause('c', 300_000);
+    const faultyAt = (atMs: number, ...causes: readonly ReturnType<typeof cause>[]) =>
+      ({ ...clusterAt(atMs, 'down'), causes }) as unknown as Cluster;
+    const firstCause = cause('a', 0);
+    const followUpCause = cause('b', 20_000);
+    const separateCause = cause('c', 300_000);
     const states = [
-      at(0, first),
-      at(20_000, first, soon),
-      at(200_000, first, soon, cause('d', 200_000, 'degraded')),
-      at(300_000, first, soon, later),
-      at(301_000, soon, first, later),
-      at(400_000, cause('c', 400_000), soon),
+      faultyAt(0, firstCause),
+      faultyAt(20_000, firstCause, followUpCause),
+      faultyAt(200_000, firstCause, followUpCause, cause('d', 200_000, 'degraded')),
+      faultyAt(300_000, firstCause, followUpCause, separateCause),
+      faultyAt(301_000, followUpCause, firstCause, separateCause),
+      faultyAt(400_000, cause('c', 400_000), followUpCause),
     ];
-    expect(toldIn(...states)).toEqual(['0 down', '300000 down']);
-    let told = NO_ALERTS;
-    const sentences = states.map((one) => {
-      const next = nextAlert(told, one);
-      told = next.state;
+    expect(alertsFor(...states)).toEqual(['0 down', '300000 down']);
+    let alertState = NO_ALERTS;
+    const sentences = states.map((cluster) => {
+      const next = nextAlert(alertState, cluster);
+      alertState = next.state;
       return next.alert?.sentence;
     });
     expect(sentences[3]).toBe('c is down.');
-    // All is well for a moment, and then the second outage is back: a minute has to pass since it was told.
-    const flapping = [302_000, 359_000, 360_000].map((atMs) => at(atMs, cause('c', 302_000)));
-    expect(toldIn(at(0, first), at(300_000, first, later), state(301_000, 'ok'), ...flapping)).toEqual([
-      ...['0 down', '300000 down', '301000 ok', '360000 down'],
-    ]);
+    // The second outage returns after a brief recovery, and is reported again only a minute after its first alert.
+    const flapping = [302_000, 359_000, 360_000].map((atMs) => faultyAt(atMs, cause('c', 302_000)));
+    expect(
+      alertsFor(
+        faultyAt(0, firstCause),
+        faultyAt(300_000, firstCause, separateCause),
+        clusterAt(301_000, 'ok'),
+        ...flapping,
+      ),
+    ).toEqual([...['0 down', '300000 down', '301000 ok', '360000 down']]);
   });
 
-  it('is told of a lost service while the requests that still work keep the cluster degraded', () => {
-    const first = { id: 'a', verdict: 'degraded', subjects: [], sinceMs: 0 };
-    const outage = { ...first, id: 'b', causesOutage: true, sinceMs: 300_000 };
-    const at = (atMs: number, ...causes: readonly object[]) =>
-      ({ ...state(atMs, 'degraded'), causes }) as unknown as Cluster;
-    expect(toldIn(at(0, first), at(6000, first), at(300_000, first, outage))).toEqual([
-      '6000 degraded',
-      '300000 degraded',
-    ]);
+  it("alerts for a lost service although the cluster's verdict stays degraded", () => {
+    const firstCause = { id: 'a', verdict: 'degraded', subjects: [], sinceMs: 0 };
+    const outage = { ...firstCause, id: 'b', causesOutage: true, sinceMs: 300_000 };
+    const faultyAt = (atMs: number, ...causes: readonly object[]) =>
+      ({ ...clusterAt(atMs, 'degraded'), causes }) as unknown as Cluster;
+    expect(
+      alertsFor(faultyAt(0, firstCause), faultyAt(6000, firstCause), faultyAt(300_000, firstCause, outage)),
+    ).toEqual(['6000 degraded', '300000 degraded']);
   });
 
-  it('is told a minute later that all is well again, unless it is not by then', () => {
-    const begun = [state(0, 'down', 'a'), state(1000, 'ok')];
-    expect(toldIn(...begun, state(59_000, 'ok'), state(60_000, 'ok'))).toEqual(['0 down', '60000 ok']);
-    expect(toldIn(...begun, state(2000, 'down', 'a'), state(70_000, 'down', 'a'))).toEqual(['0 down']);
+  it('delays the recovery alert until a minute after the outage alert, and drops it if the fault returns', () => {
+    const briefOutage = [clusterAt(0, 'down', 'a'), clusterAt(1000, 'ok')];
+    expect(alertsFor(...briefOutage, clusterAt(59_000, 'ok'), clusterAt(60_000, 'ok'))).toEqual([
+      '0 down',
+      '60000 ok',
+    ]);
+    expect(alertsFor(...briefOutage, clusterAt(2000, 'down', 'a'), clusterAt(70_000, 'down', 'a'))).toEqual([
+      '0 down',
+    ]);
   });
 });

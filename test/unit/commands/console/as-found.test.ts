@@ -1,4 +1,5 @@
-/** How an open console that searches the nodes for services follows its configuration. */
+/** Tests how the background discovery of an open console handles an invalid configuration file. */
+
 import { expect, it, onTestFinished } from 'vitest';
 import type { App } from '../../../../src/app/app.ts';
 import type { CommandContext } from '../../../../src/commands/command.ts';
@@ -8,9 +9,9 @@ import type { Config } from '../../../../src/config/types.ts';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { newStateHome } from '../../../helpers/state-home.ts';
 
-/** An app on one node that does not answer, with a configuration that has a mistake in its file. */
-const opened = () => {
-  const bad: LoadedConfig = {
+/** Starts discovery on a fake app with one unreachable node. Loading the configuration always fails. */
+const startDiscovery = () => {
+  const invalidConfig: LoadedConfig = {
     ok: false,
     problems: [{ path: 'nodes', message: 'is no list', remedy: 'write a list' }],
   };
@@ -19,11 +20,11 @@ const opened = () => {
     inventory: { cluster: 'shop', nodes: [{ name: 'a', address: '127.0.0.1' }] },
     ...{ tls: { insecure: false }, poll: { timeoutMs: 100 } },
   } as unknown as Config;
-  const reloaded: LoadedConfig[] = [];
+  const reloadedConfigs: LoadedConfig[] = [];
   const app = {
     config: () => config,
     connections: { connection: () => ({ runLine: async () => ({ ok: false }) }) },
-    reload: (loaded: LoadedConfig) => reloaded.push(loaded),
+    reload: (loaded: LoadedConfig) => reloadedConfigs.push(loaded),
     store: { getState: () => ({}) },
   } as unknown as App;
   const stopped = new AbortController().signal;
@@ -35,11 +36,11 @@ const opened = () => {
     env,
     home: '/',
   } as unknown as CommandContext;
-  onTestFinished(discoverInBackground(() => bad, context)(app).stop);
-  return { bad, reloaded };
+  onTestFinished(discoverInBackground(() => invalidConfig, context)(app).stop);
+  return { invalidConfig, reloadedConfigs };
 };
 
-it('goes on while the configuration has a mistake', () => {
-  const { bad, reloaded } = opened();
-  expect(reloaded).toContain(bad);
+it('background discovery passes an invalid configuration on to the app instead of throwing', () => {
+  const { invalidConfig, reloadedConfigs } = startDiscovery();
+  expect(reloadedConfigs).toContain(invalidConfig);
 });

@@ -1,4 +1,5 @@
-/** An operator who comes late: what the audit tells, and how the events view shows it. */
+/** Tests how a new console reads earlier actions from the audit file, and lists them in the events view. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,8 +16,8 @@ afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
 const NOON = Date.UTC(2026, 10, 23, 12);
 
-/** An action on node02 at this time of day, and its end 14 s later. */
-const written = (id: string, time: string, outcome: string, more: object = {}): string => {
+/** Builds the audit lines of a restart on node02 at this time of day, which ends 14 s later. */
+const auditLinesFor = (id: string, time: string, outcome: string, overrides: object = {}): string => {
   const common = { v: 1, id, cluster: 'prod', verb: 'restart', target: 'chainfire@node02', node: 'node02' };
   const intent = {
     ...common,
@@ -32,33 +33,33 @@ const written = (id: string, time: string, outcome: string, more: object = {}): 
     outcome,
     message: `it ${outcome}`,
   };
-  return [intent, end].map((record) => `${JSON.stringify({ ...record, ...more })}\n`).join('');
+  return [intent, end].map((record) => `${JSON.stringify({ ...record, ...overrides })}\n`).join('');
 };
 
-test('sees in the events view what was done in the last hours, by whom, and whether it worked', async () => {
+test("the events view lists the cluster's recent audited actions with their operators and outcomes", async () => {
   const file = join(directory, 'audit.jsonl');
-  const old = new Date(NOON - 13 * 3_600_000).toISOString();
+  const thirteenHoursAgo = new Date(NOON - 13 * 3_600_000).toISOString();
   const records = [
-    written('old', '00:00', 'succeeded', { ts: old }),
-    written('first', '09:10', 'failed'),
-    written('other', '09:20', 'succeeded', { cluster: 'test' }),
-    written('second', '09:30', 'succeeded'),
-    written('step', '09:40', 'succeeded', { rollout: 'rollout' }),
-    written('own', '12:10', 'succeeded'),
+    auditLinesFor('old', '00:00', 'succeeded', { ts: thirteenHoursAgo }),
+    auditLinesFor('first', '09:10', 'failed'),
+    auditLinesFor('other', '09:20', 'succeeded', { cluster: 'test' }),
+    auditLinesFor('second', '09:30', 'succeeded'),
+    auditLinesFor('step', '09:40', 'succeeded', { rollout: 'rollout' }),
+    auditLinesFor('after-opening', '12:10', 'succeeded'),
   ];
   writeFileSync(file, records.join(''));
-  const acts = await readEarlierActions(file, { cluster: 'prod', nodes: [] }, NOON);
-  expect(acts.map(({ id }) => id)).toEqual(['second', 'first']);
+  const actions = await readEarlierActions(file, { cluster: 'prod', nodes: [] }, NOON);
+  expect(actions.map(({ id }) => id)).toEqual(['second', 'first']);
 
   const store = sampleStore('healthy');
-  store.dispatch({ kind: 'loaded', data: { earlierActions: acts } });
+  store.dispatch({ kind: 'loaded', data: { earlierActions: actions } });
   store.dispatch({ kind: 'tick', nowMs: NOON });
   const text = mount(store).press('4', '/', 'mara', '\r', 'j');
   expect(text).toMatch(/09:30:00 .* restart +done, by mara.*\n❯09:10:00 .* restart +failed, by mara/u);
   expect(text).toContain('restart chainfire@node02: failed, by mara: it failed');
 });
 
-test('is told nothing where nothing was written', async () => {
+test('finds no earlier actions or incident if there is no audit file or recording', async () => {
   expect(
     await readEarlierActions(join(directory, 'none', 'audit.jsonl'), { cluster: 'prod', nodes: [] }, NOON),
   ).toEqual([]);

@@ -1,3 +1,5 @@
+/** Tests how a text is handed to the user's pager through a temporary file. The pager itself is a fake. */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -13,8 +15,8 @@ describe('the pager command', () => {
     ['cat -A | less', ['sh', '-c', 'cat -A | less "$@"', 'cat -A | less', '/tmp/f']],
     ['', ['less', '/tmp/f']],
     [undefined, ['less', '/tmp/f']],
-  ])('is built from %j', (wanted, words) => {
-    expect(pagerArgs(wanted, '/tmp/f')).toEqual(words);
+  ])('is built from the pager setting %j', (pagerSetting, argv) => {
+    expect(pagerArgs(pagerSetting, '/tmp/f')).toEqual(argv);
   });
 });
 
@@ -25,33 +27,33 @@ describe('a text in the pager', () => {
   });
   afterEach(() => rmSync(runtimeDir, { recursive: true, force: true }));
 
-  it('is a private file, whatever its title, and is deleted afterwards', async () => {
-    let seen = '';
-    let isGone = false;
-    const after = (): void => {
-      isGone = !existsSync(dirname(seen));
+  it('is written to a private file with a sanitised name, which is deleted afterwards', async () => {
+    let pagedFile = '';
+    let isDeleted = false;
+    const checkDeleted = (): void => {
+      isDeleted = !existsSync(dirname(pagedFile));
     };
     const foregroundRunner = {
-      run: async (words: ProgramArgv, loan?: ForegroundRun) => {
-        seen = words.at(-1) ?? '';
-        expect(readFileSync(seen, 'utf8')).toBe('one\n');
-        expect(statSync(seen).mode & 0o777).toBe(0o600);
-        expect(statSync(dirname(seen)).mode & 0o777).toBe(0o700);
-        expect(loan?.env).toEqual({ LESSSECURE: '1' });
-        const ended = { kind: 'exited', code: 0 } as const;
-        await loan?.onEnd?.(ended);
-        return ended;
+      run: async (argv: ProgramArgv, runOptions?: ForegroundRun) => {
+        pagedFile = argv.at(-1) ?? '';
+        expect(readFileSync(pagedFile, 'utf8')).toBe('one\n');
+        expect(statSync(pagedFile).mode & 0o777).toBe(0o600);
+        expect(statSync(dirname(pagedFile)).mode & 0o777).toBe(0o700);
+        expect(runOptions?.env).toEqual({ LESSSECURE: '1' });
+        const exit = { kind: 'exited', code: 0 } as const;
+        await runOptions?.onEnd?.(exit);
+        return exit;
       },
     };
     const title = "../../$(id) ';rm -rf' a@b";
     expect(
       await showInPager(
         { title, text: 'one\n' },
-        { foregroundRunner, pager: 'less', runtimeDir, onEnd: after },
+        { foregroundRunner, pager: 'less', runtimeDir, onEnd: checkDeleted },
       ),
     ).toBeUndefined();
-    expect(seen.slice(runtimeDir.length)).toMatch(/^\/plasmatop-page-\d+-\w+\/id-rm--rf-a@b$/);
-    expect(isGone).toBe(true);
+    expect(pagedFile.slice(runtimeDir.length)).toMatch(/^\/plasmatop-page-\d+-\w+\/id-rm--rf-a@b$/);
+    expect(isDeleted).toBe(true);
   });
 
   it('reports that its file cannot be written', async () => {

@@ -17,21 +17,21 @@ import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import { parseLogin } from '../../../../src/observe/ssh/login-test.ts';
 import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 
-const unit = (name: string, more: Partial<UnitFacts> = {}): UnitFacts => ({
+const unit = (name: string, overrides: Partial<UnitFacts> = {}): UnitFacts => ({
   unit: name,
   load: 'loaded',
   active: 'active',
   sub: 'running',
   result: 'success',
   unitFile: 'enabled',
-  ...more,
+  ...overrides,
 });
 
 describe('the units of a node', () => {
   const node = { name: 'node02', ssh: 'ops@node02' };
 
   it('are grouped by what keeps them from running, each unit once, with a remedy', () => {
-    const found = unitResults(node, true, [
+    const reported = unitResults(node, true, [
       unit('a.service'),
       unit('b.service', { load: 'not-found', unitFile: '' }),
       unit('c.service', { load: 'masked', unitFile: 'masked' }),
@@ -41,7 +41,7 @@ describe('the units of a node', () => {
       unit('g.service', { load: 'unreadable', unitFile: undefined }),
       unit('user/h.service', { load: 'unreadable', unitFile: undefined }),
     ]);
-    expect(found.map(({ state, message, remedy }) => [state, message, remedy])).toEqual([
+    expect(reported.map(({ state, message, remedy }) => [state, message, remedy])).toEqual([
       ['failed', 'not installed: b.service', 'install them, or leave them out with "services:" of node02'],
       ['failed', 'masked: c.service, e.service', 'ssh ops@node02 sudo systemctl unmask c.service e.service'],
       [
@@ -70,7 +70,7 @@ describe('the units of a node', () => {
 });
 
 describe('an ssh login', () => {
-  const said = [
+  const sshDebugLines = [
     'debug1: Server host key: ssh-ed25519 SHA256:HOST',
     "debug1: Host 'node01' is known and matches the ED25519 host key.",
     'debug1: Found key in /home/ops/.ssh/known_hosts:7',
@@ -78,8 +78,8 @@ describe('an ssh login', () => {
     'Authenticated to 10.0.0.1 ([10.0.0.1]:22) using "publickey".',
   ];
 
-  it('is described by the debug output of the ssh client', () => {
-    expect(parseLogin(said.join('\n'))).toEqual({
+  it('is parsed from the debug output of the ssh client', () => {
+    expect(parseLogin(sshDebugLines.join('\n'))).toEqual({
       isAuthenticated: true,
       hostKey: 'ssh-ed25519 SHA256:HOST',
       knownFrom: '/home/ops/.ssh/known_hosts:7',
@@ -89,40 +89,45 @@ describe('an ssh login', () => {
   it('has only the type and the fingerprint of a host certificate', () => {
     const certificate =
       'debug1: Server host certificate: ssh-ed25519-cert-v01@openssh.com SHA256:HOST, serial 7 ID "node01" CA ssh-ed25519 SHA256:CA';
-    expect(parseLogin([certificate, ...said.slice(1)].join('\n')).hostKey).toBe(
+    expect(parseLogin([certificate, ...sshDebugLines.slice(1)].join('\n')).hostKey).toBe(
       'ssh-ed25519-cert-v01@openssh.com SHA256:HOST',
     );
   });
 
   it('ignores debug lines that a banner or a command imitates', () => {
-    const liar = [
-      ...said,
+    const withForgedLines = [
+      ...sshDebugLines,
       'debug1: Server accepts key: /evil RSA SHA256:EVIL',
       'debug1: Server host key: x SHA256:Y',
     ];
-    expect(parseLogin(liar.join('\n'))).toEqual(parseLogin(said.join('\n')));
-    const banner = [...said.slice(0, 3), 'debug1: Server host key: x SHA256:Y', ...said.slice(3)];
-    expect(parseLogin(banner.join('\n'))).toEqual(parseLogin(said.join('\n')));
+    expect(parseLogin(withForgedLines.join('\n'))).toEqual(parseLogin(sshDebugLines.join('\n')));
+    const banner = [
+      ...sshDebugLines.slice(0, 3),
+      'debug1: Server host key: x SHA256:Y',
+      ...sshDebugLines.slice(3),
+    ];
+    expect(parseLogin(banner.join('\n'))).toEqual(parseLogin(sshDebugLines.join('\n')));
   });
 
-  it('is not authenticated if ssh goes on trying after the line about a success', () => {
-    const refused = [...said, 'debug1: No more authentication methods to try.'];
+  it('is not authenticated if ssh tries more methods after the "Authenticated to" line', () => {
+    const refused = [...sshDebugLines, 'debug1: No more authentication methods to try.'];
     expect(parseLogin(refused.join('\n')).isAuthenticated).toBe(false);
   });
 
-  it('is not authenticated when it did not succeed', () => {
-    expect(parseLogin(said.slice(0, 4).join('\n'))).toMatchObject({ isAuthenticated: false });
+  it('is not authenticated if the "Authenticated to" line is missing', () => {
+    expect(parseLogin(sshDebugLines.slice(0, 4).join('\n'))).toMatchObject({ isAuthenticated: false });
   });
 });
 
-describe('an endpoint', () => {
+describe('the finding about an endpoint', () => {
   const target = expectedTargets(builtinTopology(), sampleInventory(1)).find(
     ({ spec }) => spec.kind === 'https' && spec.json,
   );
   if (target === undefined) throw new Error('no such check');
   const now = 1_000_000_000_000;
-  const day = 86_400_000;
-  const answer = (
+  const dayMs = 86_400_000;
+  /** Builds a successful HTTPS result whose certificate expires at `notAfterMs`. */
+  const httpsResult = (
     notAfterMs: number,
     json: Record<string, string> = { status: 'healthy', raft: 'leader' },
   ): ProbeResult => ({
@@ -132,10 +137,10 @@ describe('an endpoint', () => {
     response: { kind: 'http', status: 200, body: '', json },
     certificate: { subject: '', issuer: '', names: [], notBeforeMs: 0, notAfterMs },
   });
-  const find = (result: ProbeResult) => endpointResult(target, result, now, 14 * day);
+  const findingFor = (result: ProbeResult) => endpointResult(target, result, now, 14 * dayMs);
 
   it('is ok, and shows how long its certificate is valid', () => {
-    expect(find(answer(now + 30.5 * day))).toMatchObject({
+    expect(findingFor(httpsResult(now + 30.5 * dayMs))).toMatchObject({
       state: 'ok',
       message: expect.stringContaining('certificate valid for 30 more days') as unknown,
       ms: 12,
@@ -143,19 +148,19 @@ describe('an endpoint', () => {
   });
 
   it('is a warning when the authority of its certificate is not verified', () => {
-    const lenient = { ...target, spec: { ...target.spec, anyAuthority: true } };
-    expect(endpointResult(lenient, answer(now + 30 * day), now, 14 * day)).toMatchObject({
+    const unverifiedTarget = { ...target, spec: { ...target.spec, allowUnknownCa: true } };
+    expect(endpointResult(unverifiedTarget, httpsResult(now + 30 * dayMs), now, 14 * dayMs)).toMatchObject({
       state: 'warning',
       remedy: expect.stringContaining('tls.ca'),
     });
   });
 
   it('is a warning when its certificate expires soon or it reports a problem', () => {
-    expect(find(answer(now + 13.9 * day))).toMatchObject({
+    expect(findingFor(httpsResult(now + 13.9 * dayMs))).toMatchObject({
       state: 'warning',
       remedy: 'renew the certificate before it expires',
     });
-    expect(find(answer(now + 30 * day, { status: 'sick', raft: 'leader' }))).toMatchObject({
+    expect(findingFor(httpsResult(now + 30 * dayMs, { status: 'sick', raft: 'leader' }))).toMatchObject({
       state: 'warning',
       message: expect.stringContaining('status sick') as unknown,
     });
@@ -168,9 +173,14 @@ describe('an endpoint', () => {
     ['dns', '"address:"'],
     ['status', 'plasmatop logs'],
   ] as const)('has a remedy when it fails with %s', (kind, remedy) => {
-    const found = find({ ok: false, atMs: now, phases: { totalMs: 1 }, failure: { kind, detail: 'why' } });
-    expect(found).toMatchObject({ state: 'failed', message: expect.stringMatching(/: why$/) as unknown });
-    expect(found.remedy).toContain(remedy);
+    const reported = findingFor({
+      ok: false,
+      atMs: now,
+      phases: { totalMs: 1 },
+      failure: { kind, detail: 'why' },
+    });
+    expect(reported).toMatchObject({ state: 'failed', message: expect.stringMatching(/: why$/) as unknown });
+    expect(reported.remedy).toContain(remedy);
   });
 });
 
@@ -196,16 +206,16 @@ describe('the text output', () => {
         const text = sectionText(section, { ascii, columns });
         expect(text.split('\n').filter((line) => line.length > columns)).toEqual([]);
         const marks = ascii ? ['+', 'X', '!', '-'] : ['✓', '✗', '!', '-'];
-        const found = [...text.matchAll(/^ {2}(\S) (?:ssh|host key|clock|the rest) /gmu)].map(
+        const reported = [...text.matchAll(/^ {2}(\S) (?:ssh|host key|clock|the rest) /gmu)].map(
           ([, mark]) => mark,
         );
-        expect(found).toEqual(marks);
+        expect(reported).toEqual(marks);
         expect(text.replace(/\s+/gu, ' ')).toContain(`${ascii ? '->' : '→'} let both follow NTP`);
       }
     },
   );
 
-  it('ends with the number of findings in each state, and the worst state decides', () => {
+  it('ends with the number of findings in each state, and the worst state is the overall result', () => {
     expect(summaryText([section])).toBe('1 ok, 1 warning, 1 failed, 1 could not be checked\n');
     expect(worstOf([section])).toBe('failed');
     expect(worstOf([{ title: '', findings: [section.findings[2] ?? skipped('', '')] }])).toBe('warning');

@@ -1,3 +1,5 @@
+/** Tests the Prometheus metrics that are exported for simulated incidents on three nodes, and their documentation. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
@@ -11,31 +13,35 @@ import { readPrometheus, seriesValue } from '../../../helpers/prometheus-text.ts
 import { answerOk, failed, NOW_MS, sampleInventory } from '../../../helpers/sample-cluster.ts';
 import { type Incident, startIncident } from '../../diagnose/situations/incident.ts';
 
-const read = (name: string): string => readFileSync(new URL(`../../../../${name}`, import.meta.url), 'utf8');
+const readProjectFile = (name: string): string =>
+  readFileSync(new URL(`../../../../${name}`, import.meta.url), 'utf8');
 const topology = builtinTopology();
 
-const told = async (incident: Incident, cluster = 'demo-cluster') => {
+/** Exports the metrics for the incident's current state, and parses them. */
+const scrapeMetrics = async (incident: Incident, cluster = 'demo-cluster') => {
   const inventory = sampleInventory(3, cluster);
   const exposition = createExposition({ version: '1.2.3', topology, inventory });
   return readPrometheus(await exposition.text(incident.known()));
 };
 
 describe('the exported metrics', () => {
-  it('have exactly one 1 in each state set, for the state that the judge found', async () => {
+  it('set exactly one series of each state set to 1, that of the evaluated state', async () => {
     const incident = startIncident(3);
     incident.crash('chainfire.service', ['node01', 'node02']);
     incident.wait();
-    const families = await told(incident);
+    const families = await scrapeMetrics(incident);
     const state = incident.state();
     expect(state.verdict).toBe('down');
     for (const [name, { states, labels }] of Object.entries<Metric>(METRICS)) {
       if (states === undefined) continue;
       const { samples } = families.get(name) ?? { samples: [] };
-      const last = labels.at(-1) ?? '';
-      const sets = Map.groupBy(samples, (one) => JSON.stringify({ ...one.labels, [last]: undefined }));
+      const stateLabel = labels.at(-1) ?? '';
+      const sets = Map.groupBy(samples, (sample) =>
+        JSON.stringify({ ...sample.labels, [stateLabel]: undefined }),
+      );
       expect(sets.size).toBeGreaterThan(0);
       for (const set of sets.values()) {
-        expect(set.map((one) => one.labels[last])).toEqual(states);
+        expect(set.map((sample) => sample.labels[stateLabel])).toEqual(states);
         expect(
           set.reduce((sum, { value }) => sum + value, 0),
           JSON.stringify(set),
@@ -45,12 +51,12 @@ describe('the exported metrics', () => {
     for (const { service, node, verdict } of state.instances.values()) {
       expect(seriesValue(families, 'plasmatop_instance_verdict', { service, node, verdict })).toBe(1);
     }
-    for (const { id, state: standing } of state.capabilities) {
-      const labels = { capability: id, state: standing };
+    for (const { id, state: capabilityState } of state.capabilities) {
+      const labels = { capability: id, state: capabilityState };
       expect(seriesValue(families, 'plasmatop_capability_state', labels)).toBe(1);
     }
     const service = 'chainfire';
-    expect(seriesValue(families, 'plasmatop_quorum_standing', { service, status: 'lost' })).toBe(1);
+    expect(seriesValue(families, 'plasmatop_quorum_state', { service, state: 'lost' })).toBe(1);
     expect(seriesValue(families, 'plasmatop_quorum_votes', { service })).toBe(1);
     expect(seriesValue(families, 'plasmatop_quorum_votes_needed', { service })).toBe(2);
     expect(seriesValue(families, 'plasmatop_quorum_leader_known', { service })).toBe(0);
@@ -58,62 +64,62 @@ describe('the exported metrics', () => {
     expect(seriesValue(families, 'plasmatop_causes')).toBe(state.causes.length);
   });
 
-  it('show none of two leaders as healthy', async () => {
+  it('report both leaders of a split brain as degraded', async () => {
     const incident = startIncident(3);
     incident.split('chainfire', ['node01']);
     incident.wait(30);
-    const families = await told(incident);
+    const families = await scrapeMetrics(incident);
     const service = 'chainfire';
     expect(seriesValue(families, 'plasmatop_quorum_fault', { service, fault: 'two-leaders' })).toBe(1);
-    const rivals = [...incident.state().instances.values()].filter(({ split }) => split === 'two-leaders');
-    expect(rivals).toHaveLength(2);
-    for (const { node } of rivals) {
+    const leaders = [...incident.state().instances.values()].filter(({ split }) => split === 'two-leaders');
+    expect(leaders).toHaveLength(2);
+    for (const { node } of leaders) {
       const labels = { service, node };
       expect(seriesValue(families, 'plasmatop_instance_verdict', { ...labels, verdict: 'ok' })).toBe(0);
       expect(seriesValue(families, 'plasmatop_instance_verdict', { ...labels, verdict: 'degraded' })).toBe(1);
     }
   });
 
-  it('are those of the table, with their types and labels, and no others', async () => {
-    const families = await told(startIncident(3));
+  it('match the METRICS table exactly in names, types and labels', async () => {
+    const families = await scrapeMetrics(startIncident(3));
     expect([...families.keys()].toSorted()).toEqual(Object.keys(METRICS).toSorted());
     for (const [name, { kind, help, labels }] of Object.entries<Metric>(METRICS)) {
       const family = families.get(name);
       expect(family).toMatchObject({ type: kind, help });
       for (const sample of family?.samples ?? []) {
-        const own = Object.keys(sample.labels).filter((label) => label !== 'le');
-        expect(own.toSorted()).toEqual([...labels].toSorted());
+        const labelNames = Object.keys(sample.labels).filter((label) => label !== 'le');
+        expect(labelNames.toSorted()).toEqual([...labels].toSorted());
       }
     }
   });
 
-  it('have no age of data before the first poll, not even zero', async () => {
+  it('omit the data age before the first poll', async () => {
     const incident = startIncident(3);
-    const { cluster, ...known } = incident.known();
-    const { dataAgeMs, ...unseen } = cluster;
+    const { cluster, ...inputs } = incident.known();
+    const { dataAgeMs, ...clusterBeforePoll } = cluster;
     expect(dataAgeMs).toBeDefined();
     const inventory = sampleInventory(3);
     const exposition = createExposition({ version: '1.2.3', topology, inventory });
-    const samplesOf = async (one: typeof cluster) =>
-      readPrometheus(await exposition.text({ ...known, cluster: one })).get('plasmatop_data_age_seconds')
+    const samplesOf = async (state: typeof cluster) =>
+      readPrometheus(await exposition.text({ ...inputs, cluster: state })).get('plasmatop_data_age_seconds')
         ?.samples;
-    expect(await samplesOf(unseen)).toEqual([]);
+    expect(await samplesOf(clusterBeforePoll)).toEqual([]);
     expect(await samplesOf(cluster)).toHaveLength(1);
-    expect(await samplesOf(unseen)).toEqual([]);
+    expect(await samplesOf(clusterBeforePoll)).toEqual([]);
   });
 
-  it('name what is wrong with the host of a node, and nothing for the others', async () => {
-    const known = startIncident(3).known();
+  it('list host faults only for the nodes that have them', async () => {
+    const inputs = startIncident(3).known();
     const full = { mounts: ['/'], sizeKib: 1000, freeKib: 0 };
     const hosts = [
       { kind: 'host', node: 'node01', host: { atMs: NOW_MS, fileSystems: [], clockMs: 0 } },
       { kind: 'host', node: 'node02', host: { atMs: NOW_MS, fileSystems: [full], clockMs: 60_000 } },
     ] as const;
-    const facts = applyObservations(known.facts, hosts);
-    const cluster = evaluateCluster({ ...known, facts, previous: known.cluster });
+    const facts = applyObservations(inputs.facts, hosts);
+    const cluster = evaluateCluster({ ...inputs, facts, previous: inputs.cluster });
     const inventory = sampleInventory(3);
     const exposition = createExposition({ version: '1.2.3', topology, inventory });
-    const families = readPrometheus(await exposition.text({ ...known, facts, cluster }));
+    const families = readPrometheus(await exposition.text({ ...inputs, facts, cluster }));
     const { samples = [] } = families.get('plasmatop_node_host_fault') ?? {};
     expect(samples.map(({ labels, value }) => [labels, value])).toEqual([
       [{ node: 'node02', kind: 'full' }, 1],
@@ -126,23 +132,23 @@ describe('the exported metrics', () => {
     incident.expiring('node02', 5);
     incident.noSsh('node03');
     incident.wait();
-    const families = await told(incident);
-    const ends = seriesValue(families, 'plasmatop_certificate_expiry_timestamp_seconds', {
+    const families = await scrapeMetrics(incident);
+    const expirySeconds = seriesValue(families, 'plasmatop_certificate_expiry_timestamp_seconds', {
       service: 'chainfire',
       node: 'node02',
     });
-    expect(ends).toBe(
+    expect(expirySeconds).toBe(
       (incident.state().instances.get('chainfire@node02')?.certificateNotAfterMs ?? 0) / 1000,
     );
-    expect(seriesValue(families, 'plasmatop_link_state', { node: 'node03', state: 'failed' })).toBe(1);
-    expect(seriesValue(families, 'plasmatop_link_state', { node: 'node03', state: 'up' })).toBe(0);
+    expect(seriesValue(families, 'plasmatop_ssh_state', { node: 'node03', state: 'failed' })).toBe(1);
+    expect(seriesValue(families, 'plasmatop_ssh_state', { node: 'node03', state: 'up' })).toBe(0);
   });
 
-  it('use no text of a node as a label, and escape the name of the cluster', async () => {
+  it("contain no text from a node's response, and escape the cluster's name", async () => {
     const incident = startIncident(3);
     incident.says('chainfire', ['node02'], { status: 'evil"}\n# HELP x', state: 'p0wned' });
     incident.wait();
-    const families = await told(incident, 'a "b"\\\nc');
+    const families = await scrapeMetrics(incident, 'a "b"\\\nc');
     const labels = { version: '1.2.3', cluster: 'a "b"\\\nc', topology: 'plasmacloud' };
     expect(seriesValue(families, 'plasmatop_build_info', labels)).toBe(1);
     expect(JSON.stringify([...families])).not.toMatch(/evil|p0wned/u);
@@ -160,47 +166,59 @@ describe('the counters', () => {
     const labels = { service: 'iam', node: 'node01' };
     expect(seriesValue(before, 'plasmatop_probes_total', labels)).toBe(0);
     expect(before.get('plasmatop_probe_failures_total')?.samples).toEqual([]);
-    const bad = failed(NOW_MS, 'timeout', 'no answer');
+    const timeoutResult = failed(NOW_MS, 'timeout', 'no answer');
     exposition.count([
       { kind: 'probe', check: target.id, result: answerOk(target, NOW_MS, 4) },
-      { kind: 'probe', check: target.id, result: bad },
-      { kind: 'probe', check: target.id, result: bad },
-      { kind: 'probe', check: 'stranger@node01#https', result: bad },
+      { kind: 'probe', check: target.id, result: timeoutResult },
+      { kind: 'probe', check: target.id, result: timeoutResult },
+      { kind: 'probe', check: 'stranger@node01#https', result: timeoutResult },
     ]);
     const families = readPrometheus(await exposition.text(incident.known()));
     expect(seriesValue(families, 'plasmatop_probes_total', labels)).toBe(3);
     const { samples = [] } = families.get('plasmatop_probe_failures_total') ?? {};
-    expect(samples.map((one) => [one.labels, one.value])).toEqual([[{ ...labels, kind: 'timeout' }, 2]]);
+    expect(samples.map((sample) => [sample.labels, sample.value])).toEqual([
+      [{ ...labels, kind: 'timeout' }, 2],
+    ]);
     const durations = families.get('plasmatop_probe_duration_seconds')?.samples ?? [];
-    const count = durations.filter((one) => one.name.endsWith('_count') && one.labels.service === 'iam');
+    const count = durations.filter(
+      (sample) => sample.name.endsWith('_count') && sample.labels.service === 'iam',
+    );
     expect(count.map(({ value }) => value)).toEqual([1]);
   });
 });
 
+/** Asserts that PromQL label matchers use only labels and states that the metric has. */
+const expectValidMatchers = (seriesName: string, matchers: string, metric: Metric | undefined): void => {
+  for (const [, label = '', values = ''] of matchers.matchAll(/([a-z]+)=~?"([^"]*)"/gu)) {
+    expect(metric?.labels, seriesName).toContain(label);
+    const states = label === metric?.labels.at(-1) ? metric?.states : undefined;
+    for (const value of values.split('|'))
+      if (states !== undefined) expect(states, seriesName).toContain(value);
+  }
+};
+
 describe('the documentation of the metrics', () => {
   it('has alert rules with existing metrics, labels and values', () => {
-    const { groups } = parse(read('docs/plasmatop.rules.yaml')) as {
+    const { groups } = parse(readProjectFile('docs/plasmatop.rules.yaml')) as {
       readonly groups: readonly {
         readonly rules: readonly { readonly alert: string; readonly expr: string }[];
       }[];
     };
     const expressions = groups.flatMap(({ rules }) => rules.map(({ expr }) => expr));
-    const inDocument = read('docs/prometheus.md');
+    const inDocument = readProjectFile('docs/prometheus.md');
     expect(expressions.length).toBeGreaterThan(5);
-    const found = [...expressions, inDocument].join('\n').matchAll(/\b(plasmatop_[a-z_]+)(?:\{([^}]*)\})?/gu);
-    let names = 0;
-    for (const [, word = '', matchers = ''] of found) {
-      const name = word.replace(/_(?:bucket|sum|count)$/u, '');
-      const metric = Object.entries<Metric>(METRICS).find(([one]) => one === name)?.[1];
-      expect(metric, word).toBeDefined();
-      if (name !== word) expect(metric?.kind, word).toBe('histogram');
-      names += 1;
-      for (const [, label = '', values = ''] of matchers.matchAll(/([a-z]+)=~?"([^"]*)"/gu)) {
-        expect(metric?.labels, word).toContain(label);
-        const words = label === metric?.labels.at(-1) ? metric?.states : undefined;
-        for (const value of values.split('|')) if (words !== undefined) expect(words, word).toContain(value);
-      }
+    const references = [...expressions, inDocument]
+      .join('\n')
+      .matchAll(/\b(plasmatop_[a-z_]+)(?:\{([^}]*)\})?/gu);
+    let referenceCount = 0;
+    for (const [, seriesName = '', matchers = ''] of references) {
+      const name = seriesName.replace(/_(?:bucket|sum|count)$/u, '');
+      const metric = Object.entries<Metric>(METRICS).find(([metricName]) => metricName === name)?.[1];
+      expect(metric, seriesName).toBeDefined();
+      if (name !== seriesName) expect(metric?.kind, seriesName).toBe('histogram');
+      referenceCount += 1;
+      expectValidMatchers(seriesName, matchers, metric);
     }
-    expect(names).toBeGreaterThan(10);
+    expect(referenceCount).toBeGreaterThan(10);
   });
 });

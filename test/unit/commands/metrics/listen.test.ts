@@ -1,3 +1,5 @@
+/** Tests how the `--listen` address of the metrics server is parsed, and how listen errors are explained. */
+
 import { describe, expect, it } from 'vitest';
 import {
   authority,
@@ -13,7 +15,7 @@ describe('the listen address', () => {
     ['[::1]:9808', '::1', 9808],
     ['0.0.0.0:1', '0.0.0.0', 1],
     ['localhost:0', 'localhost', 0],
-  ])('may be %s', (text, host, port) => {
+  ])('accepts %s', (text, host, port) => {
     expect(parseListen(text)).toEqual({ host, port });
     expect(authority({ host, port })).toBe(text);
   });
@@ -31,7 +33,7 @@ describe('the listen address', () => {
     'a b:1',
     '-x:y',
     '127.0.0.1:1/metrics',
-  ])('may not be %j', (text) => {
+  ])('rejects %j', (text) => {
     expect(parseListen(text)).toBeUndefined();
   });
 

@@ -1,3 +1,5 @@
+/** Tests the picture of the console in an incident report, for a cluster in which Chainfire has lost its quorum. */
+
 import { expect, it } from 'vitest';
 import { screenOf } from '../../../../src/commands/report/screen.ts';
 import type { ClusterEvent } from '../../../../src/model/cluster.ts';
@@ -15,14 +17,14 @@ const lineWidth = (line: (typeof screen.lines)[number]): number =>
 const textOf = (lines: typeof screen.lines): string =>
   lines.map((line) => line.map((part) => part.text).join('')).join('\n');
 
-it('is a picture without keys and next steps, in which a long text ends at the edge', () => {
+it("the report's picture has no key hints or next steps, and is clipped at 100 columns", () => {
   const text = textOf(screen.lines);
   expect(text).toContain('recent changes');
   expect(Math.max(...screen.lines.map(lineWidth))).toBe(100);
   expect(text).not.toMatch(pattern`${NEXT_LABEL} {2}|❯|▸|how it began|all events|details|palette|1 tree`);
 });
 
-it('has all services and the whole sentences for a phone, too', () => {
+it('the 40-column picture for phones has all services and the unclipped headline', () => {
   const text = textOf(screen.narrow);
   expect(Math.max(...screen.narrow.map(lineWidth))).toBe(40);
   for (const { name } of world.topology.services) expect(text).toContain(name);
@@ -30,7 +32,7 @@ it('has all services and the whole sentences for a phone, too', () => {
   expect(text).not.toMatch(/…|❯/u);
 });
 
-it('says the same in sentences', () => {
+it("the picture's text alternative has the headline and the state of the failed service", () => {
   expect(screen.spoken).toContain(lostQuorumSentence('Chainfire', 1, 3, 2));
   expect(screen.spoken).toContainEqual(expect.stringMatching(pattern`^chainfire down ${noQuorum(1, 3)}`));
 });

@@ -1,4 +1,5 @@
-/** Tests what `status --json` tells of a node's own system. */
+/** Tests the host data in `status --json`: disks, memory, clock and scheduled shutdown. */
+
 import { expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
 import { statusJson } from '../../../../src/commands/status/json.ts';
@@ -11,7 +12,7 @@ test('the JSON status has all facts and faults of a host as its schema describes
     atMs: world.nowMs,
     fileSystems: [
       { mounts: ['/'], sizeKib: 1000, freeKib: 0, freeInodes: 9 },
-      { mounts: ['/usr'], sizeKib: 1000, freeKib: 9, isReadOnly: true, isChosen: true },
+      { mounts: ['/usr'], sizeKib: 1000, freeKib: 9, isReadOnly: true, isDeliberate: true },
     ],
     hangingPaths: ['/mnt/share', '/mnt/share/iam'],
     remoteMounts: ['/home'],
@@ -26,13 +27,17 @@ test('the JSON status has all facts and faults of a host as its schema describes
     changedUnits: ['iam.service'],
     shutdown: { isReboot: true, atMs: world.nowMs + 1_200_000 },
   };
-  const after = seen(world, [
+  const worldWithHostFacts = seen(world, [
     { kind: 'host', node: 'node02', host },
     { kind: 'units', node: 'node02', snapshot: { atMs: world.nowMs, units: [], softReboots: 1 } },
   ]);
-  const told = statusSchema.parse(JSON.parse(statusJson(judged(after))));
-  expect(told.nodes.map((node) => node.host)).toEqual([undefined, { ...host, softReboots: 1 }, undefined]);
-  expect(told.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual([
+  const status = statusSchema.parse(JSON.parse(statusJson(judged(worldWithHostFacts))));
+  expect(status.nodes.map((node) => node.host)).toEqual([
+    undefined,
+    { ...host, clockMs: undefined, clockOffsetMs: 600_000, softReboots: 1 },
+    undefined,
+  ]);
+  expect(status.nodes[1]?.hostFaults.map(({ kind }) => kind)).toEqual([
     'memory',
     'full',
     'hanging',

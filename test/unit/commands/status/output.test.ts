@@ -1,3 +1,5 @@
+/** Tests the text and the JSON that `plasmatop status` prints, for three nodes with the built-in topology. */
+
 import { describe, expect, test } from 'vitest';
 import { statusJson } from '../../../../src/commands/status/json.ts';
 import { statusText } from '../../../../src/commands/status/text.ts';
@@ -6,17 +8,20 @@ import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { pattern, twoLeaders } from '../../../helpers/screen-text.ts';
 import { fail, judged, pass, rounds, sick, type World, worldOf } from '../../diagnose/world.ts';
 
-type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+/** Overrides the result of a check. Undefined lets the check pass. */
+type ProbeOverrides = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
-const seenAs = (answers?: Answers): World => rounds(rounds(worldOf(3), 3), 3, answers);
+/** Polls three healthy rounds, and then three rounds with these results. */
+const worldWithResults = (overrides?: ProbeOverrides): World => rounds(rounds(worldOf(3), 3), 3, overrides);
 const textOf = (world: World): string => statusText(judged(world));
 const jsonOf = (world: World) => JSON.parse(statusJson(judged(world)));
-const lostIam: Answers = (target, atMs) => (target.service === 'iam' ? fail(atMs, 'refused') : undefined);
+const iamRefusesConnections: ProbeOverrides = (target, atMs) =>
+  target.service === 'iam' ? fail(atMs, 'refused') : undefined;
 
 describe('the impact on users', () => {
   test('is listed with mitigations and with the service at which a request fails', () => {
     const text = textOf(
-      seenAs((target, atMs) =>
+      worldWithResults((target, atMs) =>
         target.service === 'iam' || target.instance === 'chainfire@node03'
           ? fail(atMs, 'refused')
           : undefined,
@@ -36,14 +41,14 @@ describe('the impact on users', () => {
     );
   });
 
-  test('is left out while everything works, and while no check is answered', () => {
-    expect(textOf(seenAs())).not.toContain('Impact');
-    expect(textOf(seenAs((_target, atMs) => fail(atMs, 'timeout')))).not.toContain('Impact');
+  test('is omitted while everything works, and while every check times out', () => {
+    expect(textOf(worldWithResults())).not.toContain('Impact');
+    expect(textOf(worldWithResults((_target, atMs) => fail(atMs, 'timeout')))).not.toContain('Impact');
   });
 
-  test('comes with the failing instances in columns', () => {
+  test('is accompanied by an aligned table of the failing instances', () => {
     const text = textOf(
-      seenAs((target, atMs) =>
+      worldWithResults((target, atMs) =>
         ['plasmavmc@node01', 'iam@node02'].includes(target.instance) ? fail(atMs, 'refused') : undefined,
       ),
     );
@@ -51,39 +56,47 @@ describe('the impact on users', () => {
   });
 
   test('is in the JSON output, also while everything works', () => {
-    const lost = jsonOf(seenAs(lostIam));
-    expect(lost.schema).toBe(1);
-    expect(lost.capabilities).toHaveLength(13);
-    expect(lost.capabilities.find((one: { id: string }) => one.id === 'authentication')).toEqual({
+    const outage = jsonOf(worldWithResults(iamRefusesConnections));
+    expect(outage.schema).toBe(1);
+    expect(outage.capabilities).toHaveLength(13);
+    expect(
+      outage.capabilities.find((capability: { id: string }) => capability.id === 'authentication'),
+    ).toEqual({
       id: 'authentication',
       title: 'API logins',
       state: 'lost',
-      because: ['iam'],
+      services: ['iam'],
       causes: [{ service: 'iam', message: 'down on all 3 nodes' }],
       mitigation: 'Cached tokens remain valid until they expire',
     });
-    expect(lost.path).toMatchObject({
+    expect(outage.path).toMatchObject({
       state: 'dead',
-      diesAt: 'iam',
-      sentence: 'A create-VM request fails at IAM: down on all 3 nodes.',
-      meanwhile: [{ service: 'iam', text: 'Cached tokens remain valid until they expire' }],
+      failsAt: 'iam',
+      summary: 'A create-VM request fails at IAM: down on all 3 nodes.',
+      fallbacks: [{ service: 'iam', text: 'Cached tokens remain valid until they expire' }],
     });
-    expect(lost.path.hops[1]).toEqual({
+    expect(outage.path.hops[1]).toEqual({
       from: 'fiberlb',
       to: 'iam',
       kind: 'forward',
       label: 'Forward to',
       state: 'dead',
-      why: 'down on all 3 nodes',
+      reason: 'down on all 3 nodes',
       reached: true,
     });
-    expect(jsonOf(seenAs()).path).toMatchObject({ state: 'passes', behind: [], meanwhile: [] });
+    expect(jsonOf(worldWithResults()).path).toMatchObject({
+      state: 'passes',
+      workingDownstream: [],
+      fallbacks: [],
+    });
   });
 });
 
 describe('next steps', () => {
-  test('include what a next step fixes and why', () => {
-    const world = seenAs((target, atMs) => (target.node === 'node02' ? fail(atMs, 'timeout') : undefined));
+  test('are listed with their nodes and their reason', () => {
+    const world = worldWithResults((target, atMs) =>
+      target.node === 'node02' ? fail(atMs, 'timeout') : undefined,
+    );
     expect(textOf(world)).toMatch(
       /\nNext\n {2}1 {2}check power and network of node02 {2}manual {2}no answer to any check\n/u,
     );
@@ -91,44 +104,44 @@ describe('next steps', () => {
       {
         message: 'check power and network of node02',
         nodes: ['node02'],
-        regains: [],
+        restoresQuorum: [],
         lastResort: false,
       },
     ]);
   });
 
   test('are left out when there are none', () => {
-    expect(textOf(seenAs())).not.toMatch(/Next/u);
-    expect(jsonOf(seenAs())).toMatchObject({ next: [] });
+    expect(textOf(worldWithResults())).not.toMatch(/Next/u);
+    expect(jsonOf(worldWithResults())).toMatchObject({ next: [] });
   });
 });
 
 test('two leaders are listed as failing, in the text and in the counts', () => {
-  const split = seenAs((target, atMs) =>
+  const splitBrainWorld = worldWithResults((target, atMs) =>
     target.instance === 'chainfire@node03' ? pass(target, atMs, { raft: 'leader' }) : undefined,
   );
-  const text = textOf(split);
+  const text = textOf(splitBrainWorld);
   expect(text).toMatch(
     pattern`chainfire {2,}down {2,}${twoLeaders('node01', 'node03')} {2,}degraded {2,}ok {2,}degraded`,
   );
   expect(text).toContain(`  chainfire@node01  degraded  ${twoLeaders('node01', 'node03')}`);
-  const { verdict, counts, instances } = jsonOf(split);
+  const { verdict, counts, instances } = jsonOf(splitBrainWorld);
   expect(verdict).toBe('down');
   expect(counts).toMatchObject({ ok: instances.length - 2, degraded: 2 });
 });
 
 describe('causes', () => {
-  const world = seenAs((target, atMs) =>
+  const world = worldWithResults((target, atMs) =>
     target.service === 'chainfire' && target.node !== 'node01' ? fail(atMs, 'refused') : undefined,
   );
 
   test('are shown with the symptoms that they explain', () => {
-    const lost = rounds(world, 3, (target, atMs) => {
+    const outage = rounds(world, 3, (target, atMs) => {
       if (target.instance === 'chainfire@node01') return sick(atMs, { raft: 'candidate' });
       if (target.service === 'chainfire') return fail(atMs, 'refused');
       return target.service === 'flaredb' ? sick(atMs, { chainfire: 'disconnected' }) : undefined;
     });
-    expect(textOf(lost)).toContain(
+    expect(textOf(outage)).toContain(
       [
         'Causes',
         '  chainfire on node02, node03: refused, began 11 s ago, ± 1 s',
@@ -141,7 +154,7 @@ describe('causes', () => {
   test('are in the JSON output under stable names', () => {
     const json = jsonOf(world);
     expect(Object.keys(json.causes[0]).sort()).toEqual(
-      'causedBy chain changed clues explains grade id kind nodes services sinceMs subjects summary verdict where why'.split(
+      'causedBy chain changeInterval clues explains grade id kind location nodes reason services sinceMs subjects summary verdict'.split(
         ' ',
       ),
     );
@@ -151,7 +164,7 @@ describe('causes', () => {
     });
   });
 
-  test('and contradictions are left out of the text when there are none', () => {
-    expect(textOf(seenAs())).not.toMatch(/Causes|Contradictions/u);
+  test('have no section in the text of a healthy cluster, and neither have contradictions', () => {
+    expect(textOf(worldWithResults())).not.toMatch(/Causes|Contradictions/u);
   });
 });

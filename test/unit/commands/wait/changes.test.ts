@@ -1,22 +1,24 @@
+/** Tests which state changes of the awaited units, nodes and quorums `plasmatop wait` prints. */
+
 import { describe, expect, test } from 'vitest';
 import type { Condition, ConditionState } from '../../../../src/commands/wait/conditions.ts';
 import { createChangeFilter } from '../../../../src/commands/wait/writers.ts';
 
-const item = (state: ConditionState, more: Partial<Condition> = {}): Condition => ({
-  what: 'unit',
+const condition = (state: ConditionState, overrides: Partial<Condition> = {}): Condition => ({
+  type: 'unit',
   node: 'node01',
   name: 'iam',
   state,
   isMet: false,
   message: '',
-  ...more,
+  ...overrides,
 });
 
-/** The changes that are reported for one item that passes through these states. */
+/** Returns the changes, as "FROM>TO", that are printed for one condition that passes through these states. */
 const printedFor = (...states: readonly (Condition | ConditionState)[]): string[] => {
   const changesIn = createChangeFilter();
   return states
-    .flatMap((state) => changesIn([typeof state === 'string' ? item(state) : state]))
+    .flatMap((state) => changesIn([typeof state === 'string' ? condition(state) : state]))
     .map((change) => `${change.from ?? ''}>${change.state}`);
 };
 
@@ -43,8 +45,8 @@ describe('the reported changes', () => {
     expect(printedFor('settling', 'ok')).toEqual([]);
   });
 
-  test('include every failed try', () => {
-    const failing = (restarts: number) => item('failing', { restarts });
+  test('include every failed start attempt', () => {
+    const failing = (restarts: number) => condition('failing', { restarts });
     expect(printedFor(failing(0), failing(0), failing(1), failing(2))).toEqual([
       '>failing',
       'failing>failing',
@@ -54,19 +56,19 @@ describe('the reported changes', () => {
 
   test('include an unreachable node once the reason is known, and again when it answers', () => {
     const node = (state: ConditionState, message: string) =>
-      item(state, { what: 'node', name: 'node', message });
+      condition(state, { type: 'node', name: 'node', message });
     expect(
       printedFor(
-        { ...node('unseen', ''), isProvisional: true },
-        node('unseen', 'no route'),
-        node('seen', '1 of 15 done'),
+        { ...node('unconnected', ''), isProvisional: true },
+        node('unconnected', 'no route'),
+        node('connected', '1 of 15 done'),
         node('lost', ''),
       ),
-    ).toEqual(['>unseen', 'unseen>seen', 'seen>lost']);
+    ).toEqual(['>unconnected', 'unconnected>connected', 'connected>lost']);
   });
 
-  test('keep a unit, an instance and a quorum of one name apart', () => {
-    const all = (['unit', 'instance', 'quorum'] as const).map((what) => item('late', { what }));
+  test('distinguish a unit, an instance and a quorum with the same name', () => {
+    const all = (['unit', 'instance', 'quorum'] as const).map((type) => condition('late', { type }));
     expect(createChangeFilter()(all)).toHaveLength(3);
   });
 });

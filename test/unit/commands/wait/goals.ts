@@ -1,4 +1,4 @@
-/** Builds wait goals, and the snapshots to judge them by, for a cluster that runs every service on every node. */
+/** Builds wait goals, and the snapshots to evaluate them on, for a cluster that runs every service on every node. */
 
 import { conditionsOf, unmetOf } from '../../../../src/commands/wait/conditions.ts';
 import { findFailure, type Sighting } from '../../../../src/commands/wait/failure.ts';
@@ -81,7 +81,7 @@ export const evaluate = (cluster: Cluster, goal: WaitGoal, memory?: Sighting) =>
   const missing = unmetOf(conditions);
   const sighting = findFailure(cluster, goal, missing, memory);
   const failure = sighting?.isConfirmed ? sighting.failure : undefined;
-  const kind = missing.length === 0 ? 'holds' : failure ? 'failed' : 'not-yet';
+  const kind = missing.length === 0 ? 'met' : failure ? 'failed' : 'not-yet';
   return { conditions, outcome: { kind, missing, failure }, memory: sighting };
 };
 export type WaitStep = ReturnType<typeof evaluate>;
@@ -97,7 +97,7 @@ export const twice = (
 ): WaitStep => {
   const first = lookedAgain(wellWorld(), changes, more);
   const { memory, outcome } = stepOf(first, goal(first));
-  if (outcome.kind === 'failed') throw new Error('one look was enough');
+  if (outcome.kind === 'failed') throw new Error('the goal failed after only one snapshot');
   const second = lookedAgain(first, changes, more);
   return stepOf(second, goal(second), memory);
 };

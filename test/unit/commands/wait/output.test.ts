@@ -1,3 +1,5 @@
+/** Tests the text and JSON lines that `plasmatop wait` prints for each change and for its result. */
+
 import { describe, expect, it } from 'vitest';
 import type { Condition } from '../../../../src/commands/wait/conditions.ts';
 import { jsonWriter, textWriter, type WaitEnd } from '../../../../src/commands/wait/writers.ts';
@@ -8,8 +10,8 @@ const AT_MS = Date.UTC(2026, 10, 23, 9, 41, 7, 120);
 const { topology, inventory } = worldOf(3);
 const goal = ready({ inventory });
 const writerFor = (ascii: boolean) => textWriter(goal, { topology, inventory, ui: { ascii } }, () => 0);
-const starting: Condition = {
-  what: 'unit',
+const startingUnit: Condition = {
+  type: 'unit',
   node: 'node03',
   name: 'flaredb',
   unit: 'flaredb.service',
@@ -19,30 +21,30 @@ const starting: Condition = {
   elapsedMs: 7000,
   expectedMs: 15_000,
 };
-const text = writerFor(false);
-const endOf = (end: Partial<WaitEnd>): string =>
-  text.end({ outcome: 'timeout', afterMs: 600_000, missing: [starting], ...end }, AT_MS);
+const unicodeWriter = writerFor(false);
+const finalLine = (end: Partial<WaitEnd>): string =>
+  unicodeWriter.end({ outcome: 'timeout', afterMs: 600_000, missing: [startingUnit], ...end }, AT_MS);
 
 describe('text lines', () => {
   it('have fixed columns: time, node, name, state, details', () => {
-    expect(text.change(starting, AT_MS)).toBe(
+    expect(unicodeWriter.change(startingUnit, AT_MS)).toBe(
       '09:41:07  node03  flaredb                 starting     0:07 of about 0:15\n',
     );
     const quorum: Condition = {
-      what: 'quorum',
+      type: 'quorum',
       name: 'chainfire',
       state: 'held',
       isMet: true,
       message: '3 of 3 votes, leader node01',
     };
-    expect(text.change(quorum, AT_MS)).toBe(
+    expect(unicodeWriter.change(quorum, AT_MS)).toBe(
       '09:41:07  -       chainfire quorum        held         3 of 3 votes, leader node01\n',
     );
   });
 
   it('end with the outcome', () => {
-    expect(endOf({ outcome: 'holds', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
-    expect(endOf({ heldBy: { name: 'chainfire', node: 'node03', message: 'exit 1' } })).toBe(
+    expect(finalLine({ outcome: 'met', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
+    expect(finalLine({ heldBy: { name: 'chainfire', node: 'node03', message: 'exit 1' } })).toBe(
       'timeout after 10:00: missing flaredb on node03 (starting 0:07 of about 0:15), blocked by chainfire on node03 (exit 1)\n',
     );
     const failed = {
@@ -53,22 +55,22 @@ describe('text lines', () => {
       message: 'exit 1',
       remedy: 'ssh node03 -- systemctl restart iam.service',
     } as const;
-    expect(endOf({ outcome: 'failed', afterMs: 31_000, failed })).toBe(
+    expect(finalLine({ outcome: 'failed', afterMs: 31_000, failed })).toBe(
       'failed after 0:31: iam on node03, exit 1: ssh node03 -- systemctl restart iam.service\n',
     );
   });
 
-  it('name three of many missing units, and no blocking unit that is already the first', () => {
-    const missing = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ ...starting, name }));
-    expect(endOf({ missing, heldBy: { name: 'a', node: 'node03', message: '' } })).toMatch(
+  it('list at most three missing units, and do not repeat the first one as the blocker', () => {
+    const missing = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ ...startingUnit, name }));
+    expect(finalLine({ missing, heldBy: { name: 'a', node: 'node03', message: '' } })).toMatch(
       /missing a on node03 .*, b on .*, c on node03 \([^)]*\) and 2 more\n$/,
     );
   });
 
   it('are one line each, whatever text they contain', () => {
-    const nasty = { ...starting, message: 'a\nb\u001b[31mc·' };
-    expect(text.change(nasty, AT_MS).match(/[\x00-\x1f]/gu)).toEqual(['\n']);
-    expect(writerFor(true).change(nasty, AT_MS)).toMatch(/^[\x20-\x7e]+\n$/);
+    const withControlCharacters = { ...startingUnit, message: 'a\nb\u001b[31mc·' };
+    expect(unicodeWriter.change(withControlCharacters, AT_MS).match(/[\x00-\x1f]/gu)).toEqual(['\n']);
+    expect(writerFor(true).change(withControlCharacters, AT_MS)).toMatch(/^[\x20-\x7e]+\n$/);
   });
 });
 
@@ -76,11 +78,11 @@ describe('JSON lines', () => {
   const json = jsonWriter(goal);
 
   it('are one object each, with stable names', () => {
-    expect(JSON.parse(json.change({ ...starting, from: 'waiting' }, AT_MS))).toEqual({
+    expect(JSON.parse(json.change({ ...startingUnit, from: 'waiting' }, AT_MS))).toEqual({
       v: 1,
       ts: '2026-11-23T09:41:07.120Z',
       kind: 'change',
-      what: 'unit',
+      type: 'unit',
       node: 'node03',
       name: 'flaredb',
       unit: 'flaredb.service',
@@ -90,14 +92,14 @@ describe('JSON lines', () => {
       elapsedMs: 7000,
       expectedMs: 15_000,
     });
-    const end = json.end({ outcome: 'timeout', afterMs: 600_000.4, missing: [starting] }, AT_MS);
+    const end = json.end({ outcome: 'timeout', afterMs: 600_000.4, missing: [startingUnit] }, AT_MS);
     expect(end.split('\n')).toHaveLength(2);
     expect(JSON.parse(end)).toMatchObject({
       v: 1,
       kind: 'end',
       for: 'ready',
       outcome: 'timeout',
-      afterMs: 600_000,
+      durationMs: 600_000,
       missing: [{ name: 'flaredb', node: 'node03', state: 'starting' }],
     });
   });

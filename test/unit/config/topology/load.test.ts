@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
 import type { Problem } from '../../../../src/model/config-problem.ts';
 
-const GOOD = `name: small
+const VALID_TOPOLOGY = `name: small
 title: Small
 levels:
   - { number: 1, title: Base, description: none }
@@ -54,22 +54,22 @@ flow:
   - { from: client, to: front, label: asks, kind: forward }
 `;
 
-const load = (text: string): readonly Problem[] => {
+const problemsIn = (text: string): readonly Problem[] => {
   const loaded = loadTopology({ path: 'mine.yaml', text });
   return loaded.ok ? [] : loaded.problems;
 };
 
-/** GOOD with one text replaced; the text must be there. */
-const edit = (from: string, to: string): string => {
-  if (!GOOD.includes(from)) throw new Error(`not in the sample: ${from}`);
-  return GOOD.replace(from, to);
+/** The valid topology with one text replaced. Throws if the text is missing. */
+const topologyReplacing = (from: string, to: string): string => {
+  if (!VALID_TOPOLOGY.includes(from)) throw new Error(`not in the sample: ${from}`);
+  return VALID_TOPOLOGY.replace(from, to);
 };
 
 const lineOf = (text: string, part: string): number => text.slice(0, text.indexOf(part)).split('\n').length;
 
-describe('a good topology', () => {
+describe('a valid topology', () => {
   it('is loaded with durations in ms and with defaults', () => {
-    const loaded = loadTopology({ text: GOOD });
+    const loaded = loadTopology({ text: VALID_TOPOLOGY });
     expect(loaded).toMatchObject({
       ok: true,
       topology: {
@@ -96,17 +96,17 @@ describe('a good topology', () => {
   });
 
   it.each(['notify-reload', 'exec', 'idle', 'dbus', 'forking'])('may have units of Type=%s', (type) => {
-    expect(load(edit('type: simple', `type: ${type}`))).toEqual([]);
+    expect(problemsIn(topologyReplacing('type: simple', `type: ${type}`))).toEqual([]);
   });
 
   it('contains no undefined value', () => {
-    const loaded = loadTopology({ text: GOOD });
+    const loaded = loadTopology({ text: VALID_TOPOLOGY });
     if (!loaded.ok) throw new Error('refused');
     expect(JSON.parse(JSON.stringify(loaded.topology))).toStrictEqual(loaded.topology);
   });
 });
 
-/** From, to, where the problem must point (a text in the edited file), message, remedy. */
+/** Each row: the text to replace, its replacement, the text at the reported line, the message and the remedy. */
 const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] = [
   // Shape
   ['title: Store', 'titel: Store', 'titel', /unknown key "titel"/u, /did you mean title\?/u],
@@ -235,9 +235,9 @@ const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] =
   ],
   [
     'role: status, equals: healthy',
-    'role: link, equals: x',
+    'role: connection, equals: x',
     '{ name: status',
-    /link field needs "service"/u,
+    /connection field needs "service"/u,
     /add/u,
   ],
   // Duplicates
@@ -301,57 +301,63 @@ const MISTAKES: readonly (readonly [string, string, string, RegExp, RegExp])[] =
 ];
 
 describe('the units of a service', () => {
-  const unitsIn = (unit: string) => {
+  const servicesOrProblemsFor = (unit: string) => {
     const loaded = loadTopology({ text: `name: a\nservices:\n  - { name: web, unit: ${unit} }` });
     return loaded.ok ? loaded.topology.services : loaded.problems;
   };
 
   it('are one, several, or all instances of a template', () => {
-    expect(unitsIn('web.service')[0]).not.toHaveProperty('moreUnits');
-    expect(unitsIn('[web.service]')[0]).toMatchObject({ unit: 'web.service' });
-    expect(unitsIn('[web.service, web.socket]')).toMatchObject([
+    expect(servicesOrProblemsFor('web.service')[0]).not.toHaveProperty('moreUnits');
+    expect(servicesOrProblemsFor('[web.service]')[0]).toMatchObject({ unit: 'web.service' });
+    expect(servicesOrProblemsFor('[web.service, web.socket]')).toMatchObject([
       { unit: 'web.service', moreUnits: ['web.socket'] },
     ]);
-    expect(unitsIn("'web@*.service'")).toMatchObject([{ unit: 'web@*.service' }]);
+    expect(servicesOrProblemsFor("'web@*.service'")).toMatchObject([{ unit: 'web@*.service' }]);
   });
 
   it.each(["'*.service'", "'web*.service'", "'web@*@*.service'", '[]', '[web]', '{ a: b }'])(
-    'are not %s',
+    'are refused if written as %s',
     (unit) => {
-      expect(unitsIn(unit)).toMatchObject([{ remedy: expect.stringContaining('ceph-osd@*.service') }]);
+      expect(servicesOrProblemsFor(unit)).toMatchObject([
+        { remedy: expect.stringContaining('ceph-osd@*.service') },
+      ]);
     },
   );
 
-  it('may be those of the account that logs in, as may all that they need', () => {
-    expect(unitsIn('web.service, scope: user, after: [database.service]')).toMatchObject([
+  it('are user units with "scope: user", as are their dependencies, and then cannot be patterns', () => {
+    expect(servicesOrProblemsFor('web.service, scope: user, after: [database.service]')).toMatchObject([
       { unit: 'user/web.service', after: ['user/database.service'] },
     ]);
-    expect(unitsIn("'web@*.service', scope: user")).toMatchObject([
+    expect(servicesOrProblemsFor("'web@*.service', scope: user")).toMatchObject([
       { message: 'web@*.service is a pattern' },
     ]);
   });
 
-  it('belong to no other service', () => {
+  it('must not match the unit pattern of another service', () => {
     const more = "'web@*.service' }\n  - { name: one, unit: web@1.service";
-    expect(unitsIn(more)).toMatchObject([{ message: 'unit web@1.service fits web@*.service, too' }]);
+    expect(servicesOrProblemsFor(more)).toMatchObject([
+      { message: 'unit web@1.service fits web@*.service, too' },
+    ]);
   });
 });
 
-it('lets services on different nodes have the same unit, but no first-boot step', () => {
+it('allows two services to share a unit name, but not a service and a first-boot step', () => {
   const text = (unit: string): string => `name: two
 services: [{ name: orders, unit: patroni.service }, { name: users, unit: patroni.service }]
 firstBoot:
   ready: { unit: multi-user.target, title: Ready }
-  steps: [{ name: join, title: Join, unit: ${unit}, does: [joins] }]
+  steps: [{ name: join, title: Join, unit: ${unit}, tasks: [joins] }]
 `;
-  expect(load(text('join.service'))).toEqual([]);
-  expect(load(text('patroni.service'))).toMatchObject([{ message: 'unit patroni.service is listed twice' }]);
+  expect(problemsIn(text('join.service'))).toEqual([]);
+  expect(problemsIn(text('patroni.service'))).toMatchObject([
+    { message: 'unit patroni.service is listed twice' },
+  ]);
 });
 
 describe('a mistake in a topology file', () => {
   it.each(MISTAKES)('is reported with a place and remedy: %s → %s', (from, to, place, message, remedy) => {
-    const text = edit(from, to);
-    const problems = load(text);
+    const text = topologyReplacing(from, to);
+    const problems = problemsIn(text);
     const found = problems.find((problem) => message.test(problem.message));
     expect(problems.map((problem) => problem.message).join('\n')).toMatch(message);
     expect(found?.remedy).toMatch(remedy);
@@ -361,28 +367,28 @@ describe('a mistake in a topology file', () => {
   });
 
   it('is reported with its column', () => {
-    expect(load(edit('type: simple', 'type: sipmle'))).toMatchObject([
+    expect(problemsIn(topologyReplacing('type: simple', 'type: sipmle'))).toMatchObject([
       { path: 'services[1].type', line: 41, column: 11 },
     ]);
   });
 
   it('is reported together with all others, in the order of the lines', () => {
-    const text = edit('type: notify', 'type: no')
+    const text = topologyReplacing('type: notify', 'type: no')
       .replace('kind: tcp', 'kind: up')
       .replace('name: small', 'nam: x');
-    const lines = load(text).map((problem) => problem.line);
+    const lines = problemsIn(text).map((problem) => problem.line);
     expect(lines.length).toBeGreaterThanOrEqual(4);
     expect(lines).toEqual(lines.toSorted((a, b) => (a ?? 0) - (b ?? 0)));
   });
 
-  it('may be a cycle through the Before= of a first-boot step', () => {
-    const text = `${edit('after: [network-online.target]', 'after: [join.service]')}firstBoot:
+  it('is reported for a cycle through the Before= of a first-boot step', () => {
+    const text = `${topologyReplacing('after: [network-online.target]', 'after: [join.service]')}firstBoot:
   ready: { unit: multi-user.target, title: Ready }
   steps:
-    - { name: early, title: Early, unit: early.service, does: [waits], after: [front.service], before: [join.service] }
-    - { name: join, title: Join, unit: join.service, does: [joins] }
+    - { name: early, title: Early, unit: early.service, tasks: [waits], after: [front.service], before: [join.service] }
+    - { name: join, title: Join, unit: join.service, tasks: [joins] }
 `;
-    expect(load(text)).toMatchObject([
+    expect(problemsIn(text)).toMatchObject([
       {
         path: 'services[0].unit',
         message: expect.stringContaining(
@@ -393,15 +399,15 @@ describe('a mistake in a topology file', () => {
   });
 
   it('is reported once if it is a cycle', () => {
-    const text = edit(
+    const text = topologyReplacing(
       'after: [network-online.target]',
       'after: [front.service]\n    requires: [front.service]',
     );
-    expect(load(text)).toHaveLength(1);
+    expect(problemsIn(text)).toHaveLength(1);
   });
 });
 
-describe('text that is no topology', () => {
+describe('text that is not a topology', () => {
   it.each([
     ['', /must be a block of keys and values/u],
     ['- a\n- b', /must be a block of keys and values/u],
@@ -413,17 +419,17 @@ describe('text that is no topology', () => {
     ['\t\tname: x', /./u],
     ['a: &a [x]\nb: [*a, *nope]', /alias/iu],
   ])('is refused: %j', (text, message) => {
-    const problems = load(text);
+    const problems = problemsIn(text);
     expect(problems.map((problem) => problem.message).join('\n')).toMatch(message);
     expect(problems.every((problem) => (problem.line ?? 0) >= 1 && problem.remedy !== '')).toBe(true);
   });
 
-  it('is refused without unfolding it if it is a bomb of aliases', () => {
+  it('is refused without expansion if it is a YAML alias bomb', () => {
     const bomb = ['a0: &a0 [x, x, x, x, x, x, x, x, x]']
       .concat(
         Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join(', ')}]`),
       )
       .join('\n');
-    expect(load(bomb)).toMatchObject([{ remedy: 'write the values out instead of using aliases' }]);
+    expect(problemsIn(bomb)).toMatchObject([{ remedy: 'write the values out instead of using aliases' }]);
   });
 });

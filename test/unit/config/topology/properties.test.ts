@@ -17,8 +17,8 @@ const lines = readFileSync(
 ).split('\n');
 
 type Edit = (text: readonly string[]) => readonly string[];
-const place = fc.nat(lines.length - 1);
-const values = fc.oneof(
+const lineIndex = fc.nat(lines.length - 1);
+const oddValues = fc.oneof(
   fc.constant('"\u001b[2J"'),
   fc.constantFrom(
     '~',
@@ -35,46 +35,50 @@ const values = fc.oneof(
   ),
   fc.string({ maxLength: 6 }),
 );
-const edit: fc.Arbitrary<Edit> = fc.oneof(
-  place.map(
-    (at): Edit =>
+/** Deletes, duplicates or moves a line, replaces its value, or overwrites one of its characters. */
+const randomEdit: fc.Arbitrary<Edit> = fc.oneof(
+  lineIndex.map(
+    (index): Edit =>
       (text) =>
-        text.toSpliced(at, 1),
+        text.toSpliced(index, 1),
   ),
-  place.map(
-    (at): Edit =>
+  lineIndex.map(
+    (index): Edit =>
       (text) =>
-        text.toSpliced(at, 0, text[at] ?? ''),
+        text.toSpliced(index, 0, text[index] ?? ''),
   ),
-  fc.tuple(place, place).map(
+  fc.tuple(lineIndex, lineIndex).map(
     ([from, to]): Edit =>
       (text) => {
         const [moved = ''] = text.slice(from, from + 1);
         return text.toSpliced(from, 1).toSpliced(to, 0, moved);
       },
   ),
-  fc.tuple(place, values).map(
-    ([at, value]): Edit =>
+  fc.tuple(lineIndex, oddValues).map(
+    ([index, value]): Edit =>
       (text) =>
         text.with(
-          at % text.length,
-          (text[at % text.length] ?? '').replace(/: .*/u, () => `: ${value}`),
+          index % text.length,
+          (text[index % text.length] ?? '').replace(/: .*/u, () => `: ${value}`),
         ),
   ),
-  fc.tuple(place, fc.nat(40), fc.string({ maxLength: 2 })).map(
-    ([at, column, put]): Edit =>
+  fc.tuple(lineIndex, fc.nat(40), fc.string({ maxLength: 2 })).map(
+    ([index, column, insertedText]): Edit =>
       (text) => {
-        const line = text[at % text.length] ?? '';
-        return text.with(at % text.length, `${line.slice(0, column)}${put}${line.slice(column + 1)}`);
+        const line = text[index % text.length] ?? '';
+        return text.with(
+          index % text.length,
+          `${line.slice(0, column)}${insertedText}${line.slice(column + 1)}`,
+        );
       },
   ),
 );
 
-it('a randomly edited topology is either judged without an error or refused with printable reasons', () => {
-  const counts = { taken: 0, refused: 0 };
+it('a randomly edited topology is either evaluated without an error or refused with printable reasons', () => {
+  const counts = { accepted: 0, refused: 0 };
   fc.assert(
-    fc.property(fc.array(edit, { minLength: 1, maxLength: 3 }), (edits) => {
-      const text = edits.reduce<readonly string[]>((now, change) => change(now), lines).join('\n');
+    fc.property(fc.array(randomEdit, { minLength: 1, maxLength: 3 }), (edits) => {
+      const text = edits.reduce<readonly string[]>((current, change) => change(current), lines).join('\n');
       const loaded = loadTopology({ path: 'any.yaml', text });
       if (!loaded.ok) {
         counts.refused += 1;
@@ -86,7 +90,7 @@ it('a randomly edited topology is either judged without an error or refused with
         }
         return;
       }
-      counts.taken += 1;
+      counts.accepted += 1;
       const { topology } = loaded;
       const services = topology.services.map(({ name }) => name);
       const inventory: Inventory = {
@@ -94,12 +98,12 @@ it('a randomly edited topology is either judged without an error or refused with
         nodes: [{ name: 'node01', address: '10.0.0.1', services, ports: new Map(), tags: [] }],
       };
       const facts = emptyFacts(expectedTargets(topology, inventory), inventory.nodes, START);
-      const known = { topology, inventory, facts, options: OPTIONS, nowMs: START + 60_000 };
-      const cluster = evaluateCluster({ ...known, previous: undefined });
+      const input = { topology, inventory, facts, options: OPTIONS, nowMs: START + 60_000 };
+      const cluster = evaluateCluster({ ...input, previous: undefined });
       expect([...cluster.services.keys()]).toEqual(services);
     }),
     { numRuns: cases(60) },
   );
   // With fewer files of either kind, the test would prove nothing.
-  expect(Math.min(counts.taken, counts.refused)).toBeGreaterThan(enough(5));
+  expect(Math.min(counts.accepted, counts.refused)).toBeGreaterThan(enough(5));
 });

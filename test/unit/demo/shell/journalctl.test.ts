@@ -1,4 +1,5 @@
-/** What journalctl of a simulated node prints. */
+/** Tests the `journalctl` of the demo's simulated nodes against the output format of the real one. */
+
 import { expect, test } from 'vitest';
 import { begin, run, WALL_MS } from '../shells.ts';
 import { worldOf } from '../worlds.ts';
@@ -34,22 +35,22 @@ test('JSON lines have the real fields: UNIT and the job from systemd, _SYSTEMD_U
   });
   expect(Number(listening?.__REALTIME_TIMESTAMP)).toBeGreaterThan(WALL_MS * 1000);
   expect(started).toMatchObject({ JOB_TYPE: 'start', JOB_RESULT: 'done', INVOCATION_ID: invocation });
-  const few = run(world, NODE, 'journalctl -u fiberlb -n 1 -o json --output-fields=MESSAGE').out;
-  expect(JSON.parse(few)).toMatchObject({ MESSAGE: expect.stringContaining('Started fiberlb') });
-  expect(JSON.parse(few)).not.toHaveProperty('PRIORITY');
+  const selectedFields = run(world, NODE, 'journalctl -u fiberlb -n 1 -o json --output-fields=MESSAGE').out;
+  expect(JSON.parse(selectedFields)).toMatchObject({ MESSAGE: expect.stringContaining('Started fiberlb') });
+  expect(JSON.parse(selectedFields)).not.toHaveProperty('PRIORITY');
 });
 
 test('-f prints later lines, but only those of the given units', () => {
   const world = worldOf('steady');
-  const tracked = begin(world, NODE, 'journalctl -f -n 0 -u fiberlb');
-  expect(tracked.poll()).toEqual({ out: '', err: '' });
+  const follower = begin(world, NODE, 'journalctl -f -n 0 -u fiberlb');
+  expect(follower.poll()).toEqual({ out: '', err: '' });
   run(world, NODE, 'systemctl restart fiberlb; systemctl restart novanet');
-  const said = tracked.poll();
-  expect(said.code).toBeUndefined();
-  expect(said.out).toContain('Stopping fiberlb.service');
-  expect(said.out).toContain('listening on :9092');
-  expect(said.out).not.toContain('novanet');
-  expect(tracked.poll().out).toBe('');
+  const output = follower.poll();
+  expect(output.code).toBeUndefined();
+  expect(output.out).toContain('Stopping fiberlb.service');
+  expect(output.out).toContain('listening on :9092');
+  expect(output.out).not.toContain('novanet');
+  expect(follower.poll().out).toBe('');
 });
 
 test('an empty result is reported, and wrong options fail', () => {
@@ -65,13 +66,15 @@ test('lines can be selected by priority, invocation and time', () => {
       .out.split('\n')
       .filter(Boolean)
       .map((line) => line.replace(/^.*?\]: /u, ''));
-  const before = world.node(NODE)?.manager?.unit('fiberlb.service')?.invocation;
+  const firstInvocation = world.node(NODE)?.manager?.unit('fiberlb.service')?.invocation;
   run(world, NODE, 'systemctl restart fiberlb; systemctl kill -s SEGV fiberlb');
   expect(messages('--priority=4')).toEqual(["fiberlb.service: Failed with result 'signal'."]);
   expect(messages('--priority=3')).toEqual(['-- No entries --']);
-  const ofRun = messages(`_SYSTEMD_INVOCATION_ID=${before} + INVOCATION_ID=${before}`);
-  expect(ofRun).toContain('listening on :9092');
-  expect(ofRun.join('\n')).not.toContain('status=11');
+  const invocationMessages = messages(
+    `_SYSTEMD_INVOCATION_ID=${firstInvocation} + INVOCATION_ID=${firstInvocation}`,
+  );
+  expect(invocationMessages).toContain('listening on :9092');
+  expect(invocationMessages.join('\n')).not.toContain('status=11');
   expect(messages('--since=-60s').length).toBeLessThan(messages('--since=-345600s').length);
   expect(run(world, NODE, 'journalctl --since=soon').code).toBe(1);
 });
@@ -84,31 +87,31 @@ test('the previous boot can be read after a reboot, but not before', () => {
   });
   run(world, NODE, 'reboot');
   world.advance(world.nowMs + 60_000);
-  const boots = (options: string): ReadonlySet<string> =>
+  const bootIds = (options: string): ReadonlySet<string> =>
     new Set(
       run(world, NODE, `journalctl -u iam -o json ${options}`)
         .out.trim()
         .split('\n')
         .map((line) => (JSON.parse(line) as Record<string, string>)._BOOT_ID ?? ''),
     );
-  const [now = ''] = boots('--boot');
-  const [earlier = ''] = boots('--boot=-1');
-  expect(now).not.toBe(earlier);
-  expect(boots('--boot=-1')).toEqual(new Set([earlier]));
-  expect([...boots('')]).toEqual([earlier, now]);
+  const [currentBoot = ''] = bootIds('--boot');
+  const [previousBoot = ''] = bootIds('--boot=-1');
+  expect(currentBoot).not.toBe(previousBoot);
+  expect(bootIds('--boot=-1')).toEqual(new Set([previousBoot]));
+  expect([...bootIds('')]).toEqual([previousBoot, currentBoot]);
 });
 
 test('a line about an event in the cluster has the time of that event', () => {
   const world = worldOf('quorum-loss');
   world.advance(world.nowMs + 30_000);
-  const said = run(world, NODE, 'journalctl -u chainfire').out.split('\n');
-  const lost = said.findLast((line) => line.includes('no quorum')) ?? '';
-  expect(lost.slice(0, 9)).toBe('Nov 23 10');
+  const output = run(world, NODE, 'journalctl -u chainfire').out.split('\n');
+  const quorumLostLine = output.findLast((line) => line.includes('no quorum')) ?? '';
+  expect(quorumLostLine.slice(0, 9)).toBe('Nov 23 10');
 });
 
 test('sudo logs who ran which command, and what it refused', () => {
   const world = worldOf('steady');
-  const since = (options: string): readonly Record<string, string>[] =>
+  const recentRecords = (options: string): readonly Record<string, string>[] =>
     run(world, NODE, `journalctl --since=-600s -o json ${options}`)
       .out.trim()
       .split('\n')
@@ -118,17 +121,17 @@ test('sudo logs who ran which command, and what it refused', () => {
     NODE,
     'sudo -n systemctl restart iam; sudo -n -l -- systemctl stop -- iam.service; systemctl stop iam',
   );
-  const lines = since('SYSLOG_IDENTIFIER=sudo --reverse');
+  const lines = recentRecords('SYSLOG_IDENTIFIER=sudo --reverse');
   expect(lines.map(({ MESSAGE }) => MESSAGE)).toEqual([
     '     ops : PWD=/home/ops ; USER=root ; COMMAND=list /usr/bin/systemctl stop -- iam.service',
     '     ops : PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/systemctl restart iam',
   ]);
   expect(lines[0]).toMatchObject({ _COMM: 'sudo', _TRANSPORT: 'syslog', SYSLOG_IDENTIFIER: 'sudo' });
 
-  const strict = worldOf('no-sudo');
-  const node = strict.nodes().find(({ name }) => strict.scenario.sudoers?.has(name))?.name ?? '';
-  run(strict, node, 'sudo -n whoami');
-  expect(run(strict, node, 'journalctl SYSLOG_IDENTIFIER=sudo').out).toContain(
+  const noSudoWorld = worldOf('no-sudo');
+  const node = noSudoWorld.nodes().find(({ name }) => noSudoWorld.scenario.sudoers?.has(name))?.name ?? '';
+  run(noSudoWorld, node, 'sudo -n whoami');
+  expect(run(noSudoWorld, node, 'journalctl SYSLOG_IDENTIFIER=sudo').out).toContain(
     ']:      ops : a password is required ; PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/whoami\n',
   );
 });

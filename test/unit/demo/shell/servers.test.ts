@@ -1,4 +1,5 @@
-/** A simulated node answers the question for the programs of its units. */
+/** Tests that a simulated node supports the script with which the console reads the server programs of its units. */
+
 import { expect, test } from 'vitest';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { readServers } from '../../../../src/observe/servers/read-servers.ts';
@@ -6,7 +7,7 @@ import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { run } from '../shells.ts';
 import { worldOf } from '../worlds.ts';
 
-test('the running units are listed without a blind spot', async () => {
+test('readServers lists only the running units of a simulated node, and reports no blind spot', async () => {
   const world = worldOf('steady');
   run(world, 'node01', 'sudo systemctl stop fiberlb');
   const runLine = async (line: string) => {

@@ -8,14 +8,15 @@ import { topology, worldOf } from '../worlds.ts';
 const NODE = 'node02';
 const sh = (world: World, script: string) => run(world, NODE, script);
 
-const failing = (world: World, unit: string, code = 3): void =>
+/** Makes every start of the unit fail until `reset-failed`. */
+const injectStartFailure = (world: World, unit: string, code = 3): void =>
   world.inject({
     ...{ kind: 'exits', node: NODE, unit, code, afterMs: 100, line: 'FATAL', kills: false },
     heals: { by: 'reset-failed' },
   });
 
 describe('systemctl show', () => {
-  test('separates units by an empty line and keeps its own order of properties', () => {
+  test("separates units by an empty line, and prints properties in systemd's order", () => {
     const world = worldOf('steady');
     expect(sh(world, 'systemctl show -p SubState,Id,Type -- iam.service multi-user.target').out).toBe(
       'Type=simple\nId=iam.service\nSubState=running\n\nId=multi-user.target\nSubState=active\n',
@@ -56,8 +57,8 @@ describe('systemctl show', () => {
       world,
       'cat /proc/uptime; systemctl show -p ActiveEnterTimestampMonotonic --value fiberlb',
     );
-    const [uptime = '', entered = ''] = out.split('\n');
-    const ageMs = Number(uptime.split(' ')[0]) * 1000 - Number(entered) / 1000;
+    const [uptime = '', activeEnterUs = ''] = out.split('\n');
+    const ageMs = Number(uptime.split(' ')[0]) * 1000 - Number(activeEnterUs) / 1000;
     expect(ageMs).toBeGreaterThanOrEqual(-10);
     expect(ageMs).toBeLessThan(1000);
     expect(sh(world, 'systemctl show -p ActiveEnterTimestamp --value fiberlb').out).toMatch(
@@ -128,7 +129,7 @@ describe('systemctl start, stop, restart', () => {
 
   test('exit with 1 and the message of systemd if a job fails', () => {
     const world = worldOf('steady');
-    failing(world, 'chainfire.service');
+    injectStartFailure(world, 'chainfire.service');
     expect(sh(world, 'sudo -n systemctl restart chainfire')).toEqual({
       out: '',
       err: 'Job for chainfire.service failed because the control process exited with error code.\nSee "systemctl status chainfire.service" and "journalctl -xeu chainfire.service" for details.\n',
@@ -153,7 +154,7 @@ describe('systemctl start, stop, restart', () => {
 
   test('start a failed unit again after reset-failed', () => {
     const world = worldOf('steady');
-    failing(world, 'chainfire.service');
+    injectStartFailure(world, 'chainfire.service');
     sh(world, 'systemctl restart chainfire');
     world.advance(80_000);
     expect(sh(world, 'systemctl is-active chainfire')).toMatchObject({ out: 'failed\n', code: 3 });
@@ -166,8 +167,8 @@ describe('systemctl start, stop, restart', () => {
   });
 });
 
-describe('other commands', () => {
-  test('include status, which exits with 0 (active), 3 (not active) or 4 (no such unit)', () => {
+describe('the simulated shell', () => {
+  test('systemctl status exits with 0 (active), 3 (not active) or 4 (no such unit)', () => {
     const world = worldOf('steady');
     const active = sh(world, 'systemctl status chainfire');
     expect(active.code).toBe(0);
@@ -183,31 +184,31 @@ describe('other commands', () => {
     });
   });
 
-  test('include the daily verbs', () => {
+  test('supports systemctl reload, disable, freeze and cat', () => {
     const world = worldOf('steady');
-    const said = (line: string) => run(world, 'node02', `sudo -n systemctl ${line}`);
-    expect([said('reload fiberlb').code, said('reload iam').code]).toEqual([0, 3]);
-    said('disable iam');
-    said('freeze iam');
-    expect(said('show -P FreezerState,UnitFileState iam').out).toBe('frozen\ndisabled\n');
-    expect(said('cat iam').out).toContain('# /etc/systemd/system/iam.service\n[Unit]');
+    const systemctl = (line: string) => run(world, 'node02', `sudo -n systemctl ${line}`);
+    expect([systemctl('reload fiberlb').code, systemctl('reload iam').code]).toEqual([0, 3]);
+    systemctl('disable iam');
+    systemctl('freeze iam');
+    expect(systemctl('show -P FreezerState,UnitFileState iam').out).toBe('frozen\ndisabled\n');
+    expect(systemctl('cat iam').out).toContain('# /etc/systemd/system/iam.service\n[Unit]');
   });
 
-  test('include daemon-reload, and a changed unit file has no effect before it', () => {
+  test('applies a changed unit file only after daemon-reload', () => {
     const world = worldOf('steady');
-    const asked = (): string =>
+    const showReloadState = (): string =>
       run(world, 'node02', 'systemctl show -p NeedDaemonReload,Requires flaredb').out;
-    expect(asked()).toContain('NeedDaemonReload=no');
+    expect(showReloadState()).toContain('NeedDaemonReload=no');
     world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
-    expect(asked()).toMatch(/^Requires=chainfire\.service .*\nNeedDaemonReload=yes\n$/u);
+    expect(showReloadState()).toMatch(/^Requires=chainfire\.service .*\nNeedDaemonReload=yes\n$/u);
     expect(run(world, 'node02', 'sudo -n systemctl daemon-reload')).toEqual({ out: '', err: '', code: 0 });
-    expect(asked()).toMatch(/^Requires=sysinit\.target .*\nNeedDaemonReload=no\n$/u);
+    expect(showReloadState()).toMatch(/^Requires=sysinit\.target .*\nNeedDaemonReload=no\n$/u);
   });
 
-  test('include list-units and list-jobs', () => {
+  test('supports systemctl list-jobs and --failed', () => {
     const world = worldOf('steady');
     expect(sh(world, 'systemctl list-jobs').out).toBe('No jobs running.\n');
-    failing(world, 'chainfire.service');
+    injectStartFailure(world, 'chainfire.service');
     sh(world, 'systemctl restart chainfire');
     world.advance(80_000);
     expect(sh(world, 'systemctl --failed --no-legend').out).toMatch(
@@ -221,11 +222,11 @@ describe('other commands', () => {
     ['systemctl restart --frob x', 1, "systemctl: unrecognized option '--frob'\n"],
     ['nosuch -x', 127, 'sh: 1: nosuch: not found\n'],
     ['cat /etc/shadow', 1, 'cat: /etc/shadow: No such file or directory\n'],
-  ])('fail like the real ones: %s', (script, code, err) => {
+  ])('prints the real error message and exit code for: %s', (script, code, err) => {
     expect(sh(worldOf('steady'), script)).toMatchObject({ code, err });
   });
 
-  test('run one after the other with ; and stop at a failure with &&', () => {
+  test('continues after a failure with ; but not with &&', () => {
     const world = worldOf('steady');
     expect(sh(world, 'false && echo a; hostname; echo \'b  c\' "d"; exit 7; echo never')).toEqual({
       out: 'node02\nb  c d\n',
@@ -234,7 +235,7 @@ describe('other commands', () => {
     });
   });
 
-  test('print nothing more when their node has lost power', () => {
+  test('prints nothing more after its node has lost power', () => {
     const world = worldOf('steady');
     const running = begin(world, NODE, 'systemctl restart chainfire; hostname');
     running.poll();
@@ -247,19 +248,19 @@ describe('other commands', () => {
 
 describe('several units in one command', () => {
   const services = topology.services.map(({ unit }) => unit);
-  const all = services.join(' ');
+  const allUnits = services.join(' ');
   const states = (world: World) =>
     new Set(services.map((unit) => sh(world, `systemctl is-active ${unit}`).out.trim()));
-  const done = { out: '', err: '', code: 0 };
+  const silentSuccess = { out: '', err: '', code: 0 };
   const invocations = (world: World) =>
     services.map((unit) => sh(world, `systemctl show -P InvocationID ${unit}`).out);
 
-  test('stop together with the units that require them, but start without those', () => {
+  test('stop together with their dependents, but start without them', () => {
     const world = worldOf('steady');
-    expect(sh(world, `sudo -n systemctl stop -- ${all}`)).toEqual(done);
+    expect(sh(world, `sudo -n systemctl stop -- ${allUnits}`)).toEqual(silentSuccess);
     expect(states(world)).toEqual(new Set(['inactive']));
     expect(sh(world, 'systemctl is-active iam-initial-setup').out).toBe('inactive\n');
-    expect(sh(world, `sudo -n systemctl start -- ${all}`)).toEqual(done);
+    expect(sh(world, `sudo -n systemctl start -- ${allUnits}`)).toEqual(silentSuccess);
     expect(states(world)).toEqual(new Set(['active']));
     expect(sh(world, 'systemctl is-active iam-initial-setup').out).toBe('inactive\n');
   });
@@ -268,7 +269,7 @@ describe('several units in one command', () => {
     for (const names of [services, services.toReversed()]) {
       const world = worldOf('steady');
       const before = invocations(world);
-      expect(sh(world, `sudo -n systemctl restart -- ${names.join(' ')}`)).toEqual(done);
+      expect(sh(world, `sudo -n systemctl restart -- ${names.join(' ')}`)).toEqual(silentSuccess);
       world.advance(world.nowMs + 60_000);
       expect(states(world)).toEqual(new Set(['active']));
       expect(invocations(world).filter((run) => before.includes(run))).toEqual([]);
@@ -279,27 +280,27 @@ describe('several units in one command', () => {
   test('start with the units that they require, directly or indirectly', () => {
     const world = worldOf('steady');
     sh(world, 'systemctl stop chainfire iam');
-    expect(sh(world, 'systemctl start iam')).toEqual(done);
+    expect(sh(world, 'systemctl start iam')).toEqual(silentSuccess);
     expect(sh(world, 'systemctl is-active chainfire flaredb iam').out).toBe('active\nactive\nactive\n');
   });
 });
 
 test('where polkit refuses, only root may act, and others get the error of systemd', () => {
   const world = worldOf('no-sudo');
-  const act = (node: string, script: string, user?: string) => {
+  const errorAndExitCode = (node: string, script: string, user?: string) => {
     const { err, code } = run(world, node, script, user);
     return [err, code];
   };
-  expect(act('node02', 'systemctl restart fiberlb')).toEqual([
+  expect(errorAndExitCode('node02', 'systemctl restart fiberlb')).toEqual([
     'Failed to restart fiberlb.service: Access denied\n',
     4,
   ]);
-  expect(act('node03', 'systemctl stop fiberlb iam')).toEqual([
+  expect(errorAndExitCode('node03', 'systemctl stop fiberlb iam')).toEqual([
     'Failed to stop fiberlb.service: Interactive authentication required.\n' +
       'Failed to stop iam.service: Interactive authentication required.\n',
     1,
   ]);
-  expect(act('node02', 'systemctl reset-failed fiberlb')).toEqual([
+  expect(errorAndExitCode('node02', 'systemctl reset-failed fiberlb')).toEqual([
     'Failed to reset failed state of unit fiberlb.service: Access denied\n',
     1,
   ]);
@@ -308,7 +309,7 @@ test('where polkit refuses, only root may act, and others get the error of syste
     ['node02', 'root'],
     ['node03', 'root'],
   ] as const) {
-    expect(act(node, 'systemctl restart fiberlb', user)).toEqual(['', 0]);
+    expect(errorAndExitCode(node, 'systemctl restart fiberlb', user)).toEqual(['', 0]);
   }
-  expect(act('node03', 'sudo -n systemctl restart fiberlb')).toEqual(['', 0]);
+  expect(errorAndExitCode('node03', 'sudo -n systemctl restart fiberlb')).toEqual(['', 0]);
 });

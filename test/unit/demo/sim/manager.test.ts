@@ -1,4 +1,8 @@
-/** Compares the simulated systemd with the observed behaviour of a real one. */
+/**
+ * Tests that the demo's simulated systemd behaves as a real one was observed to. `world.advance` takes the absolute
+ * simulated time in ms.
+ */
+
 import { describe, expect, test } from 'vitest';
 import type { Manager } from '../../../../src/demo/sim/manager.ts';
 import type { Fault } from '../../../../src/demo/sim/scenarios.ts';
@@ -7,6 +11,9 @@ import { START_LIMIT_INTERVAL_MS } from '../../../../src/demo/sim/unit-state.ts'
 import type { World } from '../../../../src/demo/sim/world.ts';
 import { stateOf, worldOf } from '../worlds.ts';
 
+const SIGKILL = 9;
+const SIGTERM = 15;
+
 const NODE = 'node02';
 const CHAINFIRE = 'chainfire.service';
 const FLAREDB = 'flaredb.service';
@@ -14,7 +21,7 @@ const IAM = 'iam.service';
 const JOIN = 'chainfire-cluster-join.service';
 const FLAREDB_JOIN = 'flaredb-cluster-join.service';
 const DEPENDENTS = [JOIN, FLAREDB, FLAREDB_JOIN, IAM, 'iam-initial-setup.service'];
-const EVERYTHING = [CHAINFIRE, ...DEPENDENTS];
+const CHAINFIRE_AND_DEPENDENTS = [CHAINFIRE, ...DEPENDENTS];
 
 const managerOf = (world: World, node = NODE): Manager => {
   const manager = world.node(node)?.manager;
@@ -22,7 +29,8 @@ const managerOf = (world: World, node = NODE): Manager => {
   return manager;
 };
 
-const jobOf = (world: World, type: 'start' | 'stop' | 'restart', unit: string): number => {
+/** Requests a job for a unit, and returns the job's id. */
+const queueJob = (world: World, type: 'start' | 'stop' | 'restart', unit: string): number => {
   const reply = world.request(NODE, type, unit);
   if (reply?.kind !== 'queued' || reply.job === undefined)
     throw new Error(`no job: ${JSON.stringify(reply)}`);
@@ -32,7 +40,8 @@ const jobOf = (world: World, type: 'start' | 'stop' | 'restart', unit: string): 
 const states = (world: World, units: readonly string[]): readonly string[] =>
   units.map((unit) => stateOf(world, NODE, unit));
 
-const exits = (unit: string, rest: Partial<Extract<Fault, { kind: 'exits' }>> = {}): Fault => ({
+/** Builds a fault that makes the unit exit shortly after each start, until `reset-failed`. */
+const exitFault = (unit: string, rest: Partial<Extract<Fault, { kind: 'exits' }>> = {}): Fault => ({
   kind: 'exits',
   node: NODE,
   unit,
@@ -44,16 +53,16 @@ const exits = (unit: string, rest: Partial<Extract<Fault, { kind: 'exits' }>> = 
   ...rest,
 });
 
-const messages = (world: World, unit: string): readonly string[] =>
+const journalMessages = (world: World, unit: string): readonly string[] =>
   managerOf(world)
     .journal.entries([unit])
     .map((entry) => entry.message);
 
 describe('a restart', () => {
-  test('also restarts the units that require it, but its job ends when the unit itself is up', () => {
+  test('propagates to dependent units, but its job ends as soon as the unit itself is up', () => {
     const world = worldOf('steady');
     const before = new Map(DEPENDENTS.map((unit) => [unit, managerOf(world).unit(unit)?.invocation]));
-    const job = jobOf(world, 'restart', CHAINFIRE);
+    const job = queueJob(world, 'restart', CHAINFIRE);
     world.advance(1000);
     expect(stateOf(world, NODE, CHAINFIRE)).toBe('activating/start');
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
@@ -84,17 +93,17 @@ describe('a restart', () => {
 
   test('that fails leaves its dependents stopped, with the result dependency', () => {
     const world = worldOf('steady');
-    const flaredbJob = managerOf(world).queue.installed;
-    world.inject(exits(CHAINFIRE));
-    const job = jobOf(world, 'restart', CHAINFIRE);
+    const jobCountBefore = managerOf(world).queue.installed;
+    world.inject(exitFault(CHAINFIRE));
+    const job = queueJob(world, 'restart', CHAINFIRE);
     world.advance(1000);
     expect(managerOf(world).queue.result(job)).toBe('failed');
     expect(stateOf(world, NODE, CHAINFIRE)).toBe('activating/auto-restart');
     expect(managerOf(world).unit(FLAREDB)).toMatchObject({ active: 'inactive', result: 'success' });
-    expect(messages(world, FLAREDB)).toContain(
+    expect(journalMessages(world, FLAREDB)).toContain(
       `${FLAREDB}: Job ${FLAREDB}/start failed with result 'dependency'.`,
     );
-    expect(managerOf(world).queue.installed).toBeGreaterThan(flaredbJob);
+    expect(managerOf(world).queue.installed).toBeGreaterThan(jobCountBefore);
     world.clearFaults();
     world.advance(60_000);
     expect(stateOf(world, NODE, CHAINFIRE)).toBe('active/running');
@@ -107,7 +116,9 @@ describe('stop and start jobs', () => {
     const world = worldOf('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
-    expect(states(world, EVERYTHING)).toEqual(EVERYTHING.map(() => 'inactive/dead'));
+    expect(states(world, CHAINFIRE_AND_DEPENDENTS)).toEqual(
+      CHAINFIRE_AND_DEPENDENTS.map(() => 'inactive/dead'),
+    );
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
       result: 'success',
       statusText: 'serving on :2379',
@@ -119,7 +130,7 @@ describe('stop and start jobs', () => {
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
   });
 
-  test('stop units in reverse order: a unit outlives those that start after it', () => {
+  test('stop units in the reverse of their start order', () => {
     const world = worldOf('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     expect(states(world, [CHAINFIRE, FLAREDB, IAM])).toEqual([
@@ -137,7 +148,7 @@ describe('stop and start jobs', () => {
 
   test('start everything that is down through multi-user.target, and leave the rest alone', () => {
     const world = worldOf('steady');
-    const untouched = managerOf(world).unit('plasmavmc.service')?.invocation;
+    const invocationBefore = managerOf(world).unit('plasmavmc.service')?.invocation;
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
     world.request(NODE, 'start', MULTI_USER);
@@ -148,23 +159,23 @@ describe('stop and start jobs', () => {
         .filter(({ definition }) => !definition.description.startsWith('Daily'))
         .filter((unit) => unit.active !== 'active'),
     ).toEqual([]);
-    expect(managerOf(world).unit('plasmavmc.service')?.invocation).toBe(untouched);
+    expect(managerOf(world).unit('plasmavmc.service')?.invocation).toBe(invocationBefore);
   });
 
   test('end with the result dependency if a required unit fails to start', () => {
     const world = worldOf('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
-    world.inject(exits(CHAINFIRE));
-    const job = jobOf(world, 'start', FLAREDB);
+    world.inject(exitFault(CHAINFIRE));
+    const job = queueJob(world, 'start', FLAREDB);
     world.advance(4000);
     expect(managerOf(world).queue.result(job)).toBe('dependency');
   });
 
   test('replace each other: a start cancels a running stop and waits for the process to end', () => {
     const world = worldOf('steady');
-    const stop = jobOf(world, 'stop', 'fiberlb.service');
-    const start = jobOf(world, 'start', 'fiberlb.service');
+    const stop = queueJob(world, 'stop', 'fiberlb.service');
+    const start = queueJob(world, 'start', 'fiberlb.service');
     expect(managerOf(world).queue.result(stop)).toBe('canceled');
     expect(stateOf(world, NODE, 'fiberlb.service')).toBe('deactivating/stop-sigterm');
     world.advance(30_000);
@@ -182,20 +193,20 @@ describe('stop and start jobs', () => {
 describe('finished oneshot units', () => {
   test('ignore a start, but run again with their dependents on a restart', () => {
     const world = worldOf('steady');
-    const first = managerOf(world).unit(JOIN)?.invocation;
-    const second = managerOf(world).unit(FLAREDB_JOIN)?.invocation;
+    const joinInvocation = managerOf(world).unit(JOIN)?.invocation;
+    const dependentInvocation = managerOf(world).unit(FLAREDB_JOIN)?.invocation;
     expect(world.request(NODE, 'start', JOIN)).toEqual({ kind: 'queued', job: undefined });
-    expect(managerOf(world).unit(JOIN)?.invocation).toBe(first);
+    expect(managerOf(world).unit(JOIN)?.invocation).toBe(joinInvocation);
     world.request(NODE, 'restart', JOIN);
     world.advance(10_000);
     expect(states(world, [JOIN, FLAREDB_JOIN])).toEqual(['active/exited', 'active/exited']);
-    expect(managerOf(world).unit(JOIN)?.invocation).not.toBe(first);
-    expect(managerOf(world).unit(FLAREDB_JOIN)?.invocation).not.toBe(second);
+    expect(managerOf(world).unit(JOIN)?.invocation).not.toBe(joinInvocation);
+    expect(managerOf(world).unit(FLAREDB_JOIN)?.invocation).not.toBe(dependentInvocation);
   });
 
   test('stop their dependents if a restart fails, and do not start them after a later success', () => {
     const world = worldOf('steady');
-    world.inject(exits(JOIN, { code: 1 }));
+    world.inject(exitFault(JOIN, { code: 1 }));
     world.request(NODE, 'restart', JOIN);
     world.advance(5000);
     expect(states(world, [JOIN, FLAREDB_JOIN])).toEqual(['activating/auto-restart', 'inactive/dead']);
@@ -209,7 +220,7 @@ describe('finished oneshot units', () => {
 describe('a failing unit', () => {
   test('restarts after RestartSec if it was killed; its dependents run on until then', () => {
     const world = worldOf('steady');
-    world.kill(NODE, CHAINFIRE, 9);
+    world.kill(NODE, CHAINFIRE, SIGKILL);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
       active: 'activating',
       sub: 'auto-restart',
@@ -223,21 +234,21 @@ describe('a failing unit', () => {
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({ sub: 'start', restarts: 1 });
     expect(stateOf(world, NODE, FLAREDB)).toBe('inactive/dead');
     world.advance(90_000);
-    expect(EVERYTHING.map((unit) => managerOf(world).unit(unit)?.active)).toEqual(
-      EVERYTHING.map(() => 'active'),
+    expect(CHAINFIRE_AND_DEPENDENTS.map((unit) => managerOf(world).unit(unit)?.active)).toEqual(
+      CHAINFIRE_AND_DEPENDENTS.map(() => 'active'),
     );
   });
 
   test('is not restarted after SIGTERM, which counts as a clean end', () => {
     const world = worldOf('steady');
-    world.kill(NODE, 'fiberlb.service', 15);
+    world.kill(NODE, 'fiberlb.service', SIGTERM);
     world.advance(60_000);
     expect(managerOf(world).unit('fiberlb.service')).toMatchObject({ active: 'inactive', result: 'success' });
   });
 
   test('fails at the start limit, and may start again after reset-failed or after the interval', () => {
     const world = worldOf('steady');
-    world.inject(exits(CHAINFIRE, { kills: true }));
+    world.inject(exitFault(CHAINFIRE, { kills: true }));
     world.advance(70_000);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
       active: 'failed',
@@ -246,34 +257,35 @@ describe('a failing unit', () => {
       exit: { how: 1, status: 3 },
     });
     expect(managerOf(world).systemState).toBe('degraded');
-    expect(messages(world, CHAINFIRE)).toContain(`${CHAINFIRE}: Start request repeated too quickly.`);
+    expect(journalMessages(world, CHAINFIRE)).toContain(`${CHAINFIRE}: Start request repeated too quickly.`);
 
-    const limited = worldOf('steady');
-    limited.inject(exits(CHAINFIRE, { kills: true }));
-    while (stateOf(limited, NODE, CHAINFIRE) !== 'failed/failed') limited.advance(limited.nowMs + 100);
-    const refused = jobOf(limited, 'restart', CHAINFIRE);
-    expect(managerOf(limited).queue.result(refused)).toBe('failed');
-    limited.resetFailed(NODE, CHAINFIRE);
-    expect(managerOf(limited).unit(CHAINFIRE)).toMatchObject({
+    const worldAtLimit = worldOf('steady');
+    worldAtLimit.inject(exitFault(CHAINFIRE, { kills: true }));
+    while (stateOf(worldAtLimit, NODE, CHAINFIRE) !== 'failed/failed')
+      worldAtLimit.advance(worldAtLimit.nowMs + 100);
+    const refusedJob = queueJob(worldAtLimit, 'restart', CHAINFIRE);
+    expect(managerOf(worldAtLimit).queue.result(refusedJob)).toBe('failed');
+    worldAtLimit.resetFailed(NODE, CHAINFIRE);
+    expect(managerOf(worldAtLimit).unit(CHAINFIRE)).toMatchObject({
       active: 'inactive',
       result: 'success',
       restarts: 0,
     });
-    const allowed = jobOf(limited, 'restart', CHAINFIRE);
-    limited.advance(limited.nowMs + 20_000);
-    expect(managerOf(limited).queue.result(allowed)).toBe('done');
+    const jobAfterReset = queueJob(worldAtLimit, 'restart', CHAINFIRE);
+    worldAtLimit.advance(worldAtLimit.nowMs + 20_000);
+    expect(managerOf(worldAtLimit).queue.result(jobAfterReset)).toBe('done');
 
     world.advance(70_000 + START_LIMIT_INTERVAL_MS);
     world.clearFaults();
-    const later = jobOf(world, 'restart', CHAINFIRE);
+    const jobAfterInterval = queueJob(world, 'restart', CHAINFIRE);
     world.advance(world.nowMs + 20_000);
-    expect(managerOf(world).queue.result(later)).toBe('done');
+    expect(managerOf(world).queue.result(jobAfterInterval)).toBe('done');
   });
 
   test('does not start before its next automatic restart, even if a start is requested', () => {
     const world = worldOf('steady');
-    world.kill(NODE, 'novanet.service', 9);
-    const job = jobOf(world, 'start', 'novanet.service');
+    world.kill(NODE, 'novanet.service', SIGKILL);
+    const job = queueJob(world, 'start', 'novanet.service');
     world.advance(5000);
     expect(stateOf(world, NODE, 'novanet.service')).toBe('activating/auto-restart');
     expect(managerOf(world).queue.result(job)).toBeUndefined();
@@ -304,10 +316,10 @@ describe('the boot of a node', () => {
     expect(stateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
   });
 
-  test('delays the restart of a waiting unit until its turn comes', () => {
+  test('delays the restart of a waiting unit until the units before it have started', () => {
     const world = worldOf('first-boot');
     world.advance(8000);
-    const job = jobOf(world, 'restart', 'k8shost.service');
+    const job = queueJob(world, 'restart', 'k8shost.service');
     world.advance(20_000);
     expect(managerOf(world).queue.result(job)).toBeUndefined();
     world.advance(120_000);
@@ -326,7 +338,7 @@ describe('the boot of a node', () => {
 test('the journal of a unit keeps the newest lines only', () => {
   const world = worldOf('steady');
   for (let index = 0; index < 400; index += 1) managerOf(world).log(CHAINFIRE, 6, `line ${index}`);
-  const lines = messages(world, CHAINFIRE);
+  const lines = journalMessages(world, CHAINFIRE);
   expect(lines.at(-1)).toBe('line 399');
   expect(lines.length).toBeLessThanOrEqual(300);
 });

@@ -6,7 +6,8 @@ import { nodeNames, seededRandom } from '../worlds.ts';
 
 const ELECTION_MS = 2000;
 
-const cluster = (count: number, seed = 1): Raft => {
+/** Creates a cluster of `count` nodes that has elected a leader. `update` takes the time and the live nodes. */
+const electedCluster = (count: number, seed = 1): Raft => {
   const raft = new Raft('chainfire', seededRandom(seed));
   for (const node of nodeNames(count)) raft.join(node);
   raft.update(0, nodeNames(count));
@@ -16,23 +17,23 @@ const cluster = (count: number, seed = 1): Raft => {
 
 describe('a simulated Raft cluster', () => {
   test('replaces a lost leader after an election, not at once', () => {
-    const raft = cluster(3);
-    const [lost = ''] = raft.leaders;
-    const rest = nodeNames(3).filter((node) => node !== lost);
+    const raft = electedCluster(3);
+    const [lostLeader = ''] = raft.leaders;
+    const survivors = nodeNames(3).filter((node) => node !== lostLeader);
     const term = raft.term;
-    raft.update(3000, rest);
+    raft.update(3000, survivors);
     expect(raft.leaders).toEqual([]);
-    expect(rest.map((node) => raft.role(node))).toEqual(['candidate', 'candidate']);
-    raft.update(3000 + ELECTION_MS, rest);
+    expect(survivors.map((node) => raft.role(node))).toEqual(['candidate', 'candidate']);
+    raft.update(3000 + ELECTION_MS, survivors);
     expect(raft.leaders).toHaveLength(1);
-    expect(rest).toContain(raft.leaders[0]);
+    expect(survivors).toContain(raft.leaders[0]);
     expect(raft.term).toBeGreaterThan(term);
     // A node that is down still has its vote.
-    expect(raft.clusterSize(rest[0] ?? '')).toBe(3);
+    expect(raft.clusterSize(survivors[0] ?? '')).toBe(3);
   });
 
   test('has no leader without a quorum, even after a long time', () => {
-    const raft = cluster(3);
+    const raft = electedCluster(3);
     raft.update(3000, ['node01']);
     raft.update(100_000, ['node01']);
     expect(raft.leaders).toEqual([]);
@@ -42,7 +43,7 @@ describe('a simulated Raft cluster', () => {
   });
 
   test('has a leader on each side of a split until it heals', () => {
-    const raft = cluster(3);
+    const raft = electedCluster(3);
     raft.splitOff(['node01']);
     raft.update(3000, nodeNames(3));
     raft.update(3000 + ELECTION_MS, nodeNames(3));
@@ -63,11 +64,11 @@ describe('a simulated Raft cluster', () => {
           fc.tuple(fc.integer({ min: 0, max: 3000 }), fc.array(fc.boolean(), { minLength: 7, maxLength: 7 })),
         ),
         (count, seed, moments) => {
-          const raft = cluster(count, seed);
+          const raft = electedCluster(count, seed);
           const needed = Math.floor(count / 2) + 1;
           let nowMs = ELECTION_MS;
-          for (const [wait, alive] of moments) {
-            nowMs += wait;
+          for (const [waitMs, alive] of moments) {
+            nowMs += waitMs;
             const live = nodeNames(count).filter((_, index) => alive[index]);
             raft.update(nowMs, live);
             expect(raft.leaders.length).toBeLessThanOrEqual(live.length >= needed ? 1 : 0);

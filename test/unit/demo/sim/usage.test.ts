@@ -1,4 +1,5 @@
-/** The numbers of the demo, read as the console reads them. */
+/** Tests the load, memory, disk and VM figures that the demo's simulated nodes report. */
+
 import { describe, expect, it } from 'vitest';
 import type { World } from '../../../../src/demo/sim/world.ts';
 import { run } from '../shells.ts';
@@ -7,13 +8,14 @@ import { bodyOf, nodeNames, worldOf } from '../worlds.ts';
 const POLL_MS = 2000;
 const POLLS = 600;
 
-const printed = (command: string, pattern: RegExp) => (world: World, node: string) =>
+/** Returns a function that runs a command on a node, and extracts a number from its output. */
+const numberFromCommand = (command: string, pattern: RegExp) => (world: World, node: string) =>
   Number(pattern.exec(run(world, node, command).out)?.[1]);
 
 describe.each([
-  ['the load', printed('cat /proc/loadavg', /^(\S+)/u), 0.01, 2],
-  ['available memory', printed('cat /proc/meminfo', /MemAvailable: +(\d+)/u), 2e6, 7e6],
-  ['free disk space', printed('df', /vda1 +\d+ +(\d+)/u), 12e6, 35e6],
+  ['the load', numberFromCommand('cat /proc/loadavg', /^(\S+)/u), 0.01, 2],
+  ['available memory', numberFromCommand('cat /proc/meminfo', /MemAvailable: +(\d+)/u), 2e6, 7e6],
+  ['free disk space', numberFromCommand('df', /vda1 +\d+ +(\d+)/u), 12e6, 35e6],
   [
     'the number of VMs',
     (world: World, node: string) => Number(bodyOf(world, node, 'plasmavmc').vms_running),
@@ -29,7 +31,7 @@ describe.each([
     });
   };
 
-  it('moves, but seldom, and the same way in each run', () => {
+  it('changes occasionally, and identically in each run', () => {
     const values = series('node01');
     const changes = values.filter((value, poll) => poll > 0 && value !== values[poll - 1]);
     expect(changes.length).toBeGreaterThan(1);
@@ -37,7 +39,7 @@ describe.each([
     expect(series('node01')).toEqual(values);
   });
 
-  it('differs between nodes, and is healthy on all', () => {
+  it('differs between nodes, and stays in a healthy range', () => {
     const world = worldOf('steady', { nodes: 12 });
     const values = nodeNames(12).map((node) => read(world, node));
     expect(new Set(values.slice(0, 3)).size).toBe(3);

@@ -14,41 +14,42 @@ const units = [
   'nosuch.service',
 ];
 
-type Act = (world: World) => void;
+type Operation = (world: World) => void;
 
 const node = fc.constantFrom(...nodes);
 const unit = fc.constantFrom(...units);
 
-const acts: fc.Arbitrary<{ readonly name: string; readonly act: Act }> = fc.oneof(
+/** Generates one named operation: a wait, a systemctl command or a fault. */
+const operations: fc.Arbitrary<{ readonly name: string; readonly apply: Operation }> = fc.oneof(
   fc.integer({ min: 0, max: 30_000 }).map((ms) => ({
     name: `wait ${ms}`,
-    act: (world: World) => world.advance(world.nowMs + ms),
+    apply: (world: World) => world.advance(world.nowMs + ms),
   })),
   fc
     .tuple(node, fc.constantFrom('start' as const, 'stop' as const, 'restart' as const), unit)
-    .map(([at, type, what]) => ({
-      name: `${at} ${type} ${what}`,
-      act: (world: World) => void world.request(at, type, what),
+    .map(([nodeName, type, unitName]) => ({
+      name: `${nodeName} ${type} ${unitName}`,
+      apply: (world: World) => void world.request(nodeName, type, unitName),
     })),
-  fc.tuple(node, unit).map(([at, what]) => ({
-    name: `${at} reset-failed ${what}`,
-    act: (world: World) => void world.resetFailed(at, what),
+  fc.tuple(node, unit).map(([nodeName, unitName]) => ({
+    name: `${nodeName} reset-failed ${unitName}`,
+    apply: (world: World) => void world.resetFailed(nodeName, unitName),
   })),
-  fc.tuple(node, unit).map(([at, what]) => ({
-    name: `${at} kill -9 ${what}`,
-    act: (world: World) => void world.kill(at, what, 9),
+  fc.tuple(node, unit).map(([nodeName, unitName]) => ({
+    name: `${nodeName} kill -9 ${unitName}`,
+    apply: (world: World) => void world.kill(nodeName, unitName, 9),
   })),
-  fc.tuple(node, unit, fc.boolean()).map(([at, what, kills]) => ({
-    name: `${at} ${what} exits`,
-    act: (world: World) =>
+  fc.tuple(node, unit, fc.boolean()).map(([nodeName, unitName, kills]) => ({
+    name: `${nodeName} ${unitName} exits`,
+    apply: (world: World) =>
       world.inject({
-        ...{ kind: 'exits', node: at, unit: what, code: 3, afterMs: 300, line: 'FATAL', kills },
+        ...{ kind: 'exits', node: nodeName, unit: unitName, code: 3, afterMs: 300, line: 'FATAL', kills },
         heals: { by: 'restart', times: 1 },
       }),
   })),
-  node.map((at) => ({
-    name: `${at} vanishes`,
-    act: (world: World) => world.inject({ kind: 'vanish', node: at }),
+  node.map((nodeName) => ({
+    name: `${nodeName} vanishes`,
+    apply: (world: World) => world.inject({ kind: 'vanish', node: nodeName }),
   })),
 );
 
@@ -59,49 +60,55 @@ const checkInvariants = (world: World): void => {
     expect(raft.leaders.length).toBeLessThanOrEqual(1);
     for (const leader of raft.leaders) expect(world.endpoint(leader, service.name).kind).toBe('open');
   }
-  for (const each of world.nodes()) {
-    for (const state of each.manager?.units() ?? []) {
+  for (const simulatedNode of world.nodes()) {
+    for (const state of simulatedNode.manager?.units() ?? []) {
       if (state.active !== 'active') continue;
       for (const needed of state.definition.requires) {
         // A unit may run on for RestartSec after its dependency has failed. A stopped dependency stops its dependents
         // first.
-        expect(`${needed} ${each.manager?.unit(needed)?.active}`).not.toBe(`${needed} inactive`);
+        expect(`${needed} ${simulatedNode.manager?.unit(needed)?.active}`).not.toBe(`${needed} inactive`);
       }
     }
-    for (const job of each.manager?.queue.all() ?? []) expect(units.concat(job.unit)).toContain(job.unit);
+    for (const job of simulatedNode.manager?.queue.all() ?? [])
+      expect(units.concat(job.unit)).toContain(job.unit);
   }
 };
 
-test('any actions and faults leave at most one leader and no unsatisfied dependency, and a start repairs all', () => {
+test('random actions and faults never give two leaders or an unmet dependency, and the cluster can always recover', () => {
   fc.assert(
     fc.property(
       fc.constantFrom('steady' as const, 'first-boot' as const),
       fc.integer({ min: 1, max: 1_000_000 }),
-      fc.array(acts, { maxLength: 25 }),
+      fc.array(operations, { maxLength: 25 }),
       (scenario, seed, steps) => {
         const world = worldOf(scenario, { seed });
-        let last = world.nowMs;
-        for (const { act } of steps) {
-          act(world);
-          expect(world.nowMs).toBeGreaterThanOrEqual(last);
-          last = world.nowMs;
+        let previousMs = world.nowMs;
+        for (const { apply } of steps) {
+          apply(world);
+          expect(world.nowMs).toBeGreaterThanOrEqual(previousMs);
+          previousMs = world.nowMs;
           checkInvariants(world);
         }
         world.clearFaults();
         world.advance(world.nowMs + 10_000);
         for (const name of nodes) {
-          for (const what of units) world.resetFailed(name, what);
+          for (const unitName of units) world.resetFailed(name, unitName);
           world.request(name, 'start', MULTI_USER);
         }
         world.advance(world.nowMs + 400_000);
-        const broken = world
+        const inactiveUnits = world
           .nodes()
-          .flatMap((each) => (each.manager?.units() ?? []).map((state) => ({ node: each.name, state })))
+          .flatMap((simulatedNode) =>
+            (simulatedNode.manager?.units() ?? []).map((state) => ({ node: simulatedNode.name, state })),
+          )
           .filter(
             ({ state }) => state.active !== 'active' && !state.definition.description.startsWith('Daily'),
           )
-          .map(({ node: at, state }) => `${at} ${state.definition.name} ${state.active}/${state.sub}`);
-        expect(broken).toEqual([]);
+          .map(
+            ({ node: nodeName, state }) =>
+              `${nodeName} ${state.definition.name} ${state.active}/${state.sub}`,
+          );
+        expect(inactiveUnits).toEqual([]);
         for (const service of topology.services) {
           for (const name of nodes) expect(world.endpoint(name, service.name).kind).toBe('open');
           const raft = world.raft(service.name);
@@ -115,18 +122,22 @@ test('any actions and faults leave at most one leader and no unsatisfied depende
 
 test('the same seed and the same commands give the same journal', () => {
   fc.assert(
-    fc.property(fc.integer({ min: 1, max: 1_000_000 }), fc.array(acts, { maxLength: 10 }), (seed, steps) => {
-      const tell = (): readonly string[] => {
-        const world = worldOf('quorum-loss', { seed });
-        for (const { act } of steps) act(world);
-        world.advance(world.nowMs + 20_000);
-        return world
-          .nodes()
-          .flatMap((each) => each.manager?.journal.entries([]) ?? [])
-          .map((entry) => `${entry.atMs} ${entry.unit} ${entry.pid} ${entry.message}`);
-      };
-      expect(tell()).toEqual(tell());
-    }),
+    fc.property(
+      fc.integer({ min: 1, max: 1_000_000 }),
+      fc.array(operations, { maxLength: 10 }),
+      (seed, steps) => {
+        const simulateJournal = (): readonly string[] => {
+          const world = worldOf('quorum-loss', { seed });
+          for (const { apply } of steps) apply(world);
+          world.advance(world.nowMs + 20_000);
+          return world
+            .nodes()
+            .flatMap((simulatedNode) => simulatedNode.manager?.journal.entries([]) ?? [])
+            .map((entry) => `${entry.atMs} ${entry.unit} ${entry.pid} ${entry.message}`);
+        };
+        expect(simulateJournal()).toEqual(simulateJournal());
+      },
+    ),
     { numRuns: cases(20) },
   );
 });

@@ -1,13 +1,19 @@
+/**
+ * Tests the clue that says how a failing instance (fiberlb on node03) differs from its healthy peers in files and
+ * package versions. Each table row ends with the manifests of node01, node02 and node03.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { differencesOf } from '../../../../src/diagnose/clues/differences.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
 import type { ManifestPart, UnitManifest } from '../../../../src/model/manifest.ts';
 import { failed, NOW_MS, sampleStore } from '../../../helpers/sample-cluster.ts';
 
-type Made = (Partial<UnitManifest> & { atMs?: number }) | undefined;
+/** The files and the package of the unit on one node; undefined if the node has not reported them. */
+type NodeManifest = (Partial<UnitManifest> & { atMs?: number }) | undefined;
 
-/** The clue when fiberlb fails on node03. A node without a manifest has not answered. */
-const clue = (...made: readonly Made[]): string | undefined => {
+/** The first difference that is reported when fiberlb fails on node03, given one manifest for each node. */
+const differenceClue = (...manifests: readonly NodeManifest[]): string | undefined => {
   const store = sampleStore('healthy');
   const checks = [...store.getState().facts.checks.keys()].filter((id) => id.startsWith('fiberlb@node03'));
   for (const nowMs of [NOW_MS + 1, NOW_MS + 2, NOW_MS + 3]) {
@@ -18,14 +24,14 @@ const clue = (...made: readonly Made[]): string | undefined => {
       observations: checks.map((check) => ({ kind: 'probe', check, result })),
     });
   }
-  const observations = made.flatMap((one, index) => {
+  const observations = manifests.flatMap((manifest, index) => {
     const node = `node0${index + 1}`;
     const { invocation } = unitOn(store.getState(), node, 'fiberlb.service') ?? {};
     const response = {
-      atMs: one?.atMs ?? NOW_MS + 4,
-      units: [{ unit: 'fiberlb.service', invocation, parts: [], ...one }],
+      atMs: manifest?.atMs ?? NOW_MS + 4,
+      units: [{ unit: 'fiberlb.service', invocation, parts: [], ...manifest }],
     };
-    return one ? [{ kind: 'manifest', node, response } as const] : [];
+    return manifest ? [{ kind: 'manifest', node, response } as const] : [];
   });
   store.dispatch({ kind: 'observed', nowMs: NOW_MS + 4, observations });
   const { cluster } = store.getState();
@@ -33,40 +39,59 @@ const clue = (...made: readonly Made[]): string | undefined => {
   return cluster.causes.map((cause) => differencesOf(cause, cluster)[0]?.text)[0];
 };
 
-const file = (path: string, hash?: string, role: ManifestPart['role'] = 'configuration'): Made => ({
+const withFile = (
+  path: string,
+  hash?: string,
+  role: ManifestPart['role'] = 'configuration',
+): NodeManifest => ({
   parts: [{ path, role, hash }],
 });
-const conf = (hash?: string): Made => file('/etc/lb/lb.conf', hash);
-const dropIn = file('/etc/systemd/system/fiberlb.service.d/override.conf', undefined, 'drop-in');
-const version = (number: string): Made => ({ package: { name: 'lb', version: number } });
-const program = file('/usr/bin/lb', 'a', 'program');
-const old: Made = { parts: [{ path: '/usr/bin/lb', role: 'program', isNewer: true }] };
+const configWithHash = (hash?: string): NodeManifest => withFile('/etc/lb/lb.conf', hash);
+const withDropIn = withFile('/etc/systemd/system/fiberlb.service.d/override.conf', undefined, 'drop-in');
+const withVersion = (number: string): NodeManifest => ({ package: { name: 'lb', version: number } });
+const withProgram = withFile('/usr/bin/lb', 'a', 'program');
+const runsReplacedProgram: NodeManifest = {
+  parts: [{ path: '/usr/bin/lb', role: 'program', isNewer: true }],
+};
 
-describe('the odd one out', () => {
-  it.each<[string, ...Made[]]>([
-    ['only node03 has override.conf', {}, {}, dropIn],
-    ['node03 has override.conf, unlike node02', undefined, {}, dropIn],
-    ['lb.conf differs on node03', conf('a'), conf('a'), conf('b')],
-    ['only node03 lacks lb.conf', conf('a'), conf('a'), {}],
-    ['only node03 lacks the program lb', program, program, { ...program, isProgramMissing: true }],
-    ['node03 has lb 1.24.0, the others 1.22.1', version('1.22.1'), version('1.22.1'), version('1.24.0')],
-    ['the others still run the old program', old, old, {}],
-  ])('says: %s', (text, ...made) => expect(clue(...made)).toBe(text));
+describe('the difference between a failing instance and its healthy peers', () => {
+  it.each<[string, ...NodeManifest[]]>([
+    ['only node03 has override.conf', {}, {}, withDropIn],
+    ['node03 has override.conf, unlike node02', undefined, {}, withDropIn],
+    ['lb.conf differs on node03', configWithHash('a'), configWithHash('a'), configWithHash('b')],
+    ['only node03 lacks lb.conf', configWithHash('a'), configWithHash('a'), {}],
+    [
+      'only node03 lacks the program lb',
+      withProgram,
+      withProgram,
+      { ...withProgram, isProgramMissing: true },
+    ],
+    [
+      'node03 has lb 1.24.0, the others 1.22.1',
+      withVersion('1.22.1'),
+      withVersion('1.22.1'),
+      withVersion('1.24.0'),
+    ],
+    ['the others still run the old program', runsReplacedProgram, runsReplacedProgram, {}],
+  ])('is reported as "%s"', (text, ...manifests) => expect(differenceClue(...manifests)).toBe(text));
 
-  it.each<[string, ...Made[]]>([
-    ['a file that differs between all nodes', conf('a'), conf('b'), conf('c')],
-    ['a file that differs from that of one peer', undefined, conf('a'), conf('b')],
-    ['a file that may not be read', conf('a'), conf('a'), conf()],
-    ['a file that was not listed', conf('a'), conf('a'), { isPartial: true }],
+  it.each<[string, ...NodeManifest[]]>([
+    ['a file that differs between all nodes', configWithHash('a'), configWithHash('b'), configWithHash('c')],
+    ['a file that differs from that of one peer', undefined, configWithHash('a'), configWithHash('b')],
+    ['an unreadable file', configWithHash('a'), configWithHash('a'), configWithHash()],
+    ['a file that was not listed', configWithHash('a'), configWithHash('a'), { isPartial: true }],
     [
       'a file with the name of its node',
-      file('/etc/node01.pem', 'a'),
-      file('/etc/node02.pem', 'b'),
-      file('/etc/node03.pem', 'c'),
+      withFile('/etc/node01.pem', 'a'),
+      withFile('/etc/node02.pem', 'b'),
+      withFile('/etc/node03.pem', 'c'),
     ],
-    ['a path that has the name of one node by chance', ...Array(3).fill(file('/etc/lb/node03.conf', 'a'))],
-    ['an answer from before the fault', {}, {}, { ...dropIn, atMs: NOW_MS - 600_000 }],
-    ['the program of an earlier run', {}, {}, { ...old, invocation: 'earlier' }],
-    ['what a healthy node has, too', dropIn, {}, dropIn],
-  ])('is not told by %s', (_, ...made) => expect(clue(...made)).toBeUndefined());
+    [
+      'a path that has the name of one node by chance',
+      ...Array(3).fill(withFile('/etc/lb/node03.conf', 'a')),
+    ],
+    ['a manifest from before the fault', {}, {}, { ...withDropIn, atMs: NOW_MS - 600_000 }],
+    ['the program of an earlier run', {}, {}, { ...runsReplacedProgram, invocation: 'earlier' }],
+    ['a drop-in that a healthy node also has', withDropIn, {}, withDropIn],
+  ])('is not reported for %s', (_, ...manifests) => expect(differenceClue(...manifests)).toBeUndefined());
 });

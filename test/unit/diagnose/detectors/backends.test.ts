@@ -1,21 +1,36 @@
-/** The findings for the backends of a load balancer, from the journal of a real HAProxy. */
+/**
+ * Tests the findings about the backends of a load balancer, by replaying the journal of a real HAProxy. On one node,
+ * the backend web leads to app and is used by cache; the backend postgresql leads to db and is used by reports.
+ */
+
 import { describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { backendsAfter, entriesUntil } from '../../../helpers/haproxy-journal.ts';
 import { firstOf, topologyOf } from '../shop.ts';
-import { type Answers, fail, judged, looked, rounds, START, seen, sick, unit, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  rounds,
+  START,
+  seen,
+  sick,
+  unit,
+  worldWithTopology,
+} from '../world.ts';
 
-const http = (port: number) => `checks: [{ id: health, kind: http, port: ${port} }]`;
-const TABLE = `{ id: backends, kind: http, port: 8404, samples: { name: status, by: pxname, equals: UP, otherwise: no server for, servers: status } }`;
+const httpCheck = (port: number) => `checks: [{ id: health, kind: http, port: ${port} }]`;
+const STATS_PAGE_CHECK = `{ id: backends, kind: http, port: 8404, samples: { name: status, by: pxname, equals: UP, message: no server for, servers: status } }`;
 
 const topologyWith = (checks = '{ id: port, kind: tcp, port: 80 }') =>
   topologyOf(`name: t
 services:
-  - { name: db, unit: db.service, replication: async, ${http(8008)} }
-  - { name: app, unit: app.service, ${http(8080)} }
-  - { name: reports, unit: reports.service, ${http(8081)}, needs: [{ service: haproxy, backends: [postgresql] }] }
-  - { name: cache, unit: cache.service, ${http(8082)}, needs: [{ service: haproxy, backends: [web] }] }
+  - { name: db, unit: db.service, replication: async, ${httpCheck(8008)} }
+  - { name: app, unit: app.service, ${httpCheck(8080)} }
+  - { name: reports, unit: reports.service, ${httpCheck(8081)}, needs: [{ service: haproxy, backends: [postgresql] }] }
+  - { name: cache, unit: cache.service, ${httpCheck(8082)}, needs: [{ service: haproxy, backends: [web] }] }
   - name: haproxy
     title: HAProxy
     unit: haproxy.service
@@ -23,25 +38,34 @@ services:
     checks: [${checks}]`);
 
 /** The backends a minute after this line, which was logged ten minutes before the console started. */
-const stateAfter = (line: string, names = ['web', 'postgresql'], afterMs?: number): readonly Backend[] => {
+const backendsAfterLogLine = (
+  line: string,
+  names = ['web', 'postgresql'],
+  afterMs?: number,
+): readonly Backend[] => {
   const entries = entriesUntil(line);
   const shiftMs = START - 600_000 - (entries.at(-1)?.atMs ?? 0);
   const shifted = entries.map((entry) => ({ ...entry, atMs: entry.atMs + shiftMs }));
   return backendsAfter(shifted, afterMs).filter(({ name }) => names.includes(name));
 };
 
-type Setting = {
+type SetUp = {
   answers?: Answers;
   topology?: ReturnType<typeof topologyOf>;
   more?: Observation[];
   run?: string;
 };
 
-const judgedWith = (backends: readonly Backend[], setting: Setting = {}) => {
-  const { answers, topology = topologyWith(), more = [], run = 'a1' } = setting;
+/** Evaluates the node with these backends, logged in invocation a1 of HAProxy; `run` is its current invocation. */
+const evaluateWithBackends = (backends: readonly Backend[], setUp: SetUp = {}) => {
+  const { answers, topology = topologyWith(), more = [], run = 'a1' } = setUp;
   const node = 'node01';
   const units = topology.services.map(({ name }) => unit(name, { invocation: run, activeEnterMs: 1 }));
-  const world = looked(rounds(rounds(worldOf(1, undefined, topology), 3), 10, answers), node, units);
+  const world = looked(
+    rounds(rounds(worldWithTopology(topology, { nodes: 1 }), 3), 10, answers),
+    node,
+    units,
+  );
   return judged(
     seen(world, [
       { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
@@ -51,82 +75,96 @@ const judgedWith = (backends: readonly Backend[], setting: Setting = {}) => {
   );
 };
 
-const failing =
+/** Fails the checks of a service: HAProxy refuses connections, and the others return 503. */
+const failChecksOf =
   (service: string): Answers =>
   (target, atMs) =>
     target.service !== service ? undefined : service === 'haproxy' ? fail(atMs, 'refused') : sick(atMs, {});
 
-const findingsOf = ({ findings }: ReturnType<typeof judged>) =>
-  findings.flatMap(({ kind, role, summary }) => (kind === 'backend-servers' ? `${role}: ${summary}` : []));
+const backendFindings = ({ findings }: ReturnType<typeof judged>) =>
+  findings.flatMap(({ kind, role, summary }) =>
+    kind === 'backend-servers-down' ? `${role}: ${summary}` : [],
+  );
+/** Each cause as its service, followed by the instances that it explains. */
 const causesOf = ({ causes }: ReturnType<typeof judged>) =>
   causes.map(({ services, explains }) => [...services, ...explains].join(' ')).toSorted();
 
 describe('a backend without a server', () => {
-  const lost = stateAfter('web/spare is DOWN');
+  const webWithoutServers = backendsAfterLogLine('web/spare is DOWN');
 
   test('is an outage with the reason and the time from the log', () => {
-    const cluster = judgedWith(lost);
+    const cluster = evaluateWithBackends(webWithoutServers);
     expect(cluster.headline).toMatchObject({
       verdict: 'down',
       sentence: 'HAProxy fails on node01: no server for web (Layer7 wrong status, code: 503).',
       users: 'Requests through HAProxy fail for that backend.',
     });
-    expect(cluster.causes).toMatchObject([{ kind: 'backend', sinceMs: START - 600_000 }]);
+    expect(cluster.causes).toMatchObject([{ kind: 'backend-failed', sinceMs: START - 600_000 }]);
   });
 
   test('is only an anomaly while it may be a failover', () => {
-    const cluster = judgedWith(stateAfter('web/spare is DOWN', ['web'], 3000));
+    const cluster = evaluateWithBackends(backendsAfterLogLine('web/spare is DOWN', ['web'], 3000));
     expect(cluster.headline.verdict).toBe('ok');
-    expect(findingsOf(cluster)).toEqual([
+    expect(backendFindings(cluster)).toEqual([
       'anomaly: HAProxy on node01 has just lost the last server of web: Layer7 wrong status, code: 503.',
     ]);
   });
 
-  test('ends with a restart of the balancer', () => {
-    expect(judgedWith(lost, { run: 'a2' }).headline.verdict).toBe('ok');
+  test('is no longer reported after a restart of the balancer', () => {
+    expect(evaluateWithBackends(webWithoutServers, { run: 'a2' }).headline.verdict).toBe('ok');
   });
 
   test('is no outage if it was drained before the console started', () => {
-    const cluster = judgedWith(stateAfter('web/spare enters drain', ['web']));
+    const cluster = evaluateWithBackends(backendsAfterLogLine('web/spare enters drain', ['web']));
     expect(cluster.headline.verdict).toBe('degraded');
     expect(cluster.headline.sentence).toContain('no server for web (all in maintenance)');
   });
 
-  test('is left to the stats page if there is one, and gives it the reason', () => {
-    const topology = topologyWith(TABLE);
-    expect(judgedWith(lost, { topology }).headline.verdict).toBe('ok');
+  test('is reported only by the stats page check if there is one, with the reason from the log', () => {
+    const topology = topologyWith(STATS_PAGE_CHECK);
+    expect(evaluateWithBackends(webWithoutServers, { topology }).headline.verdict).toBe('ok');
     const answers: Answers = (target, atMs) =>
       target.spec.id === 'backends' ? sick(atMs, { status: 'DOWN' }, 200) : undefined;
-    const { checks } = judgedWith(lost, { topology, answers }).instances.get('haproxy@node01') ?? {};
+    const { checks } =
+      evaluateWithBackends(webWithoutServers, { topology, answers }).instances.get('haproxy@node01') ?? {};
     expect(checks).toMatchObject([
       { id: 'haproxy@node01#backends', reason: { detail: expect.stringContaining('Layer7 wrong status') } },
     ]);
   });
 
   test('is explained by the service behind it, and not by that of another backend', () => {
-    expect(causesOf(judgedWith(lost, { answers: failing('app') }))).toEqual(['app haproxy@node01']);
-    expect(causesOf(judgedWith(lost, { answers: failing('db') }))).toEqual(['db', 'haproxy']);
+    expect(causesOf(evaluateWithBackends(webWithoutServers, { answers: failChecksOf('app') }))).toEqual([
+      'app haproxy@node01',
+    ]);
+    expect(causesOf(evaluateWithBackends(webWithoutServers, { answers: failChecksOf('db') }))).toEqual([
+      'db',
+      'haproxy',
+    ]);
   });
 
   test('explains the failures of its own clients only', () => {
-    const cluster = judgedWith(lost, { answers: firstOf(failing('cache'), failing('reports')) });
+    const cluster = evaluateWithBackends(webWithoutServers, {
+      answers: firstOf(failChecksOf('cache'), failChecksOf('reports')),
+    });
     expect(causesOf(cluster)).toEqual(['haproxy cache@node01', 'reports']);
-    expect(judgedWith(lost).services.get('reports')?.missingDependency).toBeUndefined();
-    expect(judgedWith(lost).services.get('cache')?.missingDependency).toBe('haproxy');
+    expect(
+      evaluateWithBackends(webWithoutServers).services.get('reports')?.missingDependency,
+    ).toBeUndefined();
+    expect(evaluateWithBackends(webWithoutServers).services.get('cache')?.missingDependency).toBe('haproxy');
   });
 });
 
 test('a balancer that is down explains the failures of all its clients', () => {
-  const answers = firstOf(failing('haproxy'), failing('cache'), failing('reports'));
-  expect(causesOf(judgedWith([], { answers }))).toEqual(['haproxy reports@node01 cache@node01']);
+  const answers = firstOf(failChecksOf('haproxy'), failChecksOf('cache'), failChecksOf('reports'));
+  expect(causesOf(evaluateWithBackends([], { answers }))).toEqual(['haproxy reports@node01 cache@node01']);
 });
 
 describe('a backend with fewer servers', () => {
-  const oneDown = stateAfter('web/web1 is DOWN');
+  const oneDown = backendsAfterLogLine('web/web1 is DOWN');
   const LOST_WEB1 = 'HAProxy on node01 has lost server web1 of web: Layer7 wrong status, code: 503.';
 
   test('is a warning that names the server and the reason', () => {
-    const cluster = judgedWith(oneDown);
+    const cluster = evaluateWithBackends(oneDown);
     expect(cluster.headline).toMatchObject({
       sentence: LOST_WEB1,
       users: 'The backend web has 2 servers left.',
@@ -138,48 +176,52 @@ describe('a backend with fewer servers', () => {
   });
 
   test('is a symptom if the service behind it fails', () => {
-    const { findings } = judgedWith(oneDown, { answers: failing('app') });
-    expect(findings.find(({ kind }) => kind === 'backend-servers')).toMatchObject({
+    const { findings } = evaluateWithBackends(oneDown, { answers: failChecksOf('app') });
+    expect(findings.find(({ kind }) => kind === 'backend-servers-down')).toMatchObject({
       role: 'symptom',
       causedBy: [{ services: ['app'] }],
     });
   });
 
   test('is only a notice during maintenance', () => {
-    expect(findingsOf(judgedWith(stateAfter('web/web1 enters drain', ['web'])))).toEqual([
-      'notice: HAProxy on node01 has server web1 of web in maintenance.',
-    ]);
+    expect(
+      backendFindings(evaluateWithBackends(backendsAfterLogLine('web/web1 enters drain', ['web']))),
+    ).toEqual(['notice: HAProxy on node01 has server web1 of web in maintenance.']);
   });
 
-  test('is no fault if only the primary passes the check, whatever the replicas once failed with', () => {
-    const replicas = stateAfter('web/web1 is DOWN', ['postgresql']);
+  test('is not a fault if the unused servers are database replicas, whatever their last check error', () => {
+    const replicas = backendsAfterLogLine('web/web1 is DOWN', ['postgresql']);
     const onceRefused = replicas.map((backend) => ({
       ...backend,
       unusable: backend.unusable.map((server) => ({ ...server, declines: false })),
     }));
     expect(replicas).toMatchObject([{ usable: 1, unusable: [{ name: 'db2' }] }]);
-    expect(findingsOf(judgedWith(replicas))).toEqual([]);
-    expect(findingsOf(judgedWith(onceRefused))).toEqual([]);
+    expect(backendFindings(evaluateWithBackends(replicas))).toEqual([]);
+    expect(backendFindings(evaluateWithBackends(onceRefused))).toEqual([]);
   });
 
-  test('is judged by its usual number of servers if the topology does not say what is behind it', () => {
+  test('is compared with its usual number of servers if the topology names no service behind it', () => {
     const topology = topologyOf(
       'name: t\nservices: [{ name: haproxy, title: HAProxy, unit: haproxy.service }]',
     );
-    expect(findingsOf(judgedWith(oneDown, { topology }))).toEqual([`warning: ${LOST_WEB1}`]);
-    expect(findingsOf(judgedWith(stateAfter('web/web1 is DOWN', ['postgresql']), { topology }))).toEqual([
+    expect(backendFindings(evaluateWithBackends(oneDown, { topology }))).toEqual([`warning: ${LOST_WEB1}`]);
+    expect(
+      backendFindings(
+        evaluateWithBackends(backendsAfterLogLine('web/web1 is DOWN', ['postgresql']), { topology }),
+      ),
+    ).toEqual([
       'notice: HAProxy on node01 does not use server db2 of postgresql: Layer7 wrong status, code: 503.',
     ]);
   });
 });
 
-test('the lines about servers are no new errors, unlike other lines of the balancer', () => {
+test("HAProxy's server state lines are not reported as new log errors, unlike its other alerts", () => {
   const kindsWith = (text: string) => {
     const errors = [
       { unit: 'haproxy.service', text, priority: 1, sinceMs: START, perMinute: 4, isNew: true },
     ];
     const more: Observation[] = [{ kind: 'logErrors', node: 'node01', response: { errors } }];
-    return judgedWith([], { more }).findings.map(({ kind }) => kind);
+    return evaluateWithBackends([], { more }).findings.map(({ kind }) => kind);
   };
   expect(kindsWith(entriesUntil('web/web1 is DOWN').at(-1)?.text ?? '')).not.toContain('log-errors');
   expect(kindsWith('[ALERT]    (57) : socket() failed in logger #1')).toContain('log-errors');

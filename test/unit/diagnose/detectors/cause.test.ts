@@ -1,3 +1,9 @@
+/**
+ * Tests how a cause is described: its chain of evidence, its age, its grouping and the log line that it quotes. The
+ * cluster is the built-in PlasmaCloud topology, in which iam requires flaredb, which requires chainfire. Polls are 2
+ * s apart, and each check passes unless the test overrides its result.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { headlineClues } from '../../../../src/diagnose/clues/clues.ts';
 import { evidenceText, explainsText, isAgeUnknown } from '../../../../src/diagnose/reasons/cause-text.ts';
@@ -7,9 +13,11 @@ import { downSentence, failedWithExit, firstSeen } from '../../../helpers/screen
 import { named } from '../../../helpers/subjects.ts';
 import { startIncident } from '../situations/incident.ts';
 import {
+  type Answers,
   fail,
   judged,
   looked,
+  NODE_CLOCK_MS,
   round,
   rounds,
   START,
@@ -21,48 +29,47 @@ import {
 } from '../world.ts';
 import { chainFrom } from './chain.ts';
 
-type Answers = Parameters<typeof rounds>[2];
-
-const healthy = (): World => rounds(worldOf(3), 3);
-const refused =
+const healthyWorld = (): World => rounds(worldOf(3), 3);
+const refusedBy =
   (...ids: readonly string[]): Answers =>
   (target, atMs) =>
     ids.includes(target.instance) ? fail(atMs, 'refused') : undefined;
 
-const chain = (world: World, id: `${string}@${string}`): readonly string[] => {
+/** The chain of evidence from an instance to its cause, which is marked with "!". */
+const evidenceLines = (world: World, id: `${string}@${string}`): readonly string[] => {
   const cluster = judged(world);
   return chainFrom(cluster, id).map((link) => `${evidenceText(link)}${link.cause === undefined ? '' : ' !'}`);
 };
 
-describe('the evidence', () => {
+describe('the chain of evidence', () => {
   const failing: Answers = (target, atMs) => {
     if (target.instance === 'iam@node02') {
       return sick(atMs, { status: 'degraded', database: 'disconnected' });
     }
-    return refused('chainfire@node02', 'flaredb@node02')?.(target, atMs);
+    return refusedBy('chainfire@node02', 'flaredb@node02')?.(target, atMs);
   };
-  const world = looked(rounds(healthy(), 2, failing), 'node02', [
+  const world = looked(rounds(healthyWorld(), 2, failing), 'node02', [
     unit('chainfire', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3, restarts: 5 }),
-    unit('flaredb', { active: 'inactive', sub: 'dead', inactiveEnterMs: 990_000 }),
+    unit('flaredb', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
     unit('iam', {}),
   ]);
 
   test('leads from the effect to the cause', () => {
-    expect(chain(world, 'iam@node02')).toEqual([
+    expect(evidenceLines(world, 'iam@node02')).toEqual([
       'iam@node02: 503 database disconnected',
       'flaredb@node02: stopped with chainfire',
       `chainfire@node02: ${failedWithExit(3)}, 5 restarts !`,
     ]);
-    expect(chain(world, 'iam@node01')).toEqual([]);
+    expect(evidenceLines(world, 'iam@node01')).toEqual([]);
   });
 
   test('quotes the last error of the newest run, or its last log line if it has none', () => {
     const line = (priority: number, text: string, invocation: string) =>
       ({ unit: 'chainfire.service', atMs: 1, priority, text, from: 'unit', invocation }) as const;
-    const reported = (...lines: readonly ReturnType<typeof line>[]) =>
-      chain(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]), 'chainfire@node02');
-    expect(reported(line(3, 'disk full', 'b'), line(6, 'bye', 'b'))[0]).toContain('last log: disk full !');
-    expect(reported(line(3, 'old', 'a'), line(6, 'started', 'b'))[0]).toContain('last log: started !');
+    const evidence = (...lines: readonly ReturnType<typeof line>[]) =>
+      evidenceLines(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]), 'chainfire@node02');
+    expect(evidence(line(3, 'disk full', 'b'), line(6, 'bye', 'b'))[0]).toContain('last log: disk full !');
+    expect(evidence(line(3, 'old', 'a'), line(6, 'started', 'b'))[0]).toContain('last log: started !');
   });
 
   test('names the votes of a lost quorum and every cause behind it', () => {
@@ -71,8 +78,8 @@ describe('the evidence', () => {
     crash('flaredb.service', ['node03']);
     wait(90);
     const cluster = state();
-    const reported = chainFrom(cluster, 'iam@node01').map(evidenceText);
-    expect(reported).toEqual([
+    const evidence = chainFrom(cluster, 'iam@node01').map(evidenceText);
+    expect(evidence).toEqual([
       'iam@node01: 503 database disconnected',
       'flaredb: 1 of 3 votes, 2 needed',
       expect.stringMatching(/^chainfire@node02: .*exit 3/u),
@@ -88,36 +95,44 @@ describe('the evidence', () => {
 
 describe('unrelated faults', () => {
   test('are separate causes, each with the interval in which it began', () => {
-    const first = rounds(healthy(), 3, refused('novanet@node03'));
-    const [iam, novanet] = judged(rounds(first, 2, refused('iam@node01', 'novanet@node03'))).causes;
+    const first = rounds(healthyWorld(), 3, refusedBy('novanet@node03'));
+    const [iam, novanet] = judged(rounds(first, 2, refusedBy('iam@node01', 'novanet@node03'))).causes;
     expect([iam?.id, novanet?.id]).toEqual(['unhealthy:iam@node01', 'unhealthy:novanet@node03']);
     expect(novanet?.changeInterval.toMs).toBeLessThan(iam?.changeInterval.fromMs ?? 0);
   });
 });
 
-describe('what was broken before anybody watched', () => {
-  const lookedAt = (answers: Answers, facts: Parameters<typeof unit>[1]): World =>
-    looked(rounds(worldOf(3), 3, answers), 'node02', [unit('iam', facts)]);
+describe('a fault that began before the console started', () => {
+  const consoleOpenedDuringFault = (responder: Answers, facts: Parameters<typeof unit>[1]): World =>
+    looked(rounds(worldOf(3), 3, responder), 'node02', [unit('iam', facts)]);
   const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 } as const;
 
-  test('is as old as systemd says', () => {
-    const stopped = { ...failed, activeExitMs: 400_000, inactiveEnterMs: 401_000 };
-    const { headline, causes } = judged(lookedAt(refused('iam@node02'), stopped));
+  test('is dated by the time at which systemd saw the unit stop', () => {
+    const stopped = {
+      ...failed,
+      activeExitMs: NODE_CLOCK_MS - 600_000,
+      inactiveEnterMs: NODE_CLOCK_MS - 599_000,
+    };
+    const { headline, causes } = judged(consoleOpenedDuringFault(refusedBy('iam@node02'), stopped));
     expect(headline.cause).toBe(`iam on node02 · ${failedWithExit(3)} · 10 min ago`);
     expect(causes[0]).toMatchObject({ predatesConsole: true });
   });
 
-  test('is as old as we know, if systemd does not tell, or if its process runs again', () => {
-    const restarted = { activeExitMs: 400_000, inactiveEnterMs: 401_000, activeEnterMs: 500_000 };
+  test('is dated "first seen" if systemd gives no time or the process is running again', () => {
+    const restarted = {
+      activeExitMs: NODE_CLOCK_MS - 600_000,
+      inactiveEnterMs: NODE_CLOCK_MS - 599_000,
+      activeEnterMs: 500_000,
+    };
     for (const facts of [failed, restarted]) {
-      const world = lookedAt(refused('iam@node02'), facts);
+      const world = consoleOpenedDuringFault(refusedBy('iam@node02'), facts);
       const { headline, causes } = judged(world);
       expect(headline.cause).toContain('first seen');
       expect(causes.map((cause) => isAgeUnknown(cause, world.facts))).toEqual([true]);
     }
   });
 
-  test('began when its certificate ended', () => {
+  test('is dated by the expiry of the certificate that causes it', () => {
     const certificate = {
       subject: 'CN=node02',
       issuer: 'CN=ca',
@@ -133,7 +148,7 @@ describe('what was broken before anybody watched', () => {
 });
 
 describe('nodes that share a tag', () => {
-  const racks = (): World => {
+  const worldWithTwoRacks = (): World => {
     const base = worldOf(6);
     const nodes = base.inventory.nodes.map((node, index) => ({
       ...node,
@@ -141,13 +156,13 @@ describe('nodes that share a tag', () => {
     }));
     return rounds({ ...base, inventory: { ...base.inventory, nodes } }, 3);
   };
-  const darkOn =
+  const timeoutsOn =
     (...nodes: readonly string[]): Answers =>
     (target, atMs) =>
       nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
 
   test('are named by the tag when all of them failed together', () => {
-    const state = judged(rounds(racks(), 3, darkOn('node01', 'node02')));
+    const state = judged(rounds(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node02')));
     expect(state.causes).toMatchObject([{ kind: 'unreachable', sharedTag: { tag: 'r07', all: true } }]);
     expect(state.headline.sentence).toBe(
       'Both nodes of r07 are unreachable, which affects 18 instances. Quorum holds, 4 of 6.',
@@ -157,11 +172,15 @@ describe('nodes that share a tag', () => {
     );
   });
 
-  test('are not named by it when every node has the tag or the changes are far apart', () => {
-    const across = judged(rounds(racks(), 3, darkOn('node01', 'node05')));
-    expect(across.causes[0]?.sharedTag).toBeUndefined();
-    const apart = rounds(rounds(racks(), 12, darkOn('node01')), 3, darkOn('node01', 'node02'));
-    expect(judged(apart).causes[0]?.sharedTag).toBeUndefined();
+  test('are not named by the tag if every node has it or they failed at different times', () => {
+    const acrossRacks = judged(rounds(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node05')));
+    expect(acrossRacks.causes[0]?.sharedTag).toBeUndefined();
+    const failedAtDifferentTimes = rounds(
+      rounds(worldWithTwoRacks(), 12, timeoutsOn('node01')),
+      3,
+      timeoutsOn('node01', 'node02'),
+    );
+    expect(judged(failedAtDifferentTimes).causes[0]?.sharedTag).toBeUndefined();
   });
 });
 
@@ -172,9 +191,9 @@ describe('certificate faults', () => {
       nodes.includes(target.node) && target.spec.kind !== 'dns' ? fail(atMs, 'tls-expired') : undefined;
 
   test('on all nodes are one cause, which the headline names first', () => {
-    const state = judged(rounds(healthy(), 3, expired('node01', 'node02', 'node03')));
+    const state = judged(rounds(healthyWorld(), 3, expired('node01', 'node02', 'node03')));
     expect(state.causes).toMatchObject([
-      { kind: 'certificate', subjects: ['node01', 'node02', 'node03'].map(named) },
+      { kind: 'certificate-invalid', subjects: ['node01', 'node02', 'node03'].map(named) },
     ]);
     expect(state.headline).toMatchObject({
       verdict: 'down',
@@ -184,17 +203,17 @@ describe('certificate faults', () => {
 
   test('of one service are a cause of that service only', () => {
     const state = judged(
-      rounds(healthy(), 3, (target, atMs) =>
+      rounds(healthyWorld(), 3, (target, atMs) =>
         target.instance === 'iam@node02' ? fail(atMs, 'tls-untrusted') : undefined,
       ),
     );
-    expect(state.causes).toMatchObject([{ kind: 'certificate', subjects: [named('iam@node02')] }]);
+    expect(state.causes).toMatchObject([{ kind: 'certificate-invalid', subjects: [named('iam@node02')] }]);
     expect(state.headline.sentence).toBe(downSentence('IAM', 'node02', 'certificate not trusted'));
   });
 });
 
 describe('an endpoint that answers while its unit is stopped', () => {
-  const stoppedAt = (world: World, stateChangeMs: number, monotonicMs: number): World =>
+  const withFiberlbStoppedAt = (world: World, stateChangeMs: number, monotonicMs: number): World =>
     looked(
       world,
       'node02',
@@ -203,7 +222,7 @@ describe('an endpoint that answers while its unit is stopped', () => {
     );
 
   test('is a warning, because another process holds the port', () => {
-    const state = judged(stoppedAt(healthy(), 900_000, 1_000_000));
+    const state = judged(withFiberlbStoppedAt(healthyWorld(), 900_000, NODE_CLOCK_MS));
     expect(state.warnings).toMatchObject([{ kind: 'stray-process', subjects: [named('fiberlb@node02')] }]);
     expect([state.verdict, state.headline.verdict]).toEqual(['ok', 'degraded']);
     expect(state.instances.get('fiberlb@node02')?.verdict).toBe('degraded');
@@ -211,40 +230,44 @@ describe('an endpoint that answers while its unit is stopped', () => {
 
   test.each(['auto-restart', 'start'])('is a warning while the unit keeps failing to start (%s)', (sub) => {
     const looping = unit('fiberlb', { active: 'activating', sub, restarts: 4 });
-    const state = judged(looked(healthy(), 'node02', [looping]));
+    const state = judged(looked(healthyWorld(), 'node02', [looping]));
     expect(state.warnings).toMatchObject([{ kind: 'failing-starts' }]);
   });
 
-  test('is no warning as long as the last answer is older than the stop', () => {
-    const before = looked(healthy(), 'node02', [unit('fiberlb')], 1_000_000);
-    const stopped = stoppedAt({ ...before, nowMs: before.nowMs + 1000 }, 1_000_500, 1_001_000);
+  test('is not a warning while the last response is older than the stop', () => {
+    const before = looked(healthyWorld(), 'node02', [unit('fiberlb')], NODE_CLOCK_MS);
+    const stopped = withFiberlbStoppedAt(
+      { ...before, nowMs: before.nowMs + 1000 },
+      NODE_CLOCK_MS + 500,
+      NODE_CLOCK_MS + 1000,
+    );
     expect(judged(stopped).warnings).toEqual([]);
     expect(judged(round(stopped)).warnings).toMatchObject([{ kind: 'stray-process' }]);
   });
 });
 
 describe('the error that a failed unit logged', () => {
-  const down = unit('iam', {
+  const failedUnit = unit('iam', {
     ...{ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 },
     invocation: 'a',
   });
-  const logged = (world: World, node: string, text: string): World => {
+  const withLogLine = (world: World, node: string, text: string): World => {
     const line = { unit: 'iam.service', atMs: world.nowMs, priority: 6, text, from: 'unit', invocation: 'a' };
     return seen(world, [{ kind: 'log', node, lines: [line as LogLine], dropped: 0 }]);
   };
-  const failed = looked(rounds(healthy(), 3, refused('iam@node02')), 'node02', [down]);
+  const failed = looked(rounds(healthyWorld(), 3, refusedBy('iam@node02')), 'node02', [failedUnit]);
 
-  test('stands in the cause, and in its line at the top', () => {
-    const { causes, headline } = judged(logged(failed, 'node02', 'no space left on device'));
+  test('is quoted in the cause and in the headline', () => {
+    const { causes, headline } = judged(withLogLine(failed, 'node02', 'no space left on device'));
     expect(causes).toMatchObject([{ kind: 'failed', log: 'no space left on device' }]);
     expect(headline.cause).toBe(
       `iam on node02 · ${failedWithExit(3)}: no space left on device · ${firstSeen('2 s')}`,
     );
   });
 
-  test('stays beside the guess at its meaning, which is a clue and not in the headline', () => {
+  test('is quoted in the headline, while its guessed meaning is only a clue', () => {
     const inUse = 'OSError: [Errno 98] Address already in use';
-    const cluster = judged(logged(failed, 'node02', inUse));
+    const cluster = judged(withLogLine(failed, 'node02', inUse));
     expect(cluster.headline.sentence).toBe(downSentence('IAM', 'node02', failedWithExit(3)));
     expect(cluster.headline.cause).toContain(inUse);
     expect(headlineClues(cluster)).toEqual([
@@ -252,43 +275,52 @@ describe('the error that a failed unit logged', () => {
     ]);
   });
 
-  test('is told in plain words in the first line if it names the file', () => {
-    const { headline } = judged(logged(failed, 'node02', 'open /etc/iam/key: permission denied'));
+  test('is paraphrased in the headline if it names a file with denied permission', () => {
+    const { headline } = judged(withLogLine(failed, 'node02', 'open /etc/iam/key: permission denied'));
     expect(headline.sentence).toBe(
       downSentence('IAM', 'node02', 'it has no permission for a file that it needs'),
     );
   });
 
-  test('leads to no guess if a module is missing', () => {
+  test('gets no guessed explanation if it is a missing Python module', () => {
     const text = "ModuleNotFoundError: No module named 'yaml_settings'";
-    const cluster = judged(logged(failed, 'node02', text));
+    const cluster = judged(withLogLine(failed, 'node02', text));
     expect([cluster.causes[0]?.log, ...headlineClues(cluster)]).toEqual([text]);
   });
 
-  test('is the one that the plain words tell, also if only the line before it says what failed', () => {
-    const said = ['no such file or directory: extra.toml', '    self.socket.bind(address)'];
+  test('is the last line of a traceback, and is interpreted with the line before it', () => {
+    const earlierLines = ['no such file or directory: extra.toml', '    self.socket.bind(address)'];
     const last = 'OSError: [Errno 99] Cannot assign requested address';
-    const world = [...said, last].reduce((before, text) => logged(before, 'node02', text), failed);
+    const world = [...earlierLines, last].reduce(
+      (before, text) => withLogLine(before, 'node02', text),
+      failed,
+    );
     expect(judged(world).causes).toMatchObject([
       { log: last, guess: { maybe: expect.stringContaining('lacks the address that it listens on') } },
     ]);
   });
 
-  test('follows what systemd says in full, however long the line gets', () => {
+  test('is quoted in full after the exit code, however long it is', () => {
     const text = 'cannot open /var/lib/iam/wal-000042: bad magic at offset 4096';
-    expect(judged(logged(failed, 'node02', text)).headline.cause).toBe(
+    expect(judged(withLogLine(failed, 'node02', text)).headline.cause).toBe(
       `iam on node02 · ${failedWithExit(3)}: ${text} · ${firstSeen('2 s')}`,
     );
   });
 
   test('is left out if several units of the cause logged different errors', () => {
     const both = looked(
-      looked(rounds(healthy(), 3, refused('iam@node01', 'iam@node02')), 'node01', [down]),
+      looked(rounds(healthyWorld(), 3, refusedBy('iam@node01', 'iam@node02')), 'node01', [failedUnit]),
       'node02',
-      [down],
+      [failedUnit],
     );
-    const differ = logged(logged(both, 'node01', 'disk failed'), 'node02', 'address in use');
-    expect(judged(differ).causes).toMatchObject([{ nodes: ['node01', 'node02'], log: undefined }]);
+    const withDifferentErrors = withLogLine(
+      withLogLine(both, 'node01', 'disk failed'),
+      'node02',
+      'address in use',
+    );
+    expect(judged(withDifferentErrors).causes).toMatchObject([
+      { nodes: ['node01', 'node02'], log: undefined },
+    ]);
   });
 });
 
@@ -296,22 +328,22 @@ deepTest('the age of a cause is kept through a crash loop, and starts again afte
   const { crash, mend, wait, state } = startIncident();
   crash('chainfire.service', ['node02']);
   const verdicts = new Set<string>();
-  const begun = new Set<number>();
+  const startTimes = new Set<number>();
   // Each start lasts 300 ms, so a snapshot every 200 ms sees it.
   for (let tries = 0; tries < 150; tries += 1) {
     wait(0.2);
     verdicts.add(state().instances.get('chainfire@node02')?.verdict ?? '');
     for (const { where, kind, sinceMs } of state().causes) {
-      if (where.startsWith('chainfire') && kind !== 'starting') begun.add(sinceMs);
+      if (where.startsWith('chainfire') && kind !== 'starting') startTimes.add(sinceMs);
     }
   }
   expect([...verdicts]).toEqual(expect.arrayContaining(['starting', 'down']));
-  expect([...begun]).toHaveLength(1);
+  expect([...startTimes]).toHaveLength(1);
 
   mend();
   wait();
   expect(state().instances.get('chainfire@node02')).not.toHaveProperty('downSinceMs');
   crash('chainfire.service', ['node02']);
   wait(15);
-  expect(Math.min(...state().causes.map(({ sinceMs }) => sinceMs))).toBeGreaterThan(Math.max(...begun));
+  expect(Math.min(...state().causes.map(({ sinceMs }) => sinceMs))).toBeGreaterThan(Math.max(...startTimes));
 });

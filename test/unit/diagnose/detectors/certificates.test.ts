@@ -1,4 +1,7 @@
-/** Faults that share one certificate, and nodes that answer with the certificate of another node. */
+/**
+ * Tests how certificate faults are grouped into causes, and the notice about a node that presents the certificate of
+ * another node. The cluster is the built-in PlasmaCloud topology, with nine services on each node.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
@@ -10,45 +13,50 @@ import { type Answers, fail, judged, pass, rounds, type World, worldOf } from '.
 
 const DAY_MS = 86_400_000;
 
-const certificate = (over: Partial<Certificate> = {}): Certificate => ({
+const certificate = (overrides: Partial<Certificate> = {}): Certificate => ({
   subject: '',
   issuer: 'CN=ca',
   names: [],
   notBeforeMs: 0,
   notAfterMs: 9e15,
-  ...over,
+  ...overrides,
 });
 
-const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
 const isTls = ({ spec }: CheckTarget): boolean => spec.kind === 'https';
 
-/** Makes the targets fail for which `of` gives a certificate. */
-const wrong =
+/** Makes the targets fail for which `certificateFor` gives a certificate. */
+const failWithCertificate =
   (
-    of: (target: CheckTarget) => Partial<Certificate> | undefined,
+    certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined,
     kind: ProbeFailureKind = 'tls-expired',
   ): Answers =>
   (target, atMs): ProbeResult | undefined => {
-    const shown = isTls(target) ? of(target) : undefined;
-    if (shown === undefined) return undefined;
-    return { ...fail(atMs, kind), certificate: certificate({ notAfterMs: atMs - DAY_MS, ...shown }) };
+    const presented = isTls(target) ? certificateFor(target) : undefined;
+    if (presented === undefined) return undefined;
+    return { ...fail(atMs, kind), certificate: certificate({ notAfterMs: atMs - DAY_MS, ...presented }) };
   };
 
 describe('a certificate fault', () => {
-  const on = (node: string, ...services: readonly string[]) =>
+  const instancesOn = (node: string, ...services: readonly string[]) =>
     services.map((service) => `${service}@${node}`);
-  const those =
-    (ids: readonly string[], of: (target: CheckTarget) => Partial<Certificate>) => (target: CheckTarget) =>
-      ids.includes(target.instance) ? of(target) : undefined;
+  const onlyFor =
+    (ids: readonly string[], certificateFor: (target: CheckTarget) => Partial<Certificate>) =>
+    (target: CheckTarget) =>
+      ids.includes(target.instance) ? certificateFor(target) : undefined;
 
   test('is one cause for all nodes that use the same certificate, whatever its names', () => {
-    const ids = [...on('node02', 'iam'), ...on('node03', 'novanet')];
+    const ids = [...instancesOn('node02', 'iam'), ...instancesOn('node03', 'novanet')];
     const state = judged(
-      rounds(healthy(), 3, wrong(those(ids, ({ node }) => ({ fingerprint: 'AA', names: [node] })))),
+      rounds(
+        healthyWorld(),
+        3,
+        failWithCertificate(onlyFor(ids, ({ node }) => ({ fingerprint: 'AA', names: [node] }))),
+      ),
     );
     expect(state.causes).toMatchObject([
       {
-        kind: 'certificate',
+        kind: 'certificate-invalid',
         subjects: ['node02', 'node03'].map(named),
         reason: { failure: 'tls-expired' },
         explains: ids,
@@ -60,10 +68,10 @@ describe('a certificate fault', () => {
   });
 
   test('is grouped by serial number and issuer when there is no fingerprint', () => {
-    const ids = [...on('node02', 'iam'), ...on('node03', 'novanet')];
-    const causes = (of: (target: CheckTarget) => Partial<Certificate>) =>
-      judged(rounds(healthy(), 3, wrong(those(ids, of)))).causes.map(({ subjects }) =>
-        subjects.map(subjectName),
+    const ids = [...instancesOn('node02', 'iam'), ...instancesOn('node03', 'novanet')];
+    const causes = (certificateFor: (target: CheckTarget) => Partial<Certificate>) =>
+      judged(rounds(healthyWorld(), 3, failWithCertificate(onlyFor(ids, certificateFor)))).causes.map(
+        ({ subjects }) => subjects.map(subjectName),
       );
     expect(causes(() => ({ serial: '01' }))).toEqual([['node02', 'node03']]);
     // Serial numbers are unique only within one issuer.
@@ -74,9 +82,13 @@ describe('a certificate fault', () => {
   });
 
   test('counts the certificates when each service of a node has its own', () => {
-    const ids = on('node02', 'iam', 'novanet', 'fiberlb');
+    const ids = instancesOn('node02', 'iam', 'novanet', 'fiberlb');
     const state = judged(
-      rounds(healthy(), 3, wrong(those(ids, ({ service }) => ({ fingerprint: service, names: ['node02'] })))),
+      rounds(
+        healthyWorld(),
+        3,
+        failWithCertificate(onlyFor(ids, ({ service }) => ({ fingerprint: service, names: ['node02'] }))),
+      ),
     );
     expect(state.causes).toMatchObject([
       {
@@ -90,52 +102,62 @@ describe('a certificate fault', () => {
   });
 
   test('leads to one renewal step, which says whether it is one certificate or several', () => {
-    const words = (of: (target: CheckTarget) => Partial<Certificate> | undefined): readonly string[] => {
-      const world = rounds(healthy(), 3, wrong(of));
+    const stepMessages = (
+      certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined,
+    ): readonly string[] => {
+      const world = rounds(healthyWorld(), 3, failWithCertificate(certificateFor));
       return nextSteps(judged(world)).map((step) => step.message);
     };
-    expect(words(() => ({ fingerprint: 'AA' }))).toEqual(['renew the certificate of node01, node02, node03']);
-    expect(words(({ node }) => ({ fingerprint: node }))).toEqual([
+    expect(stepMessages(() => ({ fingerprint: 'AA' }))).toEqual([
+      'renew the certificate of node01, node02, node03',
+    ]);
+    expect(stepMessages(({ node }) => ({ fingerprint: node }))).toEqual([
       'renew the certificates of node01, node02, node03',
     ]);
-    const onlyIam = (fingerprint: (target: CheckTarget) => string): readonly string[] => {
-      return words((target) => (target.service === 'iam' ? { fingerprint: fingerprint(target) } : undefined));
+    const stepsIfOnlyIamFails = (fingerprint: (target: CheckTarget) => string): readonly string[] => {
+      return stepMessages((target) =>
+        target.service === 'iam' ? { fingerprint: fingerprint(target) } : undefined,
+      );
     };
     expect(
       nextSteps(
         judged(
           rounds(
-            healthy(),
+            healthyWorld(),
             3,
-            wrong(() => ({})),
+            failWithCertificate(() => ({})),
           ),
         ),
       )[0]?.why,
     ).toContain('reload the service');
-    expect(onlyIam(() => 'AA')).toEqual(['renew the certificate of iam on node01, node02, node03']);
-    expect(onlyIam(({ node }) => node)).toEqual(['renew the certificates of iam on node01, node02, node03']);
+    expect(stepsIfOnlyIamFails(() => 'AA')).toEqual([
+      'renew the certificate of iam on node01, node02, node03',
+    ]);
+    expect(stepsIfOnlyIamFails(({ node }) => node)).toEqual([
+      'renew the certificates of iam on node01, node02, node03',
+    ]);
   });
 });
 
 describe('a certificate of another node', () => {
-  /** Certificates are not verified. A target shows the certificate that `of` gives for it, or none. */
-  const shown =
-    (of: (target: CheckTarget) => Partial<Certificate> | undefined): Answers =>
+  /** Certificates are not verified. A target shows the certificate that `certificateFor` gives for it, or none. */
+  const passWithCertificate =
+    (certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined): Answers =>
     (target, atMs) => {
-      const given = isTls(target) ? of(target) : undefined;
-      if (given === undefined) return undefined;
-      return { ...pass(target, atMs), insecure: true, certificate: certificate(given) };
+      const presented = isTls(target) ? certificateFor(target) : undefined;
+      if (presented === undefined) return undefined;
+      return { ...pass(target, atMs), insecure: true, certificate: certificate(presented) };
     };
-  const noticeIn = (answers: Answers): string | undefined =>
-    judged(rounds(healthy(), 3, answers)).findings.find(({ kind }) => kind === 'foreign-certificate')
+  const noticeIn = (responder: Answers): string | undefined =>
+    judged(rounds(healthyWorld(), 3, responder)).findings.find(({ kind }) => kind === 'foreign-certificate')
       ?.summary;
-  const onIam = (given: Partial<Certificate>) => (target: CheckTarget) =>
-    target.instance === 'iam@node02' ? given : undefined;
+  const onIam = (presented: Partial<Certificate>) => (target: CheckTarget) =>
+    target.instance === 'iam@node02' ? presented : undefined;
   const NOTICE = 'iam@node02 answers with the certificate of node03';
 
   test.each([{ names: ['node03'] }, { names: ['10.0.0.3'] }, { subject: 'CN=node03, O=x' }])(
     'is a notice: %j',
-    (given) => expect(noticeIn(shown(onIam(given)))).toBe(NOTICE),
+    (presented) => expect(noticeIn(passWithCertificate(onIam(presented)))).toBe(NOTICE),
   );
 
   test.each([
@@ -143,10 +165,12 @@ describe('a certificate of another node', () => {
     { names: ['localhost'] },
     { names: [] },
     { names: ['node03'], namesCut: true as const },
-  ])('is not assumed for %j', (given) => expect(noticeIn(shown(onIam(given)))).toBeUndefined());
+  ])('is not assumed for %j', (presented) =>
+    expect(noticeIn(passWithCertificate(onIam(presented)))).toBeUndefined(),
+  );
 
   test('is reported only for failed checks when names are verified', () => {
-    expect(noticeIn(wrong(onIam({ names: ['node03'] }), 'tls-name'))).toBe(NOTICE);
+    expect(noticeIn(failWithCertificate(onIam({ names: ['node03'] }), 'tls-name'))).toBe(NOTICE);
     const trusted: Answers = (target, atMs) => ({
       ...pass(target, atMs),
       certificate: certificate({ names: ['node03'] }),

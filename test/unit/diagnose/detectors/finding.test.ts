@@ -1,4 +1,9 @@
-/** The diagnostics of a node name the cause, and decide the step. */
+/**
+ * Tests how the diagnostics that run on a node (listening sockets, connection attempts, name lookups, task counts)
+ * refine the cause of a failing check and its next steps. The cluster is a web shop on three nodes, in which HAProxy
+ * needs nginx and Patroni, and Patroni needs etcd.
+ */
+
 import { expect, test } from 'vitest';
 import { diagnosticsRows } from '../../../../src/diagnose/clues/diagnostics.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
@@ -12,12 +17,22 @@ import type {
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, readLogStep, restartStep, TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { noServer, shop } from '../shop.ts';
-import { type Answers, fail, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  rounds,
+  seen,
+  unit,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
 
-/** `nginx`: its unit on node02. */
-const after = (world: World, answers?: Answers, nginx: Partial<UnitFacts> = {}): World =>
+/** Polls four times and adds a snapshot of each node. All units run; `nginx` overrides that unit on node02. */
+const pollAllNodes = (world: World, responder?: Answers, nginx: Partial<UnitFacts> = {}): World =>
   NODES.reduce(
     (one, node) =>
       looked(
@@ -30,17 +45,18 @@ const after = (world: World, answers?: Answers, nginx: Partial<UnitFacts> = {}):
           }),
         ),
       ),
-    rounds(world, 4, answers),
+    rounds(world, 4, responder),
   );
 
-const well = after(worldOf(3, undefined, shop));
+const healthyWorld = pollAllNodes(worldWithTopology(shop, { nodes: 3 }));
 
-const failing =
+const failChecksOf =
   (id: string, kind: ProbeFailureKind): Answers =>
   ({ instance }, atMs) =>
     instance === id ? fail(atMs, kind) : undefined;
 
-const told = (
+/** Adds the diagnostics of one unit, by default of nginx on node02. */
+const withDiagnostics = (
   world: World,
   one: Partial<UnitDiagnostics>,
   names: Diagnostics['names'] = [],
@@ -50,56 +66,80 @@ const told = (
   return seen(world, [{ kind: 'diagnostics', node, response: { instances, names } }]);
 };
 
-const at = (more: Partial<ListeningSocket> = {}): Partial<UnitDiagnostics> => ({
-  sockets: [{ port: 8080, protocol: 'tcp', waiting: 0, uid: 0, unit: 'nginx.service', ...more }],
+/** Diagnostics with one listening socket, by default that of nginx on port 8080. */
+const listeningSocket = (overrides: Partial<ListeningSocket> = {}): Partial<UnitDiagnostics> => ({
+  sockets: [{ port: 8080, protocol: 'tcp', waiting: 0, uid: 0, unit: 'nginx.service', ...overrides }],
 });
 
-const story = (world: World): readonly string[] => {
+/** The text of each cause, followed by the next steps. */
+const causesAndSteps = (world: World): readonly string[] => {
   const cluster = judged(world);
   return [...cluster.causes.map(causeText), ...nextSteps(cluster).map(({ message }) => message)];
 };
 
-const RESTART = ['timeout', readLogStep('nginx on node02'), restartStep('nginx', 'node02')];
-const silent = after(well, failing('nginx@node02', 'timeout'));
+const GENERIC_TIMEOUT_ADVICE = ['timeout', readLogStep('nginx on node02'), restartStep('nginx', 'node02')];
+const nginxTimesOut = pollAllNodes(healthyWorld, failChecksOf('nginx@node02', 'timeout'));
 
 test.each([
-  [at(), ['port 8080 is filtered by a firewall', 'check the firewall of node02 for port 8080']],
-  [at({ waiting: 9 }), RESTART],
-  [{ ...at(), invocation: 'an earlier run' }, RESTART],
-  [{ ...at(), atMs: well.nowMs }, RESTART],
+  [listeningSocket(), ['port 8080 is filtered by a firewall', 'check the firewall of node02 for port 8080']],
+  [listeningSocket({ waiting: 9 }), GENERIC_TIMEOUT_ADVICE],
+  [{ ...listeningSocket(), invocation: 'an earlier run' }, GENERIC_TIMEOUT_ADVICE],
+  [{ ...listeningSocket(), atMs: healthyWorld.nowMs }, GENERIC_TIMEOUT_ADVICE],
   [
     { tasks: { used: 5, limit: 5 } },
     ['out of tasks, TasksMax=5', 'raise TasksMax=, or find what uses them: nginx on node02'],
   ],
-])('a timeout, and the answer %j', (answer, expected) => {
-  expect(story(told(silent, answer))).toEqual(expected);
+])('derives the cause of a timeout and its next steps from the diagnostics %j', (diagnostics, expected) => {
+  expect(causesAndSteps(withDiagnostics(nginxTimesOut, diagnostics))).toEqual(expected);
 });
 
-test('a refusal, where it listens on loopback', () => {
-  expect(story(told(after(well, failing('nginx@node02', 'refused')), at({ address: '127.0.0.1' })))).toEqual([
+test('explains a refused connection by a service that listens on loopback only', () => {
+  expect(
+    causesAndSteps(
+      withDiagnostics(
+        pollAllNodes(healthyWorld, failChecksOf('nginx@node02', 'refused')),
+        listeningSocket({ address: '127.0.0.1' }),
+      ),
+    ),
+  ).toEqual([
     'listens on port 8080 of loopback only',
     'correct the address on which it listens: nginx on node02',
   ]);
 });
 
-test('a unit that has failed is down, although the holder of its port answers', () => {
-  const failed = after(well, undefined, { active: 'failed', sub: 'failed', result: 'exit-code' });
-  expect(story(told(failed, { ...at({ unit: 'old.service', uid: 33 }), invocation: undefined }))).toEqual([
+test('reports a failed unit whose port is held by another unit, although its check passes', () => {
+  const failed = pollAllNodes(healthyWorld, undefined, {
+    active: 'failed',
+    sub: 'failed',
+    result: 'exit-code',
+  });
+  expect(
+    causesAndSteps(
+      withDiagnostics(failed, {
+        ...listeningSocket({ unit: 'old.service', uid: 33 }),
+        invocation: undefined,
+      }),
+    ),
+  ).toEqual([
     'port 8080 is held by old.service (uid 33)',
     'free port 8080 on node02, held by old.service',
     restartStep('nginx', 'node02'),
   ]);
 });
 
-test('a neighbour with the same port on one address is blamed only if the unit has logged the conflict', () => {
-  const failed = after(well, undefined, { active: 'failed', sub: 'failed', result: 'exit-code' });
-  const world = told(failed, {
-    ...at({ unit: 'bridge.service', address: '10.99.0.1' }),
+test('blames another unit that uses the port on one address only if the failed unit logged the conflict', () => {
+  const failed = pollAllNodes(healthyWorld, undefined, {
+    active: 'failed',
+    sub: 'failed',
+    result: 'exit-code',
+  });
+  const world = withDiagnostics(failed, {
+    ...listeningSocket({ unit: 'bridge.service', address: '10.99.0.1' }),
     invocation: undefined,
   });
   const afterLine = (text: string) => {
     const lines = [{ unit: 'nginx.service', atMs: 0, priority: 6, text, from: 'unit' } as const];
-    return story(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }])).join();
+    return causesAndSteps(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }])).join();
   };
   expect(afterLine('syntax error in /etc/web.conf line 1')).not.toContain('bridge');
   expect(afterLine('bind: Address already in use')).toContain('held by bridge.service');
@@ -108,14 +148,19 @@ test('a neighbour with the same port on one address is blamed only if the unit h
 const etcdHangs: Answers = (target, atMs) =>
   target.instance === 'etcd@node02' && target.spec.id === 'health' ? fail(atMs, 'timeout') : undefined;
 
-test('a node that reaches no peer is cut off, and nothing is restarted for that on any node', () => {
-  const world = after(well, (target, atMs) => etcdHangs(target, atMs) ?? noServer(target, atMs));
-  const triesAt = (port: number, end: ConnectResult) =>
+test('reports a network partition for a node that reaches no peer, and proposes no restart', () => {
+  const world = pollAllNodes(
+    healthyWorld,
+    (target, atMs) => etcdHangs(target, atMs) ?? noServer(target, atMs),
+  );
+  const connectionAttempts = (port: number, end: ConnectResult) =>
     ['node01', 'node03'].map((node) => ({ service: 'etcd', node, port, end }));
-  const closed = [...triesAt(2379, 'silent'), ...triesAt(22, 'accepted')];
-  expect(story(told(world, { service: 'etcd', tries: closed })).join()).not.toContain('between');
-  const tries = [...triesAt(2379, 'no-route'), ...triesAt(22, 'no-route')];
-  const cluster = judged(told(world, { service: 'etcd', tries }));
+  const closed = [...connectionAttempts(2379, 'silent'), ...connectionAttempts(22, 'accepted')];
+  expect(causesAndSteps(withDiagnostics(world, { service: 'etcd', tries: closed })).join()).not.toContain(
+    'between',
+  );
+  const tries = [...connectionAttempts(2379, 'no-route'), ...connectionAttempts(22, 'no-route')];
+  const cluster = judged(withDiagnostics(world, { service: 'etcd', tries }));
   expect(cluster.headline.cause).toMatch(/^node02 · no connections between it and node01, node03/u);
   expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
     'check firewall and routes between node02 and node01, node03',
@@ -127,10 +172,12 @@ test('a node that reaches no peer is cut off, and nothing is restarted for that 
   });
 });
 
-test('a name is missed only if another node resolves it', () => {
-  const world = told(after(well, etcdHangs), { service: 'etcd' }, [{ node: 'node01', resolves: false }]);
-  expect(story(world)).toContain(restartStep('etcd', 'node02'));
-  expect(story(told(world, {}, [{ node: 'node01', resolves: true }], 'node03'))).toEqual([
+test('reports a DNS failure on a node only if another node resolves the same name', () => {
+  const world = withDiagnostics(pollAllNodes(healthyWorld, etcdHangs), { service: 'etcd' }, [
+    { node: 'node01', resolves: false },
+  ]);
+  expect(causesAndSteps(world)).toContain(restartStep('etcd', 'node02'));
+  expect(causesAndSteps(withDiagnostics(world, {}, [{ node: 'node01', resolves: true }], 'node03'))).toEqual([
     'the name of node01 does not resolve there',
     'check /etc/hosts and /etc/resolv.conf on node02',
   ]);
@@ -147,11 +194,13 @@ test('a slow link explains the timeouts of its node', () => {
       ...(node === 'node02' && { roundTripMs: 1000 }),
     },
   }));
-  expect(story(seen(silent, processStats)).slice(1)).toEqual(['measure the link to node02: ping, mtr']);
+  expect(causesAndSteps(seen(nginxTimesOut, processStats)).slice(1)).toEqual([
+    'measure the link to node02: ping, mtr',
+  ]);
 });
 
-test('a filtered port comes before the two leaders that follow from it', () => {
-  const world = after(well, (target, atMs) => {
+test('blames a filtered etcd port for the two Patroni leaders that result from it', () => {
+  const world = pollAllNodes(healthyWorld, (target, atMs) => {
     if (target.instance === 'etcd@node02') return fail(atMs, 'timeout');
     if (target.service !== 'patroni') return undefined;
     const json = { role: target.node === 'node03' ? 'replica' : 'primary', state: 'running' };
@@ -162,18 +211,18 @@ test('a filtered port comes before the two leaders that follow from it', () => {
       response: { kind: 'http', status: 200, body: '', json },
     };
   });
-  const tried = (end: ConnectResult) =>
-    told(
+  const withLocalConnectResult = (end: ConnectResult) =>
+    withDiagnostics(
       { ...world, previous: judged(world) },
       {
         service: 'etcd',
-        ...at({ port: 2379 }),
+        ...listeningSocket({ port: 2379 }),
         tries: [{ service: 'etcd', node: 'node02', port: 2379, end }],
       },
     );
-  // A firewall that only the console meets explains nothing else.
-  expect(nextSteps(judged(tried('accepted'))).length).toBeGreaterThan(1);
-  const split = judged(tried('silent'));
+  // A firewall that blocks only the console explains nothing else.
+  expect(nextSteps(judged(withLocalConnectResult('accepted'))).length).toBeGreaterThan(1);
+  const split = judged(withLocalConnectResult('silent'));
   expect(split.headline.sentence).toMatch(pattern`${TWO_LEADERS}`);
   expect(split.headline.cause).toMatch(/^etcd on node02 · port 2379 is filtered/u);
   expect(nextSteps(split).map(({ message }) => message)).toEqual([
@@ -181,25 +230,28 @@ test('a filtered port comes before the two leaders that follow from it', () => {
   ]);
 });
 
-test('a check over ssh says nothing of its service while sshd does not answer', () => {
-  const world = after(well, ({ instance }, atMs) =>
+test('blames sshd, not the service, when a check over ssh and ssh itself both time out', () => {
+  const world = pollAllNodes(healthyWorld, ({ instance }, atMs) =>
     instance === 'nginx@node02' ? { ...fail(atMs, 'timeout'), fromNode: '127.0.0.1' } : undefined,
   );
-  expect(story(world)).toEqual(RESTART);
+  expect(causesAndSteps(world)).toEqual(GENERIC_TIMEOUT_ADVICE);
   const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
-  const stuck = seen(world, [
+  const sshTimesOut = seen(world, [
     { kind: 'connection', node: 'node02', connection: { state: 'failed', sinceMs: 0, failure } },
   ]);
-  expect(judged(stuck).headline.cause).toMatch(/^sshd on node02 · no answer/u);
-  expect(story(stuck).slice(1)).toEqual(['check sshd and the firewall of node02']);
+  expect(judged(sshTimesOut).headline.cause).toMatch(/^sshd on node02 · no answer/u);
+  expect(causesAndSteps(sshTimesOut).slice(1)).toEqual(['check sshd and the firewall of node02']);
 });
 
-test('a refusal, where it listens on another port', () => {
-  const world = told(after(well, failing('nginx@node02', 'refused')), { sockets: [], otherPort: 8087 });
-  expect(story(world)[0]).toBe('listens on port 8087, not 8080');
+test('explains a refused connection by a service that listens on another port', () => {
+  const world = withDiagnostics(pollAllNodes(healthyWorld, failChecksOf('nginx@node02', 'refused')), {
+    sockets: [],
+    otherPort: 8087,
+  });
+  expect(causesAndSteps(world)[0]).toBe('listens on port 8087, not 8080');
 });
 
-test('a slow link does not explain the same service on another node', () => {
+test('a slow link to one node does not explain a timeout on another node', () => {
   const processStats = NODES.map((node) => ({
     kind: 'processStats' as const,
     node,
@@ -210,5 +262,5 @@ test('a slow link does not explain the same service on another node', () => {
       ...(node === 'node03' && { roundTripMs: 1000 }),
     },
   }));
-  expect(story(seen(silent, processStats))).toContain(restartStep('nginx', 'node02'));
+  expect(causesAndSteps(seen(nginxTimesOut, processStats))).toContain(restartStep('nginx', 'node02'));
 });

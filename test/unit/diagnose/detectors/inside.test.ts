@@ -1,4 +1,8 @@
-/** Faults inside units that systemd calls active, while every check passes. */
+/**
+ * Tests faults inside units that systemd calls active. They are read from process titles and from the states of
+ * supervised programs. The cluster is a PostgreSQL primary on node01 with a standby on node02.
+ */
+
 import { expect, test } from 'vitest';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
 import { promotionHazard } from '../../../../src/diagnose/steps/promotion.ts';
@@ -6,18 +10,18 @@ import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Program, TitleReading } from '../../../../src/model/unit-internals.ts';
 import { topologyOf } from '../shop.ts';
-import { instanceIn, judged, looked, rounds, seen, unit, type World, worldOf } from '../world.ts';
+import { instanceIn, judged, looked, rounds, seen, unit, type World, worldWithTopology } from '../world.ts';
 
 const DB = 'postgresql@17-main.service';
 const topology = topologyOf(`name: t\nservices: [{ name: db, unit: ${DB}, replication: async }]`);
 
-const KILLED = { active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 2, exitCode: 9 };
-const NO_WAL = { kind: 'no-wal', means: 'no WAL', remedy: 'look', byPeer: true };
+const KILLED = { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 2, exitCode: 9 };
+const NO_WAL = { kind: 'no-wal', message: 'no WAL', remedy: 'look', causedByPeer: true };
 
 type Member = Partial<UnitFacts> & Pick<TitleReading, 'role' | 'fault'>;
 
-/** The next state of two nodes, which remembers the judgement of `before`. */
-const pair = (members: readonly Member[], before?: World): World =>
+/** Two nodes with these members. If `before` is given, its evaluation is kept as the previous one. */
+const databasePair = (members: readonly Member[], before?: World): World =>
   members.reduce<World>(
     (world, { role, fault, ...facts }, index) => {
       const node = `node0${index + 1}`;
@@ -26,23 +30,23 @@ const pair = (members: readonly Member[], before?: World): World =>
         { kind: 'titles', node, response },
       ]);
     },
-    before ? { ...before, previous: judged(before) } : worldOf(2, undefined, topology),
+    before ? { ...before, previous: judged(before) } : worldWithTopology(topology, { nodes: 2 }),
   );
 
-const healthy = pair([{ role: 'leader' }, { role: 'follower' }]);
+const healthyPair = databasePair([{ role: 'leader' }, { role: 'follower' }]);
 const causesIn = (world: World) =>
   judged(world).causes.map(({ kind, variant, nodes }) => [kind, variant, ...nodes]);
 const verdictIn = (world: World) => judged(world).services.get('db')?.verdict;
 
-test('the titles give the roles', () => {
-  expect(verdictIn(healthy)).toBe('ok');
-  expect(instanceIn(healthy, 'db@node01')).toMatchObject({ raft: 'leader', fixedRole: 'primary' });
+test('reads the primary role of a database from its process titles', () => {
+  expect(verdictIn(healthyPair)).toBe('ok');
+  expect(instanceIn(healthyPair, 'db@node01')).toMatchObject({ raft: 'leader', fixedRole: 'primary' });
 });
 
 test.each([
-  ['seen before', pair([KILLED, { role: 'follower' }], healthy)],
-  ['never seen', pair([KILLED, { role: 'candidate', fault: NO_WAL }])],
-])('a dead primary loses the writes, and explains its standby: %s', (_, world) => {
+  ['the primary was observed running', databasePair([KILLED, { role: 'follower' }], healthyPair)],
+  ['the primary was never observed running', databasePair([KILLED, { role: 'candidate', fault: NO_WAL }])],
+])('a killed primary is the only cause, and makes writes fail: %s', (_, world) => {
   expect(verdictIn(world)).toBe('down');
   expect(causesIn(world)).toEqual([['failed', 'killed', 'node01']]);
   expect(judged(world).headline).toMatchObject({
@@ -53,23 +57,23 @@ test.each([
 });
 
 test.each([
-  ['a dead standby', pair([{ role: 'leader' }, KILLED], healthy)],
-  ['a promoted standby', pair([KILLED, { role: 'leader' }], healthy)],
-  ['a standby of a primary that is not watched', pair([KILLED, { role: 'follower' }])],
-])('writes go on with %s', (_, world) => {
+  ['a dead standby', databasePair([{ role: 'leader' }, KILLED], healthyPair)],
+  ['a promoted standby', databasePair([KILLED, { role: 'leader' }], healthyPair)],
+  ['a standby of a primary that is not watched', databasePair([KILLED, { role: 'follower' }])],
+])('the database is degraded, not down, with %s', (_, world) => {
   expect(verdictIn(world)).toBe('degraded');
 });
 
 test('a standby that receives nothing from a healthy primary is the cause', () => {
-  const world = pair([{ role: 'leader' }, { role: 'candidate', fault: NO_WAL }]);
-  expect(causesIn(world)).toEqual([['inside', 'no-wal', 'node02']]);
+  const world = databasePair([{ role: 'leader' }, { role: 'candidate', fault: NO_WAL }]);
+  expect(causesIn(world)).toEqual([['internal-fault', 'no-wal', 'node02']]);
   expect(verdictIn(world)).toBe('degraded');
 });
 
-test('a lock wait is a cause in the instance, with its own impact and the status text', () => {
-  const fault = { kind: 'lock-wait', means: 'INSERT waits', remedy: 'end it', impact: 'Queries hang.' };
+test('reports a lock wait as a cause, with its user impact and a relevant status text as a clue', () => {
+  const fault = { kind: 'lock-wait', message: 'INSERT waits', remedy: 'end it', impact: 'Queries hang.' };
   const withStatus = (statusText: string) =>
-    judged(pair([{ role: 'leader', fault, statusText }, { role: 'follower' }]));
+    judged(databasePair([{ role: 'leader', fault, statusText }, { role: 'follower' }]));
   const labelsOf = (statusText: string) => {
     const cluster = withStatus(statusText);
     return cluster.causes.flatMap((cause) => cluesOf(cause, cluster)).map(({ label }) => label);
@@ -82,23 +86,27 @@ test('a lock wait is a cause in the instance, with its own impact and the status
   expect(labelsOf('Ready to accept connections')).not.toContain('status');
 });
 
-test('the titles of an earlier run do not count', () => {
-  expect(verdictIn(pair([{ role: 'leader' }, { fault: NO_WAL, invocation: 'a2' }]))).toBe('ok');
+test('ignores process titles from an earlier invocation of the unit', () => {
+  expect(verdictIn(databasePair([{ role: 'leader' }, { fault: NO_WAL, invocation: 'a2' }]))).toBe('ok');
 });
 
 const withProgram = (program: Omit<Program, 'name'>): World =>
-  seen(healthy, [
-    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: healthy.nowMs } },
-    { kind: 'programs', node: 'node01', response: [{ name: 'mailer', sinceMs: healthy.nowMs, ...program }] },
+  seen(healthyPair, [
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: healthyPair.nowMs } },
+    {
+      kind: 'programs',
+      node: 'node01',
+      response: [{ name: 'mailer', sinceMs: healthyPair.nowMs, ...program }],
+    },
   ]);
 
 test.each([
-  [{ unit: DB, state: 'failed' }, 'cause inside'],
-  [{ unit: DB, state: 'crashing' }, 'cause inside'],
-  [{ container: 'f01ed34dfe5f', state: 'unhealthy' }, 'warning container'],
+  [{ unit: DB, state: 'failed' }, 'cause internal-fault'],
+  [{ unit: DB, state: 'crashing' }, 'cause internal-fault'],
+  [{ container: 'f01ed34dfe5f', state: 'unhealthy' }, 'warning container-failed'],
   [{ unit: DB, state: 'stopped' }, 'notice stopped-program'],
   [{ unit: DB, state: 'running' }, undefined],
-] as const)('a program is named by its state: %j', (program, expected) => {
+] as const)('the state of a supervised program or container decides its finding: %j', (program, expected) => {
   const finding = judged(withProgram(program)).findings.find(
     ({ role, summary }) => role !== 'symptom' && summary.includes('mailer'),
   );
@@ -109,24 +117,27 @@ test.each([
   [143, 'stopped'],
   [1, 'failed'],
 ])('a unit that ends with exit code %i counts as %s', (exitCode, kind) => {
-  const world = pair([{ role: 'leader' }, { ...KILLED, exitHow: 1, exitCode }]);
+  const world = databasePair([{ role: 'leader' }, { ...KILLED, execMainCode: 1, exitCode }]);
   expect(judged(world).causes.map((cause) => cause.kind)).toEqual([kind]);
 });
 
 test('the forecast for a stop of the primary says that the standby remains', () => {
-  const cluster = judged(healthy);
+  const cluster = judged(healthyPair);
   expect(whatIf(cluster, { kind: 'instance', service: 'db', node: 'node01' }).sentence).toMatch(
     /^db would have a standby, but no primary/u,
   );
   expect(whatIf(cluster, { kind: 'service', service: 'db' }).sentence).toMatch(/^No db would be left/u);
 });
 
-test('the forecast tells a stopped service from a dependant that keeps running', () => {
+test('the forecast distinguishes a stopped service from a dependant that keeps running', () => {
   const withWeb = topologyOf(`name: t
 services:
   - { name: db, unit: db.service }
   - { name: web, unit: web.service, needs: [db], checks: [{ id: page, kind: http, port: 80 }] }`);
-  const world = looked(rounds(worldOf(1, undefined, withWeb), 3), 'node01', [unit('db'), unit('web')]);
+  const world = looked(rounds(worldWithTopology(withWeb, { nodes: 1 }), 3), 'node01', [
+    unit('db'),
+    unit('web'),
+  ]);
   expect(whatIf(judged(world), { kind: 'service', service: 'db' }).sentence).toContain(
     'No db would be left. web would keep running, but could not serve requests.',
   );

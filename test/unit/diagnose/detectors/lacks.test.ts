@@ -1,4 +1,9 @@
-/** What fails because a service that it needs is gone is no cause, whatever the topology says that users lose. */
+/**
+ * Tests that a service which fails because its dependency is lost is not reported as a cause. The cluster is a web
+ * shop on three nodes, in which HAProxy needs nginx and Patroni, and Patroni needs etcd. Polls are 2 s apart, and
+ * each check passes unless the test overrides its result.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
@@ -16,34 +21,34 @@ import {
   seen,
   unit,
   type World,
-  worldOf,
+  worldWithTopology,
 } from '../world.ts';
 
-const healthy = (): World => rounds(worldOf(3, undefined, shop), 3);
+const healthyWorld = (): World => rounds(worldWithTopology(shop, { nodes: 3 }), 3);
 
-describe('a quorum that others need', () => {
+describe('a lost etcd quorum that other services need', () => {
   it.each([
-    ['before the database notices', firstOf(etcdLost), 3],
-    ['when the proxy notices first', firstOf(etcdLost, noServer), 3],
+    ['while the database still works', firstOf(etcdLost), 3],
+    ['when the proxy fails before the database', firstOf(etcdLost, noServer), 3],
     ['when the database has no primary', firstOf(etcdLost, noPrimary), 12],
     ['when the whole chain is broken', firstOf(etcdLost, noPrimary, noServer), 12],
-  ])('is the only cause %s', (_, answers, count) => {
-    const { headline, causes } = judged(rounds(healthy(), count, answers));
+  ])('is the only cause %s', (_, responder, pollCount) => {
+    const { headline, causes } = judged(rounds(healthyWorld(), pollCount, responder));
     expect(headline.sentence).toBe(lostQuorumSentence('etcd', 1, 3, 2));
     expect(headline.cause).toMatch(/^etcd on node02, node03 · refused · [^;+]*$/u);
     expect(causes.map(({ id }) => id)).toEqual(['unhealthy:etcd@node02']);
   });
 
-  it('leaves a proxy without a server as the cause while all that it needs works', () => {
-    const { causes } = judged(rounds(healthy(), 3, noServer));
+  it('is not assumed when only the proxy fails: the proxy is the cause', () => {
+    const { causes } = judged(rounds(healthyWorld(), 3, noServer));
     expect(causes.map(({ services }) => services)).toEqual([['haproxy']]);
   });
 
   it.each([
     ['at once', 3],
-    ['after it has lost its primary', 12],
-  ])('is named by the question about a restart of the database, %s', (_, count) => {
-    const world = rounds(healthy(), count, firstOf(etcdLost, noPrimary));
+    ['after the database has lost its primary', 12],
+  ])('is named as the first thing to fix when a database restart is planned, %s', (_, pollCount) => {
+    const world = rounds(healthyWorld(), pollCount, firstOf(etcdLost, noPrimary));
     const cluster = judged(world);
     const plan = planAction({
       cluster,
@@ -56,32 +61,37 @@ describe('a quorum that others need', () => {
     );
   });
 
-  it('does not blame the only member that answers before the others have been heard', () => {
-    const begun = worldOf(3, undefined, shop);
-    const heard = begun.targets.filter(({ node, service }) => service === 'etcd' && node === 'node01');
-    const answers = [2000, 4000].flatMap((ms) =>
-      heard.map((target) => ({
+  it('is not blamed on the first polled member before the other members have been polled', () => {
+    const unpolledWorld = worldWithTopology(shop, { nodes: 3 });
+    const polledTargets = unpolledWorld.targets.filter(
+      ({ node, service }) => service === 'etcd' && node === 'node01',
+    );
+    const observations = [2000, 4000].flatMap((ms) =>
+      polledTargets.map((target) => ({
         kind: 'probe' as const,
         check: target.id,
         result: lonelyEtcd(target, START + ms) ?? fail(START + ms, 'refused'),
       })),
     );
-    const cluster = judged(later(seen(begun, answers), 4000));
+    const cluster = judged(later(seen(unpolledWorld, observations), 4000));
     expect(cluster.instances.get('etcd@node01')?.verdict).toBe('degraded');
     expect(cluster.causes).toEqual([]);
     expect(cluster.headline.cause).toBeUndefined();
   });
 
-  it('is waited for when it has just started, before anything is restarted as a last resort', () => {
-    const steps = (upMs: number): readonly string[] => {
-      // This console has never seen it healthy: it does not know what was lost.
-      const world = looked(rounds(worldOf(3, undefined, shop), 12, noPrimary), 'node02', [
+  it('leads to a wait step instead of a database restart while an etcd member has just started', () => {
+    const stepsWithEtcdUpFor = (upMs: number): readonly string[] => {
+      // The console opens during the fault, so it has no record of the lost quorum.
+      const world = looked(rounds(worldWithTopology(shop, { nodes: 3 }), 12, noPrimary), 'node02', [
         unit('etcd', activeFor(upMs)),
       ]);
       const cluster = judged(world);
       return nextSteps(cluster).map(({ message }) => message);
     };
-    expect(steps(3000)).toEqual(['wait for etcd on node02']);
-    expect(steps(600_000)).toEqual([readLogStep('patroni on node01'), restartStep('patroni', 'node01')]);
+    expect(stepsWithEtcdUpFor(3000)).toEqual(['wait for etcd on node02']);
+    expect(stepsWithEtcdUpFor(600_000)).toEqual([
+      readLogStep('patroni on node01'),
+      restartStep('patroni', 'node01'),
+    ]);
   });
 });

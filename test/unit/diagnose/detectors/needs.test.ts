@@ -1,17 +1,31 @@
-/** What a lost service explains of those that need it, and what it does not. */
+/**
+ * Tests which failures of its dependants a lost service explains, on three nodes. Dependencies are declared with
+ * `needs`. Polls are 2 s apart, and each check passes unless the test overrides its result.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { subjectName } from '../../../../src/model/finding.ts';
 import { lostQuorumSentence } from '../../../helpers/screen-text.ts';
 import { firstOf, shop, topologyOf } from '../shop.ts';
-import { type Answers, judged, looked, rounds, sick, silentOn, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  rounds,
+  sick,
+  silentOn,
+  unit,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
-const everywhere = (...services: readonly string[]) =>
+const refusedOnAllNodes = (...services: readonly string[]) =>
   silentOn(
     ...services.flatMap((service) => ['node01', 'node02', 'node03'].map((node) => `${service}@${node}`)),
   );
 
-const healthy = (topology = shop): World => rounds(worldOf(3, undefined, topology), 3);
+const healthyWorld = (topology = shop): World => rounds(worldWithTopology(topology, { nodes: 3 }), 3);
 
 const causesIn = (world: World) =>
   judged(world).causes.map(({ id, subjects, explains }) => ({
@@ -20,8 +34,8 @@ const causesIn = (world: World) =>
     explains,
   }));
 
-describe('a group that does not tell the roles of its members', () => {
-  const plain = topologyOf(`
+describe('a quorum group whose members report no roles', () => {
+  const topologyWithoutRoles = topologyOf(`
 name: x
 services:
   - { name: db, unit: db.service, quorum: {}, checks: [{ id: web, kind: http, port: 80 }] }
@@ -29,72 +43,81 @@ services:
 `);
   const apps = ['app@node01', 'app@node02', 'app@node03'];
 
-  const sickApp: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}) : undefined);
-  const sickMembers: Answers = (target, atMs) =>
+  const unhealthyApp: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}) : undefined);
+  const unhealthyMembers: Answers = (target, atMs) =>
     target.service === 'db' && target.node !== 'node01' ? sick(atMs, {}) : undefined;
 
   it.each([
-    ['are silent', silentOn('db@node02', 'db@node03')],
-    ['give wrong answers', sickMembers],
-  ])('has lost its quorum because two members %s, not because of the one that works', (_, members) => {
-    expect(causesIn(rounds(healthy(plain), 3, firstOf(members, sickApp)))).toEqual([
+    ['refuse connections', silentOn('db@node02', 'db@node03')],
+    ['return 503', unhealthyMembers],
+  ])('blames its lost quorum on the two members that %s, not on the healthy member', (_, members) => {
+    expect(causesIn(rounds(healthyWorld(topologyWithoutRoles), 3, firstOf(members, unhealthyApp)))).toEqual([
       { id: 'unhealthy:db@node02', subjects: ['db@node02', 'db@node03'], explains: apps },
     ]);
   });
 });
 
 describe('services that need each other', () => {
-  const texts = [
+  const serviceDefinitions = [
     '{ name: a, unit: a.service, needs: [b], checks: [{ id: web, kind: http, port: 80 }] }',
     '{ name: b, unit: b.service, needs: [a], checks: [{ id: web, kind: http, port: 81 }] }',
   ];
-  const gone = ['a@node01', 'a@node02', 'a@node03'];
-  const sickB: Answers = (target, atMs) => (target.service === 'b' ? sick(atMs, {}) : undefined);
+  const instancesOfA = ['a@node01', 'a@node02', 'a@node03'];
+  const unhealthyB: Answers = (target, atMs) => (target.service === 'b' ? sick(atMs, {}) : undefined);
 
   it.each([
-    ['in this order', texts],
-    ['in the other order', texts.toReversed()],
-  ])('fail because of the one that fell silent first, %s', (_, services) => {
-    const circle = topologyOf(`name: x\nservices: [${services.join(', ')}]`);
-    const first = rounds(healthy(circle), 3, firstOf(everywhere('a'), sickB));
-    expect(causesIn(first)).toEqual([expect.objectContaining({ subjects: gone })]);
-    const both = rounds(first, 3, everywhere('a', 'b'));
-    expect(causesIn(both)).toEqual([expect.objectContaining({ subjects: gone })]);
+    ['with a declared before b', serviceDefinitions],
+    ['with b declared before a', serviceDefinitions.toReversed()],
+  ])('have the service that stopped responding first as their only cause, %s', (_, services) => {
+    const cyclicTopology = topologyOf(`name: x\nservices: [${services.join(', ')}]`);
+    const first = rounds(healthyWorld(cyclicTopology), 3, firstOf(refusedOnAllNodes('a'), unhealthyB));
+    expect(causesIn(first)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
+    const both = rounds(first, 3, refusedOnAllNodes('a', 'b'));
+    expect(causesIn(both)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
   });
 
   /** `a` has no checks. Its unit fails `agoMs` before the end, when all of `b` has been silent for three rounds. */
-  const unitFailed = (services: readonly string[], agoMs: number) => {
-    const circle = topologyOf(`name: x\nservices: [${services.join(', ')}]`);
-    const silent = rounds(healthy(circle), 3, everywhere('b'));
-    const end = { activeExitMs: 1_000_000 - agoMs, inactiveEnterMs: 1_000_000 - agoMs };
+  const causesAfterUnitFailure = (services: readonly string[], agoMs: number) => {
+    const cyclicTopology = topologyOf(`name: x\nservices: [${services.join(', ')}]`);
+    const silent = rounds(healthyWorld(cyclicTopology), 3, refusedOnAllNodes('b'));
+    const end = { activeExitMs: NODE_CLOCK_MS - agoMs, inactiveEnterMs: NODE_CLOCK_MS - agoMs };
     const failed = unit('a', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1, ...end });
     const nodes = ['node01', 'node02', 'node03'];
     return causesIn(nodes.reduce((world, node) => looked(world, node, [failed, unit('b')]), silent));
   };
-  const unchecked = [texts[0]?.replace(/, checks: .*\]/u, '') ?? '', texts[1] ?? ''];
+  const definitionsWithUncheckedA = [
+    serviceDefinitions[0]?.replace(/, checks: .*\]/u, '') ?? '',
+    serviceDefinitions[1] ?? '',
+  ];
 
   it.each([
-    ['in this order', unchecked],
-    ['in the other order', unchecked.toReversed()],
-  ])('count by the end of their unit where they have no checks, %s', (_, services) => {
+    ['with a declared before b', definitionsWithUncheckedA],
+    ['with b declared before a', definitionsWithUncheckedA.toReversed()],
+  ])('use the time of a unit failure to find which failed first if one has no checks, %s', (_, services) => {
     const first = ['b@node01', 'b@node02', 'b@node03'];
-    expect(unitFailed(services, 5000)).toEqual([expect.objectContaining({ subjects: gone })]);
-    expect(unitFailed(services, 1000)).toEqual([expect.objectContaining({ subjects: first })]);
+    expect(causesAfterUnitFailure(services, 5000)).toEqual([
+      expect.objectContaining({ subjects: instancesOfA }),
+    ]);
+    expect(causesAfterUnitFailure(services, 1000)).toEqual([expect.objectContaining({ subjects: first })]);
   });
 });
 
 describe('a lost service that others need on any node', () => {
-  const lost = rounds(healthy(), 4, firstOf(everywhere('patroni'), silentOn('haproxy@node02')));
+  const patroniLost = rounds(
+    healthyWorld(),
+    4,
+    firstOf(refusedOnAllNodes('patroni'), silentOn('haproxy@node02')),
+  );
 
-  it('explains why one of them fails', () => {
-    expect(causesIn(lost)).toEqual([
+  it('explains the failing checks of a dependant', () => {
+    expect(causesIn(patroniLost)).toEqual([
       expect.objectContaining({ id: 'unhealthy:patroni@node01', explains: ['haproxy@node02'] }),
     ]);
   });
 
-  it('does not explain why one of them was stopped, and is still told first', () => {
-    const stopped = looked(lost, 'node02', [
-      unit('haproxy', { active: 'inactive', sub: 'dead', inactiveEnterMs: 990_000 }),
+  it('does not explain a stopped dependant, but still leads the headline', () => {
+    const stopped = looked(patroniLost, 'node02', [
+      unit('haproxy', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
     ]);
     expect(
       causesIn(stopped)

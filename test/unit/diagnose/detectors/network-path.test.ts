@@ -1,4 +1,8 @@
-/** Nodes that answer ssh but no health check in time: when this is one cause, and how it is reported. */
+/**
+ * Tests when the network path is blamed for a node that responds to ssh while all its health checks time out, and how
+ * this is reported. The cluster is the built-in PlasmaCloud topology, with nine services on each node. Polls are 2 s
+ * apart, and each check passes unless the test overrides its result.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
@@ -26,9 +30,10 @@ import {
 } from '../world.ts';
 import { chainFrom } from './chain.ts';
 
-const ALL = ['node01', 'node02', 'node03'];
+const ALL_NODES = ['node01', 'node02', 'node03'];
 
-const lookAt = (world: World, nodes: readonly string[], units: Partial<UnitFacts> = {}): World =>
+/** Adds a snapshot of each of these nodes in which all units are active, unless `units` overrides that. */
+const withActiveUnits = (world: World, nodes: readonly string[], units: Partial<UnitFacts> = {}): World =>
   nodes.reduce(
     (now, node) =>
       looked(
@@ -39,23 +44,26 @@ const lookAt = (world: World, nodes: readonly string[], units: Partial<UnitFacts
     world,
   );
 
-const lateOn =
+const timeoutsOn =
   (...nodes: readonly string[]): Answers =>
   (target, atMs) =>
     nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
 
 /** Three healthy nodes. Then the checks of `nodes` time out, while ssh still reaches all nodes. */
-const silent = (nodes: readonly string[], services?: readonly string[]): World =>
-  lookAt(rounds(lookAt(rounds(worldOf(3, services), 3), ALL), 2, lateOn(...nodes)), ALL);
+const worldWithTimeouts = (nodes: readonly string[], services?: readonly string[]): World =>
+  withActiveUnits(
+    rounds(withActiveUnits(rounds(worldOf(3, services), 3), ALL_NODES), 2, timeoutsOn(...nodes)),
+    ALL_NODES,
+  );
 
-const kinds = (world: World): readonly string[] => judged(world).causes.map(({ kind }) => kind);
+const causeKinds = (world: World): readonly string[] => judged(world).causes.map(({ kind }) => kind);
 
 describe('a node that answers ssh but no check', () => {
   test('is one cause that explains every instance on it', () => {
-    const { causes, headline, instances, nodes } = judged(silent(['node02']));
+    const { causes, headline, instances, nodes } = judged(worldWithTimeouts(['node02']));
     expect(causes).toMatchObject([
       {
-        kind: 'path',
+        kind: 'checks-timing-out',
         subjects: [named('node02')],
         verdict: 'degraded',
       },
@@ -77,9 +85,11 @@ describe('a node that answers ssh but no check', () => {
     });
   });
 
-  test('points to the link of this host when all nodes are affected', () => {
-    const { causes, headline } = judged(silent(ALL));
-    expect(causes).toMatchObject([{ kind: 'path', subjects: ALL.map(named), verdict: 'unknown' }]);
+  test("points to the network of the console's host when all nodes are affected", () => {
+    const { causes, headline } = judged(worldWithTimeouts(ALL_NODES));
+    expect(causes).toMatchObject([
+      { kind: 'checks-timing-out', subjects: ALL_NODES.map(named), verdict: 'unknown' },
+    ]);
     expect(headline).toMatchObject({
       verdict: 'unknown',
       sentence: 'All 3 nodes answer ssh, but no health check answers in time.',
@@ -89,28 +99,31 @@ describe('a node that answers ssh but no check', () => {
 
   test('is named by its rack when the whole rack is affected', () => {
     const base = worldOf(4);
-    const nodes = base.inventory.nodes.map((node, at) => ({ ...node, tags: [at < 2 ? 'r07' : 'r08'] }));
+    const nodes = base.inventory.nodes.map((node, index) => ({ ...node, tags: [index < 2 ? 'r07' : 'r08'] }));
     const racks = { ...base, inventory: { ...base.inventory, nodes } };
-    const world = lookAt(rounds(rounds(racks, 3), 2, lateOn('node01', 'node02')), ['node01', 'node02']);
+    const world = withActiveUnits(rounds(rounds(racks, 3), 2, timeoutsOn('node01', 'node02')), [
+      'node01',
+      'node02',
+    ]);
     expect(judged(world).headline.sentence).toBe(
       'Both nodes of r07 answer ssh, but none of their 20 checks within 1.5 s.',
     );
   });
 });
 
-test('a check that failed otherwise must time out twice before the network path is the cause', () => {
+test('a check that had no route must time out twice before the network path is blamed', () => {
   const noRoute: Answers = (target, atMs) =>
     target.node === 'node02'
       ? fail(atMs, target.service === 'k8shost' ? 'unreachable' : 'timeout')
       : undefined;
-  const before = lookAt(rounds(rounds(worldOf(3), 3), 2, noRoute), ALL);
-  const once = round(before, lateOn('node02'));
-  expect(kinds(once)).not.toContain('path');
-  expect(kinds(round(once, lateOn('node02')))).toEqual(['path']);
+  const before = withActiveUnits(rounds(rounds(worldOf(3), 3), 2, noRoute), ALL_NODES);
+  const once = round(before, timeoutsOn('node02'));
+  expect(causeKinds(once)).not.toContain('checks-timing-out');
+  expect(causeKinds(round(once, timeoutsOn('node02')))).toEqual(['checks-timing-out']);
 });
 
 /** A new snapshot of node02 in which systemd reports this unit as failed. */
-const withFailed = (world: World, name: string): World =>
+const withFailedUnit = (world: World, name: string): World =>
   looked(
     world,
     'node02',
@@ -123,10 +136,10 @@ const withFailed = (world: World, name: string): World =>
   );
 
 test('a failed unit remains a second cause, even when a service that it requires is silent', () => {
-  const world = withFailed(silent(['node02']), 'iam');
+  const world = withFailedUnit(worldWithTimeouts(['node02']), 'iam');
   const { causes, instances, nodes } = judged(world);
   expect(causes.map(({ kind, subjects }) => [kind, subjects.map(subjectName)])).toEqual([
-    ['path', ['node02']],
+    ['checks-timing-out', ['node02']],
     ['failed', ['iam@node02']],
   ]);
   expect(instances.get('iam@node02')).toMatchObject({
@@ -139,62 +152,65 @@ test('a failed unit remains a second cause, even when a service that it requires
 });
 
 test('a failed unit counts as blocked until the last check of its node has timed out', () => {
-  const allBut: Answers = (target, atMs) =>
-    target.service === 'novanet' ? undefined : lateOn('node02')(target, atMs);
-  const once = round(round(lookAt(rounds(worldOf(3), 3), ALL), allBut), lateOn('node02'));
-  const unhealthy = withFailed(later(once, 1), 'iam');
+  const timeoutsExceptNovanet: Answers = (target, atMs) =>
+    target.service === 'novanet' ? undefined : timeoutsOn('node02')(target, atMs);
+  const once = round(
+    round(withActiveUnits(rounds(worldOf(3), 3), ALL_NODES), timeoutsExceptNovanet),
+    timeoutsOn('node02'),
+  );
+  const unhealthy = withFailedUnit(later(once, 1), 'iam');
   const before = { ...unhealthy, previous: judged(unhealthy) };
   expect(reasonText(before.previous.instances.get('iam@node02')?.reason)).toBe('by flaredb');
   const targets = before.targets.filter(({ instance }) => instance === 'novanet@node02');
-  const last = round({ ...before, targets }, lateOn('node02'), 500);
+  const last = round({ ...before, targets }, timeoutsOn('node02'), 500);
   expect(reasonText(judged(last).instances.get('iam@node02')?.reason)).toBe('failed');
 });
 
 describe('the network path', () => {
   test('is not the cause when the node runs a single service, whose process may hang', () => {
-    expect(kinds(silent(['node02'], ['iam']))).toEqual(['unhealthy']);
-    expect(kinds(silent(['node02'], ['iam', 'novanet']))).toEqual(['path']);
+    expect(causeKinds(worldWithTimeouts(['node02'], ['iam']))).toEqual(['unhealthy']);
+    expect(causeKinds(worldWithTimeouts(['node02'], ['iam', 'novanet']))).toEqual(['checks-timing-out']);
   });
 
   test.each(['refused', 'unreachable', 'status', 'dns'] as const)(
     'is not the cause when one check fails in another way: %s',
     (kind) => {
-      const answers: Answers = (target, atMs) => {
+      const responder: Answers = (target, atMs) => {
         const failure: ProbeFailureKind = target.service === 'k8shost' ? kind : 'timeout';
         return target.node === 'node02' ? fail(atMs, failure) : undefined;
       };
-      const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
-      expect(kinds(world)).not.toContain('path');
+      const world = withActiveUnits(rounds(rounds(worldOf(3), 3), 2, responder), ALL_NODES);
+      expect(causeKinds(world)).not.toContain('checks-timing-out');
     },
   );
 
   test('is not the cause when the units are inactive or not known to systemd', () => {
-    const checks = rounds(rounds(worldOf(3), 3), 2, lateOn('node02'));
-    expect(kinds(lookAt(checks, ['node02'], { active: 'failed', result: 'exit-code' }))).not.toContain(
-      'path',
-    );
-    expect(kinds(looked(checks, 'node02', []))).not.toContain('path');
+    const checks = rounds(rounds(worldOf(3), 3), 2, timeoutsOn('node02'));
+    expect(
+      causeKinds(withActiveUnits(checks, ['node02'], { active: 'failed', result: 'exit-code' })),
+    ).not.toContain('checks-timing-out');
+    expect(causeKinds(looked(checks, 'node02', []))).not.toContain('checks-timing-out');
   });
 
   test('is not the cause without a recent snapshot: the node is unreachable', () => {
-    const before = rounds(lookAt(rounds(worldOf(3), 3), ALL), 2, lateOn('node02'));
-    expect(kinds(before)).toEqual(['unreachable']);
-    expect(kinds(later(silent(['node02']), 15_000))).toEqual(['path']);
-    expect(kinds(later(silent(['node02']), 15_001))).toEqual(['unreachable']);
+    const before = rounds(withActiveUnits(rounds(worldOf(3), 3), ALL_NODES), 2, timeoutsOn('node02'));
+    expect(causeKinds(before)).toEqual(['unreachable']);
+    expect(causeKinds(later(worldWithTimeouts(['node02']), 15_000))).toEqual(['checks-timing-out']);
+    expect(causeKinds(later(worldWithTimeouts(['node02']), 15_001))).toEqual(['unreachable']);
   });
 
   test('is not the cause after a single failed poll', () => {
-    const world = lookAt(round(rounds(worldOf(3), 3), lateOn('node02')), ALL);
-    expect(kinds(world)).toEqual([]);
+    const world = withActiveUnits(round(rounds(worldOf(3), 3), timeoutsOn('node02')), ALL_NODES);
+    expect(causeKinds(world)).toEqual([]);
   });
 });
 
 describe('a network path fault', () => {
-  test('has ssh and systemd as evidence for the node, and the checks against it', () => {
-    const world = later(silent(['node02'], ['iam', 'flashdns']), 1000);
+  test('lists the working ssh, the active units and the timed-out checks as evidence', () => {
+    const world = later(worldWithTimeouts(['node02'], ['iam', 'flashdns']), 1000);
     const cluster = judged(world);
-    const reported = chainFrom(cluster, 'iam@node02');
-    expect(reported.map(evidenceText)).toEqual([
+    const evidence = chainFrom(cluster, 'iam@node02');
+    expect(evidence.map(evidenceText)).toEqual([
       'iam@node02: timeout',
       'node02: ssh answers, and systemd reports 2 units active',
       'node02: 3 checks without an answer within 1.5 s, on tcp 853, 8080, udp 53; not one got a connection',
@@ -202,19 +218,19 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('is not a packet filter when a check got a connection', () => {
-    const answers: Answers = (target, atMs) => {
+  test('mentions in its evidence that a check got a connection', () => {
+    const responder: Answers = (target, atMs) => {
       if (target.node !== 'node02') return undefined;
-      const late = fail(atMs, 'timeout');
-      return target.service === 'iam' ? { ...late, phases: { connectMs: 3, totalMs: 1500 } } : late;
+      const timedOut = fail(atMs, 'timeout');
+      return target.service === 'iam' ? { ...timedOut, phases: { connectMs: 3, totalMs: 1500 } } : timedOut;
     };
-    const world = lookAt(rounds(rounds(worldOf(3), 3), 2, answers), ALL);
-    const reported = chainFrom(judged(world), 'k8shost@node02');
-    expect(reported[2]?.message).toMatch(/; 1 got a connection$/u);
+    const world = withActiveUnits(rounds(rounds(worldOf(3), 3), 2, responder), ALL_NODES);
+    const evidence = chainFrom(judged(world), 'k8shost@node02');
+    expect(evidence[2]?.message).toMatch(/; 1 got a connection$/u);
   });
 
   test('is solved by measuring the link, then checking the firewall, and last by a longer timeout', () => {
-    const world = silent(['node02'], ['iam', 'flashdns']);
+    const world = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
     const steps = nextSteps(judged(world));
     expect(steps.map(({ message, why, lastResort }) => [message, why, lastResort])).toEqual([
       [
@@ -227,10 +243,10 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('is not the link when the node has no memory left, which comes first', () => {
-    const late = silent(['node02'], ['iam', 'flashdns']);
-    const host = { atMs: late.nowMs, fileSystems: [], memoryKib: { total: 1000, available: 5 } };
-    const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
+  test('is blamed on memory, not the network, when the node has no memory left', () => {
+    const timedOut = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
+    const host = { atMs: timedOut.nowMs, fileSystems: [], memoryKib: { total: 1000, available: 5 } };
+    const world = seen(timedOut, [{ kind: 'host', node: 'node02', host }]);
     const cluster = judged(world);
     expect(cluster.headline.cause).toMatch(/^node02 · its memory is used up · /u);
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
@@ -240,10 +256,10 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('is not the link when each process of the node waits for a processor', () => {
-    const late = silent(['node02'], ['iam', 'flashdns']);
-    const host = { atMs: late.nowMs, fileSystems: [], pressure: { cpu: 99 } };
-    const world = seen(late, [{ kind: 'host', node: 'node02', host }]);
+  test('is blamed on the CPU, not the network, when the node is overloaded', () => {
+    const timedOut = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
+    const host = { atMs: timedOut.nowMs, fileSystems: [], pressure: { cpu: 99 } };
+    const world = seen(timedOut, [{ kind: 'host', node: 'node02', host }]);
     const cluster = judged(world);
     expect(cluster.headline.cause).toMatch(/^node02 · the CPU is overloaded · /u);
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
@@ -252,30 +268,30 @@ describe('a network path fault', () => {
       expect.stringContaining('poll.timeout'),
     ]);
     const half = { ...host, pressure: { cpu: 50 } };
-    expect(judged(seen(late, [{ kind: 'host', node: 'node02', host: half }])).headline.cause).toMatch(
+    expect(judged(seen(timedOut, [{ kind: 'host', node: 'node02', host: half }])).headline.cause).toMatch(
       /link/u,
     );
   });
 
-  test('is not the link of this host when all nodes are that busy', () => {
-    const late = silent(ALL);
-    const host = { atMs: late.nowMs, fileSystems: [], pressure: { cpu: 99 } };
+  test("is blamed on the CPU, not the console's network, when all nodes are overloaded", () => {
+    const timedOut = worldWithTimeouts(ALL_NODES);
+    const host = { atMs: timedOut.nowMs, fileSystems: [], pressure: { cpu: 99 } };
     const world = seen(
-      late,
-      ALL.map((node) => ({ kind: 'host' as const, node, host })),
+      timedOut,
+      ALL_NODES.map((node) => ({ kind: 'host' as const, node, host })),
     );
     expect(judged(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
   });
 
-  test('restores the lost quorums as soon as the first of two nodes is repaired', () => {
-    const world = silent(['node02', 'node03']);
+  test('on two nodes has a first step that is expected to restore the lost quorums', () => {
+    const world = worldWithTimeouts(['node02', 'node03']);
     const steps = nextSteps(judged(world));
     expect(steps.map(({ regains }) => regains)).toEqual([['chainfire', 'flaredb'], [], []]);
   });
 });
 
-describe('events', () => {
-  const reported = (from: World, to: World) =>
+describe('the events of a network path fault', () => {
+  const eventsBetween = (from: World, to: World) =>
     diffEvents(judged(from), judged(to), 1)
       .filter(({ subject }) => subject.kind === 'node' || subject.kind === 'instance')
       .map(({ subject, to: verdict, reason }) =>
@@ -283,26 +299,30 @@ describe('events', () => {
           ? `${subject.service}@${subject.node} ${verdict} ${reason}`
           : `${'name' in subject ? subject.name : ''} ${verdict} ${reason}`,
       );
-  const before = (): World => lookAt(rounds(worldOf(3), 3), ALL);
-  const during = silent(['node02']);
+  const before = (): World => withActiveUnits(rounds(worldOf(3), 3), ALL_NODES);
+  const during = worldWithTimeouts(['node02']);
 
   test('report the node once when it fails and once when it returns', () => {
-    expect(reported(before(), during)).toEqual(['node02 down answers ssh, but none of 10 checks in time']);
-    expect(reported(during, lookAt(round(during), ALL))).toEqual(['node02 ok answers checks again']);
+    expect(eventsBetween(before(), during)).toEqual([
+      'node02 down answers ssh, but none of 10 checks in time',
+    ]);
+    expect(eventsBetween(during, withActiveUnits(round(during), ALL_NODES))).toEqual([
+      'node02 ok answers checks again',
+    ]);
   });
 
   test('report a service that stays down after the others have returned', () => {
     const one: Answers = (target, atMs) =>
       target.instance === 'novanet@node02' ? fail(atMs, 'timeout') : undefined;
-    // The silence belonged to the node. The service is polled once more before the silence counts as its own.
-    expect(reported(during, lookAt(rounds(during, 2, one), ALL))).toEqual([
+    // The earlier timeouts were attributed to the node, so the service needs one more poll to count as down.
+    expect(eventsBetween(during, withActiveUnits(rounds(during, 2, one), ALL_NODES))).toEqual([
       'node02 down answers checks again',
       'novanet@node02 down timeout',
     ]);
   });
 
   test('report the change from slow to unreachable', () => {
-    expect(reported(during, rounds(during, 8, lateOn('node02')))).toEqual([
+    expect(eventsBetween(during, rounds(during, 8, timeoutsOn('node02')))).toEqual([
       'node02 down unreachable, 9 instances affected',
     ]);
   });

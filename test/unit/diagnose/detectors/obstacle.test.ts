@@ -1,4 +1,8 @@
-/** Reasons not to propose a restart: an error in the unit's own log, or repeated failed starts by systemd. */
+/**
+ * Tests the detection of obstacles: reasons why a failed unit would fail again if it were restarted, such as a full
+ * disk or a port in use. They are read from the unit's log, exit code and restart count, and they change the next
+ * steps.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
@@ -18,21 +22,31 @@ import {
   restartStep,
 } from '../../../helpers/screen-text.ts';
 import { instanceDown, mainProblemOf, UNIT_STOPPED } from '../problems.ts';
-import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../world.ts';
+import {
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  rounds,
+  seen,
+  silentOn,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
 
 const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 } as const;
 
-const line = (text: string, over: Partial<LogLine> = {}): LogLine => ({
+const logLine = (text: string, overrides: Partial<LogLine> = {}): LogLine => ({
   unit: 'iam.service',
   atMs: 0,
   priority: 6,
   text,
   from: 'unit',
   invocation: 'b',
-  ...over,
+  ...overrides,
 });
 
-/** The obstacle or, where that only sends to the log, what is guessed from the log. */
+/** The obstacle of a unit. If that is only "it has logged an error", the reason guessed from the log instead. */
 const obstacleOrGuess: typeof obstacleOf = (...given) => {
   const obstacle = obstacleOf(...given);
   const known = knownFailure(...given);
@@ -42,26 +56,28 @@ const obstacleOrGuess: typeof obstacleOf = (...given) => {
   return { why, remedy: first };
 };
 
-describe('the obstacle to a start', () => {
-  test('is only a full disk for a unit that has worked, and nothing for one that was killed', () => {
+describe('the detected reason why a failed unit cannot start', () => {
+  test('can only be a recently logged full disk after a long run, and is absent after a kill', () => {
     const times = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
-    const end = line('Main process exited, code=exited, status=1/FAILURE', {
+    const end = logLine('Main process exited, code=exited, status=1/FAILURE', {
       from: 'systemd',
       atMs: 600_000,
     });
-    const why = (text: string, atMs: number, over: Partial<UnitFacts> = {}) =>
-      obstacleOrGuess(unit('iam.service', { ...FAILED, ...times, ...over }), [line(text, { atMs }), end])
-        ?.why;
+    const why = (text: string, atMs: number, overrides: Partial<UnitFacts> = {}) =>
+      obstacleOrGuess(unit('iam.service', { ...FAILED, ...times, ...overrides }), [
+        logLine(text, { atMs }),
+        end,
+      ])?.why;
     expect(why('no space left on device', 599_000)).toBe('its disk is full');
     expect(why('no space left on device', 400_000)).toBeUndefined();
     expect(why('too many open files', 599_000)).toBeUndefined();
     expect(why('no space left on device', 599_000, { result: 'signal', exitCode: 9 })).toBeUndefined();
   });
 
-  test('is a start that fails at once, unless another service did not answer', () => {
+  test('points to the log after an immediate failure, unless another service refused a connection', () => {
     const restarted = { ...FAILED, activeEnterMs: 0, activeExitMs: 600_000, inactiveExitMs: 600_010 };
     expect(obstacleOrGuess(unit('iam', restarted), [])?.remedy).toBe(READ_LOG);
-    expect(obstacleOrGuess(unit('iam', restarted), [line('db: connection refused')])).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam', restarted), [logLine('db: connection refused')])).toBeUndefined();
   });
 
   test.each([
@@ -110,27 +126,27 @@ describe('the obstacle to a start', () => {
       'its configuration has an error',
     ],
   ])('is found in the log line "%s"', (text, why) => {
-    expect(obstacleOrGuess(unit('iam', FAILED), [line(text), line('exiting')])?.why).toBe(why);
+    expect(obstacleOrGuess(unit('iam', FAILED), [logLine(text), logLine('exiting')])?.why).toBe(why);
   });
 
-  test('is not DNS where Python misses a module', () => {
-    const missing = line("ModuleNotFoundError: No module named 'yaml'");
-    expect(obstacleOrGuess(unit('iam', FAILED), [missing, line('exiting')])?.why ?? '').not.toContain(
+  test('is not a DNS failure when a Python module is missing', () => {
+    const missing = logLine("ModuleNotFoundError: No module named 'yaml'");
+    expect(obstacleOrGuess(unit('iam', FAILED), [missing, logLine('exiting')])?.why ?? '').not.toContain(
       'resolve',
     );
   });
 
-  test('is nothing that the program says it can do without', () => {
-    const optional = line('open /etc/iam/extra.toml: no such file or directory, using defaults');
+  test('is not a missing file for which the program used defaults', () => {
+    const optional = logLine('open /etc/iam/extra.toml: no such file or directory, using defaults');
     expect(
-      obstacleOrGuess(unit('iam', FAILED), [optional, line('fatal: invalid token_ttl')]),
+      obstacleOrGuess(unit('iam', FAILED), [optional, logLine('fatal: invalid token_ttl')]),
     ).toBeUndefined();
   });
 
-  const said = (...texts: readonly string[]) =>
+  const reasonForLog = (...texts: readonly string[]) =>
     obstacleOrGuess(
       unit('iam', FAILED),
-      texts.map((text) => line(text)),
+      texts.map((text) => logLine(text)),
     )?.why;
 
   test.each([
@@ -141,15 +157,15 @@ describe('the obstacle to a start', () => {
     ['ERROR: unrecognized configuration parameter "app.user"'],
   ])('is not an earlier error after which the program went on: "%s"', (last) => {
     const lines = ['open /var/lib/iam/cache: no such file or directory', 'connecting to db', last];
-    expect(said(...lines)).toBeUndefined();
+    expect(reasonForLog(...lines)).toBeUndefined();
   });
 
   test.each([
     ['generating a self-signed certificate', undefined],
     ['wal watcher: write /srv/wal: no space left on device', 'its disk is full'],
     ['mkdir /srv/watcher/new: no space left on device', 'its disk is full'],
-  ])('is not what another word in the line suggests: "%s"', (text, why) => {
-    expect(said(text, 'exiting')).toBe(why);
+  ])('is not derived from a misleading keyword in "%s"', (text, why) => {
+    expect(reasonForLog(text, 'exiting')).toBe(why);
   });
 
   test.each([
@@ -158,20 +174,20 @@ describe('the obstacle to a start', () => {
     ['sshd', 'fatal: Cannot bind any address.'],
     ['Redis', '# Failed listening on port 6379 (tcp), aborting.'],
     ['Apache', 'no listening sockets available, shutting down', 'AH00015: Unable to open logs'],
-    ['HAProxy, again', '[ALERT] (1) : config : Fatal errors found in configuration.'],
+    ["HAProxy's configuration parser", '[ALERT] (1) : config : Fatal errors found in configuration.'],
     ['npm', 'npm error code ELIFECYCLE', 'npm error errno 1'],
     ['Node.js', "Emitted 'error' event on Server instance at:", '    at emitErrorNT (net.js:1:2)'],
-  ])('is the error before those that follow from it, as %s logs them', (_, ...after) => {
+  ])('is the original error, not the follow-up errors that %s logs', (_, ...after) => {
     const lines = ['bind: Address already in use', ...after];
-    expect(said(...lines)).toBe('another process uses its port');
+    expect(reasonForLog(...lines)).toBe('another process uses its port');
   });
 
-  /** As Node.js 24 dies of an error that nobody handles. */
-  const thrown = (message: string, code: string, syscall: string): readonly string[] => [
+  /** The output of Node.js 24 when it exits on an unhandled error. */
+  const nodeCrashLog = (message: string, code: string, syscall: string): readonly string[] => [
     ...['node:events:497', "      throw er; // Unhandled 'error' event", '      ^', `Error: ${message}`],
     ...Array.from(
       { length: 10 },
-      (_, at) => `    at Server.setupListenHandle [as _listen2] (node:net:19${at}:21)`,
+      (_, index) => `    at Server.setupListenHandle [as _listen2] (node:net:19${index}:21)`,
     ),
     ...["Emitted 'error' event on Server instance at:", '    at emitErrorNT (node:net:1973:8) {'],
     ...[
@@ -186,66 +202,77 @@ describe('the obstacle to a start', () => {
 
   test.each([
     [
-      thrown("ENOSPC: System limit for number of file watchers reached, watch '/srv'", 'ENOSPC', 'watch'),
+      nodeCrashLog(
+        "ENOSPC: System limit for number of file watchers reached, watch '/srv'",
+        'ENOSPC',
+        'watch',
+      ),
       'it has reached the inotify limit',
     ],
     [
-      thrown('listen EACCES: permission denied 0.0.0.0:80', 'EACCES', 'listen'),
+      nodeCrashLog('listen EACCES: permission denied 0.0.0.0:80', 'EACCES', 'listen'),
       'it has no permission to bind its port',
     ],
     [
-      thrown('self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT', ''),
+      nodeCrashLog('self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT', ''),
       'a certificate that it needs is refused',
     ],
   ])('is in the message of an error, not in what Node.js prints below it: %#', (texts, why) => {
-    expect(said(...texts)).toBe(why);
-    const lines = texts.map((text) => line(text));
+    expect(reasonForLog(...texts)).toBe(why);
+    const lines = texts.map((text) => logLine(text));
     expect(`Error: ${errorLine(unit('iam', FAILED), lines)}`).toBe(texts[3]);
   });
 
-  test('is found above much that a program says about its end, but not in what it said long before', () => {
-    const end = Array.from({ length: 20 }, (_, at) =>
-      line(`shutting down part ${at}`, { atMs: 60_000 + at }),
+  test('is found before 20 shutdown lines, but not in a line from a minute earlier', () => {
+    const end = Array.from({ length: 20 }, (_, index) =>
+      logLine(`shutting down part ${index}`, { atMs: 60_000 + index }),
     );
-    const at = (atMs: number) =>
-      obstacleOrGuess(unit('iam', FAILED), [line('open /srv/lock: permission denied', { atMs }), ...end])
+    const reasonIfLoggedAt = (atMs: number) =>
+      obstacleOrGuess(unit('iam', FAILED), [logLine('open /srv/lock: permission denied', { atMs }), ...end])
         ?.why;
-    expect(at(59_990)).toBe('it has no permission for a file that it needs');
-    expect(at(1000)).toBeUndefined();
+    expect(reasonIfLoggedAt(59_990)).toBe('it has no permission for a file that it needs');
+    expect(reasonIfLoggedAt(1000)).toBeUndefined();
   });
 
   test.each([
     ['Python 3.10', []],
     ['Python 3.13', ['    ~~~~~~~~~~~~~~~~^^^^^^^^^^^^^^^^^^^^^']],
-  ])('is the port if a traceback says so before its last line, as %s writes it', (_, marks) => {
+  ])('is a denied port bind if the traceback of %s shows a bind call', (_, marks) => {
     const trace = ['    self.socket.bind(self.server_address)', ...marks];
-    expect(said(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
+    expect(reasonForLog(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
       'it has no permission to bind its port',
     );
   });
 
-  test('names the disk that is full where only one is, and whether it lacks inodes', () => {
+  test('names the file system if exactly one is out of space or inodes', () => {
     const disk = (mount: string, freeKib: number, freeInodes = 9) => ({
       ...{ mounts: [mount], sizeKib: 1_000_000, freeKib, freeInodes },
     });
-    const on = (...fileSystems: readonly FileSystem[]) =>
-      obstacleOrGuess(unit('iam', FAILED), [line('write /tmp/x: no space left on device')], {
+    const obstacleWithDisks = (...fileSystems: readonly FileSystem[]) =>
+      obstacleOrGuess(unit('iam', FAILED), [logLine('write /tmp/x: no space left on device')], {
         ...{ now: { atMs: 0, fileSystems } },
       });
-    expect(on(disk('/', 900_000), disk('/tmp', 0))).toEqual({
+    expect(obstacleWithDisks(disk('/', 900_000), disk('/tmp', 0))).toEqual({
       why: '/tmp is full',
       remedy: 'free space on /tmp',
     });
-    expect(on(disk('/', 900_000), disk('/var/log', 500_000, 0))?.why).toBe('/var/log has no inodes left');
-    expect(on(disk('/', 900_000))?.why).toBe('its disk is full');
-    expect(on(disk('/', 0), disk('/tmp', 0))?.why).toBe('its disk is full');
+    expect(obstacleWithDisks(disk('/', 900_000), disk('/var/log', 500_000, 0))?.why).toBe(
+      '/var/log has no inodes left',
+    );
+    expect(obstacleWithDisks(disk('/', 900_000))?.why).toBe('its disk is full');
+    expect(obstacleWithDisks(disk('/', 0), disk('/tmp', 0))?.why).toBe('its disk is full');
   });
 
-  test('is the clock of the node if that is why certificates are refused, but not if only this host is wrong', () => {
-    const at = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs } });
+  test("is the node's clock if a certificate seems expired and that clock differs from the other nodes", () => {
+    const hostWithOffset = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs } });
     let text = 'x509: certificate has expired or is not yet valid';
-    const why = (own: number, ...others: readonly number[]) =>
-      obstacleOrGuess(unit('iam', FAILED), [line(text)], at(own), [own, ...others].map(at))?.why;
+    const why = (offsetMs: number, ...others: readonly number[]) =>
+      obstacleOrGuess(
+        unit('iam', FAILED),
+        [logLine(text)],
+        hostWithOffset(offsetMs),
+        [offsetMs, ...others].map(hostWithOffset),
+      )?.why;
     expect(why(3 * 86_400_000, 0, 0)).toBe('its clock is 3 d ahead');
     const refusal = 'a certificate that it needs is refused';
     expect(why(7000, 0, 0)).toBe(refusal);
@@ -255,18 +282,20 @@ describe('the obstacle to a start', () => {
     }
   });
 
-  test('is told by systemd where it did not get as far as the program', () => {
-    const said = [
-      line('iam.service: Failed to load environment files: No such file or directory', { from: 'systemd' }),
-      line("iam.service: Failed to spawn 'start' task: No such file or directory", { from: 'systemd' }),
-      line("iam.service: Failed with result 'resources'.", { from: 'systemd' }),
+  test("is read from systemd's log lines if the program was never executed", () => {
+    const systemdLines = [
+      logLine('iam.service: Failed to load environment files: No such file or directory', {
+        from: 'systemd',
+      }),
+      logLine("iam.service: Failed to spawn 'start' task: No such file or directory", { from: 'systemd' }),
+      logLine("iam.service: Failed with result 'resources'.", { from: 'systemd' }),
     ];
     const missing = 'its environment file cannot be read';
-    expect(obstacleOrGuess(unit('iam', { ...FAILED, result: 'resources' }), said)?.why).toBe(missing);
-    expect(errorLine(unit('iam', { ...FAILED, result: 'resources' }), said)).toBe(
+    expect(obstacleOrGuess(unit('iam', { ...FAILED, result: 'resources' }), systemdLines)?.why).toBe(missing);
+    expect(errorLine(unit('iam', { ...FAILED, result: 'resources' }), systemdLines)).toBe(
       'Failed to load environment files: No such file or directory',
     );
-    expect(obstacleOrGuess(unit('iam', FAILED), said)).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam', FAILED), systemdLines)).toBeUndefined();
   });
 
   test.each([
@@ -274,22 +303,22 @@ describe('the obstacle to a start', () => {
     [203, 'its program is missing, or cannot be executed'],
     [234, 'systemd cannot run it, exit 234'],
     [3, undefined],
-  ])('is what exit code %i of systemd means, also after the last allowed start', (exitCode, why) => {
+  ])('is derived from exit code %i, also after the start limit was hit', (exitCode, why) => {
     expect(obstacleOrGuess(unit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
-    const given = { ...FAILED, result: 'start-limit-hit', exitCode, exitHow: 1 };
+    const given = { ...FAILED, result: 'start-limit-hit', exitCode, execMainCode: 1 };
     expect(obstacleOrGuess(unit('iam', given), [])?.why).toBe(why);
   });
 
-  test('is the memory of a unit that was killed for lack of it, whatever it logged', () => {
+  test('is the memory limit after an OOM kill, whatever the unit logged', () => {
     const killed = { ...FAILED, result: 'oom-kill' };
     const limited = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 64 * 1024 ** 2 } };
-    expect(obstacleOrGuess(unit('iam', limited), [line('permission denied')])).toEqual({
+    expect(obstacleOrGuess(unit('iam', limited), [logLine('permission denied')])).toEqual({
       why: 'it was killed at its memory limit of 64 MiB',
       remedy: 'raise MemoryMax=',
     });
     const slice = { name: 'shop.slice', limit: 1024 ** 3, used: 1020 * 1024 ** 2 };
-    const crowded = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2, slice } };
-    expect(obstacleOrGuess(unit('iam', crowded), [])).toEqual({
+    const inFullSlice = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2, slice } };
+    expect(obstacleOrGuess(unit('iam', inFullSlice), [])).toEqual({
       why: "it was killed at shop.slice's memory limit of 1 GiB",
       remedy: 'raise MemoryMax= of shop.slice',
     });
@@ -302,48 +331,49 @@ describe('the obstacle to a start', () => {
   test('is not read from an earlier run, from systemd, or from a unit that is active', () => {
     const inUse = 'bind: address already in use';
     expect(
-      obstacleOrGuess(unit('iam', FAILED), [line(inUse, { invocation: 'a' }), line('panic')]),
+      obstacleOrGuess(unit('iam', FAILED), [logLine(inUse, { invocation: 'a' }), logLine('panic')]),
     ).toBeUndefined();
-    expect(obstacleOrGuess(unit('iam', FAILED), [line(inUse, { from: 'systemd' })])).toBeUndefined();
-    expect(obstacleOrGuess(unit('iam'), [line(inUse)])).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam', FAILED), [logLine(inUse, { from: 'systemd' })])).toBeUndefined();
+    expect(obstacleOrGuess(unit('iam'), [logLine(inUse)])).toBeUndefined();
   });
 
   test('is six failed starts by systemd, not two, or a program that cannot be executed', () => {
-    const triedAgain = (restarts: number, over: Partial<UnitFacts> = {}) =>
-      obstacleOrGuess(unit('iam', { ...FAILED, restarts, ...over }), [])?.why;
-    expect(triedAgain(1)).toBeUndefined();
-    expect(triedAgain(5)).toBe('6 start attempts have failed, exit 1');
-    expect(triedAgain(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
+    const reasonAfterRestarts = (restarts: number, overrides: Partial<UnitFacts> = {}) =>
+      obstacleOrGuess(unit('iam', { ...FAILED, restarts, ...overrides }), [])?.why;
+    expect(reasonAfterRestarts(1)).toBeUndefined();
+    expect(reasonAfterRestarts(5)).toBe('6 start attempts have failed, exit 1');
+    expect(reasonAfterRestarts(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
   });
 
   test('is not a series of restarts after which the unit stayed up', () => {
-    const upFor = (upMs: number, over: Partial<UnitFacts> = {}) => {
+    const reasonAfterUptime = (upMs: number, overrides: Partial<UnitFacts> = {}) => {
       const activeExitMs = 1000 + upMs;
       const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
-      return obstacleOrGuess(unit('iam', { ...FAILED, restarts: 5, ...times, ...over }), [])?.why;
+      return obstacleOrGuess(unit('iam', { ...FAILED, restarts: 5, ...times, ...overrides }), [])?.why;
     };
-    const inVain = '6 start attempts have failed, exit 1';
-    expect(upFor(3_600_000)).toBeUndefined();
-    expect(upFor(2000)).toBe(inVain);
+    const failedStarts = '6 start attempts have failed, exit 1';
+    expect(reasonAfterUptime(3_600_000)).toBeUndefined();
+    expect(reasonAfterUptime(2000)).toBe(failedStarts);
     // It was up for an hour, but the later starts failed.
-    expect(upFor(3_600_000, { inactiveEnterMs: 4_000_000 })).toBe(inVain);
-    expect(upFor(3_600_000, { result: 'start-limit-hit' })).toBe('6 start attempts have failed');
+    expect(reasonAfterUptime(3_600_000, { inactiveEnterMs: 4_000_000 })).toBe(failedStarts);
+    expect(reasonAfterUptime(3_600_000, { result: 'start-limit-hit' })).toBe('6 start attempts have failed');
   });
 });
 
-describe('the next steps', () => {
-  const broken = (facts: Partial<UnitFacts>, text = ''): World => {
+describe('the next steps for a unit that cannot start', () => {
+  /** Three nodes. On node02, iam refuses connections, has this unit state, and has logged this text. */
+  const worldWithIamDown = (facts: Partial<UnitFacts>, text = ''): World => {
     const down = rounds(rounds(worldOf(3), 3), 3, silentOn('iam@node02'));
     const units = down.topology.services.map(({ name }) => unit(name, name === 'iam' ? facts : {}));
     return seen(looked(down, 'node02', units), [
-      { kind: 'log', node: 'node02', lines: text === '' ? [] : [line(text)], dropped: 0 },
+      { kind: 'log', node: 'node02', lines: text === '' ? [] : [logLine(text)], dropped: 0 },
     ]);
   };
-  const steps = (world: World) =>
+  const stepsIn = (world: World) =>
     nextSteps(judged(world)).map(({ message, why, action }) => [message, why, action?.verb]);
 
-  test('send to the log before they rerun the unit, and do not follow a pattern in it', () => {
-    expect(steps(broken(FAILED, 'bind: address already in use'))).toEqual([
+  test('are to read the log and then restart, without advice guessed from the log', () => {
+    expect(stepsIn(worldWithIamDown(FAILED, 'bind: address already in use'))).toEqual([
       [readLogStep('iam on node02'), 'it has logged an error', undefined],
       [restartStep('iam', 'node02'), failedWithExit(1), 'rerun'],
     ]);
@@ -351,22 +381,24 @@ describe('the next steps', () => {
 
   test('leave the start to systemd while it retries a unit whose port is in use', () => {
     const trying = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 2 };
-    expect(steps(broken(trying, 'bind: address already in use'))).toEqual([
+    expect(stepsIn(worldWithIamDown(trying, 'bind: address already in use'))).toEqual([
       [readLogStep('iam on node02'), 'it has logged an error', undefined],
     ]);
-    expect(steps(broken(trying))).toEqual([[restartStep('iam', 'node02'), failedWithExit(1), 'rerun']]);
+    expect(stepsIn(worldWithIamDown(trying))).toEqual([
+      [restartStep('iam', 'node02'), failedWithExit(1), 'rerun'],
+    ]);
   });
 
-  test('begin with the mount that a stopped unit requires, which every start of it would miss again', () => {
+  test('begin with repairing the failed mount that the unit requires', () => {
     const stopped = { active: 'inactive', sub: 'dead', result: 'success', inactiveEnterMs: 5000 };
-    const world = broken(stopped);
-    expect(steps(world)).toEqual([[restartStep('iam', 'node02'), 'stopped', 'restart']]);
+    const world = worldWithIamDown(stopped);
+    expect(stepsIn(world)).toEqual([[restartStep('iam', 'node02'), 'stopped', 'restart']]);
     const end = { atMs: world.nowMs, id: 7, unit: 'iam.service', result: 'dependency' };
     const dropped = seen(world, [{ kind: 'job-end', node: 'node02', end }]);
-    expect(steps(dropped)[0]?.[0]).toMatch(/^start what it requires .*: iam on node02$/u);
+    expect(stepsIn(dropped)[0]?.[0]).toMatch(/^start what it requires .*: iam on node02$/u);
     const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['srv-db.mount', 'other.service'] };
     const unmounted = seen(dropped, [{ kind: 'host', node: 'node02', host }]);
-    expect(steps(unmounted)).toEqual([
+    expect(stepsIn(unmounted)).toEqual([
       ['repair srv-db.mount (systemctl status): iam on node02', expect.any(String), undefined],
       [restartStep('iam', 'node02'), 'stopped', 'restart'],
     ]);
@@ -376,10 +408,10 @@ describe('the next steps', () => {
     const state = { ...unmounted, cluster: judged(unmounted) };
     const plan = planRestart({ ...state, instance: 'iam@node02', sudo: true });
     expect(saferActionText(plan, state.cluster)).toMatch(/^repair srv-db\.mount .* first: /u);
-    const later = seen(unmounted, [
+    const afterSuccessfulJob = seen(unmounted, [
       { kind: 'job-end', node: 'node02', end: { ...end, id: 8, result: 'done' } },
     ]);
-    expect(mainProblemOf(judged(later))).toMatchObject(instanceDown('iam@node02', UNIT_STOPPED));
+    expect(mainProblemOf(judged(afterSuccessfulJob))).toMatchObject(instanceDown('iam@node02', UNIT_STOPPED));
   });
 
   test('name the mount also if another unit of the node was stopped by hand', () => {
@@ -403,17 +435,26 @@ describe('the next steps', () => {
     ]);
   });
 
-  test('begin with the mount also if a bring-up starts the unit with others, and its question names it', () => {
+  test('begin with the failed mount before a bring-up of several units, whose confirmation names the mount too', () => {
     const world = rounds(worldOf(3), 3);
-    const gone = { active: 'inactive', sub: 'dead', activeExitMs: 800_000, inactiveEnterMs: 800_000 };
+    const gone = {
+      active: 'inactive',
+      sub: 'dead',
+      activeExitMs: NODE_CLOCK_MS - 200_000,
+      inactiveEnterMs: NODE_CLOCK_MS - 200_000,
+    };
     const facts: Readonly<Record<string, Partial<UnitFacts>>> = {
-      chainfire: { activeExitMs: 800_000, inactiveEnterMs: 800_000, activeEnterMs: 900_000 },
+      chainfire: {
+        activeExitMs: NODE_CLOCK_MS - 200_000,
+        inactiveEnterMs: NODE_CLOCK_MS - 200_000,
+        activeEnterMs: NODE_CLOCK_MS - 100_000,
+      },
       flaredb: gone,
       novanet: { ...gone, activeExitMs: 1, inactiveEnterMs: 1 },
     };
     const units = world.topology.services.map(({ name }) => unit(name, facts[name] ?? {}));
     const down = looked(rounds(world, 3, silentOn('flaredb@node02', 'novanet@node02')), 'node02', units);
-    expect(steps(down).map(([words]) => words)).toEqual(['start flaredb, novanet on node02']);
+    expect(stepsIn(down).map(([message]) => message)).toEqual(['start flaredb, novanet on node02']);
     const host = { atMs: down.nowMs, fileSystems: [], failedUnits: ['srv-db.mount'] };
     const end = { atMs: down.nowMs, id: 7, unit: 'novanet.service', result: 'dependency' };
     const unmounted = seen(down, [
@@ -421,7 +462,7 @@ describe('the next steps', () => {
       { kind: 'job-end', node: 'node02', end },
     ]);
     const why = 'a requirement failed, and srv-db.mount is down';
-    expect(steps(unmounted)).toEqual([
+    expect(stepsIn(unmounted)).toEqual([
       ['repair srv-db.mount (systemctl status): novanet on node02', why, undefined],
       ['start flaredb, novanet on node02', 'starts flaredb, novanet', 'bring-up'],
     ]);
@@ -432,7 +473,7 @@ describe('the next steps', () => {
   });
 
   test('begin with the log when six starts by systemd have failed', () => {
-    expect(steps(broken({ ...FAILED, restarts: 5 }))[0]).toEqual([
+    expect(stepsIn(worldWithIamDown({ ...FAILED, restarts: 5 }))[0]).toEqual([
       readLogStep('iam on node02'),
       '6 start attempts have failed, exit 1',
       undefined,

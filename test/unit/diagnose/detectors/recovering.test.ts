@@ -1,4 +1,9 @@
-/** After a lost service is back, what needs it takes a moment longer: that is no new cause. */
+/**
+ * Tests that a service which is still recovering after its dependency has returned is not reported as a new cause.
+ * The cluster is a web shop on three nodes, in which HAProxy needs nginx and Patroni, and Patroni needs etcd. The
+ * last group uses the simulated PlasmaCloud instead. Polls are 2 s apart, and each check passes unless the test
+ * overrides its result.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { statusJson } from '../../../../src/commands/status/json.ts';
@@ -27,30 +32,33 @@ import {
   unit,
   type World,
   worldOf,
+  worldWithTopology,
 } from '../world.ts';
 
-const lost = (): World =>
-  rounds(rounds(worldOf(3, undefined, shop), 3), 12, firstOf(etcdLost, noPrimary, noServer));
+/** The shop after 24 s without an etcd quorum, a Patroni primary or a server behind HAProxy. */
+const afterEtcdOutage = (): World =>
+  rounds(rounds(worldWithTopology(shop, { nodes: 3 }), 3), 12, firstOf(etcdLost, noPrimary, noServer));
 
-const told = (world: World): readonly string[] => {
+/** The headline, its cause without the age, and the next steps. */
+const headlineAndSteps = (world: World): readonly string[] => {
   const cluster = judged(world);
   const { sentence, cause = '' } = cluster.headline;
   const steps = nextSteps(cluster).map(({ message }) => message);
   return [sentence, cause.replace(/ · first seen.*| · \d+ s ago.*/u, ''), ...steps];
 };
 
-describe('a service that needs a quorum which is back', () => {
-  it('recovers, and is waited for', () => {
-    expect(told(rounds(lost(), 1, firstOf(noPrimary, noServer)))).toEqual([
+describe('a service whose dependency has regained its quorum', () => {
+  it('is reported as recovering, with a step to wait for it', () => {
+    expect(headlineAndSteps(rounds(afterEtcdOutage(), 1, firstOf(noPrimary, noServer)))).toEqual([
       'etcd is back, and Patroni is recovering: no leader.',
       'patroni · no leader',
       'wait for patroni',
     ]);
   });
 
-  it('says neither that nobody reaches what still works, nor that users No impact is expected', () => {
+  it('reports only its own user impact while it recovers', () => {
     const lostPlain = rounds(
-      rounds(worldOf(3, undefined, shopWithoutCapabilities), 3),
+      rounds(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3),
       12,
       firstOf(etcdLost, noPrimary, noServer),
     );
@@ -61,30 +69,30 @@ describe('a service that needs a quorum which is back', () => {
     ]);
   });
 
-  it('names what was lost first also for what recovers last', () => {
-    const world = rounds(lost(), 7, firstOf(noPrimary, noServer));
-    expect(told(rounds(world, 1, noServer))[0]).toBe(
+  it('names the originally lost service, also if it depends on that service indirectly', () => {
+    const world = rounds(afterEtcdOutage(), 7, firstOf(noPrimary, noServer));
+    expect(headlineAndSteps(rounds(world, 1, noServer))[0]).toBe(
       'etcd is back, and HAProxy is recovering: 503 status down.',
     );
-    expect(told(rounds(world, 1))[0]).toBe(healthySentence(5, 3));
+    expect(headlineAndSteps(rounds(world, 1))[0]).toBe(healthySentence(5, 3));
   });
 
-  it('is in the JSON status as the published schema says, before and after', () => {
-    const judge = schemaJudge('status');
-    for (const world of [lost(), rounds(lost(), 1, firstOf(noPrimary, noServer))]) {
+  it('gives a JSON status that matches the schema during the outage and the recovery', () => {
+    const validate = schemaJudge('status');
+    for (const world of [afterEtcdOutage(), rounds(afterEtcdOutage(), 1, firstOf(noPrimary, noServer))]) {
       const json: unknown = JSON.parse(statusJson(judged(world)));
-      expect(judge(json)).toEqual([]);
+      expect(validate(json)).toEqual([]);
     }
   });
 
-  it('does not recover as long as the quorum is not back', () => {
+  it('is not marked as recovering before the quorum has returned', () => {
     const noChainfire: Answers = (target, atMs) =>
       target.service === 'chainfire' ? fail(atMs, 'refused') : undefined;
-    const cutOff: Answers = (target, atMs) =>
+    const flaredbDisconnected: Answers = (target, atMs) =>
       target.service === 'flaredb' ? sick(atMs, { chainfire: 'disconnected' }) : undefined;
     const slow: Answers = (target, atMs) =>
       target.service === 'flaredb' ? pass(target, atMs, {}, 1400) : undefined;
-    const blocked = rounds(rounds(worldOf(3), 3), 3, firstOf(noChainfire, cutOff));
+    const blocked = rounds(rounds(worldOf(3), 3), 3, firstOf(noChainfire, flaredbDisconnected));
     const { causes } = judged(rounds(blocked, 3, firstOf(noChainfire, slow)));
     expect(causes.map(({ kind, recoveringAfter }) => [kind, recoveringAfter])).toEqual([
       ['unhealthy', undefined],
@@ -93,8 +101,8 @@ describe('a service that needs a quorum which is back', () => {
   });
 
   it('is the cause if it does not recover in time', () => {
-    const late = rounds(lost(), 25, firstOf(noPrimary, noServer));
-    expect(told(late)).toEqual([
+    const late = rounds(afterEtcdOutage(), 25, firstOf(noPrimary, noServer));
+    expect(headlineAndSteps(late)).toEqual([
       'Patroni has no leader: 3 of 3 members answer.',
       'patroni · no leader',
       readLogStep('patroni on node01'),
@@ -103,15 +111,17 @@ describe('a service that needs a quorum which is back', () => {
   });
 
   it('is the cause if its unit has failed meanwhile', () => {
-    const gone = rounds(lost(), 2, firstOf(noServer));
+    const recoveringWorld = rounds(afterEtcdOutage(), 2, firstOf(noServer));
     const failed = ['node01', 'node02', 'node03'].reduce(
       (world, node) =>
         looked(world, node, [
           unit('haproxy', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 }),
         ]),
-      rounds(gone, 2, (target, atMs) => (target.service === 'haproxy' ? fail(atMs, 'refused') : undefined)),
+      rounds(recoveringWorld, 2, (target, atMs) =>
+        target.service === 'haproxy' ? fail(atMs, 'refused') : undefined,
+      ),
     );
-    expect(told(failed)[0]).toBe(downSentence('HAProxy', 'all 3 nodes', failedWithExit(1)));
+    expect(headlineAndSteps(failed)[0]).toBe(downSentence('HAProxy', 'all 3 nodes', failedWithExit(1)));
   });
 });
 
@@ -120,38 +130,40 @@ describe('a cluster whose quorum comes back', () => {
   incident.crash('chainfire.service', ['node02', 'node03']);
   incident.wait();
   incident.mend();
-  const seen: Cluster[] = [];
-  const idle: string[] = [];
-  const credited = new Set<string>();
+  const history: Cluster[] = [];
+  const outagesWithoutSteps: string[] = [];
+  const proposedSteps = new Set<string>();
   for (let second = 0; second < 40; second += 1) {
     incident.wait(1);
     const state = incident.state();
-    seen.push(state);
+    history.push(state);
     const steps = nextSteps(incident.state());
-    if (state.verdict === 'down' && steps.length === 0) idle.push(state.headline.sentence);
-    for (const { message, lastResort } of steps) if (!lastResort) credited.add(message);
+    if (state.verdict === 'down' && steps.length === 0) outagesWithoutSteps.push(state.headline.sentence);
+    for (const { message, lastResort } of steps) if (!lastResort) proposedSteps.add(message);
   }
 
-  it('says step by step what is back and what still starts', () => {
-    const down = seen.filter(({ verdict }) => verdict === 'down');
+  it('has headlines that go from lost quorum to no leader to starting dependants', () => {
+    const down = history.filter(({ verdict }) => verdict === 'down');
     expect([...new Set(down.map(({ headline }) => headline.sentence))]).toEqual([
       lostQuorumSentence('Chainfire', 1, 3, 2),
       'Chainfire has no leader: 3 of 3 members answer.',
       'Chainfire is back, and FlareDB is starting.',
     ]);
     expect(down.every(({ headline }) => headline.cause !== undefined)).toBe(true);
-    expect(seen.at(-1)?.verdict).toBe('ok');
+    expect(history.at(-1)?.verdict).toBe('ok');
   });
 
   it('never blames the member that has kept running', () => {
-    const blamed = seen.flatMap(({ causes }) => causes.flatMap(({ subjects }) => subjects.map(subjectName)));
+    const blamed = history.flatMap(({ causes }) =>
+      causes.flatMap(({ subjects }) => subjects.map(subjectName)),
+    );
     expect(blamed).toEqual(expect.arrayContaining(['chainfire@node02', 'chainfire@node03']));
     expect(blamed).not.toContain('chainfire@node01');
   });
 
-  it('always has something for the operator to do, if only to wait', () => {
-    expect(idle).toEqual([]);
-    expect([...credited]).toEqual([
+  it('always has a next step while it is down, even if that is only to wait', () => {
+    expect(outagesWithoutSteps).toEqual([]);
+    expect([...proposedSteps]).toEqual([
       'wait for chainfire on node02, node03',
       'wait for flaredb on node02, node03',
     ]);

@@ -1,4 +1,5 @@
-/** Tests what is said of a node whose systemd has stopped everything, itself included. */
+/** Tests the headline for a node in rescue mode, in which systemd has stopped all services. */
+
 import { expect, test } from 'vitest';
 import { DOWN_ON, pattern } from '../../../helpers/screen-text.ts';
 import { fail, judged, rounds, seen, worldOf } from '../world.ts';

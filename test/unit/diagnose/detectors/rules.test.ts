@@ -1,4 +1,8 @@
-/** A kind of finding lives in its detector: no other file of src/ tells findings apart by their kind. */
+/**
+ * Tests two architecture rules by searching src/: only detectors may branch on the kind of a finding, and detectors
+ * do not import each other.
+ */
+
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,40 +11,42 @@ import { DETECTORS } from '../../../../src/diagnose/detectors/list.ts';
 
 const src = fileURLToPath(new URL('../../../../src/', import.meta.url));
 const KINDS = `'(?:${DETECTORS.map(({ kind }) => kind).join('|')})'`;
-const FINDING = '(?:cause|finding|warning|top|detector)';
-const BY_KIND = new RegExp(
+const FINDING_VARIABLE = '(?:cause|finding|warning|top|detector)';
+/** Matches code that compares, switches on or indexes by the kind of a finding. */
+const BRANCH_ON_KIND = new RegExp(
   [
-    String.raw`\b${FINDING}\??\.kind [!=]== ${KINDS}`,
+    String.raw`\b${FINDING_VARIABLE}\??\.kind [!=]== ${KINDS}`,
     String.raw`(?:causes|findings|warnings)\.\w+\(\(\{ kind \}\) => kind [!=]==`,
-    String.raw`switch \(${FINDING}\.kind\)`,
-    String.raw`\.(?:has|includes)\(${FINDING}\.kind\)`,
-    String.raw`\[${FINDING}\.kind\]`,
+    String.raw`switch \(${FINDING_VARIABLE}\.kind\)`,
+    String.raw`\.(?:has|includes)\(${FINDING_VARIABLE}\.kind\)`,
+    String.raw`\[${FINDING_VARIABLE}\.kind\]`,
   ].join('|'),
   'u',
 );
 
-test('each detector has a kind of its own, and the last one for instances takes every failure', () => {
+test('detector kinds are unique, and the catch-all "unhealthy" is the last instance detector', () => {
   expect(new Set(DETECTORS.map(({ kind }) => kind)).size).toBe(DETECTORS.length);
   expect(DETECTORS.findLast(({ isCandidate }) => isCandidate)?.kind).toBe('unhealthy');
 });
 
 test.each([
-  "cause.kind === 'left-behind'",
+  "cause.kind === 'stopped-with-dependency'",
   "causes.some(({ kind }) => kind !== 'unreachable')",
   'switch (cause.kind) {',
   'STOPPING.has(cause.kind)',
   'WORDS[cause.kind]',
-])('the search for kinds notices %s', (code) => {
-  expect(code).toMatch(BY_KIND);
+])('the pattern for branches on a finding kind matches %s', (code) => {
+  expect(code).toMatch(BRANCH_ON_KIND);
 });
 
-test('no file outside the detectors names a kind', () => {
-  const named = globSync('**/*.{ts,tsx}', { cwd: src })
+test('no file outside the detectors branches on the kind of a finding', () => {
+  const violations = globSync('**/*.{ts,tsx}', { cwd: src })
     .filter((file) => !file.startsWith('diagnose/detectors/'))
     .flatMap(
-      (file) => BY_KIND.exec(readFileSync(join(src, file), 'utf8'))?.map((code) => `${file}: ${code}`) ?? [],
+      (file) =>
+        BRANCH_ON_KIND.exec(readFileSync(join(src, file), 'utf8'))?.map((code) => `${file}: ${code}`) ?? [],
     );
-  expect(named, 'give the detector a trait, and read it with detectorOf').toEqual([]);
+  expect(violations, 'give the detector a trait, and read it with detectorOf').toEqual([]);
 });
 
 test('no detector imports another one', () => {

@@ -1,10 +1,16 @@
-/** The boot progress, from the recorded output of a real systemd. */
+/**
+ * Tests the boot progress (the state, timing and estimate of each unit), on twelve numbered snapshots that a real
+ * systemd produced during a first boot. Times are the monotonic clock of the node, in ms; the boot began at
+ * 1,340,798.
+ */
+
 import { describe, expect, test } from 'vitest';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { failedWithExit } from '../../../helpers/screen-text.ts';
 import { entryOf, firstBoot, progressOf, shown, statesOf } from './looks.ts';
 
-const changed = (
+/** A copy of the snapshot in which one unit has these facts. */
+const withUnitChange = (
   snapshot: Omit<NodeUnits, 'atMs'>,
   unit: string,
   change: Partial<UnitFacts>,
@@ -34,7 +40,7 @@ describe('a first boot', () => {
     expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(50.8, 1);
   });
 
-  test('counts its times from the start of the chain, by the clock of the node', () => {
+  test('measures times from the start of the first service, by the clock of the node', () => {
     const progress = progressOf(firstBoot(6));
     const chainfire = entryOf(progress, 'chainfire');
     expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, message: 'took 0:10' });
@@ -57,46 +63,52 @@ describe('a first boot', () => {
   test('names a queued job that is not a start', () => {
     const snapshot = firstBoot(6);
     const id = snapshot.units.find(({ unit }) => unit === 'k8shost.service')?.job ?? 0;
-    const queued = (type: string, unit = 'k8shost.service'): string => {
+    const entryWithJob = (type: string, unit = 'k8shost.service'): string => {
       const progress = progressOf({ ...snapshot, jobs: [{ id, unit, type, state: 'waiting' }] });
       const { state, message } = entryOf(progress, 'k8shost');
       return `${state}: ${message}`;
     };
-    const waits = queued('start');
+    const waits = entryWithJob('start');
     expect(waits).toMatch(/^waiting: waits for flaredb/u);
-    expect(queued('stop')).toBe('waiting: queued to stop');
+    expect(entryWithJob('stop')).toBe('waiting: queued to stop');
     // A job with this id that belongs to another unit is ignored.
-    expect(queued('stop', 'other.service')).toBe(waits);
+    expect(entryWithJob('stop', 'other.service')).toBe(waits);
   });
 
   test('names a unit that has no job because its start was cancelled', () => {
     const booting = progressOf(firstBoot(6));
     expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', message: 'not queued by systemd' });
-    const over = progressOf({ ...firstBoot(12), systemState: 'running' });
-    expect(over.phase).toBe('unfinished');
-    expect(entryOf(over, 'novanet')).toMatchObject({ state: 'left-behind' });
-    expect(over.etaMs).toBeUndefined();
-    expect(over.heldBy?.message).toBe('novanet on node01: down, and nothing will start it');
+    const finishedBoot = progressOf({ ...firstBoot(12), systemState: 'running' });
+    expect(finishedBoot.phase).toBe('unfinished');
+    expect(entryOf(finishedBoot, 'novanet')).toMatchObject({ state: 'not-started' });
+    expect(finishedBoot.etaMs).toBeUndefined();
+    expect(finishedBoot.heldBy?.message).toBe('novanet on node01: down, and nothing will start it');
   });
 
   test('does not wait for a service that systemd skipped', () => {
     const skipped = { active: 'inactive', sub: 'dead', job: 0, condition: false, conditionMs: 1_350_000 };
-    const progress = progressOf(changed(firstBoot(6), 'flaredb.service', skipped));
-    expect(entryOf(progress, 'flaredb').state).toBe('left-behind');
+    const progress = progressOf(withUnitChange(firstBoot(6), 'flaredb.service', skipped));
+    expect(entryOf(progress, 'flaredb').state).toBe('not-started');
     expect(entryOf(progress, 'lightningstor').waitsFor).toBeUndefined();
   });
 
   test('is not late before twice the documented time', () => {
     const snapshot = firstBoot(1);
-    const at = (seconds: number) =>
+    const chainfireAfterSeconds = (seconds: number) =>
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
-    expect(at(19.9)).toMatchObject({ state: 'starting', message: 'starting 0:19 (expected 0:10)' });
-    expect(at(20.1)).toMatchObject({ state: 'late', message: 'late 0:20 (expected 0:10)' });
+    expect(chainfireAfterSeconds(19.9)).toMatchObject({
+      state: 'starting',
+      message: 'starting 0:19 (expected 0:10)',
+    });
+    expect(chainfireAfterSeconds(20.1)).toMatchObject({
+      state: 'late',
+      message: 'late 0:20 (expected 0:10)',
+    });
     // A unit over its documented time counts as 1 s. Then follow two joins, flaredb 15, plasmavmc 10, k8shost 15.
     expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(43_000);
   });
 
-  test('marks the node that is last', () => {
+  test('marks the node that is furthest behind', () => {
     const snapshot = firstBoot(2);
     const ahead = { ...snapshot, monotonicMs: (snapshot.monotonicMs ?? 0) + 1000 };
     const { nodes } = progressOf(ahead, snapshot, firstBoot(1));
@@ -107,7 +119,7 @@ describe('a first boot', () => {
 describe('a failed boot entry', () => {
   const [join, flaredbJoin] = shown('join-fail-state.out');
   /** A finished boot in which chainfire cannot join: systemd reports running and has no jobs left. */
-  const over = {
+  const finishedBoot = {
     monotonicMs: 1_368_000,
     systemState: 'running',
     units: firstBoot(12).units.map((unit) =>
@@ -128,13 +140,13 @@ describe('a failed boot entry', () => {
   };
 
   test('stays failed while systemd retries it, and the steps that require it are not started', () => {
-    const progress = progressOf(over);
+    const progress = progressOf(finishedBoot);
     expect(progress.phase).toBe('unfinished');
     expect(entryOf(progress, 'chainfire-cluster-join')).toMatchObject({
       state: 'failed',
       message: 'exit 1, next try in 7 s',
     });
-    expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({ state: 'left-behind' });
+    expect(entryOf(progress, 'flaredb-cluster-join')).toMatchObject({ state: 'not-started' });
     expect(entryOf(progress, 'ready')).toMatchObject({
       state: 'waiting',
       message: 'waits for chainfire-cluster-join: exit 1, next try in 7 s',
@@ -150,41 +162,47 @@ describe('a failed boot entry', () => {
 
   test('counts its restarts, also during the next start', () => {
     const unit = 'chainfire-cluster-join.service';
-    expect(entryOf(progressOf(changed(over, unit, { restarts: 3 })), 'chainfire-cluster-join').message).toBe(
-      'exit 1, 3 restarts, next try in 7 s',
-    );
-    const trying = changed(over, unit, { sub: 'start', result: 'success', restarts: 2, job: 90 });
+    expect(
+      entryOf(progressOf(withUnitChange(finishedBoot, unit, { restarts: 3 })), 'chainfire-cluster-join')
+        .message,
+    ).toBe('exit 1, 3 restarts, next try in 7 s');
+    const trying = withUnitChange(finishedBoot, unit, {
+      sub: 'start',
+      result: 'success',
+      restarts: 2,
+      job: 90,
+    });
     expect(entryOf(progressOf(trying), 'chainfire-cluster-join')).toMatchObject({
       state: 'failed',
       message: 'keeps restarting, 2 restarts',
     });
-    const failed = changed(over, unit, { active: 'failed', sub: 'failed', restarts: 5 });
+    const failed = withUnitChange(finishedBoot, unit, { active: 'failed', sub: 'failed', restarts: 5 });
     expect(entryOf(progressOf(failed), 'chainfire-cluster-join').message).toBe(
       `${failedWithExit(1)}, 5 restarts`,
     );
   });
 
   test('is named as the reason for the delay before an entry that is only slow', () => {
-    const progress = progressOf(firstBoot(6), over);
+    const progress = progressOf(firstBoot(6), finishedBoot);
     expect(progress.phase).toBe('booting');
     expect(progress.heldBy?.node).toBe('node02');
     expect(progress.etaMs).toBeUndefined();
   });
 
-  test('is a service without a unit, whereas a step without a unit is left out', () => {
-    const gone = { load: 'not-found', active: 'inactive', sub: 'dead' } as const;
-    const snapshot = changed(
-      changed(firstBoot(12), 'k8shost.service', gone),
+  test('is reported for a service whose unit is missing, whereas a missing step is left out', () => {
+    const missingUnit = { load: 'not-found', active: 'inactive', sub: 'dead' } as const;
+    const snapshot = withUnitChange(
+      withUnitChange(firstBoot(12), 'k8shost.service', missingUnit),
       'iam-initial-setup.service',
-      gone,
+      missingUnit,
     );
     const progress = progressOf(snapshot);
     expect(entryOf(progress, 'k8shost')).toMatchObject({ state: 'failed', message: 'no such unit' });
     expect(statesOf(progress).some((line) => line.startsWith('iam-initial-setup'))).toBe(false);
     expect(progress.total).toBe(14);
-    expect(progressOf(changed(firstBoot(12), 'iam-initial-setup.service', { load: 'masked' })).total).toBe(
-      14,
-    );
+    expect(
+      progressOf(withUnitChange(firstBoot(12), 'iam-initial-setup.service', { load: 'masked' })).total,
+    ).toBe(14);
   });
 });
 
@@ -235,13 +253,13 @@ describe('a finished boot', () => {
     'iam-initial-setup',
     'cluster-health-check',
   ];
-  const later = STEPS.reduce<Omit<NodeUnits, 'atMs'>>(
-    (snapshot, step) => changed(snapshot, `${step}.service`, skipped),
+  const laterBoot = STEPS.reduce<Omit<NodeUnits, 'atMs'>>(
+    (snapshot, step) => withUnitChange(snapshot, `${step}.service`, skipped),
     ready,
   );
 
   test('is complete when the first-boot steps have an unmet Condition, as in every later boot', () => {
-    const progress = progressOf(later);
+    const progress = progressOf(laterBoot);
     expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15 });
     expect(entryOf(progress, 'iam-initial-setup')).toMatchObject({
       state: 'done',
@@ -251,7 +269,7 @@ describe('a finished boot', () => {
 
   test('is not complete when systemd skipped a service, or a step with an unmet Assert', () => {
     const progress = progressOf(
-      changed(changed(later, 'k8shost.service', skipped), 'iam-initial-setup.service', {
+      withUnitChange(withUnitChange(laterBoot, 'k8shost.service', skipped), 'iam-initial-setup.service', {
         condition: true,
         assertion: false,
       }),
@@ -269,11 +287,15 @@ describe('a finished boot', () => {
   });
 
   test('does not begin again when services are restarted days later', () => {
-    const later = 1_368_000 + 48 * HOUR;
-    const again = { inactiveEnterMs: later - 20_000, inactiveExitMs: later - 19_000 };
+    const twoDaysLaterMs = 1_368_000 + 48 * HOUR;
+    const restartTimes = {
+      inactiveEnterMs: twoDaysLaterMs - 20_000,
+      inactiveExitMs: twoDaysLaterMs - 19_000,
+    };
     const restarted = ['chainfire.service', 'flaredb.service'].reduce<Omit<NodeUnits, 'atMs'>>(
-      (snapshot, unit) => changed(snapshot, unit, { ...again, activeEnterMs: later - 9000 }),
-      { ...ready, monotonicMs: later },
+      (snapshot, unit) =>
+        withUnitChange(snapshot, unit, { ...restartTimes, activeEnterMs: twoDaysLaterMs - 9000 }),
+      { ...ready, monotonicMs: twoDaysLaterMs },
     );
     const progress = progressOf(restarted);
     expect(progress).toMatchObject({ phase: 'ready', isLongPast: true });
@@ -286,16 +308,16 @@ describe('a finished boot', () => {
     expect(progress.nodes[0]?.elapsedMs).toBeGreaterThan(48 * HOUR);
   });
 
-  test('marks the units that an operator stopped as left-behind', () => {
+  test('marks the units that an operator stopped as not-started', () => {
     const stopped = { monotonicMs: 1_000_000, systemState: 'running', units: shown('show-after-stop.out') };
     const progress = progressOf(stopped);
-    expect(statesOf(progress).filter((line) => line.endsWith('left-behind'))).toEqual([
-      'chainfire left-behind',
-      'chainfire-cluster-join left-behind',
-      'flaredb left-behind',
-      'flaredb-cluster-join left-behind',
-      'iam left-behind',
-      'iam-initial-setup left-behind',
+    expect(statesOf(progress).filter((line) => line.endsWith('not-started'))).toEqual([
+      'chainfire not-started',
+      'chainfire-cluster-join not-started',
+      'flaredb not-started',
+      'flaredb-cluster-join not-started',
+      'iam not-started',
+      'iam-initial-setup not-started',
     ]);
     expect(entryOf(progress, 'k8shost').state).toBe('done');
   });
@@ -308,23 +330,26 @@ describe('a finished boot', () => {
   });
 });
 
-describe('a unit that something else starts', () => {
+describe('a unit that a timer or a socket starts', () => {
   const units = firstBoot(12).units.map((one) => ({ ...one, active: 'active', sub: 'running', job: 0 }));
-  const over = { monotonicMs: 1_400_000, systemState: 'running', units };
+  const finishedBoot = { monotonicMs: 1_400_000, systemState: 'running', units };
   const idle = { active: 'inactive', sub: 'dead' };
 
   test.each([idle, { active: 'activating', sub: 'start', job: 7 }])(
-    'is no step as the job of a timer: %j',
+    'is left out of the boot progress if a timer starts it: %j',
     (now) => {
       const job = { ...now, type: 'oneshot', triggers: [{ unit: 'novanet.timer' }] };
-      expect(progressOf(changed(over, 'novanet.service', job))).toMatchObject({ phase: 'ready', total: 14 });
+      expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', job))).toMatchObject({
+        phase: 'ready',
+        total: 14,
+      });
     },
   );
 
-  test('is done while its socket listens, and left behind without one', () => {
-    const onCall = { ...idle, triggers: [{ unit: 'novanet.socket' }] };
-    expect(progressOf(changed(over, 'novanet.service', onCall)).phase).toBe('ready');
-    expect(progressOf(changed(over, 'novanet.service', idle)).phase).toBe('unfinished');
+  test('counts as done while inactive only if it has a socket', () => {
+    const socketActivated = { ...idle, triggers: [{ unit: 'novanet.socket' }] };
+    expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', socketActivated)).phase).toBe('ready');
+    expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', idle)).phase).toBe('unfinished');
   });
 });
 

@@ -1,3 +1,8 @@
+/**
+ * Tests the evaluation of a large cluster from Prometheus query results. By default there are three racks of ten
+ * nodes, and each node runs the nine services of the built-in topology.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -13,9 +18,12 @@ import { topologyOf } from '../shop.ts';
 
 const topology = builtinTopology();
 const labels = { node: 'instance', group: 'rack' };
-const sample = (value: number, of: Readonly<Record<string, string>>): Sample => ({ labels: of, value });
+const sample = (value: number, sampleLabels: Readonly<Record<string, string>>): Sample => ({
+  labels: sampleLabels,
+  value,
+});
 
-const NOTHING: FleetQueryResults = {
+const EMPTY_RESULTS: FleetQueryResults = {
   ...{ nodes: [], silentNodeList: [], lostNodeList: [], staleNodeList: [] },
   ...{ units: [], inactiveUnitList: [], lostUnitList: [], staleUnitList: [] },
   ...{ probes: [], failedProbeList: [], silentProbeList: [], passingProbeList: [] },
@@ -31,18 +39,22 @@ const racks = (count: number): Pick<FleetQueryResults, 'nodes' | 'units'> => {
   };
 };
 
-const node = (rack: number, index: number) => ({ instance: `node${rack}-${index}:9100`, rack: `r${rack}` });
-const unit = (service: string, of: Readonly<Record<string, string>>): Sample =>
-  sample(0, { ...of, name: `${service}.service` });
+const nodeLabels = (rack: number, index: number) => ({
+  instance: `node${rack}-${index}:9100`,
+  rack: `r${rack}`,
+});
+const unitSample = (service: string, sampleLabels: Readonly<Record<string, string>>): Sample =>
+  sample(0, { ...sampleLabels, name: `${service}.service` });
 
-const judge = (results: Partial<FleetQueryResults>): Fleet =>
-  evaluateFleet({ topology, labels, results: { ...NOTHING, ...racks(3), ...results } });
+/** Evaluates three healthy racks, with these query results replaced. */
+const evaluate = (results: Partial<FleetQueryResults>): Fleet =>
+  evaluateFleet({ topology, labels, results: { ...EMPTY_RESULTS, ...racks(3), ...results } });
 
 /** The units of these services on these nodes failed. */
-const failed = (
-  of: readonly (readonly [service: string, rack: number, index: number])[],
+const failedUnitResults = (
+  instances: readonly (readonly [service: string, rack: number, index: number])[],
 ): Partial<FleetQueryResults> => {
-  const inactive = of.map(([service, rack, index]) => unit(service, node(rack, index)));
+  const inactive = instances.map(([service, rack, index]) => unitSample(service, nodeLabels(rack, index)));
   return {
     inactiveUnitList: inactive,
     queriedNodes: new Set(inactive.map((one) => one.labels.instance ?? '')),
@@ -50,9 +62,9 @@ const failed = (
   };
 };
 
-describe('a cluster that Prometheus watches', () => {
+describe('the evaluation of a cluster from Prometheus data', () => {
   it('is healthy while everything works', () => {
-    expect(judge({})).toMatchObject({
+    expect(evaluate({})).toMatchObject({
       verdict: 'ok',
       sentence: 'All 9 services on 30 nodes work.',
       faults: [],
@@ -60,17 +72,17 @@ describe('a cluster that Prometheus watches', () => {
     });
   });
 
-  it('says so if Prometheus knows none of it', () => {
-    expect(judge({ nodes: [], units: [] }).sentence).toBe('Prometheus knows no node of this cluster.');
-    expect(judge({ units: [] })).toMatchObject({
+  it('reports when Prometheus has no nodes or no services of the cluster', () => {
+    expect(evaluate({ nodes: [], units: [] }).sentence).toBe('Prometheus knows no node of this cluster.');
+    expect(evaluate({ units: [] })).toMatchObject({
       verdict: 'unknown',
       sentence: 'Prometheus knows no service of PlasmaCloud on 30 nodes.',
     });
   });
 
-  it('names the rack that its failures have in common, and what users have left', () => {
+  it('names the rack that the failures share, and counts the remaining instances', () => {
     const rack = Array.from({ length: 10 }, (_, index) => ['flashdns', 2, index] as const);
-    const fleet = judge(failed([...rack, ['fiberlb', 1, 4]]));
+    const fleet = evaluate(failedUnitResults([...rack, ['fiberlb', 1, 4]]));
     expect(fleet).toMatchObject({
       verdict: 'degraded',
       sentence: 'FlashDNS failed on all 10 nodes of r2.',
@@ -79,14 +91,14 @@ describe('a cluster that Prometheus watches', () => {
     expect(fleet.causes[1]?.sentence).toBe('FiberLB failed on node1-4.');
   });
 
-  it('counts what fails here and there as one cause', () => {
+  it('merges failures of one service in several racks into one cause', () => {
     const spread = [1, 2, 3].flatMap((rack) => [0, 1].map((index) => ['flashdns', rack, index] as const));
-    expect(judge(failed(spread)).causes.map(({ sentence }) => sentence)).toEqual([
+    expect(evaluate(failedUnitResults(spread)).causes.map(({ sentence }) => sentence)).toEqual([
       'FlashDNS failed on 6 nodes in 3 groups.',
     ]);
   });
 
-  it('traces a fault to a dependency on other nodes only if that works nowhere', () => {
+  it('blames a dependency on another node only if all its instances are down', () => {
     const site = topologyOf(
       '{ name: site, services: [{ name: db, unit: db.service }, { name: web, unit: web.service, needs: [db] }] }',
     );
@@ -96,10 +108,10 @@ describe('a cluster that Prometheus watches', () => {
         sample(5, { rack: 'r1', name: 'web.service' }),
       ];
       const results = {
-        ...NOTHING,
+        ...EMPTY_RESULTS,
         ...racks(1),
         units,
-        ...failed([
+        ...failedUnitResults([
           ['db', 1, 1],
           ['web', 1, 2],
         ]),
@@ -109,9 +121,9 @@ describe('a cluster that Prometheus watches', () => {
     expect([causesWith(1), causesWith(2)]).toEqual([['db'], ['db', 'web']]);
   });
 
-  it('does not name what a failed dependency on the same node explains', () => {
-    const { causes, faults } = judge(
-      failed([
+  it('does not list a service as a cause if its dependency on the same node has failed', () => {
+    const { causes, faults } = evaluate(
+      failedUnitResults([
         ['chainfire', 1, 1],
         ['flaredb', 1, 1],
         ['iam', 1, 1],
@@ -121,21 +133,21 @@ describe('a cluster that Prometheus watches', () => {
     expect(faults).toHaveLength(3);
   });
 
-  it('is not alarmed by a unit that reloads: none of its states holds', () => {
-    const inactive = unit('iam', node(1, 1));
-    const fleet = judge({
+  it('reports no fault for a reloading unit, for which no state metric is set', () => {
+    const inactive = unitSample('iam', nodeLabels(1, 1));
+    const fleet = evaluate({
       inactiveUnitList: [inactive],
       queriedNodes: new Set([inactive.labels.instance ?? '']),
     });
     expect(fleet).toMatchObject({ verdict: 'ok', faults: [] });
   });
 
-  it('tells a dead node from a dead exporter by its probes', () => {
-    const silentNodeList = [sample(0, node(1, 1)), sample(0, node(1, 2))];
+  it('uses probes to distinguish a dead node from a dead exporter', () => {
+    const silentNodeList = [sample(0, nodeLabels(1, 1)), sample(0, nodeLabels(1, 2))];
     const failedProbeList = [
       sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
     ];
-    const fleet = judge({ silentNodeList, failedProbeList });
+    const fleet = evaluate({ silentNodeList, failedProbeList });
     expect(fleetRows(fleet, topology).map((row) => [row.node, row.verdict, row.message])).toEqual([
       ['node1-1', 'down', 'does not answer'],
       ['node1-2', 'unknown', 'has no exporter that answers'],
@@ -143,71 +155,74 @@ describe('a cluster that Prometheus watches', () => {
   });
 
   it('never counts a service without data as working', () => {
-    const lostUnitList = [unit('iam', node(1, 1))];
-    const staleUnitList = [unit('iam', node(1, 2))];
+    const lostUnitList = [unitSample('iam', nodeLabels(1, 1))];
+    const staleUnitList = [unitSample('iam', nodeLabels(1, 2))];
     const units = racks(3).units.map((one) =>
       one.labels.rack === 'r1' && one.labels.name === 'iam.service' ? { ...one, value: 9 } : one,
     );
-    const iam = judge({ units, lostUnitList, staleUnitList }).services.find(({ name }) => name === 'iam');
+    const iam = evaluate({ units, lostUnitList, staleUnitList }).services.find(({ name }) => name === 'iam');
     expect(iam).toMatchObject({ total: 30, down: 0, unknown: 2, verdict: 'unknown' });
   });
 
-  it('needs all probes of a node to fail before the node itself is called silent', () => {
+  it('reports a node as not answering only if all its probes fail', () => {
     const [iam, dns] = ['8080', '8085'].map((port) =>
       sample(0, { instance: `https://node1-1:${port}/health`, port, rack: 'r1' }),
     );
     if (iam === undefined || dns === undefined) throw new Error('no probes');
-    const silentNodeList = [sample(0, node(1, 1))];
-    const lostUnitList = topology.services.map(({ name }) => unit(name, node(1, 1)));
+    const silentNodeList = [sample(0, nodeLabels(1, 1))];
+    const lostUnitList = topology.services.map(({ name }) => unitSample(name, nodeLabels(1, 1)));
     const units = racks(3).units.map((one) => (one.labels.rack === 'r1' ? { ...one, value: 9 } : one));
-    const half = judge({
+    const oneProbeFails = evaluate({
       ...{ units, silentNodeList, lostUnitList },
       failedProbeList: [iam],
       passingProbeList: [{ ...dns, value: 1 }],
     });
-    expect(half.causes.map(({ sentence }) => sentence)).toEqual([
+    expect(oneProbeFails.causes.map(({ sentence }) => sentence)).toEqual([
       'IAM does not answer on node1-1.',
       'node1-1 has no exporter that answers.',
     ]);
-    const dead = judge({ units, silentNodeList, lostUnitList, failedProbeList: [iam, dns] });
-    expect(dead.causes.map(({ sentence }) => sentence)).toEqual(['node1-1 does not answer.']);
-    expect(dead.services.every(({ down, total }) => down === 1 && total === 30)).toBe(true);
+    const allProbesFail = evaluate({ units, silentNodeList, lostUnitList, failedProbeList: [iam, dns] });
+    expect(allProbesFail.causes.map(({ sentence }) => sentence)).toEqual(['node1-1 does not answer.']);
+    expect(allProbesFail.services.every(({ down, total }) => down === 1 && total === 30)).toBe(true);
   });
 
   /** No exporter answers, and no unit is reported any more. */
-  const nothingAnswers = (): Partial<FleetQueryResults> => {
-    const all = [1, 2, 3].flatMap((rack) => Array.from({ length: 10 }, (_, index) => node(rack, index)));
+  const allExportersDown = (): Partial<FleetQueryResults> => {
+    const all = [1, 2, 3].flatMap((rack) =>
+      Array.from({ length: 10 }, (_, index) => nodeLabels(rack, index)),
+    );
     return {
       units: [],
       silentNodeList: all.map((one) => sample(0, one)),
-      lostUnitList: all.flatMap((one) => topology.services.map(({ name }) => unit(name, one))),
+      lostUnitList: all.flatMap((one) => topology.services.map(({ name }) => unitSample(name, one))),
     };
   };
 
   it('calls everything down if no node answers, and unknown if only the exporters are gone', () => {
-    const dark = nothingAnswers();
-    expect(judge(dark)).toMatchObject({
+    const noExporters = allExportersDown();
+    expect(evaluate(noExporters)).toMatchObject({
       verdict: 'degraded',
       sentence: 'All 30 nodes of 3 groups have no exporter that answers.',
     });
-    expect(judge(dark).services.map(({ verdict, total }) => [verdict, total])).toEqual(
+    expect(evaluate(noExporters).services.map(({ verdict, total }) => [verdict, total])).toEqual(
       topology.services.map(() => ['unknown', 30]),
     );
-    const failedProbeList = (dark.silentNodeList ?? []).map(({ labels: { instance = '', rack = '' } }) =>
-      sample(0, { instance: instance.replace('9100', '8080'), port: '8080', rack }),
+    const failedProbeList = (noExporters.silentNodeList ?? []).map(
+      ({ labels: { instance = '', rack = '' } }) =>
+        sample(0, { instance: instance.replace('9100', '8080'), port: '8080', rack }),
     );
-    expect(judge({ ...dark, failedProbeList })).toMatchObject({
+    expect(evaluate({ ...noExporters, failedProbeList })).toMatchObject({
       verdict: 'down',
       sentence: 'All 30 nodes of 3 groups do not answer.',
     });
   });
 
-  it('misses a service that no node reports any more, also where nodes are only counted', () => {
+  it('marks a service that no node reports any more as unknown, also with aggregated results', () => {
     const units = racks(3).units.filter(({ labels: { name } }) => name !== 'iam.service');
-    const named = [0, 1, 2].map((index) => unit('iam', node(1, index)));
+    const named = [0, 1, 2].map((index) => unitSample('iam', nodeLabels(1, index)));
     for (const fleet of [
-      judge({ units, lostUnitList: named }),
-      judge({ units, lostUnitList: [sample(3, { name: 'iam.service', rack: 'r1' })], isCounted: true }),
+      evaluate({ units, lostUnitList: named }),
+      evaluate({ units, lostUnitList: [sample(3, { name: 'iam.service', rack: 'r1' })], isCounted: true }),
     ]) {
       expect(fleet.verdict).toBe('unknown');
       expect(fleet.services.find(({ name }) => name === 'iam')).toMatchObject({ total: 3, unknown: 3 });
@@ -215,15 +230,15 @@ describe('a cluster that Prometheus watches', () => {
     }
   });
 
-  it('does not forget the units of a dead node when Prometheus has', () => {
+  it('counts the units of a dead node as unknown after Prometheus has dropped them', () => {
     const units = racks(3).units.map((one) => (one.labels.rack === 'r1' ? { ...one, value: 9 } : one));
-    const { services } = judge({ units, silentNodeList: [sample(0, node(1, 1))] });
+    const { services } = evaluate({ units, silentNodeList: [sample(0, nodeLabels(1, 1))] });
     expect(services.every(({ total, unknown }) => total === 30 && unknown === 1)).toBe(true);
   });
 
   it('counts each sample as one node if the label for the node is missing', () => {
-    const inactiveUnitList = ['r1', 'r1', 'r2'].map((rack) => unit('iam', { rack }));
-    const fleet = judge({ inactiveUnitList });
+    const inactiveUnitList = ['r1', 'r1', 'r2'].map((rack) => unitSample('iam', { rack }));
+    const fleet = evaluate({ inactiveUnitList });
     expect(fleet.verdict).toBe('degraded');
     expect(fleet.sentence).toBe('IAM is not active on 3 nodes in 2 groups.');
   });
@@ -236,7 +251,7 @@ describe('a cluster that Prometheus watches', () => {
     );
     const probes = ['8080', '9080'].map((port) => sample(3, { port, service: 'iam', rack: 'r1' }));
     const units = [sample(1, { name: 'iam.service', rack: 'r1' })];
-    const [iam] = judge({ units, probes, failedProbeList: addresses }).services;
+    const [iam] = evaluate({ units, probes, failedProbeList: addresses }).services;
     expect(iam).toMatchObject({ total: 3, down: 3, verdict: 'down' });
   });
 
@@ -245,12 +260,12 @@ describe('a cluster that Prometheus watches', () => {
     const failedProbeList = [
       sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
     ];
-    const fleet = judge({ units: [], probes, failedProbeList });
+    const fleet = evaluate({ units: [], probes, failedProbeList });
     expect(fleet.services).toMatchObject([{ name: 'iam', total: 30, down: 1 }]);
     expect(fleet.sentence).toBe('IAM does not answer on node1-1.');
   });
 
-  it('counts the same whether each node is named or only counted', () => {
+  it('gives the same counts for per-node and for aggregated results', () => {
     const one = fc.tuple(
       fc.constantFrom(...topology.services.map(({ name }) => name)),
       fc.integer({ min: 1, max: 3 }),
@@ -258,7 +273,7 @@ describe('a cluster that Prometheus watches', () => {
     );
     fc.assert(
       fc.property(fc.uniqueArray(one, { selector: String, maxLength: 60 }), (broken) => {
-        const named = failed(broken);
+        const named = failedUnitResults(broken);
         const groups = Map.groupBy(
           named.inactiveUnitList ?? [],
           ({ labels: { name, rack } }) => `${name} ${rack}`,
@@ -268,7 +283,9 @@ describe('a cluster that Prometheus watches', () => {
         );
         const numbers = ({ services }: Fleet) =>
           services.map(({ name, total, down, byGroup }) => ({ name, total, down, byGroup }));
-        expect(numbers(judge({ inactiveUnitList: counted, isCounted: true }))).toEqual(numbers(judge(named)));
+        expect(numbers(evaluate({ inactiveUnitList: counted, isCounted: true }))).toEqual(
+          numbers(evaluate(named)),
+        );
       }),
     );
   });
@@ -281,6 +298,6 @@ it.each([
   ['[fe80::7]:9100', 'fe80::7'],
   ['fe80::7', 'fe80::7'],
   ['node07', 'node07'],
-])('the host in %s is %s', (instance, host) => {
+])('extracts the host from the instance label %s as %s', (instance, host) => {
   expect(hostIn(instance)).toBe(host);
 });

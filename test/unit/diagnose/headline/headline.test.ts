@@ -1,21 +1,36 @@
+/**
+ * Tests the headline: its sentence, user impact and cause for common faults. The cluster is the built-in PlasmaCloud
+ * topology, in which iam requires flaredb, which requires chainfire. Polls are 2 s apart, and each check passes
+ * unless the test overrides its result.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { serviceLoss } from '../../../../src/diagnose/detectors/service-loss.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import type { CheckTarget } from '../../../../src/model/inventory.ts';
-import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 import { saying } from '../../../helpers/saying.ts';
-import { fail, judged, later, looked, pass, rounds, sick, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  later,
+  looked,
+  NODE_CLOCK_MS,
+  pass,
+  rounds,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
 
-type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
-
-const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
 /** The lines of the headline, without the parts of the cause. */
-const headline = (world: World) => {
+const headlineOf = (world: World) => {
   const { causes: _causes, ...lines } = judged(world).headline;
   return lines;
 };
-const darkOn =
+const timeoutsOn =
   (...nodes: readonly string[]): Answers =>
   (target, atMs) =>
     nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
@@ -24,6 +39,7 @@ const refusedOn =
   (target, atMs) =>
     target.service === service && nodes.includes(target.node) ? fail(atMs, 'refused') : undefined;
 
+/** Chainfire is down on node02 and node03, flaredb and iam return 503, and DNS times out on node02. */
 const quorumLost: Answers = (target, atMs) => {
   if (target.service === 'chainfire') {
     return target.node === 'node01'
@@ -41,9 +57,9 @@ const quorumLost: Answers = (target, atMs) => {
 
 describe('a lost quorum', () => {
   const failed = { result: 'exit-code', exitCode: 3 } as const;
-  const fallen = rounds(healthy(), 2, quorumLost);
-  const units = looked(
-    looked(fallen, 'node02', [
+  const afterFailedPolls = rounds(healthyWorld(), 2, quorumLost);
+  const withFailedUnits = looked(
+    looked(afterFailedPolls, 'node02', [
       unit('chainfire', { ...failed, active: 'failed', sub: 'failed', restarts: 5 }),
     ]),
     'node03',
@@ -53,15 +69,15 @@ describe('a lost quorum', () => {
         active: 'activating',
         sub: 'auto-restart',
         restarts: 2,
-        stateChangeMs: 955_000,
+        stateChangeMs: NODE_CLOCK_MS - 45_000,
       }),
     ],
   );
-  const world = later(units, 42_000);
+  const world = later(withFailedUnits, 42_000);
   const state = judged(world);
 
   test('has a headline with the loss, the impact on users and the cause', () => {
-    expect(headline(world)).toEqual({
+    expect(headlineOf(world)).toEqual({
       causeLabel: 'cause',
       verdict: 'down',
       sentence: 'Chainfire has lost its quorum: 1 of 3 votes, 2 needed.',
@@ -71,8 +87,8 @@ describe('a lost quorum', () => {
   });
 
   test('gives every service and member its own verdict and reason', () => {
-    const at = judged(units);
-    const rows = [...at.services.values()].map((service) => [
+    const cluster = judged(withFailedUnits);
+    const rows = [...cluster.services.values()].map((service) => [
       service.name,
       service.verdict,
       reasonText(service.reason),
@@ -89,8 +105,8 @@ describe('a lost quorum', () => {
       ['lightningstor', 'degraded', withoutConfiguration],
       ['k8shost', 'degraded', withoutConfiguration],
     ]);
-    expect(at.levels.map((level) => level.verdict)).toEqual(['down', 'blocked', 'degraded']);
-    const cells = ['node01', 'node02', 'node03'].map((node) => at.instances.get(`chainfire@${node}`));
+    expect(cluster.levels.map((level) => level.verdict)).toEqual(['down', 'blocked', 'degraded']);
+    const cells = ['node01', 'node02', 'node03'].map((node) => cluster.instances.get(`chainfire@${node}`));
     expect(cells.map((cell) => [cell?.label, reasonText(cell?.reason)])).toEqual([
       ['no leader', '503 no leader, term 5'],
       ['failed', 'failed, exit 3, 5 restarts'],
@@ -98,7 +114,7 @@ describe('a lost quorum', () => {
     ]);
   });
 
-  test('takes away the capabilities that depend on it', () => {
+  test('marks the capabilities that depend on it as lost', () => {
     const lost = state.capabilities.filter((capability) => capability.state === 'lost');
     expect(lost.map((capability) => [capability.id, capability.because])).toEqual([
       ['control-plane', ['chainfire']],
@@ -114,32 +130,32 @@ describe('a lost quorum', () => {
 
 describe('the headline', () => {
   test('says that the nodes are being checked before there is data', () => {
-    expect(headline(worldOf(3))).toEqual({ verdict: 'unknown', sentence: 'Checking 3 nodes …' });
-    expect(headline(worldOf(1)).sentence).toBe('Checking 1 node …');
+    expect(headlineOf(worldOf(3))).toEqual({ verdict: 'unknown', sentence: 'Checking 3 nodes …' });
+    expect(headlineOf(worldOf(1)).sentence).toBe('Checking 1 node …');
   });
 
   test('says that all services are healthy', () => {
-    expect(headline(healthy())).toEqual({
+    expect(headlineOf(healthyWorld())).toEqual({
       verdict: 'ok',
       sentence: 'All 9 services on 3 nodes are healthy.',
     });
-    expect(headline(rounds(worldOf(1, ['iam']), 2)).sentence).toBe('IAM on 1 node is healthy.');
+    expect(headlineOf(rounds(worldOf(1, ['iam']), 2)).sentence).toBe('IAM on 1 node is healthy.');
   });
 
   test('names an unreachable node and the risk for the quorums', () => {
-    expect(headline(rounds(healthy(), 8, darkOn('node02')))).toEqual({
+    expect(headlineOf(rounds(healthyWorld(), 8, timeoutsOn('node02')))).toEqual({
       causeLabel: 'cause',
       verdict: 'degraded',
       sentence: 'node02 is unreachable, which affects 9 instances. Quorum holds, 2 of 3.',
       users: 'Pods are degraded. One more failure loses the Chainfire or FlareDB quorum.',
       cause: 'node02 · no answer to any check · first seen 12 s ago',
     });
-    expect(headline(rounds(healthy(5), 2, darkOn('node02'))).users).toBe('Pods are degraded.');
+    expect(headlineOf(rounds(healthyWorld(5), 2, timeoutsOn('node02'))).users).toBe('Pods are degraded.');
   });
 
   test('does not mention a quorum when the unreachable node has no quorum member', () => {
-    const world = rounds(rounds(worldOf(3, ['plasmavmc', 'novanet']), 3), 2, darkOn('node02'));
-    expect(headline(world)).toMatchObject({
+    const world = rounds(rounds(worldOf(3, ['plasmavmc', 'novanet']), 3), 2, timeoutsOn('node02'));
+    expect(headlineOf(world)).toMatchObject({
       verdict: 'degraded',
       sentence: 'node02 is unreachable, which affects 2 instances.',
     });
@@ -160,8 +176,8 @@ describe('the headline', () => {
     const targets = base.targets.filter(
       (target) => target.service === 'plasmavmc' || target.node === 'node02',
     );
-    const world = rounds(rounds({ ...base, inventory, targets }, 3), 2, darkOn('node02'));
-    expect(headline(world)).toMatchObject({
+    const world = rounds(rounds({ ...base, inventory, targets }, 3), 2, timeoutsOn('node02'));
+    expect(headlineOf(world)).toMatchObject({
       verdict: 'down',
       sentence: 'NovaNET is down on node02: node unreachable.',
       cause: 'node02 · no answer to any check · first seen 0 s ago',
@@ -169,7 +185,7 @@ describe('the headline', () => {
   });
 
   test('reports the lost quorum when two of three nodes are unreachable, with the nodes as cause', () => {
-    const lines = headline(rounds(healthy(), 2, darkOn('node02', 'node03')));
+    const lines = headlineOf(rounds(healthyWorld(), 2, timeoutsOn('node02', 'node03')));
     expect(lines.sentence).toBe('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.');
     expect(lines.cause).toBe('node02, node03 · no answer to any check · first seen 0 s ago');
     // Virtual machines on unreachable nodes are not reported as unaffected.
@@ -177,7 +193,7 @@ describe('the headline', () => {
   });
 
   test('suggests a fault between this host and the nodes when all nodes are unreachable', () => {
-    expect(headline(rounds(healthy(), 2, darkOn('node01', 'node02', 'node03')))).toMatchObject({
+    expect(headlineOf(rounds(healthyWorld(), 2, timeoutsOn('node01', 'node02', 'node03')))).toMatchObject({
       verdict: 'down',
       sentence: 'All 3 nodes are unreachable.',
       users: 'If it works for others, the fault is between this host and the nodes.',
@@ -185,7 +201,7 @@ describe('the headline', () => {
   });
 
   test('reports no user impact when a service is down on one node only', () => {
-    expect(headline(rounds(healthy(), 2, refusedOn('plasmavmc', 'node02')))).toEqual({
+    expect(headlineOf(rounds(healthyWorld(), 2, refusedOn('plasmavmc', 'node02')))).toEqual({
       causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'PlasmaVMC is down on node02: refused.',
@@ -197,32 +213,32 @@ describe('the headline', () => {
 
   test('lists what fails for users when a service is down on all nodes', () => {
     expect(
-      headline(rounds(healthy(), 2, refusedOn('plasmavmc', 'node01', 'node02', 'node03'))),
+      headlineOf(rounds(healthyWorld(), 2, refusedOn('plasmavmc', 'node01', 'node02', 'node03'))),
     ).toMatchObject({
       verdict: 'down',
       sentence: 'PlasmaVMC is down on all 3 nodes: refused.',
       users: 'New VMs fail. Metrics are degraded. Running VMs are not affected.',
     });
-    expect(headline(rounds(healthy(), 2, refusedOn('flashdns', 'node01', 'node02', 'node03'))).users).toBe(
-      'New VMs (derived) fail. DNS lookups are degraded. Existing connections are not affected.',
-    );
+    expect(
+      headlineOf(rounds(healthyWorld(), 2, refusedOn('flashdns', 'node01', 'node02', 'node03'))).users,
+    ).toBe('New VMs (derived) fail. DNS lookups are degraded. Existing connections are not affected.');
   });
 
   test('says how safe a quorum still is when one member is down', () => {
-    expect(headline(rounds(healthy(), 2, refusedOn('chainfire', 'node03')))).toMatchObject({
+    expect(headlineOf(rounds(healthyWorld(), 2, refusedOn('chainfire', 'node03')))).toMatchObject({
       sentence: 'Chainfire is down on node03: refused.',
       users: 'No user impact yet. One more Chainfire failure loses the quorum.',
     });
-    expect(headline(rounds(healthy(5), 2, refusedOn('chainfire', 'node03'))).users).toBe(
+    expect(headlineOf(rounds(healthyWorld(5), 2, refusedOn('chainfire', 'node03'))).users).toBe(
       'Quorum holds, 4 of 5, 3 needed.',
     );
   });
 
   test('calls a service degraded when one of its two checks fails', () => {
-    const world = rounds(healthy(), 2, (target, atMs) =>
+    const world = rounds(healthyWorld(), 2, (target, atMs) =>
       target.instance === 'flashdns@node02' && target.spec.kind === 'dns' ? fail(atMs, 'timeout') : undefined,
     );
-    expect(headline(world)).toEqual({
+    expect(headlineOf(world)).toEqual({
       causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'FlashDNS is degraded on node02: timeout.',
@@ -237,8 +253,8 @@ describe('the headline', () => {
       (ms: number): Answers =>
       (target, atMs) =>
         target.instance === 'fiberlb@node02' ? pass(target, atMs, {}, ms) : undefined;
-    const world = rounds(healthy(), 2, slow(812));
-    expect(headline(world)).toEqual({
+    const world = rounds(healthyWorld(), 2, slow(812));
+    expect(headlineOf(world)).toEqual({
       causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'FiberLB is slow on node02.',
@@ -246,67 +262,70 @@ describe('the headline', () => {
       isUnexplained: true,
       cause: 'fiberlb on node02 · slow · first seen 0 s ago',
     });
-    expect(headline(rounds(world, 1, slow(935))).sentence).toBe('FiberLB is slow on node02.');
+    expect(headlineOf(rounds(world, 1, slow(935))).sentence).toBe('FiberLB is slow on node02.');
   });
 
   test('reports the expired certificate of a node once, not for each service', () => {
-    const world = rounds(healthy(), 2, (target, atMs) =>
+    const world = rounds(healthyWorld(), 2, (target, atMs) =>
       target.node === 'node02' && target.spec.kind !== 'dns' ? fail(atMs, 'tls-expired') : undefined,
     );
-    expect(headline(world).sentence).toBe(
+    expect(headlineOf(world).sentence).toBe(
       'The certificate of node02 has expired: 9 services there cannot be trusted.',
     );
   });
 
   test('counts the ready instances while the cluster or one instance starts', () => {
     const silent: Answers = (target, atMs) => (target.node === 'node01' ? undefined : fail(atMs, 'refused'));
-    const starting = (node: string, world: World) =>
+    const withAllUnitsStarting = (node: string, world: World) =>
       looked(
         world,
         node,
         world.topology.services.map((service) =>
-          unit(service.name, { active: 'activating', sub: 'start', inactiveExitMs: 999_000 }),
+          unit(service.name, { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 }),
         ),
       );
-    const boot = starting('node03', starting('node02', rounds(worldOf(3), 2, silent)));
-    expect(headline(boot)).toMatchObject({
+    const boot = withAllUnitsStarting(
+      'node03',
+      withAllUnitsStarting('node02', rounds(worldOf(3), 2, silent)),
+    );
+    expect(headlineOf(boot)).toMatchObject({
       verdict: 'starting',
       sentence: 'Cluster is starting: 9 of 27 instances ready.',
       cause: 'chainfire on node02 · 0:01 of about 0:10',
     });
-    const one = looked(rounds(healthy(), 2, refusedOn('iam', 'node02')), 'node02', [
-      unit('iam', { activeEnterMs: 998_000 }),
+    const one = looked(rounds(healthyWorld(), 2, refusedOn('iam', 'node02')), 'node02', [
+      unit('iam', { activeEnterMs: NODE_CLOCK_MS - 2000 }),
     ]);
-    expect(headline(one).sentence).toBe('IAM is starting on node02: 26 of 27 instances ready.');
+    expect(headlineOf(one).sentence).toBe('IAM is starting on node02: 26 of 27 instances ready.');
   });
 
   test('warns that the screen may be out of date when no data arrives', () => {
-    expect(headline(later(healthy(), 60_000)).sentence).toBe(
+    expect(headlineOf(later(healthyWorld(), 60_000)).sentence).toBe(
       'No data for 1 min. This screen may be out of date.',
     );
   });
 
   test('names the worst of several causes and counts the others', () => {
-    const world = rounds(healthy(), 2, (target, atMs) => {
+    const world = rounds(healthyWorld(), 2, (target, atMs) => {
       if (target.instance === 'flashdns@node01' && target.spec.kind === 'dns') return fail(atMs, 'timeout');
       return target.instance === 'fiberlb@node02'
         ? pass(target, atMs, { status: 'unhealthy' })
         : refusedOn('k8shost', 'node03')(target, atMs);
     });
-    expect(headline(world).sentence).toBe('K8sHost is down on node03: refused.');
-    expect(headline(world).cause).toBe('k8shost on node03 · refused · first seen 0 s ago · +2 more');
+    expect(headlineOf(world).sentence).toBe('K8sHost is down on node03: refused.');
+    expect(headlineOf(world).cause).toBe('k8shost on node03 · refused · first seen 0 s ago · +2 more');
   });
 });
 
-test('only the age changes between two judgements of the same facts', () => {
-  const world = rounds(healthy(), 2, refusedOn('plasmavmc', 'node02'));
-  const now = headline(world);
-  const then = headline(later(world, 3000));
-  expect(then.cause).toBe('plasmavmc on node02 · refused · first seen 3 s ago');
-  expect({ ...then, cause: now.cause }).toEqual(now);
+test('only the age in the headline changes when the same facts are evaluated later', () => {
+  const world = rounds(healthyWorld(), 2, refusedOn('plasmavmc', 'node02'));
+  const now = headlineOf(world);
+  const threeSecondsLater = headlineOf(later(world, 3000));
+  expect(threeSecondsLater.cause).toBe('plasmavmc on node02 · refused · first seen 3 s ago');
+  expect({ ...threeSecondsLater, cause: now.cause }).toEqual(now);
 });
 
-test('a fault without a known cause is described by its service, not as a first check of the nodes', () => {
+test('a degraded service without a known cause is summarised by its name and reason', () => {
   const { cluster } = sampleStore('healthy').getState();
   const chainfire = cluster.services.get('chainfire');
   if (chainfire === undefined) throw new Error('no such service');
@@ -322,24 +341,24 @@ test('a fault without a known cause is described by its service, not as a first 
   });
 });
 
-test('nodes without any unit of the topology belong to another cluster, and have no outage', () => {
-  const gone = { load: 'not-found', active: 'inactive', sub: 'dead' };
-  const without = (world: World, ...nodes: readonly string[]): World =>
+test('suggests a wrong topology if no node has any of its units', () => {
+  const missingUnit = { load: 'not-found', active: 'inactive', sub: 'dead' };
+  const withoutUnitsOn = (world: World, ...nodes: readonly string[]): World =>
     nodes.reduce(
       (all, node) =>
         looked(
           all,
           node,
-          all.topology.services.map(({ name }) => unit(name, gone)),
+          all.topology.services.map(({ name }) => unit(name, missingUnit)),
         ),
       world,
     );
   const refused = rounds(worldOf(2), 3, (_, atMs) => fail(atMs, 'refused'));
-  expect(headline(without(refused, 'node01', 'node02'))).toEqual({
+  expect(headlineOf(withoutUnitsOn(refused, 'node01', 'node02'))).toEqual({
     causeLabel: 'cause',
     verdict: 'down',
     sentence: 'PlasmaCloud is not installed on 2 nodes.',
     cause: 'wrong topology? To write one, run: plasmatop discover',
   });
-  expect(headline(without(refused, 'node01')).sentence).not.toContain('not installed');
+  expect(headlineOf(withoutUnitsOn(refused, 'node01')).sentence).not.toContain('not installed');
 });

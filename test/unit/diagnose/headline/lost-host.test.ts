@@ -14,7 +14,7 @@ import {
   seen,
   unit,
   type World,
-  worldOf,
+  worldWithTopology,
 } from '../world.ts';
 
 const timeouts: Answers = ({ node, service }, atMs) =>
@@ -29,7 +29,7 @@ services:
   - { name: web, unit: web.service, needs: [${needs}], checks: [{ id: page, kind: http, port: 80, path: /, status: [200, 404] }] }
   - { name: database, unit: database.service, checks: [{ id: port, kind: tcp, port: 5432 }] }
 `);
-  const base = worldOf(3, undefined, topology);
+  const base = worldWithTopology(topology, { nodes: 3 });
   const nodes = base.inventory.nodes.map((node) =>
     node.name === 'node03' ? node : { ...node, services: ['cache', 'web'] },
   );

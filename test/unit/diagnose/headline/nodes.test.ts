@@ -1,4 +1,8 @@
-/** A node that cannot be read, and a failed unit beside the services, are never green. */
+/**
+ * Tests the headline for nodes that cannot be read over ssh, and for failed units that belong to no watched service.
+ * Neither may be reported as healthy.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
 import { MAX_FAILED_UNITS } from '../../../../src/diagnose/health/failed-steps.ts';
@@ -9,7 +13,7 @@ import { unreachableNode } from '../../../helpers/screen-text.ts';
 import { healthy as healthyGoal, stepOf } from '../../commands/wait/goals.ts';
 import { judged, later, looked, rounds, START, seen, unit, type World, worldOf } from '../world.ts';
 
-const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {
+const withSshFailure = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {
   const failure = { kind, detail: 'what ssh said', remedy: 'what to do' };
   const connection = { state: 'failed', sinceMs: world.nowMs, failure } as const;
   return seen(
@@ -18,18 +22,18 @@ const sshFails = (world: World, kind: SshFailureKind, ...nodes: readonly string[
   );
 };
 
-/** Whether anybody is paged if it stays like this. */
-const pages = (world: World): boolean => {
-  const { state: told, alert } = nextAlert(NO_ALERTS, judged(world));
-  return (alert ?? nextAlert(told, judged(later(world, 5000))).alert) !== undefined;
+/** Whether an alert is sent now or after 5 s in this state. */
+const raisesAlert = (world: World): boolean => {
+  const { state: alertState, alert } = nextAlert(NO_ALERTS, judged(world));
+  return (alert ?? nextAlert(alertState, judged(later(world, 5000))).alert) !== undefined;
 };
 
 describe('before any service is known', () => {
-  const unread = (kind: SshFailureKind): World =>
-    sshFails(worldOf(2, [], EMPTY_DISCOVERY.topology), kind, 'node01', 'node02');
+  const unreadableCluster = (kind: SshFailureKind): World =>
+    withSshFailure(worldOf(2, [], EMPTY_DISCOVERY.topology), kind, 'node01', 'node02');
 
-  test('the headline is that no node can be read, with the words of ssh and the remedy', () => {
-    expect(judged(unread('auth')).headline).toEqual({
+  test('the headline says that no node can be read, with the ssh error and its remedy', () => {
+    expect(judged(unreadableCluster('auth')).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'unknown',
       sentence: 'No node can be read over ssh: login refused.',
@@ -38,30 +42,33 @@ describe('before any service is known', () => {
     });
   });
 
-  test.each(['auth', 'timeout', 'refused', 'dns'] as const)('%s pages nobody', (kind) => {
-    expect(judged(unread(kind)).headline.sentence).toMatch(/^No node can be read/u);
-    expect(pages(unread(kind))).toBe(false);
-  });
+  test.each(['auth', 'timeout', 'refused', 'dns'] as const)(
+    'the ssh failure "%s" raises no alert',
+    (kind) => {
+      expect(judged(unreadableCluster(kind)).headline.sentence).toMatch(/^No node can be read/u);
+      expect(raisesAlert(unreadableCluster(kind))).toBe(false);
+    },
+  );
 });
 
-describe('a node of which no service was found', () => {
+describe('a node without discovered services', () => {
   const base = worldOf(2, ['chainfire'], { ...worldOf().topology, isDiscovered: true });
   const head = { name: 'head', address: '10.0.0.9', ssh: 'head', services: [], ports: new Map(), tags: [] };
   const inventory = { ...base.inventory, nodes: [...base.inventory.nodes, head] };
   const world = rounds({ ...base, inventory, facts: emptyFacts(base.targets, inventory.nodes, START) }, 3);
 
-  test('is unreachable if ssh gets no answer, and what users lose is not known', () => {
-    const dead = sshFails(world, 'timeout', 'head');
+  test('is unreachable if ssh times out, with an unknown user impact', () => {
+    const dead = withSshFailure(world, 'timeout', 'head');
     expect(judged(dead).headline).toMatchObject({
       verdict: 'degraded',
       sentence: `${unreachableNode('head')}. Quorum holds, 2 of 3.`,
       users: 'The services there and the impact on users are not known.',
     });
-    expect(pages(dead)).toBe(true);
+    expect(raisesAlert(dead)).toBe(true);
   });
 
   test('is unreachable during the search for services, as soon as another node has answered', () => {
-    const searching = sshFails(worldOf(2, [], EMPTY_DISCOVERY.topology), 'unreachable', 'node02');
+    const searching = withSshFailure(worldOf(2, [], EMPTY_DISCOVERY.topology), 'unreachable', 'node02');
     expect(judged(searching).causes).toEqual([]);
     const connection = { state: 'up', sinceMs: START } as const;
     const { causes } = judged(seen(searching, [{ kind: 'connection', node: 'node01', connection }]));
@@ -69,7 +76,7 @@ describe('a node of which no service was found', () => {
   });
 
   test('is unknown if it refuses the login', () => {
-    expect(judged(sshFails(world, 'auth', 'head')).headline).toMatchObject({
+    expect(judged(withSshFailure(world, 'auth', 'head')).headline).toMatchObject({
       verdict: 'unknown',
       sentence: 'head cannot be read over ssh: login refused.',
     });
@@ -86,7 +93,7 @@ describe('a node of which no service was found', () => {
     expect(judged(looked(up, 'head', [])).headline.verdict).toBe('ok');
   });
 
-  test('is unknown if its systemd answers, but the search could not use what it told', () => {
+  test('is unknown if its systemd responds but discovery failed there', () => {
     const topology = { ...world.topology, unreadNodes: ['head'], missing: 'the services of head' };
     expect(judged(looked({ ...world, topology }, 'head', [])).headline).toEqual({
       causeLabel: 'cause',
@@ -97,62 +104,62 @@ describe('a node of which no service was found', () => {
   });
 });
 
-describe('a failed unit beside healthy services', () => {
+describe('a failed unit while all services are healthy', () => {
   const healthy = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
-  const failedOn = (world: World, ...failedUnits: readonly string[]): World =>
+  const withFailedUnits = (world: World, ...failedUnits: readonly string[]): World =>
     seen(world, [
       { kind: 'host', node: 'node02', host: { atMs: world.nowMs, fileSystems: [], failedUnits } },
     ]);
 
-  test('is named in a headline that is not green', () => {
-    const { headline, nodes } = judged(failedOn(healthy, 'slurmctld.service'));
+  test('is named in a degraded headline', () => {
+    const { headline, nodes } = judged(withFailedUnits(healthy, 'slurmctld.service'));
     expect(headline).toMatchObject({ verdict: 'degraded', sentence: 'slurmctld has failed on node02.' });
     expect(nodes.get('node02')).toMatchObject({ verdict: 'degraded', failedUnits: ['slurmctld.service'] });
-    expect(judged(failedOn(healthy, 'a.service', 'srv.mount')).headline.sentence).toBe(
+    expect(judged(withFailedUnits(healthy, 'a.service', 'srv.mount')).headline.sentence).toBe(
       '2 units have failed on node02: a, srv.mount.',
     );
-    const many = Array.from({ length: 150 }, (_, at) => `run-${at}.service`);
-    expect(judged(failedOn(healthy, ...many)).headline.sentence).toBe(
+    const many = Array.from({ length: 150 }, (_, index) => `run-${index}.service`);
+    expect(judged(withFailedUnits(healthy, ...many)).headline.sentence).toBe(
       '150 units have failed on node02: run-0, run-1 +148.',
     );
   });
 
-  test('is a warning: it pages nobody and holds up no wait', () => {
-    const world = failedOn(healthy, 'slurmctld.service');
-    expect(pages(world)).toBe(false);
+  test('raises no alert and does not delay a wait for a healthy cluster', () => {
+    const world = withFailedUnits(healthy, 'slurmctld.service');
+    expect(raisesAlert(world)).toBe(false);
     const { outcome } = stepOf(world, healthyGoal(world));
-    expect(outcome.kind).toBe('holds');
+    expect(outcome.kind).toBe('met');
   });
 
-  test('can be left out by name or by pattern', () => {
+  test('can be ignored by name or by pattern', () => {
     const options = { ...healthy.options, ignoredUnits: ['a.service', 'session-*.scope'] };
     const verdictWith = (...units: readonly string[]) =>
-      judged(failedOn({ ...healthy, options }, ...units)).headline.verdict;
+      judged(withFailedUnits({ ...healthy, options }, ...units)).headline.verdict;
     expect(verdictWith('a.service', 'session-7.scope')).toBe('ok');
     expect(verdictWith('a.service', 'b.service')).toBe('degraded');
   });
 
-  test('is not green while only systemd has said that there is one, whatever an older list says', () => {
+  test('makes the verdict unknown while systemd reports "degraded" but the unit is not yet identified', () => {
     const snapshot = { atMs: healthy.nowMs, monotonicMs: 1, systemState: 'degraded', units: [] };
-    for (const world of [healthy, failedOn(healthy)])
+    for (const world of [healthy, withFailedUnits(healthy)])
       expect(judged(seen(world, [{ kind: 'units', node: 'node02', snapshot }])).headline).toMatchObject({
         verdict: 'unknown',
         sentence: 'systemd reports a failed unit on node02. Asking which …',
       });
   });
 
-  test('may be behind the end of a list that is full of ignored ones', () => {
+  test('cannot be ruled out if the truncated list of failed units holds only ignored units', () => {
     const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
     const scopes = Array.from({ length: MAX_FAILED_UNITS }, (_, index) => `session-${index}.scope`);
-    expect(judged(failedOn({ ...healthy, options }, ...scopes)).headline.verdict).toBe('unknown');
+    expect(judged(withFailedUnits({ ...healthy, options }, ...scopes)).headline.verdict).toBe('unknown');
   });
 
-  test('may be the unit of a service whose port something else answers', () => {
+  test('is reported even if another process passes the checks of its service', () => {
     const world = looked(healthy, 'node02', [unit('iam', { active: 'failed', sub: 'failed' })]);
     expect(judged(world).headline.verdict).not.toBe('ok');
   });
 
-  test('is not a service that has recovered since the host was asked', () => {
-    expect(judged(failedOn(healthy, 'iam.service')).headline.verdict).toBe('ok');
+  test('is not reported if it has recovered since the list of failed units was read', () => {
+    expect(judged(withFailedUnits(healthy, 'iam.service')).headline.verdict).toBe('ok');
   });
 });

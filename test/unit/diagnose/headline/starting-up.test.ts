@@ -1,4 +1,9 @@
-/** Quorums, dependent services and the headline while members start. */
+/**
+ * Tests quorums, dependent services and the headline while services start. The cluster is the built-in PlasmaCloud
+ * topology, in which iam requires flaredb, which requires chainfire. Polls are 2 s apart, and each check passes
+ * unless the test overrides its result.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
@@ -8,9 +13,10 @@ import {
   type Answers,
   activeFor,
   fail,
+  instanceIn,
   judged,
   looked,
-  instanceIn as of,
+  NODE_CLOCK_MS,
   rounds,
   START,
   seen,
@@ -21,36 +27,50 @@ import {
   worldOf,
 } from '../world.ts';
 
-const healthy = (): World => rounds(worldOf(3), 3);
-const silent: Answers = (_target, atMs) => fail(atMs, 'refused');
-const silentNode =
+const healthyWorld = (): World => rounds(worldOf(3), 3);
+const allRefused: Answers = (_target, atMs) => fail(atMs, 'refused');
+const refusedOnNode =
   (node: string): Answers =>
   (target, atMs) =>
     target.node === node ? fail(atMs, 'refused') : undefined;
 
-const linked = (world: World, connection: SshState, nodes = ['node01', 'node02', 'node03']): World =>
+const withSshState = (world: World, connection: SshState, nodes = ['node01', 'node02', 'node03']): World =>
   seen(
     world,
     nodes.map((node) => ({ kind: 'connection', node, connection }) as const),
   );
 const connecting: SshState = { state: 'connecting', sinceMs: START };
 describe('a quorum during start-up', () => {
-  const up = (upMs: number, startedMs = 10_000) => unit('chainfire', activeFor(upMs, startedMs));
-  const begun = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
+  const chainfireActiveFor = (upMs: number, startedMs = 10_000) =>
+    unit('chainfire', activeFor(upMs, startedMs));
+  const activating = unit('chainfire', {
+    active: 'activating',
+    sub: 'start',
+    inactiveExitMs: NODE_CLOCK_MS - 4000,
+  });
   const forming: Answers = (target, atMs) => {
-    if (target.service !== 'chainfire') return silent(target, atMs);
+    if (target.service !== 'chainfire') return allRefused(target, atMs);
     return target.node === 'node01' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
   };
-  const lookedAt = (world: World, ...units: readonly UnitFacts[]): World =>
+  const withUnitOnEachNode = (world: World, ...units: readonly UnitFacts[]): World =>
     units.reduce((state, one, index) => looked(state, `node0${index + 1}`, [one]), world);
 
-  test('is forming while its members start, and lost when they have had enough time', () => {
-    const boot = rounds(linked(worldOf(3), connecting), 2, forming);
-    expect(judged(lookedAt(boot, up(1000), begun, begun)).services.get('chainfire')).toMatchObject({
+  test('is forming while its members start, and lost once their start time has passed', () => {
+    const boot = rounds(withSshState(worldOf(3), connecting), 2, forming);
+    expect(
+      judged(withUnitOnEachNode(boot, chainfireActiveFor(1000), activating, activating)).services.get(
+        'chainfire',
+      ),
+    ).toMatchObject({
       verdict: 'starting',
       reason: saying('1 of 3 votes, no quorum yet'),
     });
-    const old = lookedAt(boot, up(90_000), up(90_000), up(90_000));
+    const old = withUnitOnEachNode(
+      boot,
+      chainfireActiveFor(90_000),
+      chainfireActiveFor(90_000),
+      chainfireActiveFor(90_000),
+    );
     expect(judged(old).services.get('chainfire')).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-quorum', votes: 1, expected: 3 },
@@ -58,20 +78,22 @@ describe('a quorum during start-up', () => {
   });
 
   test('counts a follower that is starting as one vote, not two', () => {
-    const world = rounds(linked(worldOf(3), connecting), 2, (target, atMs) => {
-      if (target.service !== 'chainfire') return silent(target, atMs);
+    const world = rounds(withSshState(worldOf(3), connecting), 2, (target, atMs) => {
+      if (target.service !== 'chainfire') return allRefused(target, atMs);
       return target.node === 'node01' ? sick(atMs, { raft: 'follower' }) : fail(atMs, 'refused');
     });
-    const gone = unit('chainfire', { active: 'failed', sub: 'failed' });
-    const state = judged(lookedAt(world, up(1000), gone, gone)).services.get('chainfire');
+    const failedUnit = unit('chainfire', { active: 'failed', sub: 'failed' });
+    const state = judged(
+      withUnitOnEachNode(world, chainfireActiveFor(1000), failedUnit, failedUnit),
+    ).services.get('chainfire');
     expect(state?.quorum).toMatchObject({ votes: 1, status: 'lost' });
   });
 
   test('holds while one member restarts, and only units on that node are starting', () => {
     const ids = ['chainfire@node02', 'flaredb@node02', 'iam@node02'];
-    const down = rounds(healthy(), 2, silentOn(...ids));
+    const down = rounds(healthyWorld(), 2, silentOn(...ids));
     const world = looked(down, 'node02', [
-      begun,
+      activating,
       unit('flaredb', { active: 'inactive', sub: 'dead', job: 63 }),
       unit('iam', { active: 'inactive', sub: 'dead', job: 64 }),
     ]);
@@ -92,16 +114,20 @@ describe('a quorum during start-up', () => {
       sentence: 'Chainfire and 2 more are starting on node02: 24 of 27 instances ready.',
       cause: 'chainfire on node02 · 0:04 of about 0:10',
     });
-    const back = looked(rounds(healthy(), 2, silentOn('flaredb@node02')), 'node02', [
-      up(1000),
-      unit('flaredb', { active: 'activating', sub: 'start', inactiveExitMs: 999_000 }),
+    const back = looked(rounds(healthyWorld(), 2, silentOn('flaredb@node02')), 'node02', [
+      chainfireActiveFor(1000),
+      unit('flaredb', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 }),
     ]);
     expect(judged(back).counts).toMatchObject({ ok: 26, starting: 1 });
   });
 
   test('is lost at once if it was held before, even while members are starting', () => {
-    const world = rounds(healthy(), 2, forming);
-    expect(judged(lookedAt(world, up(1000), begun, begun)).services.get('chainfire')).toMatchObject({
+    const world = rounds(healthyWorld(), 2, forming);
+    expect(
+      judged(withUnitOnEachNode(world, chainfireActiveFor(1000), activating, activating)).services.get(
+        'chainfire',
+      ),
+    ).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-quorum', votes: 1, expected: 3 },
     });
@@ -111,13 +137,20 @@ describe('a quorum during start-up', () => {
 describe('dependent services during start-up', () => {
   /** node01 boots: chainfire began to start `elapsedMs` ago, and all others wait. */
   const booting = (elapsedMs: number): World => {
-    const base = rounds(healthy(), 2, silentNode('node01'));
-    const chain = { active: 'activating', sub: 'start', inactiveExitMs: 1_000_000 - elapsedMs };
+    const base = rounds(healthyWorld(), 2, refusedOnNode('node01'));
+    const chainfireStarting = {
+      active: 'activating',
+      sub: 'start',
+      inactiveExitMs: NODE_CLOCK_MS - elapsedMs,
+    };
     return looked(
       base,
       'node01',
       base.topology.services.map(({ name }, index) =>
-        unit(name, name === 'chainfire' ? chain : { active: 'inactive', sub: 'dead', job: 60 + index }),
+        unit(
+          name,
+          name === 'chainfire' ? chainfireStarting : { active: 'inactive', sub: 'dead', job: 60 + index },
+        ),
       ),
     );
   };
@@ -137,8 +170,8 @@ describe('dependent services during start-up', () => {
     });
   });
 
-  test('are starting while the quorum that they miss is forming, and blocked once it is lost', () => {
-    const answers =
+  test('are starting while the quorum that they need is forming, and blocked once it is lost', () => {
+    const responder =
       (chainfire: (atMs: number) => ProbeResult): Answers =>
       (target, atMs) => {
         if (target.service === 'chainfire') return chainfire(atMs);
@@ -148,18 +181,22 @@ describe('dependent services during start-up', () => {
     const units = (chainfire: UnitFacts) => [chainfire, unit('flaredb', activeFor(1000, 15_000))];
     const all = (world: World, chainfire: UnitFacts): World =>
       ['node01', 'node02', 'node03'].reduce((state, node) => looked(state, node, units(chainfire)), world);
-    const silently = answers((atMs) => fail(atMs, 'refused'));
-    const start = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
-    const forming = all(rounds(linked(worldOf(3), connecting), 2, silently), start);
-    expect(of(forming, 'flaredb@node02')).toMatchObject({
+    const chainfireRefused = responder((atMs) => fail(atMs, 'refused'));
+    const start = unit('chainfire', {
+      active: 'activating',
+      sub: 'start',
+      inactiveExitMs: NODE_CLOCK_MS - 4000,
+    });
+    const forming = all(rounds(withSshState(worldOf(3), connecting), 2, chainfireRefused), start);
+    expect(instanceIn(forming, 'flaredb@node02')).toMatchObject({
       verdict: 'starting',
       reason: saying('503 no leader, chainfire disconnected'),
     });
     const lost = all(
-      rounds(linked(worldOf(3), connecting), 2, silently),
+      rounds(withSshState(worldOf(3), connecting), 2, chainfireRefused),
       unit('chainfire', { active: 'failed', sub: 'failed' }),
     );
-    expect(of(lost, 'flaredb@node02')).toMatchObject({
+    expect(instanceIn(lost, 'flaredb@node02')).toMatchObject({
       verdict: 'blocked',
       blockedBy: { service: 'chainfire' },
     });
@@ -171,12 +208,15 @@ describe('the headline during start-up', () => {
   const units = (world: World, state: (service: string) => Partial<UnitFacts>): UnitFacts[] =>
     world.topology.services.map(({ name }) => unit(name, state(name)));
   const waiting = { active: 'inactive', sub: 'dead', job: 60 };
-  const begun = (elapsedMs: number): Partial<UnitFacts> => ({
+  const activating = (elapsedMs: number): Partial<UnitFacts> => ({
     active: 'activating',
     sub: 'start',
-    inactiveExitMs: 1_000_000 - elapsedMs,
+    inactiveExitMs: NODE_CLOCK_MS - elapsedMs,
   });
-  const everywhere = (world: World, state: (service: string, node: string) => Partial<UnitFacts>): World =>
+  const withUnitsOnAllNodes = (
+    world: World,
+    state: (service: string, node: string) => Partial<UnitFacts>,
+  ): World =>
     all.reduce(
       (next, node) =>
         looked(
@@ -186,10 +226,12 @@ describe('the headline during start-up', () => {
         ),
       world,
     );
-  const nothing = (): World => rounds(linked(worldOf(3), connecting), 2, silent);
+  const worldWithAllRefused = (): World => rounds(withSshState(worldOf(3), connecting), 2, allRefused);
 
   test('names the quorum that is forming and the service that all others wait for', () => {
-    const world = everywhere(nothing(), (service) => (service === 'chainfire' ? begun(3000) : waiting));
+    const world = withUnitsOnAllNodes(worldWithAllRefused(), (service) =>
+      service === 'chainfire' ? activating(3000) : waiting,
+    );
     expect(judged(world).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'starting',
@@ -202,9 +244,9 @@ describe('the headline during start-up', () => {
 
   test('reports a forming quorum although some members have no data yet', () => {
     const world = looked(
-      rounds(linked(worldOf(3), connecting), 2, silent),
+      rounds(withSshState(worldOf(3), connecting), 2, allRefused),
       'node01',
-      units(worldOf(3), (service) => (service === 'chainfire' ? begun(3000) : waiting)),
+      units(worldOf(3), (service) => (service === 'chainfire' ? activating(3000) : waiting)),
     );
     expect(judged(world).services.get('chainfire')).toMatchObject({
       verdict: 'starting',
@@ -213,13 +255,16 @@ describe('the headline during start-up', () => {
     expect(judged(world).headline.users).toBe('Chainfire has no quorum yet: 0 of 3 votes, 2 needed.');
   });
 
-  test('names the service that most others on its node wait for, not one further along elsewhere', () => {
+  test('names the starting service that most other services on its node wait for', () => {
     const ready: Answers = (target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03' ? undefined : fail(atMs, 'refused');
-    const world = everywhere(rounds(linked(worldOf(3), connecting), 2, ready), (service, node) => {
-      if (service === 'chainfire') return node === 'node03' ? begun(5000) : activeFor(5000, 10_000);
-      return service === 'flaredb' && node !== 'node03' ? begun(2000) : waiting;
-    });
+    const world = withUnitsOnAllNodes(
+      rounds(withSshState(worldOf(3), connecting), 2, ready),
+      (service, node) => {
+        if (service === 'chainfire') return node === 'node03' ? activating(5000) : activeFor(5000, 10_000);
+        return service === 'flaredb' && node !== 'node03' ? activating(2000) : waiting;
+      },
+    );
     expect(judged(world).headline).toMatchObject({
       sentence: 'Cluster is starting: 2 of 27 instances ready.',
       users: 'FlareDB has no quorum yet: 0 of 3 votes, 2 needed.',
@@ -228,10 +273,11 @@ describe('the headline during start-up', () => {
   });
 
   test('says that enough members answer but none leads yet', () => {
-    const answers: Answers = (target, atMs) =>
+    const responder: Answers = (target, atMs) =>
       target.service === 'chainfire' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
-    const world = everywhere(rounds(linked(worldOf(3), connecting), 2, answers), (service) =>
-      service === 'chainfire' ? activeFor(1000, 10_000) : waiting,
+    const world = withUnitsOnAllNodes(
+      rounds(withSshState(worldOf(3), connecting), 2, responder),
+      (service) => (service === 'chainfire' ? activeFor(1000, 10_000) : waiting),
     );
     expect(judged(world).headline).toMatchObject({
       users: 'Chainfire has no quorum yet: 3 of 3 members answer, no leader yet.',
@@ -240,10 +286,11 @@ describe('the headline during start-up', () => {
   });
 
   test('does not mention quorums that are held', () => {
-    const late: Answers = (target, atMs) =>
+    const k8shostRefused: Answers = (target, atMs) =>
       target.service === 'k8shost' ? fail(atMs, 'refused') : undefined;
-    const world = everywhere(rounds(linked(worldOf(3), connecting), 2, late), (service) =>
-      service === 'k8shost' ? begun(4000) : activeFor(60_000, 10_000),
+    const world = withUnitsOnAllNodes(
+      rounds(withSshState(worldOf(3), connecting), 2, k8shostRefused),
+      (service) => (service === 'k8shost' ? activating(4000) : activeFor(60_000, 10_000)),
     );
     expect(judged(world).headline).toEqual({
       causeLabel: 'cause',
@@ -254,9 +301,9 @@ describe('the headline during start-up', () => {
   });
 
   test('names all nodes on which a service is late', () => {
-    const world = everywhere(nothing(), (service, node) => {
+    const world = withUnitsOnAllNodes(worldWithAllRefused(), (service, node) => {
       if (service !== 'chainfire') return waiting;
-      return begun(node === 'node01' ? 8000 : 25_000);
+      return activating(node === 'node01' ? 8000 : 25_000);
     });
     expect(judged(world).headline).toMatchObject({
       verdict: 'late',

@@ -1,4 +1,9 @@
-/** Units that are inactive without a fault, from the recorded output of a real systemd, and their verdicts. */
+/**
+ * Tests why a unit counts as inactive (stopped, held by a dependency, or not restarted after it), and the resulting
+ * verdicts, on recorded output of a real systemd. The cluster is the built-in PlasmaCloud topology, in which iam
+ * requires flaredb, which requires chainfire.
+ */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -19,12 +24,12 @@ import {
 import { instanceDown, mainProblemOf, UNIT_STOPPED } from '../problems.ts';
 import { fail, judged, looked, round, rounds, seen, unit, type World, worldOf } from '../world.ts';
 
-const said = (name: string): readonly UnitFacts[] =>
+const recordedUnits = (name: string): readonly UnitFacts[] =>
   parseShow(readFileSync(new URL(`../../../fixtures/systemd/${name}`, import.meta.url), 'utf8'));
 
-/** The units after `systemctl stop chainfire`; `changed` alters some of them. */
-const STOPPED = said('show-after-stop.out');
-const changed = (
+/** The units after `systemctl stop chainfire`; `withChanges` alters some of them. */
+const STOPPED = recordedUnits('show-after-stop.out');
+const withChanges = (
   units: readonly UnitFacts[],
   changes: Readonly<Record<string, Partial<UnitFacts>>>,
 ): readonly UnitFacts[] => units.map((one) => ({ ...one, ...changes[one.unit.replace(/\.service$/u, '')] }));
@@ -37,17 +42,17 @@ const UP_AGAIN: Partial<UnitFacts> = {
   activeEnterMs: 973_750,
   stateChangeMs: 973_750,
 };
-const RESTARTED = changed(STOPPED, { chainfire: UP_AGAIN });
+const RESTARTED = withChanges(STOPPED, { chainfire: UP_AGAIN });
 
-const lookOf = (units: readonly UnitFacts[]): NodeUnits => ({ atMs: 0, monotonicMs: 1_000_000, units });
+const snapshotOf = (units: readonly UnitFacts[]): NodeUnits => ({ atMs: 0, monotonicMs: 1_000_000, units });
 const requiresOf = (name: string): readonly string[] => {
   const topology = builtinTopology();
   return [...topology.services, ...topology.firstBoot.steps].find((one) => one.name === name)?.requires ?? [];
 };
-const standing = (name: string, units: readonly UnitFacts[]): InactiveReason => {
+const inactiveReasonFor = (name: string, units: readonly UnitFacts[]): InactiveReason => {
   const found = units.find((one) => one.unit === `${name}.service`);
   if (found === undefined) throw new Error(`no ${name}`);
-  return inactiveReasonOf(found, requiresOf(name), lookOf(units));
+  return inactiveReasonOf(found, requiresOf(name), snapshotOf(units));
 };
 
 const CHAINFIRE = 'chainfire.service';
@@ -55,91 +60,123 @@ const FLAREDB = 'flaredb.service';
 
 describe('the reason why a unit is inactive', () => {
   const table: readonly (readonly [string, string, readonly UnitFacts[], InactiveReason])[] = [
-    ['the one that was stopped', 'chainfire', STOPPED, { kind: 'stopped' }],
-    ['what requires it', 'flaredb', STOPPED, { kind: 'held', by: CHAINFIRE }],
-    ['what requires that', 'iam', STOPPED, { kind: 'held', by: FLAREDB }],
-    ['once it is back alone', 'flaredb', RESTARTED, { kind: 'left-behind', after: CHAINFIRE }],
-    ['a step, too', 'chainfire-cluster-join', RESTARTED, { kind: 'left-behind', after: CHAINFIRE }],
-    ['what requires something left behind', 'iam', RESTARTED, { kind: 'held', by: FLAREDB }],
+    ['is "stopped" for the unit that the operator stopped', 'chainfire', STOPPED, { kind: 'stopped' }],
     [
-      'while it starts',
+      'is "held" for a unit that requires the stopped unit',
       'flaredb',
-      changed(STOPPED, { chainfire: { active: 'activating', sub: 'start', job: 71 } }),
+      STOPPED,
       { kind: 'held', by: CHAINFIRE },
     ],
     [
-      'it went down with what it requires, which is up again',
-      'flaredb',
-      changed(STOPPED, { chainfire: { ...UP_AGAIN, inactiveExitMs: 930_644, activeEnterMs: 933_702 } }),
-      { kind: 'left-behind', after: CHAINFIRE },
+      'is "held" for an indirect dependant of the stopped unit',
+      'iam',
+      STOPPED,
+      { kind: 'held', by: FLAREDB },
     ],
     [
-      'stopped alone, long after what it requires was up',
+      'is a missed restart once only its dependency was started again',
       'flaredb',
-      changed(STOPPED, {
+      RESTARTED,
+      { kind: 'stopped-with-dependency', after: CHAINFIRE },
+    ],
+    [
+      'is a missed restart for a boot step whose dependency was started again',
+      'chainfire-cluster-join',
+      RESTARTED,
+      { kind: 'stopped-with-dependency', after: CHAINFIRE },
+    ],
+    [
+      'is "held" for a unit whose dependency was not restarted',
+      'iam',
+      RESTARTED,
+      { kind: 'held', by: FLAREDB },
+    ],
+    [
+      'is "held" while its dependency is starting',
+      'flaredb',
+      withChanges(STOPPED, { chainfire: { active: 'activating', sub: 'start', job: 71 } }),
+      { kind: 'held', by: CHAINFIRE },
+    ],
+    [
+      'is a missed restart if it stopped together with a dependency that is active again',
+      'flaredb',
+      withChanges(STOPPED, { chainfire: { ...UP_AGAIN, inactiveExitMs: 930_644, activeEnterMs: 933_702 } }),
+      { kind: 'stopped-with-dependency', after: CHAINFIRE },
+    ],
+    [
+      'is "stopped" if it stopped long after its dependency came up',
+      'flaredb',
+      withChanges(STOPPED, {
         chainfire: { ...UP_AGAIN, activeEnterMs: 933_702, activeExitMs: 900_000, inactiveEnterMs: 900_100 },
       }),
       { kind: 'stopped' },
     ],
     [
-      'never started, because a step before it failed at first',
+      'is a missed restart if it never started because an earlier step failed at first',
       'flaredb-cluster-join',
-      changed(RESTARTED, {
+      withChanges(RESTARTED, {
         flaredb: { active: 'active', inactiveEnterMs: 0 },
         'chainfire-cluster-join': { active: 'active', sub: 'exited', restarts: 2, inactiveEnterMs: 0 },
         'flaredb-cluster-join': { inactiveEnterMs: 0, activeExitMs: 0, activeEnterMs: 0, inactiveExitMs: 0 },
       }),
-      { kind: 'left-behind', after: 'chainfire-cluster-join.service' },
+      { kind: 'stopped-with-dependency', after: 'chainfire-cluster-join.service' },
     ],
     [
-      'never started, and nothing tells why: its own condition may not hold',
+      'is "never" if it never started and no dependency explains that',
       'chainfire-cluster-join',
-      changed(RESTARTED, {
+      withChanges(RESTARTED, {
         chainfire: { ...UP_AGAIN, inactiveEnterMs: 0, activeExitMs: 0 },
         'chainfire-cluster-join': { inactiveEnterMs: 0, activeExitMs: 0, activeEnterMs: 0 },
       }),
       { kind: 'never' },
     ],
     [
-      'behind a step that fails',
+      'is "held" if it requires a failing step',
       'flaredb-cluster-join',
-      said('join-fail-state.out'),
+      recordedUnits('join-fail-state.out'),
       { kind: 'held', by: 'chainfire-cluster-join.service' },
     ],
   ];
   test.each(table)('%s (%s)', (_what, name, units, expected) => {
-    expect(standing(name, units)).toEqual(expected);
+    expect(inactiveReasonFor(name, units)).toEqual(expected);
   });
 
   test('a boot is over when systemd reports it or has no jobs left', () => {
-    expect(isBootOver({ ...lookOf(STOPPED), systemState: 'starting' })).toBe(false);
-    expect(isBootOver({ ...lookOf(STOPPED), systemState: 'running' })).toBe(true);
-    expect(isBootOver(lookOf(STOPPED))).toBe(true);
-    expect(isBootOver(lookOf(changed(STOPPED, { iam: { job: 63 } })))).toBe(false);
+    expect(isBootOver({ ...snapshotOf(STOPPED), systemState: 'starting' })).toBe(false);
+    expect(isBootOver({ ...snapshotOf(STOPPED), systemState: 'running' })).toBe(true);
+    expect(isBootOver(snapshotOf(STOPPED))).toBe(true);
+    expect(isBootOver(snapshotOf(withChanges(STOPPED, { iam: { job: 63 } })))).toBe(false);
   });
 });
 
-const DEAD = ['flaredb@node02', 'iam@node02'];
-const silent = (ids: readonly string[]) => (world: World) =>
+const STOPPED_DEPENDANTS = ['flaredb@node02', 'iam@node02'];
+/** Returns a function that polls a world twice while these instances refuse connections. */
+const afterRefusedPolls = (ids: readonly string[]) => (world: World) =>
   rounds(world, 2, (target, atMs) => (ids.includes(target.instance) ? fail(atMs, 'refused') : undefined));
-const of = (state: Cluster, id: InstanceId): InstanceState => {
+const instanceOf = (state: Cluster, id: InstanceId): InstanceState => {
   const found = state.instances.get(id);
   if (found === undefined) throw new Error(`no ${id}`);
   return found;
 };
-const reported = (units: readonly UnitFacts[], ids: readonly string[] = DEAD): Cluster =>
-  judged(looked(silent(ids)(rounds(worldOf(3), 3)), 'node02', units));
+/** Evaluates three nodes, with these units on node02 and these instances refusing connections. */
+const evaluateWithUnits = (
+  units: readonly UnitFacts[],
+  ids: readonly string[] = STOPPED_DEPENDANTS,
+): Cluster => judged(looked(afterRefusedPolls(ids)(rounds(worldOf(3), 3)), 'node02', units));
 
-describe('a unit that was not restarted', () => {
-  test('is one cause with its repair, and the units that require it are symptoms', () => {
-    const state = reported(RESTARTED);
-    expect(of(state, 'flaredb@node02')).toMatchObject({
+describe('a unit that stopped with its dependency and was not restarted', () => {
+  test('is the only cause, and the units that require it are symptoms', () => {
+    const state = evaluateWithUnits(RESTARTED);
+    expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
       label: 'not up',
       reason: saying('stopped, and not restarted'),
       left: { after: CHAINFIRE },
     });
-    expect(of(state, 'iam@node02')).toMatchObject({ verdict: 'blocked', reason: saying('by flaredb') });
+    expect(instanceOf(state, 'iam@node02')).toMatchObject({
+      verdict: 'blocked',
+      reason: saying('by flaredb'),
+    });
     expect(state.verdict).toBe('degraded');
     expect(state.headline).toMatchObject({
       sentence: '5 units on node02 were not restarted after chainfire restarted: flaredb, iam +3.',
@@ -148,29 +185,35 @@ describe('a unit that was not restarted', () => {
     });
     expect(state.nodes.get('node02')?.verdict).toBe('down');
     expect(state.nodes.get('node02')?.steps.map(({ name, state: how }) => [name, how])).toEqual([
-      ['chainfire-cluster-join', 'left-behind'],
+      ['chainfire-cluster-join', 'not-started'],
       ['flaredb-cluster-join', 'held'],
       ['iam-initial-setup', 'held'],
     ]);
   });
 
   test('is only blocked while the service that it requires is down', () => {
-    const state = reported(STOPPED, ['chainfire@node02', ...DEAD]);
-    expect(of(state, 'chainfire@node02')).toMatchObject({ verdict: 'down', reason: saying('stopped') });
-    expect(of(state, 'flaredb@node02')).toMatchObject({ verdict: 'blocked', reason: saying('by chainfire') });
-    expect(of(state, 'flaredb@node02').left).toBeUndefined();
+    const state = evaluateWithUnits(STOPPED, ['chainfire@node02', ...STOPPED_DEPENDANTS]);
+    expect(instanceOf(state, 'chainfire@node02')).toMatchObject({
+      verdict: 'down',
+      reason: saying('stopped'),
+    });
+    expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
+      verdict: 'blocked',
+      reason: saying('by chainfire'),
+    });
+    expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
     expect(mainProblemOf(state)).toMatchObject(instanceDown('chainfire@node02', UNIT_STOPPED));
   });
 
   test('is called stopped when an operator stopped only this unit', () => {
     const untouched = { ...UP_AGAIN, activeEnterMs: 800_000, activeExitMs: 0, inactiveEnterMs: 0 };
-    const state = reported(
-      changed(STOPPED, {
+    const state = evaluateWithUnits(
+      withChanges(STOPPED, {
         chainfire: untouched,
         'chainfire-cluster-join': { ...untouched, sub: 'exited' },
       }),
     );
-    expect(of(state, 'flaredb@node02')).toMatchObject({
+    expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
       label: 'stopped',
       reason: saying('stopped'),
@@ -179,57 +222,57 @@ describe('a unit that was not restarted', () => {
   });
 
   test('is not reported as such while its node boots', () => {
-    const world = silent(DEAD)(rounds(worldOf(3), 3));
-    const snapshot = { ...lookOf(RESTARTED), atMs: world.nowMs, systemState: 'starting' };
+    const world = afterRefusedPolls(STOPPED_DEPENDANTS)(rounds(worldOf(3), 3));
+    const snapshot = { ...snapshotOf(RESTARTED), atMs: world.nowMs, systemState: 'starting' };
     const state = judged(seen(world, [{ kind: 'units', node: 'node02', snapshot }]));
-    expect(of(state, 'flaredb@node02').left).toBeUndefined();
-    expect(state.nodes.get('node02')?.steps.some((step) => step.state === 'left-behind')).toBe(false);
+    expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
+    expect(state.nodes.get('node02')?.steps.some((step) => step.state === 'not-started')).toBe(false);
   });
 
   test('is starting as soon as it has a job', () => {
-    const state = reported(changed(RESTARTED, { flaredb: { job: 71 }, iam: { job: 72 } }));
-    expect(of(state, 'flaredb@node02').verdict).toBe('starting');
-    expect(of(state, 'flaredb@node02').left).toBeUndefined();
+    const state = evaluateWithUnits(withChanges(RESTARTED, { flaredb: { job: 71 }, iam: { job: 72 } }));
+    expect(instanceOf(state, 'flaredb@node02').verdict).toBe('starting');
+    expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
   });
 
   test('is called stopped when it is disabled at boot, as the target does not start it', () => {
-    const state = reported(changed(RESTARTED, { flaredb: { unitFile: 'disabled' } }));
-    expect(of(state, 'flaredb@node02')).toMatchObject({
+    const state = evaluateWithUnits(withChanges(RESTARTED, { flaredb: { unitFile: 'disabled' } }));
+    expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
       reason: saying('stopped, disabled at boot'),
     });
   });
 
   test('is one cause on two nodes, and a lost quorum comes first in the headline', () => {
-    const ids = [...DEAD, 'flaredb@node03', 'iam@node03'];
-    const world = looked(silent(ids)(rounds(worldOf(3), 3)), 'node02', RESTARTED);
+    const ids = [...STOPPED_DEPENDANTS, 'flaredb@node03', 'iam@node03'];
+    const world = looked(afterRefusedPolls(ids)(rounds(worldOf(3), 3)), 'node02', RESTARTED);
     const state = judged(looked(world, 'node03', RESTARTED));
     expect(state.headline.sentence).toBe(lostQuorumSentence('FlareDB', 1, 3, 2));
     expect(state.headline.cause).toBe(
       'flaredb and 4 other units on node02, node03 · stopped, and not restarted · 43 s ago',
     );
 
-    const five = looked(silent(ids)(rounds(worldOf(5), 3)), 'node02', RESTARTED);
-    const held = judged(looked(five, 'node03', RESTARTED));
+    const fiveNodes = looked(afterRefusedPolls(ids)(rounds(worldOf(5), 3)), 'node02', RESTARTED);
+    const held = judged(looked(fiveNodes, 'node03', RESTARTED));
     expect(held.headline.sentence).toBe(
       '10 units on node02 and node03 were not restarted after chainfire restarted: flaredb, iam +3.',
     );
     expect(held.headline.cause).not.toContain('more');
   });
 
-  test('is told without the remedy when a service is down everywhere', () => {
+  test('is described as "not restarted" in the headline when its service is down on all nodes', () => {
     const nodes = ['node01', 'node02', 'node03'];
-    const iamOnly = changed(RESTARTED, { flaredb: { active: 'active', sub: 'running' } });
-    const world = silent(nodes.map((node) => `iam@${node}`))(rounds(worldOf(3), 3));
+    const iamOnly = withChanges(RESTARTED, { flaredb: { active: 'active', sub: 'running' } });
+    const world = afterRefusedPolls(nodes.map((node) => `iam@${node}`))(rounds(worldOf(3), 3));
     const state = judged(nodes.reduce((now, node) => looked(now, node, iamOnly), world));
     expect(state.headline.sentence).toBe(downSentence('IAM', 'all 3 nodes', 'not restarted'));
   });
 
   test('keeps the time at which systemd stopped it', () => {
-    const first = looked(silent(DEAD)(rounds(worldOf(3), 3)), 'node02', RESTARTED);
+    const first = looked(afterRefusedPolls(STOPPED_DEPENDANTS)(rounds(worldOf(3), 3)), 'node02', RESTARTED);
     const start = { ...first, previous: judged(first) };
     const next = round(start, (target, atMs) =>
-      DEAD.includes(target.instance) ? fail(atMs, 'refused') : undefined,
+      STOPPED_DEPENDANTS.includes(target.instance) ? fail(atMs, 'refused') : undefined,
     );
     expect(judged(next).headline.cause).toBe(
       'flaredb and 4 other units on node02 · stopped, and not restarted · 45 s ago',
@@ -238,7 +281,7 @@ describe('a unit that was not restarted', () => {
 
   test('only degrades its node when it is a first-boot step', () => {
     const recovered = { active: 'active', sub: 'exited', result: 'success', restarts: 2 };
-    const units = changed(said('join-fail-state.out'), { 'chainfire-cluster-join': recovered });
+    const units = withChanges(recordedUnits('join-fail-state.out'), { 'chainfire-cluster-join': recovered });
     const state = judged(looked(rounds(worldOf(3), 3), 'node02', [unit('flaredb'), ...units]));
     expect(state.counts.ok).toBe(27);
     expect(state.verdict).toBe('degraded');

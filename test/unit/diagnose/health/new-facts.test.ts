@@ -1,3 +1,5 @@
+/** Tests which nodes count as changed between two sets of facts, so that only those are evaluated again. */
+
 import { expect, test } from 'vitest';
 import { nodesWithNewFacts } from '../../../../src/diagnose/health/verdict-cache.ts';
 import type { ClusterFacts } from '../../../../src/model/cluster.ts';
@@ -5,34 +7,40 @@ import { fail, looked, rounds, seen, unit, worldOf } from '../world.ts';
 
 const world = rounds(worldOf(3), 1);
 const { facts, inventory, targets, nowMs } = world;
-const newsIn = (next: ClusterFacts): readonly string[] =>
+const changedNodes = (next: ClusterFacts): readonly string[] =>
   [...nodesWithNewFacts(inventory, facts, next)].sort();
 
 test('equal facts mark no node as changed', () => {
-  expect(newsIn(facts)).toEqual([]);
+  expect(changedNodes(facts)).toEqual([]);
   expect(
-    newsIn({ ...facts, checks: new Map(facts.checks), connections: new Map(facts.connections) }),
+    changedNodes({ ...facts, checks: new Map(facts.checks), connections: new Map(facts.connections) }),
   ).toEqual([]);
 });
 
-test('a new poll, snapshot, link state or clock reading marks its node as changed', () => {
+test('a new poll, snapshot, ssh state or clock reading marks its node as changed', () => {
   const [target] = targets.filter(({ node }) => node === 'node02');
   if (target === undefined) throw new Error('no target');
   const probed = seen(world, [{ kind: 'probe', check: target.id, result: fail(nowMs, 'refused') }]);
-  expect(newsIn(probed.facts)).toEqual(['node02']);
-  expect(newsIn(looked(world, 'node03', [unit('iam')]).facts)).toEqual(['node03']);
-  const linked = seen(world, [
+  expect(changedNodes(probed.facts)).toEqual(['node02']);
+  expect(changedNodes(looked(world, 'node03', [unit('iam')]).facts)).toEqual(['node03']);
+  const connected = seen(world, [
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: nowMs } },
   ]);
-  expect(newsIn(linked.facts)).toEqual(['node01']);
-  expect(newsIn({ ...facts, clocks: new Map([['node03', []]]) })).toEqual(['node03']);
+  expect(changedNodes(connected.facts)).toEqual(['node01']);
+  expect(changedNodes({ ...facts, clocks: new Map([['node03', []]]) })).toEqual(['node03']);
 });
 
 test('an added check marks its node as changed', () => {
-  const some = new Map([...facts.checks].filter(([, { target }]) => target.id !== targets.at(-1)?.id));
-  expect([...nodesWithNewFacts(inventory, { ...facts, checks: some }, facts)]).toEqual(['node03']);
+  const allButLastCheck = new Map(
+    [...facts.checks].filter(([, { target }]) => target.id !== targets.at(-1)?.id),
+  );
+  expect([...nodesWithNewFacts(inventory, { ...facts, checks: allButLastCheck }, facts)]).toEqual(['node03']);
 });
 
 test('a new start time of the polls marks every node as changed', () => {
-  expect(newsIn({ ...facts, startedAtMs: facts.startedAtMs - 1 })).toEqual(['node01', 'node02', 'node03']);
+  expect(changedNodes({ ...facts, startedAtMs: facts.startedAtMs - 1 })).toEqual([
+    'node01',
+    'node02',
+    'node03',
+  ]);
 });

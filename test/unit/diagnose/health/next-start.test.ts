@@ -1,4 +1,8 @@
-/** Instances that run now, and would not come back. */
+/**
+ * Tests the warnings about an instance that runs now but would fail at its next start, for example because its
+ * program is gone or a peer fails with the same changed file. The only service is web.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
@@ -9,15 +13,16 @@ import type { UnitManifest } from '../../../../src/model/manifest.ts';
 import type { Change } from '../../../../src/model/node-changes.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { topologyOf } from '../shop.ts';
-import { activeFor, judged, looked, nodeName, START, seen, unit, worldOf } from '../world.ts';
+import { activeFor, judged, looked, nodeName, START, seen, unit, worldWithTopology } from '../world.ts';
 
 const topology = topologyOf(
   '{ name: x, services: [{ name: web, unit: web.service, impact: [{ severity: lost, text: No pages }] }] }',
 );
 
-type Node = { unit?: Partial<UnitFacts>; manifest?: Partial<UnitManifest>; changes?: readonly Change[] };
+type NodeSetUp = { unit?: Partial<UnitFacts>; manifest?: Partial<UnitManifest>; changes?: readonly Change[] };
 
-const clusterOf = (...nodes: readonly Node[]): Cluster =>
+/** Evaluates one node for each argument. By default, web has been running there for ten minutes. */
+const clusterOf = (...nodes: readonly NodeSetUp[]): Cluster =>
   judged(
     nodes.reduce(
       (world, { unit: facts, manifest, changes = [] }, index) => {
@@ -32,12 +37,12 @@ const clusterOf = (...nodes: readonly Node[]): Cluster =>
           { kind: 'changes', node, response: { atMs: START, hasJournal: true, changes } },
         ]);
       },
-      worldOf(nodes.length, undefined, topology),
+      worldWithTopology(topology, { nodes: nodes.length }),
     ),
   );
 
-const rowOf = (cluster: Cluster): string => reasonText(cluster.instances.get('web@node01')?.reason);
-const restart = (cluster: Cluster) =>
+const reasonOnNode01 = (cluster: Cluster): string => reasonText(cluster.instances.get('web@node01')?.reason);
+const planRestartOnNode01 = (cluster: Cluster) =>
   planAction({
     cluster,
     sudo: false,
@@ -46,96 +51,137 @@ const restart = (cluster: Cluster) =>
   });
 
 const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
-const program = (hash?: string) => ({ parts: [{ path: '/bin/web', role: 'program' as const, hash }] });
-const inOpt: Node = {
+const programWithHash = (hash?: string) => ({
+  parts: [{ path: '/bin/web', role: 'program' as const, hash }],
+});
+const configDatedByManifest: NodeSetUp = {
   manifest: { parts: [{ path: '/opt/web.conf', role: 'configuration', changedMs: START - 9000 }] },
 };
-const edited = (agoMs: number, hash?: string): Node => ({
+/** A node whose /etc/web.conf was edited this long ago, and has this hash. */
+const configEditedAgo = (agoMs: number, hash?: string): NodeSetUp => ({
   manifest: { parts: [{ path: '/etc/web.conf', role: 'configuration', hash }] },
   changes: [{ kind: 'file', path: '/etc/web.conf', atMs: START - agoMs }],
 });
 
-describe('a file with which a peer fails to start', () => {
-  const replaced = {
-    manifest: { parts: program('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
+describe('a running instance with a changed file on which a peer fails to start', () => {
+  const programReplaced = {
+    manifest: { parts: programWithHash('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
   };
 
-  test('is a warning in the row, under the cause and in the question, and a yes is not enough', () => {
-    const cluster = clusterOf(replaced, { unit: failed, manifest: program('a1') });
+  test('gets a warning in its row, the clues and the restart confirmation, which requires the typed name', () => {
+    const cluster = clusterOf(programReplaced, { unit: failed, manifest: programWithHash('a1') });
     const warning = 'will not start again: node02 fails with the same new web';
-    expect(rowOf(cluster)).toBe(warning);
+    expect(reasonOnNode01(cluster)).toBe(warning);
     expect(cluster.causes.flatMap((cause) => cluesOf(cause, cluster))).toContainEqual({
       label: 'warning',
       grade: 'inferred',
       text: `web on node01 ${warning}`,
     });
-    expect(startWarning([restart(cluster)], cluster)).toBe(`web on node01: ${warning}`);
+    expect(startWarning([planRestartOnNode01(cluster)], cluster)).toBe(`web on node01: ${warning}`);
     expect(
-      restart(clusterOf(replaced, { unit: failed, manifest: program('a1') }, replaced)).confirmationText,
+      planRestartOnNode01(
+        clusterOf(programReplaced, { unit: failed, manifest: programWithHash('a1') }, programReplaced),
+      ).confirmationText,
     ).toBe('web');
     expect(
-      restart(clusterOf(replaced, { unit: failed, manifest: program('b2') }, replaced)).confirmationText,
+      planRestartOnNode01(
+        clusterOf(programReplaced, { unit: failed, manifest: programWithHash('b2') }, programReplaced),
+      ).confirmationText,
     ).toBeUndefined();
   });
 
   test.each([
-    ['the same hash', [edited(9000, 'a1'), { ...edited(9000, 'a1'), unit: failed }], true],
     [
-      'a peer that was killed',
-      [edited(9000, 'a1'), { ...edited(9000, 'a1'), unit: { ...failed, result: 'oom-kill' } }],
+      'both files have the same hash',
+      [configEditedAgo(9000, 'a1'), { ...configEditedAgo(9000, 'a1'), unit: failed }],
+      true,
+    ],
+    [
+      'the peer was killed for lack of memory',
+      [
+        configEditedAgo(9000, 'a1'),
+        { ...configEditedAgo(9000, 'a1'), unit: { ...failed, result: 'oom-kill' } },
+      ],
       false,
     ],
-    ['no hash, and the same time', [edited(9000), { ...edited(20_000), unit: failed }], true],
-    ['a file that only the manifest dates', [inOpt, { ...inOpt, unit: failed }], true],
-    ['no hash, and another time', [edited(9000), { ...edited(900_000), unit: failed }], false],
-    ['a process that is newer', [edited(900_000, 'a1'), { ...edited(9000, 'a1'), unit: failed }], false],
     [
-      'a third that runs with it',
-      [edited(9000, 'a1'), { ...edited(9000, 'a1'), unit: failed }, edited(900_000, 'a1')],
+      'both files changed at about the same time',
+      [configEditedAgo(9000), { ...configEditedAgo(20_000), unit: failed }],
+      true,
+    ],
+    [
+      'only the manifest has the time of the change',
+      [configDatedByManifest, { ...configDatedByManifest, unit: failed }],
+      true,
+    ],
+    [
+      'the files changed at different times',
+      [configEditedAgo(9000), { ...configEditedAgo(900_000), unit: failed }],
       false,
     ],
-  ])('with %s', (_, nodes, isWarned) => {
-    expect(rowOf(clusterOf(...nodes)).includes('web.conf')).toBe(isWarned);
+    [
+      'the instance started after the change',
+      [configEditedAgo(900_000, 'a1'), { ...configEditedAgo(9000, 'a1'), unit: failed }],
+      false,
+    ],
+    [
+      'a third node already runs with the file',
+      [
+        configEditedAgo(9000, 'a1'),
+        { ...configEditedAgo(9000, 'a1'), unit: failed },
+        configEditedAgo(900_000, 'a1'),
+      ],
+      false,
+    ],
+  ])('gets a warning only if the file is the likely cause: %s', (_, nodes, isWarned) => {
+    expect(reasonOnNode01(clusterOf(...nodes)).includes('web.conf')).toBe(isWarned);
   });
 });
 
-test('a program that is gone is a note in the header', () => {
-  const { headline } = clusterOf({ manifest: { ...program(), isProgramMissing: true } }, {});
+test('the header warns of a running unit whose executable was deleted', () => {
+  const { headline } = clusterOf({ manifest: { ...programWithHash(), isProgramMissing: true } }, {});
   expect(headline.cause).toBe('web on node01 · will not start again: /bin/web is gone');
-  const asked = seen(looked(worldOf(1, undefined, topology), 'node01', [unit('web', { invocation: 'a' })]), [
-    {
-      kind: 'manifest',
-      node: 'node01',
-      response: {
-        atMs: START,
-        units: [{ unit: 'web.service', invocation: 'a', ...program(), isProgramMissing: true }],
+  const withMissingProgram = seen(
+    looked(worldWithTopology(topology, { nodes: 1 }), 'node01', [unit('web', { invocation: 'a' })]),
+    [
+      {
+        kind: 'manifest',
+        node: 'node01',
+        response: {
+          atMs: START,
+          units: [{ unit: 'web.service', invocation: 'a', ...programWithHash(), isProgramMissing: true }],
+        },
       },
-    },
-  ]);
-  expect(rowOf(judged(asked))).toContain('is gone');
-  expect(rowOf(judged(looked(asked, 'node01', [unit('web', { invocation: 'b' })])))).toBe('');
+    ],
+  );
+  expect(reasonOnNode01(judged(withMissingProgram))).toContain('is gone');
+  expect(
+    reasonOnNode01(judged(looked(withMissingProgram, 'node01', [unit('web', { invocation: 'b' })]))),
+  ).toBe('');
 });
 
-test('a disabled unit is a note in the header, unless something else starts it', () => {
+test('the header warns of a disabled unit, unless a socket starts it or it is disabled on all nodes', () => {
   const disabled = { unitFile: 'disabled' };
   expect(clusterOf({ unit: disabled }, {}).headline.cause).toBe(
     'web on node01 · disabled: will not start at boot',
   );
-  expect(rowOf(clusterOf({ unit: disabled }, { unit: disabled }))).toBe('');
-  expect(rowOf(clusterOf({ unit: { ...disabled, triggers: [{ unit: 'web.socket' }] } }, {}))).toBe('');
+  expect(reasonOnNode01(clusterOf({ unit: disabled }, { unit: disabled }))).toBe('');
+  expect(reasonOnNode01(clusterOf({ unit: { ...disabled, triggers: [{ unit: 'web.socket' }] } }, {}))).toBe(
+    '',
+  );
 });
 
 test('a running unit whose file and program were both removed has a warning, and is not called healthy', () => {
   const cluster = clusterOf({
     unit: { load: 'not-found' },
-    manifest: { ...program(), isProgramMissing: true },
+    manifest: { ...programWithHash(), isProgramMissing: true },
   });
-  expect(cluster.warnings).toMatchObject([{ kind: 'unit-file' }]);
+  expect(cluster.warnings).toMatchObject([{ kind: 'unit-file-unusable' }]);
   expect(cluster.headline.verdict).toBe('degraded');
 });
 
 test('a service that was killed by different signals on two nodes has two causes', () => {
-  const killed = (exitCode: number) => ({ unit: { ...failed, result: 'signal', exitHow: 2, exitCode } });
+  const killed = (exitCode: number) => ({ unit: { ...failed, result: 'signal', execMainCode: 2, exitCode } });
   expect(clusterOf(killed(9), killed(11)).causes).toHaveLength(2);
   expect(clusterOf(killed(9), killed(9)).causes).toHaveLength(1);
 });

@@ -1,4 +1,9 @@
-/** Services whose node a cluster manager or a person chooses: their verdicts, steps and hazards. */
+/**
+ * Tests verdicts, next steps and hazards for a service that should run on only one node, which a cluster manager or a
+ * script chooses. The service is ledger, and a triple such as `[running, DISABLED, DISABLED]` gives its state on the
+ * nodes ash, birch and cedar.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
@@ -11,17 +16,28 @@ import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { topologyOf } from '../shop.ts';
-import { judged, later, looked, START, seen, unit, type World, worldOf } from '../world.ts';
+import {
+  judged,
+  later,
+  looked,
+  NODE_CLOCK_MS,
+  START,
+  seen,
+  unit,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
 const NODES = ['ash', 'birch', 'cedar'];
 type Facts = Partial<UnitFacts>;
 
 const STOPPED: Facts = { active: 'inactive', sub: 'dead' };
-const OFF: Facts = { ...STOPPED, unitFile: 'disabled' };
+const DISABLED: Facts = { ...STOPPED, unitFile: 'disabled' };
 const FAILED: Facts = { active: 'failed', sub: 'failed', result: 'exit-code', unitFile: 'disabled' };
 /** Started by a person or a script, long ago. */
-const ON: Facts = { unitFile: 'disabled', activeEnterMs: 1000 };
-const HELD: Facts = { ...ON, manager: 'Pacemaker' };
+const STARTED_BY_HAND: Facts = { unitFile: 'disabled', activeEnterMs: 1000 };
+/** Running, and started by Pacemaker. */
+const MANAGED: Facts = { ...STARTED_BY_HAND, manager: 'Pacemaker' };
 
 /** Three nodes with ledger, a shop that wants it, and these other services. */
 const siteWith = (...others: readonly string[]): World => {
@@ -30,24 +46,32 @@ const siteWith = (...others: readonly string[]): World => {
     '{ name: shop, unit: shop.service, wants: [ledger.service] }',
     ...others.map((name) => `{ name: ${name}, unit: ${name}.service }`),
   ];
-  const world = worldOf(3, undefined, topologyOf(`{ name: x, services: [${services.join(', ')}] }`));
-  const nodes = world.inventory.nodes.map((node, at) => ({ ...node, name: NODES[at] ?? '' }));
+  const world = worldWithTopology(topologyOf(`{ name: x, services: [${services.join(', ')}] }`), {
+    nodes: 3,
+  });
+  const nodes = world.inventory.nodes.map((node, index) => ({ ...node, name: NODES[index] ?? '' }));
   const connections = new Map(NODES.map((node) => [node, { state: 'up', sinceMs: START } as const]));
   return { ...world, inventory: { ...world.inventory, nodes }, facts: { ...world.facts, connections } };
 };
 const pacemaker = siteWith('corosync', 'pacemaker');
 
-type Look = readonly [ash: Facts, birch: Facts, cedar: Facts, onAsh?: Readonly<Record<string, Facts>>];
+type LedgerStates = readonly [
+  ash: Facts,
+  birch: Facts,
+  cedar: Facts,
+  onAsh?: Readonly<Record<string, Facts>>,
+];
 
-/** The judgement after these states of ledger, 10 s apart. All other units run, unless `onAsh` says otherwise. */
-const judgedAfter = (site: World, ...looks: readonly Look[]): Cluster =>
+/** The evaluation after these states of ledger, 10 s apart. All other units run, unless `onAsh` says otherwise. */
+const evaluateSequence = (site: World, ...sequence: readonly LedgerStates[]): Cluster =>
   judged(
-    looks.reduce((before, look) => {
+    sequence.reduce((before, states) => {
       const next = NODES.reduce(
-        (world, node, at) => {
-          const factsOf = (name: string) => (name === 'ledger' ? look[at] : at === 0 ? look[3]?.[name] : {});
+        (world, node, index) => {
+          const factsOf = (name: string) =>
+            name === 'ledger' ? states[index] : index === 0 ? states[3]?.[name] : {};
           const units = site.topology.services.map(({ name }) => unit(name, factsOf(name)));
-          return looked(world, node, units, 1_000_000 + world.nowMs - START);
+          return looked(world, node, units, NODE_CLOCK_MS + world.nowMs - START);
         },
         later(before, 10_000),
       );
@@ -65,18 +89,18 @@ test.each([
   ['/etc/systemd/system/a.service.d/x.conf /run/systemd/system/a.service.d/reactor.conf', 'drbd-reactor'],
   ['/etc/systemd/system/a.service.d/50-pacemaker.conf', undefined],
   ['/run/systemd/system/a.service.d/my-reactor.conf', undefined],
-])('the drop-ins %s prove the manager %s', (paths, manager) => {
+])('derives from the drop-ins %s that the cluster manager is %s', (paths, manager) => {
   const [facts] = parseShow(`Id=a.service\nActiveState=active\nSubState=running\nDropInPaths=${paths}\n\n`);
   expect(facts).toMatchObject({ manager });
 });
 
 describe.each([
-  ['Pacemaker', pacemaker, HELD],
-  ['a script', siteWith(), ON],
-])('a unit that %s places', (_, site, runs) => {
+  ['Pacemaker', pacemaker, MANAGED],
+  ['a script', siteWith(), STARTED_BY_HAND],
+])('a single-copy service whose node is chosen by %s', (_, site, running) => {
   test('is healthy on one node, and its move is an event', () => {
-    const before = judgedAfter(site, [runs, OFF, OFF]);
-    const moved = judgedAfter(site, [runs, OFF, OFF], [OFF, runs, OFF]);
+    const before = evaluateSequence(site, [running, DISABLED, DISABLED]);
+    const moved = evaluateSequence(site, [running, DISABLED, DISABLED], [DISABLED, running, DISABLED]);
     for (const cluster of [before, moved]) {
       expect(cluster.headline).toMatchObject({ verdict: 'ok' });
       expect(cluster.headline.cause).toBeUndefined();
@@ -87,31 +111,31 @@ describe.each([
   });
 
   test('is only a warning where it has failed, while it runs elsewhere', () => {
-    const cluster = judgedAfter(site, [FAILED, runs, OFF]);
+    const cluster = evaluateSequence(site, [FAILED, running, DISABLED]);
     expect(cluster.headline.sentence).toBe('ledger has failed on ash.');
     expect([cluster.verdict, fixActions(cluster)]).toEqual(['ok', []]);
   });
 
-  test.each<[string, Look[], string]>([
+  test.each<[string, LedgerStates[], string]>([
     [
       'stopped',
       [
-        [runs, OFF, OFF],
-        [OFF, OFF, OFF],
+        [running, DISABLED, DISABLED],
+        [DISABLED, DISABLED, DISABLED],
       ],
       'stopped ledger on ash',
     ],
     [
       'failed',
       [
-        [runs, OFF, OFF],
-        [FAILED, FAILED, OFF],
+        [running, DISABLED, DISABLED],
+        [FAILED, FAILED, DISABLED],
       ],
       'failed ledger on ash, birch',
     ],
-    ['never seen to run', [[OFF, OFF, OFF]], 'stopped ledger on ash, birch, cedar'],
-  ])('is down when it runs nowhere, and no step starts it: %s', (_name, looks, cause) => {
-    const cluster = judgedAfter(site, ...looks);
+    ['never seen to run', [[DISABLED, DISABLED, DISABLED]], 'stopped ledger on ash, birch, cedar'],
+  ])('is down when it runs nowhere, and no step starts it: %s', (_name, sequence, cause) => {
+    const cluster = evaluateSequence(site, ...sequence);
     expect([cluster.verdict, ...causes(cluster)]).toEqual(['down', cause]);
     expect(cluster.headline.users).toContain('No bookings');
     expect(fixActions(cluster)).toEqual([]);
@@ -119,45 +143,50 @@ describe.each([
   });
 
   test('is not known to be down before all nodes have answered', () => {
-    const cluster = judged(looked(site, 'birch', [unit('ledger', OFF)]));
+    const cluster = judged(looked(site, 'birch', [unit('ledger', DISABLED)]));
     expect([cluster.services.get('ledger')?.verdict, ...causes(cluster)]).toEqual(['unknown']);
   });
 
-  test('is down when its only copy hangs, whatever stands by', () => {
-    const cluster = judgedAfter(site, [{ ...runs, isFrozen: true }, OFF, OFF]);
+  test('is down when its only running copy is frozen, although standbys exist', () => {
+    const cluster = evaluateSequence(site, [{ ...running, isFrozen: true }, DISABLED, DISABLED]);
     expect(cluster.services.get('ledger')?.verdict).toBe('down');
     expect(cluster.headline.users).toContain('No bookings');
   });
 
   test('has a fault when a second copy runs, until one is stopped', () => {
-    const looks: Look[] = [
-      [runs, OFF, OFF],
-      [runs, ON, OFF],
-      [runs, ON, OFF],
+    const sequence: LedgerStates[] = [
+      [running, DISABLED, DISABLED],
+      [running, STARTED_BY_HAND, DISABLED],
+      [running, STARTED_BY_HAND, DISABLED],
     ];
-    const cluster = judgedAfter(site, ...looks);
+    const cluster = evaluateSequence(site, ...sequence);
     expect(cluster.headline.sentence).toBe('ledger runs more than once: on ash and birch.');
     expect(fixActions(cluster)).toEqual([]);
-    expect(judgedAfter(site, ...looks, [runs, OFF, OFF]).verdict).toBe('ok');
+    expect(evaluateSequence(site, ...sequence, [running, DISABLED, DISABLED]).verdict).toBe('ok');
   });
 
   test('has a fault when both sides of a split have started it', () => {
-    const cluster = judgedAfter(site, [runs, OFF, OFF], [runs, runs, OFF], [runs, runs, OFF]);
-    expect(causes(cluster)).toEqual(['duplicate ledger on ash, birch']);
+    const cluster = evaluateSequence(
+      site,
+      [running, DISABLED, DISABLED],
+      [running, running, DISABLED],
+      [running, running, DISABLED],
+    );
+    expect(causes(cluster)).toEqual(['duplicate-instance ledger on ash, birch']);
   });
 
-  test('is not taken for two copies while a move is seen on one node first', () => {
-    const fresh = { ...runs, activeEnterMs: 1_019_000 };
-    const looks: Look[] = [
-      [runs, OFF, OFF],
-      [runs, fresh, OFF],
+  test('is not reported as a duplicate when the new node reports a move before the old node', () => {
+    const justStarted = { ...running, activeEnterMs: NODE_CLOCK_MS + 19_000 };
+    const sequence: LedgerStates[] = [
+      [running, DISABLED, DISABLED],
+      [running, justStarted, DISABLED],
     ];
-    expect(judgedAfter(site, ...looks).verdict).toBe('ok');
-    expect(judgedAfter(site, ...looks, [OFF, fresh, OFF]).verdict).toBe('ok');
+    expect(evaluateSequence(site, ...sequence).verdict).toBe('ok');
+    expect(evaluateSequence(site, ...sequence, [DISABLED, justStarted, DISABLED]).verdict).toBe('ok');
   });
 
-  test('is restarted only where it runs, and only with its name', () => {
-    const cluster = judgedAfter(site, [OFF, runs, OFF]);
+  test('is restarted only where it runs, and a start elsewhere requires the typed name', () => {
+    const cluster = evaluateSequence(site, [DISABLED, running, DISABLED]);
     const targets = NODES.map((node) => target(node));
     const rollout = planRollout({
       cluster,
@@ -174,15 +203,15 @@ describe.each([
     expect(plan(cluster, 'start', 'ash')).toMatchObject({ confirmationText: 'ledger', refusals: [] });
   });
 
-  test('is not started by a plain yes to the restart of a unit that wants it', () => {
-    const cluster = judgedAfter(site, [OFF, runs, OFF]);
+  test('adds a hazard to the restart of a unit that would start a second copy through Wants=', () => {
+    const cluster = evaluateSequence(site, [DISABLED, running, DISABLED]);
     expect(plan(cluster, 'restart', 'ash', 'shop').hazards?.join()).toContain('ledger');
     expect(plan(cluster, 'restart', 'birch', 'shop').hazards).toBeUndefined();
   });
 });
 
 describe('Pacemaker', () => {
-  const cluster = judgedAfter(pacemaker, [HELD, OFF, OFF]);
+  const cluster = evaluateSequence(pacemaker, [MANAGED, DISABLED, DISABLED]);
 
   test.each<[Verb, string]>([
     ['restart', 'ash'],
@@ -190,7 +219,7 @@ describe('Pacemaker', () => {
     ['kill', 'ash'],
     ['start', 'birch'],
     ['restart', 'birch'],
-  ])('is named before a %s on %s', (verb, node) => {
+  ])('is named in a hazard for a %s of its resource on %s', (verb, node) => {
     expect(plan(cluster, verb, node)).toMatchObject({
       confirmationText: 'ledger',
       hazards: [expect.stringContaining('Pacemaker decides where ledger runs')],
@@ -199,22 +228,28 @@ describe('Pacemaker', () => {
 
   test('is named when it has stopped a unit that is enabled', () => {
     const stopped = { ...STOPPED, unitFile: 'enabled' };
-    const down = judgedAfter(
+    const down = evaluateSequence(
       pacemaker,
-      [{ ...HELD, unitFile: 'enabled' }, stopped, stopped],
+      [{ ...MANAGED, unitFile: 'enabled' }, stopped, stopped],
       [stopped, stopped, stopped],
     );
     expect(down.headline.sentence).toContain('Pacemaker runs it on no node');
     expect(fixActions(down)).toEqual([]);
   });
 
-  test('gets no rerun of a unit that it has started, and that keeps failing', () => {
-    const looping = { ...HELD, active: 'activating', sub: 'auto-restart', result: 'exit-code', restarts: 3 };
-    expect(fixActions(judgedAfter(pacemaker, [looping, OFF, OFF]))).toEqual([]);
+  test('keeps control of its crash-looping resource: no automatic fix is proposed', () => {
+    const looping = {
+      ...MANAGED,
+      active: 'activating',
+      sub: 'auto-restart',
+      result: 'exit-code',
+      restarts: 3,
+    };
+    expect(fixActions(evaluateSequence(pacemaker, [looping, DISABLED, DISABLED]))).toEqual([]);
   });
 
   test.each(['pacemaker', 'corosync'])(
-    'takes its resources along when %s restarts, also unseen ones',
+    'may move resources when %s restarts, which is a hazard on every node',
     (name) => {
       expect(plan(cluster, 'restart', 'ash', name).hazards).toEqual([
         'Pacemaker stops or moves what it runs on ash',
@@ -223,52 +258,80 @@ describe('Pacemaker', () => {
     },
   );
 
-  test('is started again with a plain yes', () => {
-    const stopped = judgedAfter(pacemaker, [OFF, HELD, OFF, { pacemaker: STOPPED }]);
+  test('is restarted by the automatic fix without a hazard if it is stopped', () => {
+    const stopped = evaluateSequence(pacemaker, [DISABLED, MANAGED, DISABLED, { pacemaker: STOPPED }]);
     expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('ash', 'pacemaker') }]);
     expect(plan(stopped, 'restart', 'ash', 'pacemaker').hazards).toBeUndefined();
   });
 
   test('may run a clone on several nodes, whose lost copy is a fault', () => {
-    const grown: Look[] = [
-      [HELD, HELD, OFF],
-      [HELD, HELD, HELD],
+    const grown: LedgerStates[] = [
+      [MANAGED, MANAGED, DISABLED],
+      [MANAGED, MANAGED, MANAGED],
     ];
-    expect(judgedAfter(pacemaker, ...grown).headline.verdict).toBe('ok');
-    const short = judgedAfter(pacemaker, ...grown, [HELD, OFF, HELD]);
-    expect([short.verdict, ...causes(short), ...fixActions(short)]).toEqual([
+    expect(evaluateSequence(pacemaker, ...grown).headline.verdict).toBe('ok');
+    const missingOneCopy = evaluateSequence(pacemaker, ...grown, [MANAGED, DISABLED, MANAGED]);
+    expect([missingOneCopy.verdict, ...causes(missingOneCopy), ...fixActions(missingOneCopy)]).toEqual([
       'degraded',
       'stopped ledger on birch',
     ]);
   });
 
-  test('runs twice what it has moved before, or has left behind when it died', () => {
-    const twice = ['duplicate ledger on ash, birch'];
-    expect(causes(judgedAfter(pacemaker, [HELD, OFF, OFF], [OFF, HELD, OFF], [HELD, HELD, OFF]))).toEqual(
-      twice,
-    );
-    expect(causes(judgedAfter(pacemaker, [HELD, HELD, OFF, { pacemaker: STOPPED }]))).toContain(twice[0]);
+  test('has two copies of a resource reported as a duplicate after a move, or after Pacemaker stopped on one node', () => {
+    const duplicateCauses = ['duplicate-instance ledger on ash, birch'];
+    expect(
+      causes(
+        evaluateSequence(
+          pacemaker,
+          [MANAGED, DISABLED, DISABLED],
+          [DISABLED, MANAGED, DISABLED],
+          [MANAGED, MANAGED, DISABLED],
+        ),
+      ),
+    ).toEqual(duplicateCauses);
+    expect(
+      causes(evaluateSequence(pacemaker, [MANAGED, MANAGED, DISABLED, { pacemaker: STOPPED }])),
+    ).toContain(duplicateCauses[0]);
   });
 });
 
-describe('a service that nobody places', () => {
+describe('a service without a cluster manager', () => {
   const enabled = { unitFile: 'enabled' };
 
   test('has a fault where it is stopped, also if it ran disabled on all nodes', () => {
-    expect(judgedAfter(siteWith(), [ON, ON, ON]).headline.verdict).toBe('ok');
-    expect(plan(judgedAfter(siteWith(), [ON, ON, ON]), 'restart', 'ash').confirmationText).toBeUndefined();
-    expect(causes(judgedAfter(siteWith(), [ON, ON, ON], [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
+    expect(
+      evaluateSequence(siteWith(), [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND]).headline.verdict,
+    ).toBe('ok');
+    expect(
+      plan(
+        evaluateSequence(siteWith(), [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND]),
+        'restart',
+        'ash',
+      ).confirmationText,
+    ).toBeUndefined();
+    expect(
+      causes(
+        evaluateSequence(
+          siteWith(),
+          [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND],
+          [STARTED_BY_HAND, DISABLED, STARTED_BY_HAND],
+        ),
+      ),
+    ).toEqual(['stopped ledger on birch']);
   });
 
-  test('may be started on one node after the other', () => {
-    const fresh = { ...ON, activeEnterMs: 1_001_000 };
-    expect(judgedAfter(siteWith(), [fresh, OFF, OFF], [fresh, fresh, fresh]).verdict).toBe('ok');
+  test('is not a duplicate when it is started on one node after another', () => {
+    const justStarted = { ...STARTED_BY_HAND, activeEnterMs: NODE_CLOCK_MS + 1000 };
+    expect(
+      evaluateSequence(siteWith(), [justStarted, DISABLED, DISABLED], [justStarted, justStarted, justStarted])
+        .verdict,
+    ).toBe('ok');
   });
 
-  test('is started by the fix where it is enabled, beside Pacemaker too, and never where it is disabled', () => {
-    const stopped = judgedAfter(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
+  test('is started by the automatic fix only where it is enabled, even on a node with Pacemaker', () => {
+    const stopped = evaluateSequence(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
     expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('birch') }]);
-    const disabled = judgedAfter(siteWith(), [enabled, OFF, enabled]);
+    const disabled = evaluateSequence(siteWith(), [enabled, DISABLED, enabled]);
     expect([causes(disabled), fixActions(disabled)]).toEqual([['stopped ledger on birch'], []]);
     expect(plannedSteps(disabled)[0]?.why).toContain('ledger is disabled on birch');
   });
@@ -287,15 +350,17 @@ describe('a service that nobody places', () => {
       siteWith(),
       NODES.map((node) => ({ kind: 'relations', node, response })),
     );
-    expect(causes(judgedAfter(site, [ON, OFF, ON]))).toEqual(['stopped ledger on birch']);
+    expect(causes(evaluateSequence(site, [STARTED_BY_HAND, DISABLED, STARTED_BY_HAND]))).toEqual([
+      'stopped ledger on birch',
+    ]);
   });
 });
 
-test('a restart of a stopped unit without [Install] needs the name while it runs elsewhere', () => {
-  const runs = { unitFile: 'static' };
+test('restarting a stopped unit without [Install] is a hazard while it runs on another node', () => {
+  const running = { unitFile: 'static' };
   const off = { ...STOPPED, unitFile: 'static' };
-  expect(plan(judgedAfter(siteWith(), [runs, off, off]), 'restart', 'birch').hazards).toEqual([
+  expect(plan(evaluateSequence(siteWith(), [running, off, off]), 'restart', 'birch').hazards).toEqual([
     'ledger is stopped on birch, and runs elsewhere: it may be meant to run once',
   ]);
-  expect(plan(judgedAfter(siteWith(), [off, off, off]), 'restart', 'birch').hazards).toBeUndefined();
+  expect(plan(evaluateSequence(siteWith(), [off, off, off]), 'restart', 'birch').hazards).toBeUndefined();
 });

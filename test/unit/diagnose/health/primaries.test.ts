@@ -24,74 +24,87 @@ services:
 
 const PRIMARY = { role: 'leader' };
 const REPLICA = { role: 'follower' };
-const fresh = (nodes = 2) => worldOf(nodes, ['db'], topology);
+const unpolledWorld = (nodes = 2) => worldOf(nodes, ['db'], topology);
 
 /** Polls for this many seconds, in which the nodes give these answers. */
-const after = (world: World, seconds: number, ...answers: readonly Record<string, string | undefined>[]) =>
-  rounds(world, seconds / 2, (target, atMs) => pass(target, atMs, answers[Number(target.node.at(-1)) - 1]));
-const leadersIn = (world: World) => concurrentLeadersOf(judged(world).services.get('db') ?? {});
-const pair = after(fresh(), 4, PRIMARY, REPLICA);
+const afterSeconds = (
+  world: World,
+  seconds: number,
+  ...bodies: readonly Record<string, string | undefined>[]
+) => rounds(world, seconds / 2, (target, atMs) => pass(target, atMs, bodies[Number(target.node.at(-1)) - 1]));
+const conflictingPrimaries = (world: World) => concurrentLeadersOf(judged(world).services.get('db') ?? {});
+const primaryAndReplica = afterSeconds(unpolledWorld(), 4, PRIMARY, REPLICA);
 
-it('reports a promoted replica beside its primary as an outage that only a person can repair', () => {
-  const cluster = judged(after(pair, 40, PRIMARY, PRIMARY));
+it('reports two primaries in one group as an outage that needs a manual repair', () => {
+  const cluster = judged(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY));
   expect(cluster.headline).toMatchObject({
     verdict: 'down',
     sentence: 'db has two primaries: node01 and node02.',
   });
-  expect(cluster.causes).toMatchObject([{ kind: 'split', nodes: ['node01', 'node02'], verdict: 'down' }]);
+  expect(cluster.causes).toMatchObject([
+    { kind: 'split-brain', nodes: ['node01', 'node02'], verdict: 'down' },
+  ]);
   expect(nextSteps(cluster).map(({ message, action }) => [message, action])).toEqual([
     ['compare the data on node01 and node02, and keep only one primary', undefined],
   ]);
 });
 
-it('notifies of them although another outage was reported a moment ago', () => {
-  const reported = {
+it('alerts about two primaries although another outage was just reported', () => {
+  const alertState = {
     grade: 'down',
     topic: 'stopped',
-    reportedAtMs: new Map([['stopped', pair.nowMs]]),
+    reportedAtMs: new Map([['stopped', primaryAndReplica.nowMs]]),
   } as const;
-  expect(nextAlert(reported, judged(after(pair, 40, PRIMARY, PRIMARY))).alert?.sentence).toBe(
-    'db has two primaries: node01 and node02.',
+  expect(
+    nextAlert(alertState, judged(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY))).alert?.sentence,
+  ).toBe('db has two primaries: node01 and node02.');
+});
+
+it('is healthy again once one of two primaries becomes a replica', () => {
+  expect(
+    judged(afterSeconds(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY), 2, REPLICA, PRIMARY)).headline
+      .verdict,
+  ).toBe('ok');
+});
+
+it('reports two primaries that overlap for 20 s as a failover, without an alarm', () => {
+  const { verdict, findings } = judged(
+    afterSeconds(afterSeconds(primaryAndReplica, 40, PRIMARY, REPLICA), 20, PRIMARY, PRIMARY),
   );
-});
-
-it('is healthy again once one of them is a replica', () => {
-  expect(judged(after(after(pair, 40, PRIMARY, PRIMARY), 2, REPLICA, PRIMARY)).headline.verdict).toBe('ok');
-});
-
-it('mentions the overlap during a failover without an alarm', () => {
-  const { verdict, findings } = judged(after(after(pair, 40, PRIMARY, REPLICA), 20, PRIMARY, PRIMARY));
   expect([verdict, findings[0]?.kind]).toEqual(['ok', 'failover']);
 });
 
-it('accepts independent databases', () => {
-  const answers = ['a', 'b'].map((id) => ({ ...PRIMARY, id, formerId: '0000' }));
-  expect(leadersIn(after(fresh(), 40, ...answers))).toEqual([]);
+it('accepts two primaries with different replication ids as independent databases', () => {
+  const bodies = ['a', 'b'].map((id) => ({ ...PRIMARY, id, formerId: '0000' }));
+  expect(conflictingPrimaries(afterSeconds(unpolledWorld(), 40, ...bodies))).toEqual([]);
 });
 
 it.each([
   ['has no primary for a moment', 10, REPLICA],
   ['has a primary whose role is unknown', 40, { role: undefined }],
-])('keeps two groups apart while one %s', (_, seconds, third) => {
-  const groups = after(fresh(4), 40, PRIMARY, REPLICA, PRIMARY, REPLICA);
-  const between = after(groups, seconds, PRIMARY, REPLICA, third, REPLICA);
-  expect(leadersIn(after(between, 40, PRIMARY, REPLICA, REPLICA, PRIMARY))).toEqual([]);
+])('does not merge two replication groups while one group %s', (_, seconds, third) => {
+  const groups = afterSeconds(unpolledWorld(4), 40, PRIMARY, REPLICA, PRIMARY, REPLICA);
+  const between = afterSeconds(groups, seconds, PRIMARY, REPLICA, third, REPLICA);
+  expect(conflictingPrimaries(afterSeconds(between, 40, PRIMARY, REPLICA, REPLICA, PRIMARY))).toEqual([]);
 });
 
 it('recognises the primaries of one group by a shared id, also after that id has expired', () => {
-  const split = after(
-    fresh(3),
+  const split = afterSeconds(
+    unpolledWorld(3),
     40,
     { ...PRIMARY, id: 'a' },
     { ...PRIMARY, id: 'b' },
     { ...PRIMARY, id: 'c', formerId: 'a' },
   );
-  expect(leadersIn(split)).toEqual(['node01', 'node03']);
-  expect(leadersIn(after(split, 4, PRIMARY, PRIMARY, PRIMARY))).toEqual(['node01', 'node03']);
+  expect(conflictingPrimaries(split)).toEqual(['node01', 'node03']);
+  expect(conflictingPrimaries(afterSeconds(split, 4, PRIMARY, PRIMARY, PRIMARY))).toEqual([
+    'node01',
+    'node03',
+  ]);
 });
 
-it('reports them in a single poll if an earlier process has seen the group', () => {
+it('reports two primaries after one poll if the saved history puts them in one group', () => {
   const history = [{ name: 'db', group: ['node01', 'node02'] }];
-  const world = { ...fresh(), options: { ...fresh().options, firstPollMs: 0, history } };
-  expect(leadersIn(after(world, 2, PRIMARY, PRIMARY))).toEqual(['node01', 'node02']);
+  const world = { ...unpolledWorld(), options: { ...unpolledWorld().options, firstPollMs: 0, history } };
+  expect(conflictingPrimaries(afterSeconds(world, 2, PRIMARY, PRIMARY))).toEqual(['node01', 'node02']);
 });

@@ -1,3 +1,9 @@
+/**
+ * Tests how the quorum of a Raft group is counted, and when it is held, forming, lost or unknown. The group is
+ * chainfire of the built-in topology, and node01 leads by default. Polls are 2 s apart, and each check passes unless
+ * the test overrides its result.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { votesNeeded } from '../../../../src/diagnose/health/quorum.ts';
@@ -19,6 +25,7 @@ import {
   judged,
   later,
   looked,
+  NODE_CLOCK_MS,
   pass,
   round,
   rounds,
@@ -26,29 +33,32 @@ import {
   unit,
   type World,
   worldOf,
+  worldWithTopology,
 } from '../world.ts';
 
-type Roles = Readonly<Record<string, 'leader' | 'follower' | 'candidate' | 'learner' | 'dark' | 'silent'>>;
+type Roles = Readonly<
+  Record<string, 'leader' | 'follower' | 'candidate' | 'learner' | 'unreachable' | 'refusing'>
+>;
 
 /** Makes the chainfire members answer with these roles (node → role). */
-const roles =
-  (said: Roles, extra: Readonly<Record<string, JsonScalar>> = {}) =>
+const respondWithRoles =
+  (rolesByNode: Roles, extra: Readonly<Record<string, JsonScalar>> = {}) =>
   (target: CheckTarget, atMs: number) => {
-    const role = said[target.node];
-    if (role === 'dark') return fail(atMs, 'timeout');
+    const role = rolesByNode[target.node];
+    if (role === 'unreachable') return fail(atMs, 'timeout');
     if (target.service !== 'chainfire' || role === undefined) return undefined;
-    if (role === 'silent') return fail(atMs, 'refused');
+    if (role === 'refusing') return fail(atMs, 'refused');
     if (role === 'candidate')
       return sick(atMs, { status: 'degraded', raft: role, cluster_size: 3, ...extra });
     return pass(target, atMs, { raft: role, ...extra });
   };
 
-const chainfire = (world: World): ServiceState & { readonly quorum: QuorumState } => {
+const chainfireState = (world: World): ServiceState & { readonly quorum: QuorumState } => {
   const state = judged(world).services.get('chainfire');
   if (state?.quorum === undefined) throw new Error('no quorum');
   return { ...state, quorum: state.quorum };
 };
-const healthy = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
 
 test('votes needed are a majority of the expected size', () => {
   expect([1, 2, 3, 4, 5, 7].map(votesNeeded)).toEqual([1, 2, 2, 3, 3, 4]);
@@ -56,7 +66,7 @@ test('votes needed are a majority of the expected size', () => {
 
 describe('a quorum that holds', () => {
   test('has all members and one leader', () => {
-    const state = chainfire(healthy());
+    const state = chainfireState(healthyWorld());
     expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node01') });
     expect(state.quorum).toEqual({
       service: 'chainfire',
@@ -72,39 +82,49 @@ describe('a quorum that holds', () => {
   });
 
   test('is degraded when a member is missing, and shows the count', () => {
-    const state = chainfire(rounds(healthy(), 2, roles({ node03: 'silent' })));
+    const state = chainfireState(rounds(healthyWorld(), 2, respondWithRoles({ node03: 'refusing' })));
     expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
     expect(state.quorum).toMatchObject({ status: 'held', votes: 2 });
   });
 
   test('loses the vote of a member on an unreachable node', () => {
-    const state = chainfire(rounds(healthy(), 2, roles({ node03: 'dark' })));
+    const state = chainfireState(rounds(healthyWorld(), 2, respondWithRoles({ node03: 'unreachable' })));
     expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
   });
 
   test('does not have two leaders when the leader changes between two polls', () => {
-    const moved = roles({ node01: 'leader', node02: 'leader' });
-    const world = round(healthy(), (target, atMs) =>
+    const moved = respondWithRoles({ node01: 'leader', node02: 'leader' });
+    const world = round(healthyWorld(), (target, atMs) =>
       target.node === 'node01' ? undefined : moved(target, atMs),
     );
     // node01 was polled before node02 took over.
-    expect(chainfire(world).quorum.faults).toEqual([]);
-    expect(chainfire(world)).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node02') });
-    const settled = round(world, roles({ node01: 'follower', node02: 'leader' }));
-    expect(chainfire(settled)).toMatchObject({
+    expect(chainfireState(world).quorum.faults).toEqual([]);
+    expect(chainfireState(world)).toMatchObject({
+      verdict: 'ok',
+      reason: saying('3 of 3 votes, leader node02'),
+    });
+    const settled = round(world, respondWithRoles({ node01: 'follower', node02: 'leader' }));
+    expect(chainfireState(settled)).toMatchObject({
       verdict: 'ok',
       reason: saying('3 of 3 votes, leader node02'),
     });
   });
 
   test('survives a short election, and is lost when there is still no leader at the next poll', () => {
-    const electing = round(healthy(), roles({ node01: 'silent', node02: 'candidate', node03: 'candidate' }));
-    const first = chainfire(
-      round(electing, roles({ node01: 'silent', node02: 'candidate', node03: 'follower' })),
+    const electing = round(
+      healthyWorld(),
+      respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'candidate' }),
+    );
+    const first = chainfireState(
+      round(electing, respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'follower' })),
     );
     expect(first.quorum).toMatchObject({ status: 'held', faults: [{ kind: 'no-leader' }] });
-    const stuck = rounds(electing, 2, roles({ node01: 'silent', node02: 'candidate', node03: 'candidate' }));
-    expect(chainfire(stuck)).toMatchObject({
+    const stuck = rounds(
+      electing,
+      2,
+      respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'candidate' }),
+    );
+    expect(chainfireState(stuck)).toMatchObject({
       verdict: 'down',
       reason: saying('no leader, 2 of 3 votes'),
       quorum: { status: 'lost', votes: 2 },
@@ -113,10 +133,14 @@ describe('a quorum that holds', () => {
   });
 });
 
-describe('a faulty group', () => {
-  test('has two leaders once both have been polled again', () => {
-    const split = rounds(healthy(), 2, roles({ node01: 'leader', node02: 'leader', node03: 'follower' }));
-    const state = chainfire(split);
+describe('the evaluation of a Raft group', () => {
+  test('reports two leaders once both have been polled again', () => {
+    const split = rounds(
+      healthyWorld(),
+      2,
+      respondWithRoles({ node01: 'leader', node02: 'leader', node03: 'follower' }),
+    );
+    const state = chainfireState(split);
     expect(state.quorum.faults).toEqual([{ kind: 'two-leaders', nodes: ['node01', 'node02'] }]);
     expect(state).toMatchObject({
       verdict: 'down',
@@ -125,8 +149,12 @@ describe('a faulty group', () => {
     expect(judged(split).headline.sentence).toBe(twoLeadersSentence('Chainfire', 'node01', 'node02'));
   });
 
-  test("has two leaders that are degraded, while the group's other members stay ok", () => {
-    const split = rounds(healthy(), 2, roles({ node01: 'leader', node02: 'leader', node03: 'follower' }));
+  test('degrades both of two leaders, and leaves the other members ok', () => {
+    const split = rounds(
+      healthyWorld(),
+      2,
+      respondWithRoles({ node01: 'leader', node02: 'leader', node03: 'follower' }),
+    );
     const state = judged(split);
     const concurrent = {
       verdict: 'degraded',
@@ -148,18 +176,18 @@ describe('a faulty group', () => {
     expect(state.counts).toMatchObject({ ok: others.length, degraded: 2, down: 0, blocked: 0 });
     expect(state.nodes.get('node03')?.verdict).toBe('ok');
     // One of them becomes a follower.
-    const agreed = judged(rounds(split, 2, roles({ node02: 'follower' })));
-    expect(agreed.counts).toMatchObject({ ok: state.instances.size, degraded: 0 });
-    expect([...agreed.instances.values()].every((one) => one.split === undefined)).toBe(true);
+    const afterStepDown = judged(rounds(split, 2, respondWithRoles({ node02: 'follower' })));
+    expect(afterStepDown.counts).toMatchObject({ ok: state.instances.size, degraded: 0 });
+    expect([...afterStepDown.instances.values()].every((one) => one.split === undefined)).toBe(true);
   });
 
-  test('has members that state different sizes', () => {
+  test('reports members that disagree about the group size', () => {
     const disagree = (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined;
-    const first = round(healthy(), disagree);
+    const first = round(healthyWorld(), disagree);
     // The others may say 5 as soon as they are polled again.
-    expect(chainfire(first).quorum.faults).toEqual([]);
-    const state = chainfire(round(first, disagree));
+    expect(chainfireState(first).quorum.faults).toEqual([]);
+    const state = chainfireState(round(first, disagree));
     expect(state.quorum.faults).toMatchObject([{ kind: 'size-disagreement' }]);
     expect(state).toMatchObject({ verdict: 'degraded', reason: saying('sizes differ: 5, 3') });
     const { instances, counts } = judged(round(first, disagree));
@@ -172,44 +200,61 @@ describe('a faulty group', () => {
     });
   });
 
-  test('has only followers and no leader', () => {
-    const world = rounds(healthy(), 2, roles({ node01: 'follower', node02: 'follower', node03: 'follower' }));
-    expect(chainfire(world)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
-    expect(chainfire(world).quorum.status).toBe('held');
+  test('is degraded if all members are followers', () => {
+    const world = rounds(
+      healthyWorld(),
+      2,
+      respondWithRoles({ node01: 'follower', node02: 'follower', node03: 'follower' }),
+    );
+    expect(chainfireState(world)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
+    expect(chainfireState(world).quorum.status).toBe('held');
   });
 });
 
 describe('a group that is larger than the inventory', () => {
-  const beyond = (size: number, watched: number) => ({ kind: 'beyond-inventory', size, watched });
-  const five = (said: Roles = {}) => {
-    const all: Roles = { node01: 'leader', node02: 'follower', node03: 'follower', ...said };
-    return roles(all, { cluster_size: 5 });
+  const beyondInventoryFault = (size: number, watched: number) => ({
+    kind: 'beyond-inventory',
+    size,
+    watched,
+  });
+  /** Three watched members that each report a group size of five. */
+  const groupOfFive = (rolesByNode: Roles = {}) => {
+    const all: Roles = { node01: 'leader', node02: 'follower', node03: 'follower', ...rolesByNode };
+    return respondWithRoles(all, { cluster_size: 5 });
   };
 
   test('needs a majority of its real size, and is not a fault', () => {
-    const state = chainfire(rounds(worldOf(3), 3, five()));
+    const state = chainfireState(rounds(worldOf(3), 3, groupOfFive()));
     expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 5 votes, leader node01') });
     expect(state.quorum).toMatchObject({
       expected: 5,
       needed: 3,
       votes: 3,
       status: 'held',
-      faults: [beyond(5, 3)],
+      faults: [beyondInventoryFault(5, 3)],
     });
-    expect(judged(rounds(worldOf(3), 3, five())).verdict).toBe('ok');
+    expect(judged(rounds(worldOf(3), 3, groupOfFive())).verdict).toBe('ok');
   });
 
   test('is healthy without a visible leader, which may be outside the inventory', () => {
-    const state = chainfire(rounds(worldOf(3), 4, five({ node01: 'follower' })));
-    expect(state).toMatchObject({ verdict: 'ok', quorum: { status: 'held', faults: [beyond(5, 3)] } });
-    expect(chainfire(rounds(worldOf(2), 4, five())).quorum).toMatchObject({ status: 'held', needed: 3 });
+    const state = chainfireState(rounds(worldOf(3), 4, groupOfFive({ node01: 'follower' })));
+    expect(state).toMatchObject({
+      verdict: 'ok',
+      quorum: { status: 'held', faults: [beyondInventoryFault(5, 3)] },
+    });
+    expect(chainfireState(rounds(worldOf(2), 4, groupOfFive())).quorum).toMatchObject({
+      status: 'held',
+      needed: 3,
+    });
   });
 
   test('has an unknown quorum while members outside the inventory may hold it', () => {
-    const state = chainfire(rounds(rounds(worldOf(3), 3, five()), 3, five({ node03: 'silent' })));
+    const state = chainfireState(
+      rounds(rounds(worldOf(3), 3, groupOfFive()), 3, groupOfFive({ node03: 'refusing' })),
+    );
     expect(state).toMatchObject({ verdict: 'degraded', quorum: { status: 'unknown', votes: 2 } });
-    const none = five({ node01: 'silent', node02: 'silent', node03: 'silent' });
-    expect(chainfire(rounds(rounds(worldOf(3), 3, five()), 3, none)).quorum).toMatchObject({
+    const none = groupOfFive({ node01: 'refusing', node02: 'refusing', node03: 'refusing' });
+    expect(chainfireState(rounds(rounds(worldOf(3), 3, groupOfFive()), 3, none)).quorum).toMatchObject({
       status: 'lost',
       expected: 5,
       votes: 0,
@@ -219,26 +264,30 @@ describe('a group that is larger than the inventory', () => {
   test('is not assumed when only one member says so, and a smaller size is ignored', () => {
     const one = (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined;
-    expect(chainfire(rounds(worldOf(3), 3, one)).quorum.expected).toBe(3);
+    expect(chainfireState(rounds(worldOf(3), 3, one)).quorum.expected).toBe(3);
     expect(
-      chainfire(rounds(worldOf(3), 3, roles({ node01: 'leader' }, { cluster_size: 1 }))).quorum.expected,
+      chainfireState(rounds(worldOf(3), 3, respondWithRoles({ node01: 'leader' }, { cluster_size: 1 })))
+        .quorum.expected,
     ).toBe(3);
   });
 });
 
 describe('the voters of a group', () => {
   /** Three voters and two learners; the members state how many have a vote. */
-  const five = (said: Roles = {}, size = 3) => {
+  const groupOfFive = (rolesByNode: Roles = {}, size = 3) => {
     const voters: Roles = { node01: 'leader', node02: 'follower', node03: 'follower' };
-    return roles({ ...voters, node04: 'learner', node05: 'learner', ...said }, { cluster_size: size });
+    return respondWithRoles(
+      { ...voters, node04: 'learner', node05: 'learner', ...rolesByNode },
+      { cluster_size: size },
+    );
   };
 
   test('do not include learners, which are healthy all the same', () => {
-    const state = chainfire(rounds(worldOf(5), 3, five()));
+    const state = chainfireState(rounds(worldOf(5), 3, groupOfFive()));
     expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node01') });
     expect(state.quorum).toMatchObject({
       members: ['node01', 'node02', 'node03'],
-      voteless: ['node04', 'node05'],
+      nonVoting: ['node04', 'node05'],
       expected: 3,
       needed: 2,
       votes: 3,
@@ -247,15 +296,15 @@ describe('the voters of a group', () => {
   });
 
   test('hold the quorum with two of three, however many learners there are', () => {
-    const two = rounds(rounds(worldOf(5), 3, five()), 3, five({ node03: 'silent' }));
-    expect(chainfire(two).quorum).toMatchObject({ status: 'held', expected: 3, votes: 2 });
+    const two = rounds(rounds(worldOf(5), 3, groupOfFive()), 3, groupOfFive({ node03: 'refusing' }));
+    expect(chainfireState(two).quorum).toMatchObject({ status: 'held', expected: 3, votes: 2 });
     // The same without an earlier poll of all voters.
-    expect(chainfire(rounds(worldOf(5), 3, five({ node03: 'silent' }))).quorum).toMatchObject({
+    expect(chainfireState(rounds(worldOf(5), 3, groupOfFive({ node03: 'refusing' }))).quorum).toMatchObject({
       status: 'held',
       expected: 3,
       votes: 2,
     });
-    const one = judged(rounds(two, 3, five({ node02: 'silent', node03: 'silent' })));
+    const one = judged(rounds(two, 3, groupOfFive({ node02: 'refusing', node03: 'refusing' })));
     expect(one.headline.sentence).toBe(lostQuorumSentence('Chainfire', 1, 3, 2));
     // Only the missing voters are causes, not the learners.
     expect(one.causes.flatMap(({ subjects }) => subjects.map(subjectName)).toSorted()).toEqual([
@@ -264,8 +313,8 @@ describe('the voters of a group', () => {
     ]);
   });
 
-  test('the topology lists the healthy roles, by the names that the program uses', () => {
-    const wants = (...oneOf: readonly [string, ...string[]]): Topology => {
+  test("are healthy only in the roles that the topology lists, under the program's names for them", () => {
+    const topologyAcceptingRoles = (...oneOf: readonly [string, ...string[]]): Topology => {
       const known = builtinTopology();
       const services = known.services.map((service) => ({
         ...service,
@@ -280,61 +329,63 @@ describe('the voters of a group', () => {
       }));
       return { ...known, services };
     };
-    const said = (raft: string) => (target: CheckTarget, atMs: number) =>
+    const node03Reports = (raft: string) => (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node03' ? pass(target, atMs, { raft }) : undefined;
     const member = (topology: Topology, raft: string) =>
-      judged(rounds(worldOf(3, undefined, topology), 3, said(raft))).instances.get('chainfire@node03');
-    expect(member(wants('Leader', 'Follower', 'Nonvoter'), 'nonvoter')).toMatchObject({
+      judged(rounds(worldWithTopology(topology, { nodes: 3 }), 3, node03Reports(raft))).instances.get(
+        'chainfire@node03',
+      );
+    expect(member(topologyAcceptingRoles('Leader', 'Follower', 'Nonvoter'), 'nonvoter')).toMatchObject({
       verdict: 'ok',
       raft: 'learner',
     });
-    expect(member(wants('leader', 'follower'), 'learner')).toMatchObject({
+    expect(member(topologyAcceptingRoles('leader', 'follower'), 'learner')).toMatchObject({
       verdict: 'degraded',
-      voteless: true,
+      nonVoting: true,
     });
-    expect(member(builtinTopology(), 'removed')).toMatchObject({ verdict: 'degraded', voteless: true });
+    expect(member(builtinTopology(), 'removed')).toMatchObject({ verdict: 'degraded', nonVoting: true });
   });
 
   test('do not change when a learner goes silent', () => {
-    const known = rounds(worldOf(5), 3, five());
-    const state = judged(rounds(known, 3, five({ node05: 'silent' })));
+    const known = rounds(worldOf(5), 3, groupOfFive());
+    const state = judged(rounds(known, 3, groupOfFive({ node05: 'refusing' })));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({
       status: 'held',
       expected: 3,
       votes: 3,
-      voteless: ['node04', 'node05'],
+      nonVoting: ['node04', 'node05'],
     });
     expect(state.headline.users).toBe(`${NO_USER_IMPACT}: quorum 3 of 3.`);
     expect(
-      judged(rounds(known, 3, five({ node05: 'dark' }))).services.get('chainfire')?.quorum,
+      judged(rounds(known, 3, groupOfFive({ node05: 'unreachable' }))).services.get('chainfire')?.quorum,
     ).toMatchObject({ expected: 3, votes: 3 });
   });
 
   test('may include a member that has never answered', () => {
-    const state = chainfire(rounds(worldOf(5), 3, five({ node05: 'silent' })));
+    const state = chainfireState(rounds(worldOf(5), 3, groupOfFive({ node05: 'refusing' })));
     expect(state.quorum).toMatchObject({ status: 'held', expected: 4, needed: 3, votes: 3 });
   });
 
-  test('include those that are down: with two of five down, three are still needed', () => {
+  test('include members that are down: with two of five down, three votes are still needed', () => {
     const voters: Roles = { node04: 'follower', node05: 'follower' };
-    const all = rounds(worldOf(5), 3, five(voters, 5));
+    const all = rounds(worldOf(5), 3, groupOfFive(voters, 5));
     // Some programs state only the number of members that are up.
-    const three = rounds(all, 3, five({ node04: 'silent', node05: 'silent' }, 3));
-    expect(chainfire(three).quorum).toMatchObject({ status: 'held', expected: 5, needed: 3, votes: 3 });
-    const two = five({ node03: 'silent', node04: 'silent', node05: 'silent' }, 2);
-    expect(chainfire(rounds(three, 3, two)).quorum).toMatchObject({
+    const three = rounds(all, 3, groupOfFive({ node04: 'refusing', node05: 'refusing' }, 3));
+    expect(chainfireState(three).quorum).toMatchObject({ status: 'held', expected: 5, needed: 3, votes: 3 });
+    const two = groupOfFive({ node03: 'refusing', node04: 'refusing', node05: 'refusing' }, 2);
+    expect(chainfireState(rounds(three, 3, two)).quorum).toMatchObject({
       status: 'lost',
       expected: 5,
       votes: 2,
     });
-    expect(chainfire(rounds(worldOf(5), 3, two)).quorum).toMatchObject({ status: 'lost', expected: 5 });
+    expect(chainfireState(rounds(worldOf(5), 3, two)).quorum).toMatchObject({ status: 'lost', expected: 5 });
   });
 
   test('include a promoted learner, even when it is unreachable by then', () => {
-    const before = rounds(worldOf(5), 3, five());
-    const promoted = rounds(before, 3, five({ node04: 'follower' }, 4));
-    expect(chainfire(promoted).quorum).toMatchObject({ expected: 4, needed: 3, votes: 4, faults: [] });
-    const unseen = chainfire(rounds(before, 3, five({ node04: 'dark' }, 4)));
+    const before = rounds(worldOf(5), 3, groupOfFive());
+    const promoted = rounds(before, 3, groupOfFive({ node04: 'follower' }, 4));
+    expect(chainfireState(promoted).quorum).toMatchObject({ expected: 4, needed: 3, votes: 4, faults: [] });
+    const unseen = chainfireState(rounds(before, 3, groupOfFive({ node04: 'unreachable' }, 4)));
     expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, status: 'held' });
   });
 
@@ -359,68 +410,78 @@ describe('the voters of a group', () => {
 });
 
 describe('a lost quorum', () => {
-  const lost = roles({ node01: 'candidate', node02: 'silent', node03: 'silent' });
+  const lost = respondWithRoles({ node01: 'candidate', node02: 'refusing', node03: 'refusing' });
 
   test('has too few votes, although one member answers', () => {
-    const state = chainfire(rounds(healthy(), 2, lost));
+    const state = chainfireState(rounds(healthyWorld(), 2, lost));
     expect(state).toMatchObject({ verdict: 'down', reason: { kind: 'no-quorum', votes: 1, expected: 3 } });
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });
   });
 
   test('does not count members on unreachable nodes', () => {
-    const state = chainfire(rounds(healthy(), 2, roles({ node02: 'dark', node03: 'dark' })));
+    const state = chainfireState(
+      rounds(healthyWorld(), 2, respondWithRoles({ node02: 'unreachable', node03: 'unreachable' })),
+    );
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1 });
   });
 
   test('stays lost while its members are starting', () => {
-    const world = rounds(healthy(), 2, lost);
-    const coming = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 999_000 });
-    const state = chainfire(looked(looked(world, 'node02', [coming]), 'node03', [coming]));
+    const world = rounds(healthyWorld(), 2, lost);
+    const startingUnit = unit('chainfire', {
+      active: 'activating',
+      sub: 'start',
+      inactiveExitMs: NODE_CLOCK_MS - 1000,
+    });
+    const state = chainfireState(looked(looked(world, 'node02', [startingUnit]), 'node03', [startingUnit]));
     expect(state.quorum.status).toBe('lost');
   });
 
   test('is recognised in the first polls when no member is starting', () => {
-    expect(chainfire(rounds(worldOf(3), 2, lost)).quorum.status).toBe('lost');
+    expect(chainfireState(rounds(worldOf(3), 2, lost)).quorum.status).toBe('lost');
   });
 });
 
 test('a clock that is set back hides neither a lost quorum nor missing data', () => {
   const hourAgo = -3_600_000;
-  const electing = roles({ node01: 'candidate', node02: 'candidate', node03: 'candidate' });
-  const back = rounds(round(healthy(), electing, hourAgo), 2, electing);
-  expect(chainfire(back)).toMatchObject({ verdict: 'down', reason: saying('no leader') });
+  const electing = respondWithRoles({ node01: 'candidate', node02: 'candidate', node03: 'candidate' });
+  const back = rounds(round(healthyWorld(), electing, hourAgo), 2, electing);
+  expect(chainfireState(back)).toMatchObject({ verdict: 'down', reason: saying('no leader') });
   const silent = rounds(
-    round(healthy(), () => undefined, hourAgo),
+    round(healthyWorld(), () => undefined, hourAgo),
     3,
-    roles({ node01: 'silent', node02: 'silent' }),
+    respondWithRoles({ node01: 'refusing', node02: 'refusing' }),
   );
-  expect(chainfire(silent)).toMatchObject({
+  expect(chainfireState(silent)).toMatchObject({
     verdict: 'down',
     reason: { kind: 'no-quorum', votes: 1, expected: 3 },
   });
-  const followers = roles({ node01: 'follower', node02: 'follower', node03: 'follower' });
+  const followers = respondWithRoles({ node01: 'follower', node02: 'follower', node03: 'follower' });
   const leaderless = rounds(
-    round(healthy(), () => undefined, hourAgo),
+    round(healthyWorld(), () => undefined, hourAgo),
     2,
     followers,
   );
-  expect(chainfire(leaderless)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
-  const blind = later(
-    round(healthy(), () => undefined, hourAgo),
+  expect(chainfireState(leaderless)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
+  const withStaleData = later(
+    round(healthyWorld(), () => undefined, hourAgo),
     60_000,
   );
-  expect(judged(blind).verdict).toBe('unknown');
+  expect(judged(withStaleData).verdict).toBe('unknown');
 });
 
 describe('a quorum that is not held', () => {
   test('is forming, not lost, when it was never held and enough members are starting', () => {
-    const silent = roles({ node01: 'silent', node02: 'silent', node03: 'silent' });
-    const starting = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
+    const silent = respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' });
+    const starting = unit('chainfire', {
+      active: 'activating',
+      sub: 'start',
+      inactiveExitMs: NODE_CLOCK_MS - 4000,
+    });
     const boot = ['node01', 'node02', 'node03'].reduce(
       (world, node) => looked(world, node, [starting]),
       rounds(worldOf(3), 2, silent),
     );
-    expect(chainfire(boot)).toMatchObject({
+    expect(chainfireState(boot)).toMatchObject({
       verdict: 'starting',
       reason: saying('0 of 3 votes, no quorum yet'),
     });
@@ -428,7 +489,11 @@ describe('a quorum that is not held', () => {
   });
 
   test('stays lost while members that have crashed are started again by systemd', () => {
-    const silent = rounds(worldOf(3), 2, roles({ node01: 'silent', node02: 'silent', node03: 'silent' }));
+    const silent = rounds(
+      worldOf(3),
+      2,
+      respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' }),
+    );
     const all = (world: World, facts: Partial<UnitFacts>): World =>
       ['node01', 'node02', 'node03'].reduce(
         (state, node) => looked(state, node, [unit('chainfire', facts)]),
@@ -436,30 +501,40 @@ describe('a quorum that is not held', () => {
       );
     const failed = all(silent, { active: 'failed', sub: 'failed', result: 'exit-code' });
     const lost = { ...failed, previous: judged(failed) };
-    expect(chainfire(lost).quorum.status).toBe('lost');
-    const starting = { active: 'activating', sub: 'start', inactiveExitMs: 996_000 } as const;
-    expect(chainfire(all(lost, { ...starting, restarts: 1 })).quorum.status).toBe('lost');
-    expect(chainfire(all(lost, { ...starting, restarts: 0 })).quorum.status).toBe('forming');
+    expect(chainfireState(lost).quorum.status).toBe('lost');
+    const starting = { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 4000 } as const;
+    expect(chainfireState(all(lost, { ...starting, restarts: 1 })).quorum.status).toBe('lost');
+    expect(chainfireState(all(lost, { ...starting, restarts: 0 })).quorum.status).toBe('forming');
   });
 
   test('is lost when it was held before, also after a time without data', () => {
-    const coming = unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: 996_000 });
-    const blind = later(healthy(), 60_000);
+    const startingUnit = unit('chainfire', {
+      active: 'activating',
+      sub: 'start',
+      inactiveExitMs: NODE_CLOCK_MS - 4000,
+    });
+    const withStaleData = later(healthyWorld(), 60_000);
     const back = rounds(
-      { ...blind, previous: judged(blind) },
+      { ...withStaleData, previous: judged(withStaleData) },
       2,
-      roles({ node01: 'silent', node02: 'silent', node03: 'silent' }),
+      respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' }),
     );
-    const world = ['node01', 'node02', 'node03'].reduce((state, node) => looked(state, node, [coming]), back);
-    expect(chainfire(world).quorum.status).toBe('lost');
+    const world = ['node01', 'node02', 'node03'].reduce(
+      (state, node) => looked(state, node, [startingUnit]),
+      back,
+    );
+    expect(chainfireState(world).quorum.status).toBe('lost');
   });
 
   test('is unknown while its members have no data', () => {
-    expect(chainfire(worldOf(3)).quorum.status).toBe('unknown');
-    expect(chainfire(worldOf(3))).toMatchObject({ verdict: 'unknown', reason: saying('no data yet') });
+    expect(chainfireState(worldOf(3)).quorum.status).toBe('unknown');
+    expect(chainfireState(worldOf(3))).toMatchObject({ verdict: 'unknown', reason: saying('no data yet') });
   });
 
   test('is unknown when the data of its members is stale', () => {
-    expect(chainfire(later(healthy(), 60_000)).quorum).toMatchObject({ status: 'unknown', votes: 0 });
+    expect(chainfireState(later(healthyWorld(), 60_000)).quorum).toMatchObject({
+      status: 'unknown',
+      votes: 0,
+    });
   });
 });

@@ -1,4 +1,5 @@
-/** When a node counts as silent, with checks of different intervals. */
+/** Tests since when a node counts as unreachable, if its checks have different intervals. */
+
 import { expect, it } from 'vitest';
 import { responsivenessOf } from '../../../../src/diagnose/health/reachability.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
@@ -7,7 +8,7 @@ import { fail, judged, pass, seen, worldOf } from '../world.ts';
 const schedule = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
 
 /** The facts of one check of node01 after these results. */
-const after = (results: Parameters<typeof seen>[1]): CheckFacts => {
+const checkFactsAfter = (results: Parameters<typeof seen>[1]): CheckFacts => {
   const world = seen(worldOf(1), results);
   judged(world);
   const [facts] = world.facts.checks.values();
@@ -15,25 +16,27 @@ const after = (results: Parameters<typeof seen>[1]): CheckFacts => {
   return facts;
 };
 
-it('a node is silent since its first timeout, not since an earlier refusal', () => {
+it('a node is unreachable since its first timeout, not since an earlier refused connection', () => {
   const [target] = worldOf(1).targets;
   if (target === undefined) throw new Error('no check');
   const probe = (result: ReturnType<typeof pass>) => ({ kind: 'probe', check: target.id, result }) as const;
-  const refusedThenSilent = after([
+  const refusedThenTimedOut = checkFactsAfter([
     probe(fail(1000, 'refused')),
     probe(fail(3000, 'refused')),
     probe(fail(5000, 'timeout')),
     probe(fail(7000, 'timeout')),
   ]);
-  const rare = after([probe(pass(target, 4000))]);
-  const rarely = {
-    ...rare,
+  const passedCheck = checkFactsAfter([probe(pass(target, 4000))]);
+  const rarelyPolledCheck = {
+    ...passedCheck,
     target: { ...target, spec: { ...target.spec, intervalMs: 60_000 } },
   };
-  expect(responsivenessOf([refusedThenSilent], schedule)).toMatchObject({
+  expect(responsivenessOf([refusedThenTimedOut], schedule)).toMatchObject({
     responds: false,
     unreachableSinceMs: 5000,
   });
   // The rarely polled check passed before the other one went silent.
-  expect(responsivenessOf([refusedThenSilent, rarely], schedule)).toMatchObject({ responds: false });
+  expect(responsivenessOf([refusedThenTimedOut, rarelyPolledCheck], schedule)).toMatchObject({
+    responds: false,
+  });
 });

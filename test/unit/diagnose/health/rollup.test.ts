@@ -1,16 +1,20 @@
-/** The verdict of a service of which some members are down, unreachable or blocked. */
+/**
+ * Tests how the verdicts of instances that are down, unreachable or blocked combine into the verdict of their
+ * service. The cluster is the built-in PlasmaCloud topology, in which iam requires flaredb, which requires chainfire.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { evaluateService } from '../../../../src/diagnose/health/rollup.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { type Answers, fail, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
 
-const darkOn =
+const timeoutsOn =
   (...nodes: readonly string[]): Answers =>
   (target, atMs) =>
     nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
 
-const reported = (world: World, service: string): string => {
+const verdictAndReason = (world: World, service: string): string => {
   const { verdict = '', reason } = judged(world).services.get(service) ?? {};
   return `${verdict} ${reasonText(reason)}`;
 };
@@ -19,30 +23,32 @@ const SERVICES = ['plasmavmc', 'novanet'];
 
 describe('a service on unreachable nodes', () => {
   test('is degraded while other members are healthy, and names the unreachable nodes', () => {
-    expect(reported(rounds(rounds(worldOf(3, SERVICES), 3), 2, darkOn('node02')), 'novanet')).toBe(
-      'degraded 2 of 3 up, node02 unreachable',
-    );
-    expect(reported(rounds(rounds(worldOf(5, SERVICES), 3), 2, darkOn('node02', 'node05')), 'novanet')).toBe(
-      'degraded 3 of 5 up, node02, node05 unreachable',
-    );
+    expect(
+      verdictAndReason(rounds(rounds(worldOf(3, SERVICES), 3), 2, timeoutsOn('node02')), 'novanet'),
+    ).toBe('degraded 2 of 3 up, node02 unreachable');
+    expect(
+      verdictAndReason(rounds(rounds(worldOf(5, SERVICES), 3), 2, timeoutsOn('node02', 'node05')), 'novanet'),
+    ).toBe('degraded 3 of 5 up, node02, node05 unreachable');
   });
 
   test('is down when all its nodes are unreachable, and reports known faults first', () => {
     const base = rounds(worldOf(3, SERVICES), 3);
-    expect(reported(rounds(base, 2, darkOn('node01', 'node02', 'node03')), 'novanet')).toBe(
+    expect(verdictAndReason(rounds(base, 2, timeoutsOn('node01', 'node02', 'node03')), 'novanet')).toBe(
       'down unreachable',
     );
     const both: Answers = (target, atMs) =>
-      darkOn('node02')(target, atMs) ?? silentOn('novanet@node03')(target, atMs);
-    expect(reported(rounds(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
+      timeoutsOn('node02')(target, atMs) ?? silentOn('novanet@node03')(target, atMs);
+    expect(verdictAndReason(rounds(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
   });
 
   test('keeps its quorum, and loses no capability', () => {
-    const state = judged(rounds(rounds(worldOf(3), 3), 2, darkOn('node02')));
+    const state = judged(rounds(rounds(worldOf(3), 3), 2, timeoutsOn('node02')));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.services.get('iam')?.verdict).toBe('degraded');
-    const standing = Object.fromEntries(state.capabilities.map(({ id, state: is }) => [id, is]));
-    expect(standing).toMatchObject({ authentication: 'at-risk', dns: 'works', pods: 'degraded' });
+    const capabilityStates = Object.fromEntries(
+      state.capabilities.map(({ id, state: status }) => [id, status]),
+    );
+    expect(capabilityStates).toMatchObject({ authentication: 'at-risk', dns: 'works', pods: 'degraded' });
     expect(state.counts).toMatchObject({ unknown: 9, ok: 18 });
   });
 
@@ -62,12 +68,12 @@ describe('a service on unreachable nodes', () => {
 
 describe('a service that is blocked on some nodes', () => {
   const base = rounds(worldOf(3), 3);
-  const silent = (...ids: readonly string[]): World => rounds(base, 2, silentOn(...ids));
+  const worldRefusing = (...ids: readonly string[]): World => rounds(base, 2, silentOn(...ids));
 
   test('is degraded while other members work, and names what blocks the rest', () => {
-    const world = silent('chainfire@node03', 'flaredb@node03', 'iam@node03');
-    expect(reported(world, 'flaredb')).toBe('degraded 2 of 3 up, 1 blocked by chainfire');
-    expect(reported(world, 'iam')).toBe('degraded 2 of 3 up, 1 blocked by flaredb');
+    const world = worldRefusing('chainfire@node03', 'flaredb@node03', 'iam@node03');
+    expect(verdictAndReason(world, 'flaredb')).toBe('degraded 2 of 3 up, 1 blocked by chainfire');
+    expect(verdictAndReason(world, 'iam')).toBe('degraded 2 of 3 up, 1 blocked by flaredb');
     const state = judged(world);
     expect(state.services.get('flaredb')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.instances.get('iam@node03')?.verdict).toBe('blocked');
@@ -76,8 +82,8 @@ describe('a service that is blocked on some nodes', () => {
 
   test('is blocked as a whole when no member works or too few of them vote', () => {
     const dead = ['chainfire', 'flaredb', 'iam'].flatMap((name) => [`${name}@node02`, `${name}@node03`]);
-    expect(reported(silent(...dead), 'flaredb')).toBe('blocked by chainfire');
-    expect(reported(silent(...dead, 'iam@node01'), 'iam')).toBe('blocked by flaredb');
+    expect(verdictAndReason(worldRefusing(...dead), 'flaredb')).toBe('blocked by chainfire');
+    expect(verdictAndReason(worldRefusing(...dead, 'iam@node01'), 'iam')).toBe('blocked by flaredb');
   });
 
   const membersWith = (...verdicts: readonly ('ok' | 'blocked' | 'unknown')[]) =>

@@ -1,9 +1,13 @@
+/**
+ * Tests how `skippedBy` reads from `systemctl show` whether a Condition or an Assert prevented the start of a unit.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { skippedBy } from '../../../../src/model/unit-state.ts';
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 
-const unit = (properties: string): UnitFacts => {
+const parseUnit = (properties: string): UnitFacts => {
   const text = `Id=step.service\nLoadState=loaded\nSubState=dead\nResult=success\n${properties}\n\n`;
   return parseShow(text)[0] as UnitFacts;
 };
@@ -27,7 +31,7 @@ describe('skippedBy', () => {
       'ConditionResult=no\nConditionTimestampMonotonic=772464446\nJob=4',
       undefined,
     ],
-  ])('recognises %s', (_, properties, by) => {
-    expect(skippedBy(unit(`ActiveState=inactive\n${properties}`))).toBe(by);
+  ])('returns the kind of unmet precondition, if any, for %s', (_, properties, expected) => {
+    expect(skippedBy(parseUnit(`ActiveState=inactive\n${properties}`))).toBe(expected);
   });
 });

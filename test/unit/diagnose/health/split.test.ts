@@ -1,3 +1,9 @@
+/**
+ * Tests a split Raft group, whose members contradict each other: several claim to lead, or they report different
+ * group sizes. The group is chainfire of the built-in topology, and node01 leads by default. Polls are 2 s apart, and
+ * each check passes unless the test overrides its result.
+ */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
@@ -17,7 +23,7 @@ import { type Answers, fail, judged, later, pass, rounds, seen, sick, worldOf } 
 
 const NODES = ['node01', 'node02', 'node03', 'node04', 'node05'];
 
-const member = fc.record({
+const arbitraryMember = fc.record({
   raft: fc.constantFrom('leader', 'follower', 'gone'),
   size: fc.constantFrom(5, 5, 5, 4),
 });
@@ -25,20 +31,20 @@ const member = fc.record({
 test('a member that contradicts its group does not count as healthy', () => {
   const before = rounds(worldOf(5), 3);
   const kinds = new Set<string>();
-  const standings = new Set<string>();
+  const quorumStatuses = new Set<string>();
   fc.assert(
-    fc.property(fc.array(member, { minLength: 5, maxLength: 5 }), (said) => {
+    fc.property(fc.array(arbitraryMember, { minLength: 5, maxLength: 5 }), (memberReports) => {
       const world = rounds(before, 2, (target, atMs) => {
-        const own = said[NODES.indexOf(target.node)];
-        if (target.service !== 'chainfire' || own === undefined) return undefined;
-        return own.raft === 'gone'
+        const report = memberReports[NODES.indexOf(target.node)];
+        if (target.service !== 'chainfire' || report === undefined) return undefined;
+        return report.raft === 'gone'
           ? fail(atMs, 'refused')
-          : pass(target, atMs, { raft: own.raft, cluster_size: own.size });
+          : pass(target, atMs, { raft: report.raft, cluster_size: report.size });
       });
       const { services, instances, nodes, counts, causes } = judged(world);
       const { quorum } = services.get('chainfire') ?? {};
       const rivals = quorum?.faults.flatMap((one) => (one.kind === 'two-leaders' ? one.nodes : [])) ?? [];
-      if (rivals.length > 0) standings.add(quorum?.status ?? '');
+      if (rivals.length > 0) quorumStatuses.add(quorum?.status ?? '');
       for (const one of instances.values()) {
         if (one.split === undefined) continue;
         kinds.add(one.split);
@@ -46,7 +52,7 @@ test('a member that contradicts its group does not count as healthy', () => {
         expect(verdictIgnoringSplit(one)).toBe('ok');
         expect(one.checks.every(({ verdict }) => verdict === 'ok')).toBe(true);
         expect(nodes.get(one.node)?.verdict).not.toBe('ok');
-        expect(causeOf({ causes }, one)).toMatchObject({ kind: 'split' });
+        expect(causeOf({ causes }, one)).toMatchObject({ kind: 'split-brain' });
       }
       for (const node of rivals) expect(instances.get(`chainfire@${node}`)?.split).toBe('two-leaders');
       expect(counts).toEqual(countVerdicts(instances.values()));
@@ -54,7 +60,7 @@ test('a member that contradicts its group does not count as healthy', () => {
     { numRuns: cases(80) },
   );
   expect([...kinds].toSorted()).toEqual(['sizes', 'two-leaders']);
-  expect([...standings].toSorted()).toEqual(['held', 'lost']);
+  expect([...quorumStatuses].toSorted()).toEqual(['held', 'lost']);
 });
 
 test('when one of two leaders steps down, the other is healthy at once, without a new poll', () => {
@@ -62,37 +68,41 @@ test('when one of two leaders steps down, the other is healthy at once, without 
     target.instance === 'chainfire@node03' ? pass(target, atMs, { raft: 'leader' }) : undefined,
   );
   expect(split.previous?.counts.degraded).toBe(2);
-  const gone = later(split, 100);
-  const own = gone.targets.filter(({ instance }) => instance === 'chainfire@node03');
+  const soonAfter = later(split, 100);
+  const polledTargets = soonAfter.targets.filter(({ instance }) => instance === 'chainfire@node03');
   const agreed = seen(
-    gone,
-    own.map((target) => ({ kind: 'probe', check: target.id, result: pass(target, gone.nowMs) })),
+    soonAfter,
+    polledTargets.map((target) => ({
+      kind: 'probe',
+      check: target.id,
+      result: pass(target, soonAfter.nowMs),
+    })),
   );
   expect(judged(agreed).counts.degraded).toBe(0);
 });
 
-/** Five members: the first two lead, and those in `gone` refuse connections. */
-const twoLead =
-  (...gone: readonly string[]): Answers =>
+/** Five members: the first two lead, and those in `downNodes` refuse connections. */
+const twoLeadersWithout =
+  (...downNodes: readonly string[]): Answers =>
   (target, atMs) => {
-    if (target.instance === 'flaredb@node01' && gone.length > 2) return sick(atMs, { raft: 'follower' });
+    if (target.instance === 'flaredb@node01' && downNodes.length > 2) return sick(atMs, { raft: 'follower' });
     if (target.service !== 'chainfire') return undefined;
-    if (gone.includes(target.node)) return fail(atMs, 'refused');
+    if (downNodes.includes(target.node)) return fail(atMs, 'refused');
     return target.node === 'node02' ? pass(target, atMs, { raft: 'leader' }) : undefined;
   };
 
-const of = (events: readonly ClusterEvent[]): readonly string[] =>
+const eventLines = (events: readonly ClusterEvent[]): readonly string[] =>
   events.flatMap(({ subject, from, to, reason }) => {
     if (subject.kind === 'node' || subject.kind === 'cluster') return [];
     return [`${subject.kind === 'instance' ? targetName(subject) : subject.name} ${from} → ${to}: ${reason}`];
   });
 
-const between = (before: Cluster, after: Cluster): readonly string[] =>
-  of(diffEvents(before, after, 1)).filter((line) => line.startsWith('chainfire'));
+const chainfireEventsBetween = (before: Cluster, after: Cluster): readonly string[] =>
+  eventLines(diffEvents(before, after, 1)).filter((line) => line.startsWith('chainfire'));
 
 describe('two leaders whose group loses its quorum', () => {
-  const split = rounds(rounds(worldOf(5), 3), 3, twoLead('node04', 'node05'));
-  const lost = rounds(split, 3, twoLead('node03', 'node04', 'node05'));
+  const split = rounds(rounds(worldOf(5), 3), 3, twoLeadersWithout('node04', 'node05'));
+  const lost = rounds(split, 3, twoLeadersWithout('node03', 'node04', 'node05'));
   const before = judged(split);
   const after = judged(lost);
 
@@ -113,7 +123,7 @@ describe('two leaders whose group loses its quorum', () => {
   });
 
   test('cause no new event, whereas the lost quorum does', () => {
-    expect(between(before, after)).toEqual([
+    expect(chainfireEventsBetween(before, after)).toEqual([
       'chainfire@node03 ok → down: refused',
       `chainfire down → down: ${noQuorum(2, 5)}`,
     ]);
@@ -121,7 +131,12 @@ describe('two leaders whose group loses its quorum', () => {
     const alone = rounds(rounds(worldOf(5), 3), 3, (target, atMs) =>
       target.service === 'chainfire' && target.node > 'node02' ? fail(atMs, 'refused') : undefined,
     );
-    expect(between(judged(alone), judged(rounds(alone, 3, twoLead('node03', 'node04', 'node05'))))).toEqual([
+    expect(
+      chainfireEventsBetween(
+        judged(alone),
+        judged(rounds(alone, 3, twoLeadersWithout('node03', 'node04', 'node05'))),
+      ),
+    ).toEqual([
       'chainfire@node01 ok → degraded: two leaders: node01, node02',
       'chainfire@node02 ok → degraded: two leaders: node01, node02',
     ]);
@@ -130,33 +145,36 @@ describe('two leaders whose group loses its quorum', () => {
   test('are not the cause of the lost quorum: the missing members are', () => {
     const { headline, causes, instances } = after;
     expect(headline.sentence).toBe(lostQuorumSentence('Chainfire', 2, 5, 3));
-    const gone = causes.find(({ subjects }) => subjects.map(subjectName).includes('chainfire@node03'));
-    expect(gone).toMatchObject({ verdict: 'down' });
-    expect(headline.cause).toContain(gone?.where);
+    const missingMembersCause = causes.find(({ subjects }) =>
+      subjects.map(subjectName).includes('chainfire@node03'),
+    );
+    expect(missingMembersCause).toMatchObject({ verdict: 'down' });
+    expect(headline.cause).toContain(missingMembersCause?.where);
     for (const one of instances.values()) {
-      if (one.blockedBy?.service === 'chainfire') expect(causeOf({ causes }, one)?.id).toBe(gone?.id);
+      if (one.blockedBy?.service === 'chainfire')
+        expect(causeOf({ causes }, one)?.id).toBe(missingMembersCause?.id);
     }
     expect([...instances.values()].some((one) => one.blockedBy?.service === 'chainfire')).toBe(true);
   });
 });
 
 test('two leaders are reported even when the other members have no new data', () => {
-  const split = rounds(rounds(worldOf(5), 3), 3, twoLead());
+  const split = rounds(rounds(worldOf(5), 3), 3, twoLeadersWithout());
   // From here on only the two leaders are polled, and the other members become stale.
-  let blind = split;
+  let partlyPolled = split;
   for (let times = 0; times < 12; times += 1) {
-    const next = later(blind, 2000);
-    const own = next.targets.filter(({ node }) => node === 'node01' || node === 'node02');
-    const reported = seen(
+    const next = later(partlyPolled, 2000);
+    const polledTargets = next.targets.filter(({ node }) => node === 'node01' || node === 'node02');
+    const polled = seen(
       next,
-      own.map((target) => {
-        const result = twoLead()(target, next.nowMs) ?? pass(target, next.nowMs);
+      polledTargets.map((target) => {
+        const result = twoLeadersWithout()(target, next.nowMs) ?? pass(target, next.nowMs);
         return { kind: 'probe', check: target.id, result };
       }),
     );
-    blind = { ...reported, previous: judged(reported) };
+    partlyPolled = { ...polled, previous: judged(polled) };
   }
-  const state = judged(blind);
+  const state = judged(partlyPolled);
   expect(state.services.get('chainfire')).toMatchObject({
     verdict: 'down',
     reason: saying('two leaders: node01, node02'),
@@ -166,47 +184,50 @@ test('two leaders are reported even when the other members have no new data', ()
     verdict: 'degraded',
     split: 'two-leaders',
   });
-  expect(between(judged(split), state).filter((line) => !line.includes('unknown'))).toEqual([]);
+  expect(chainfireEventsBetween(judged(split), state).filter((line) => !line.includes('unknown'))).toEqual(
+    [],
+  );
 });
 
-test('more than two leaders are counted', () => {
+test('the reason gives the number of leaders if there are more than two', () => {
   expect(concurrentLeadersText(['node01', 'node02'])).toBe('two leaders: node01, node02');
   const three = rounds(rounds(worldOf(5), 3), 3, (target, atMs) =>
     target.service === 'chainfire' && target.node < 'node04'
       ? pass(target, atMs, { raft: 'leader' })
       : undefined,
   );
-  const words = '3 leaders: node01, node02, node03';
-  expect(reasonText(judged(three).services.get('chainfire')?.reason)).toBe(words);
-  expect(reasonText(judged(three).instances.get('chainfire@node02')?.reason)).toBe(words);
+  const expectedReason = '3 leaders: node01, node02, node03';
+  expect(reasonText(judged(three).services.get('chainfire')?.reason)).toBe(expectedReason);
+  expect(reasonText(judged(three).instances.get('chainfire@node02')?.reason)).toBe(expectedReason);
 });
 
 describe('a member with a different group size', () => {
-  const counting = (...sizes: readonly number[]) =>
+  const worldWithSizes = (...sizes: readonly number[]) =>
     rounds(rounds(worldOf(sizes.length), 3), 3, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
       return pass(target, atMs, { cluster_size: sizes[NODES.indexOf(target.node)] });
     });
-  const reported = (...sizes: readonly number[]): readonly string[] => {
-    const { instances, causes } = judged(counting(...sizes));
-    const odd = [...instances.values()].filter(({ split }) => split === 'sizes');
+  /** The reasons of the dissenting members and the cause, if the nodes report these group sizes. */
+  const sizeMessages = (...sizes: readonly number[]): readonly string[] => {
+    const { instances, causes } = judged(worldWithSizes(...sizes));
+    const dissenters = [...instances.values()].filter(({ split }) => split === 'sizes');
     const why = causes.flatMap((cause) =>
-      cause.kind === 'split' ? [`${cause.where}: ${causeText(cause)}`] : [],
+      cause.kind === 'split-brain' ? [`${cause.where}: ${causeText(cause)}`] : [],
     );
-    return [...odd.map(({ node, reason }) => `${node} ${reasonText(reason)}`), ...why];
+    return [...dissenters.map(({ node, reason }) => `${node} ${reasonText(reason)}`), ...why];
   };
 
   test('is reported with its own size and that of the majority', () => {
-    expect(reported(5, 5, 5, 5, 4)).toEqual([
+    expect(sizeMessages(5, 5, 5, 5, 4)).toEqual([
       'node05 says 4 members, most say 5',
       'chainfire on node05: says 4 members, most say 5',
     ]);
-    expect(reported(5, 5, 5, 4, 4)).toEqual([
+    expect(sizeMessages(5, 5, 5, 4, 4)).toEqual([
       'node04 says 4 members, most say 5',
       'node05 says 4 members, most say 5',
       'chainfire on node04, node05: say 4 members, most say 5',
     ]);
-    expect(reported(5, 5, 5, 4, 3)).toEqual([
+    expect(sizeMessages(5, 5, 5, 4, 3)).toEqual([
       'node04 says 4 members, most say 5',
       'node05 says 3 members, most say 5',
       'chainfire on node04, node05: say 4 and 3 members, most say 5',
@@ -214,25 +235,25 @@ describe('a member with a different group size', () => {
   });
 
   test('still votes, without an impact on users', () => {
-    const world = counting(5, 5, 5, 5, 4);
+    const world = worldWithSizes(5, 5, 5, 5, 4);
     const { services, headline } = judged(world);
     expect(services.get('chainfire')?.quorum?.votes).toBe(5);
     expect(headline.users).toMatch(pattern`^${NO_USER_IMPACT}`);
   });
 
   test('is reported with the other sizes when there is no majority', () => {
-    expect(reported(5, 5, 4, 4)).toEqual([
+    expect(sizeMessages(5, 5, 4, 4)).toEqual([
       'node01 says 5 members, others say 4',
       'node02 says 5 members, others say 4',
       'node03 says 4 members, others say 5',
       'node04 says 4 members, others say 5',
       'chainfire on node[01-04]: say 5 and 4 members',
     ]);
-    expect(reported(5, 5, 6, 7, 8).at(-1)).toBe(
+    expect(sizeMessages(5, 5, 6, 7, 8).at(-1)).toBe(
       'chainfire on node03, node04, node05: say 8, 7 and 6 members, others say 5',
     );
     expect(sizeText(['node01'], new Map([['node01', 1]]))).toBe('says 1 member');
-    const group = (...sizes: readonly number[]) => judged(counting(...sizes)).services.get('chainfire');
+    const group = (...sizes: readonly number[]) => judged(worldWithSizes(...sizes)).services.get('chainfire');
     expect(remainingSplitText(group(5, 5, 4, 4))).toBe('sizes still differ: 5, 4');
     expect(remainingSplitText(group(5, 5, 5, 5, 5))).toBe('');
   });

@@ -1,17 +1,17 @@
 /** Tests an instance with a check that tolerates more failures than usual, on a console that opens during a fault. */
 import { expect, it } from 'vitest';
 import { topologyOf } from '../shop.ts';
-import { instanceIn, later, rounds, silentOn, worldOf } from '../world.ts';
+import { instanceIn, later, rounds, silentOn, worldWithTopology } from '../world.ts';
 
 const TOLERANT = '{ id: backends, kind: http, port: 8404, path: /stats, fall: 6 }';
 
 it.each([
-  ['down if its other check is silent too', `{ id: port, kind: tcp, port: 80 }, ${TOLERANT}`, 'down'],
+  ['down if its other check fails too', `{ id: port, kind: tcp, port: 80 }, ${TOLERANT}`, 'down'],
   ['unknown if it has no other check', TOLERANT, 'unknown'],
-])('after two failures, the instance is %s', (_, checks, verdict) => {
+])('after two failures of a check that tolerates six, the instance is %s', (_, checks, verdict) => {
   const topology = topologyOf(
     `name: t\nservices: [{ name: proxy, unit: proxy.service, checks: [${checks}] }]`,
   );
-  const world = rounds(later(worldOf(2, undefined, topology), 60_000), 2, silentOn('proxy@node01'));
+  const world = rounds(later(worldWithTopology(topology, { nodes: 2 }), 60_000), 2, silentOn('proxy@node01'));
   expect(instanceIn(world, 'proxy@node01').verdict).toBe(verdict);
 });

@@ -1,3 +1,5 @@
+/** Tests the verdict on units that a timer or a socket starts, and that are therefore inactive most of the time. */
+
 import { describe, expect, test } from 'vitest';
 import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
@@ -6,45 +8,61 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { saying } from '../../../helpers/saying.ts';
 import { failedWithExit } from '../../../helpers/screen-text.ts';
 import { topologyOf } from '../shop.ts';
-import { judged, later, looked, rounds, unit, type World, worldOf } from '../world.ts';
+import {
+  judged,
+  later,
+  looked,
+  NODE_CLOCK_MS,
+  rounds,
+  unit,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
 const TIMER = 'plasmavmc.timer';
 
-/** With a service without checks, whose unit is as given. */
-const worldWith = (...seen: readonly Partial<UnitFacts>[]) => {
+/** Three nodes. The service plasmavmc has no checks, and its unit on node02 goes through these states. */
+const worldWith = (...unitStates: readonly Partial<UnitFacts>[]) => {
   const topology = builtinTopology();
   const services = topology.services.map((one) => (one.name === 'plasmavmc' ? { ...one, checks: [] } : one));
-  let world = rounds(worldOf(3, undefined, { ...topology, services }), 3);
-  for (const facts of seen) world = looked(world, 'node02', [unit('plasmavmc', facts)]);
+  let world = rounds(worldWithTopology({ ...topology, services }, { nodes: 3 }), 3);
+  for (const facts of unitStates) world = looked(world, 'node02', [unit('plasmavmc', facts)]);
   return world;
 };
 
-const stateOf = (...seen: readonly Partial<UnitFacts>[]) =>
-  judged(worldWith(...seen)).instances.get('plasmavmc@node02');
+const stateOf = (...unitStates: readonly Partial<UnitFacts>[]) =>
+  judged(worldWith(...unitStates)).instances.get('plasmavmc@node02');
 
 const dead = { active: 'inactive', sub: 'dead', result: 'success' } as const;
 const triggers = [{ unit: TIMER, active: 'active' }];
-const backup = { ...dead, type: 'oneshot', triggers };
-const failed = { ...backup, active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 3 };
-const atWork = { ...backup, active: 'activating', sub: 'start' };
+const idleRun = { ...dead, type: 'oneshot', triggers };
+const failed = {
+  ...idleRun,
+  active: 'failed',
+  sub: 'failed',
+  result: 'exit-code',
+  execMainCode: 1,
+  exitCode: 3,
+};
+const activeRun = { ...idleRun, active: 'activating', sub: 'start' };
 
 describe('a unit that a timer or a socket starts', () => {
-  test('is well while it waits for them', () => {
-    expect(stateOf(backup)).toMatchObject({ verdict: 'ok', label: 'on call' });
-    expect(stateOf({ ...backup, inactiveEnterMs: 9 })).toMatchObject({ verdict: 'ok', label: 'done' });
+  test('is healthy while it awaits activation', () => {
+    expect(stateOf(idleRun)).toMatchObject({ verdict: 'ok', label: 'on call' });
+    expect(stateOf({ ...idleRun, inactiveEnterMs: 9 })).toMatchObject({ verdict: 'ok', label: 'done' });
     expect(
       stateOf({ ...dead, type: 'notify', triggers: [{ unit: 'x.socket', active: 'active' }] }),
     ).toMatchObject({ verdict: 'ok', label: 'on call' });
   });
 
-  test('is well at work, however long that takes', () => {
-    expect(stateOf({ ...atWork, inactiveExitMs: 1 })).toMatchObject({ verdict: 'ok', label: 'running' });
+  test('is healthy while it runs, however long that takes', () => {
+    expect(stateOf({ ...activeRun, inactiveExitMs: 1 })).toMatchObject({ verdict: 'ok', label: 'running' });
   });
 
   test('is degraded while it still runs though its timer should have started it again', () => {
     const running = (ranMs: number, everyMs: number) => {
       const timer = { unit: TIMER, active: 'active', everyMs };
-      return worldWith({ ...atWork, triggers: [timer], inactiveExitMs: 1_000_000 - ranMs });
+      return worldWith({ ...activeRun, triggers: [timer], inactiveExitMs: NODE_CLOCK_MS - ranMs });
     };
     const late = running(900_000, 600_000);
     const cluster = judged(late);
@@ -55,21 +73,21 @@ describe('a unit that a timer or a socket starts', () => {
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'stop plasmavmc on node02 if its log says nothing new',
     ]);
-    const well = { verdict: 'ok', label: 'running' };
-    expect(judged(running(900_000, 3_600_000)).instances.get('plasmavmc@node02')).toMatchObject(well);
-    expect(judged(running(120_000, 60_000)).instances.get('plasmavmc@node02')).toMatchObject(well);
+    const healthyRun = { verdict: 'ok', label: 'running' };
+    expect(judged(running(900_000, 3_600_000)).instances.get('plasmavmc@node02')).toMatchObject(healthyRun);
+    expect(judged(running(120_000, 60_000)).instances.get('plasmavmc@node02')).toMatchObject(healthyRun);
   });
 
-  test('has a step of its own for each job of a node that does not end', () => {
-    const jobs = topologyOf(
+  test('gets a separate next step for each hanging unit on a node', () => {
+    const twoTimers = topologyOf(
       'name: x\nservices: [{ name: dump, unit: dump.service }, { name: sync, unit: sync.service }]',
     );
     const hanging = {
-      ...{ ...atWork, inactiveExitMs: 100_000 },
+      ...{ ...activeRun, inactiveExitMs: 100_000 },
       triggers: [{ unit: TIMER, active: 'active', everyMs: 600_000 }],
     };
     const units = [unit('dump', hanging), unit('sync', hanging)];
-    const world = looked(rounds(worldOf(1, undefined, jobs), 1), 'node01', units);
+    const world = looked(rounds(worldWithTopology(twoTimers, { nodes: 1 }), 1), 'node01', units);
     const steps = nextSteps(judged(world));
     expect(steps.map(({ message }) => message)).toEqual([
       'stop dump on node01 if its log says nothing new',
@@ -79,20 +97,20 @@ describe('a unit that a timer or a socket starts', () => {
   });
 
   test('is down if its timer is stopped, because nothing will start it', () => {
-    expect(stateOf({ ...backup, triggers: [{ unit: TIMER, active: 'inactive' }] })).toMatchObject({
+    expect(stateOf({ ...idleRun, triggers: [{ unit: TIMER, active: 'inactive' }] })).toMatchObject({
       verdict: 'down',
       label: 'no timer',
       reason: saying('plasmavmc.timer is stopped'),
     });
   });
 
-  test('stays down after a failed run until another one has ended well', () => {
+  test('stays down after a failed run until a later run succeeds', () => {
     const down = { verdict: 'down', reason: saying(failedWithExit(3)) };
     expect(stateOf(failed)).toMatchObject(down);
-    expect(stateOf(failed, atWork)).toMatchObject(down);
-    expect(stateOf(failed, atWork, atWork)).toMatchObject(down);
-    expect(stateOf(failed, atWork, backup)).toMatchObject({ verdict: 'ok' });
-    expect(stateOf(failed, atWork, backup, atWork)).toMatchObject({ verdict: 'ok' });
+    expect(stateOf(failed, activeRun)).toMatchObject(down);
+    expect(stateOf(failed, activeRun, activeRun)).toMatchObject(down);
+    expect(stateOf(failed, activeRun, idleRun)).toMatchObject({ verdict: 'ok' });
+    expect(stateOf(failed, activeRun, idleRun, activeRun)).toMatchObject({ verdict: 'ok' });
   });
 });
 
@@ -102,7 +120,7 @@ test('the notification of an outage names the service, and not a job that had fa
   );
   const withUnits = (world: World, web: Partial<UnitFacts>) =>
     looked(later(world, 120_000), 'node01', [unit('dump', failed), unit('web', web)]);
-  const before = withUnits(worldOf(1, undefined, topology), {});
+  const before = withUnits(worldWithTopology(topology, { nodes: 1 }), {});
   const outage = judged(withUnits(before, { active: 'failed', sub: 'failed', result: 'timeout' }));
   const { alert } = nextAlert(nextAlert(NO_ALERTS, judged(before)).state, outage);
   expect(outage.causes.map(({ services }) => services)).toEqual([['web'], ['dump']]);

@@ -1,4 +1,8 @@
-/** Problems of unit files: faults that prevent a start, and changes that take effect later. */
+/**
+ * Tests how problems of a unit file are reported: load errors that prevent a start, and changes that take effect
+ * later. The instance is plasmavmc on node02 of the built-in topology.
+ */
+
 import { describe, expect, test } from 'vitest';
 import type { InstanceState } from '../../../../src/model/cluster.ts';
 import { loadFault, unitNotes } from '../../../../src/model/load-faults.ts';
@@ -8,15 +12,16 @@ import { problemsOf } from '../problems.ts';
 import { fail, judged, looked, rounds, unit, type World, worldOf } from '../world.ts';
 
 const ID = 'plasmavmc@node02';
-const withUnit = (world: World, facts: Partial<UnitFacts>): InstanceState => {
+const stateWithUnit = (world: World, facts: Partial<UnitFacts>): InstanceState => {
   const found = judged(looked(world, 'node02', [unit('plasmavmc', facts), unit('iam')])).instances.get(ID);
   if (found === undefined) throw new Error('no instance');
   return found;
 };
-const healthy = (): World => rounds(worldOf(3), 3);
-const silent = (): World =>
-  rounds(healthy(), 2, (target, atMs) => (target.instance === ID ? fail(atMs, 'refused') : undefined));
+const healthyWorld = (): World => rounds(worldOf(3), 3);
+const refusingWorld = (): World =>
+  rounds(healthyWorld(), 2, (target, atMs) => (target.instance === ID ? fail(atMs, 'refused') : undefined));
 
+/** Each row: load state, label, reason if the unit is stopped, reason if it still runs, and advice. */
 const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
   [
     'not-found',
@@ -43,28 +48,31 @@ const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
 ];
 
 describe('a unit that systemd cannot start', () => {
-  test.each(FAULTS)('has the load state %s', (load, label, reason, yet, advice) => {
-    expect(withUnit(silent(), { load, active: 'inactive', sub: 'dead' })).toMatchObject({
-      verdict: 'down',
-      label,
-      reason: saying(reason),
-    });
-    expect(withUnit(healthy(), { load, active: 'active' })).toMatchObject({
-      verdict: 'degraded',
-      degradedBy: 'warning',
-      reason: saying(yet),
-    });
-    expect(loadFault(unit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);
-  });
+  test.each(FAULTS)(
+    'is down if stopped and degraded if still running, with the load state %s',
+    (load, label, reason, reasonWhileRunning, advice) => {
+      expect(stateWithUnit(refusingWorld(), { load, active: 'inactive', sub: 'dead' })).toMatchObject({
+        verdict: 'down',
+        label,
+        reason: saying(reason),
+      });
+      expect(stateWithUnit(healthyWorld(), { load, active: 'active' })).toMatchObject({
+        verdict: 'degraded',
+        degradedBy: 'warning',
+        reason: saying(reasonWhileRunning),
+      });
+      expect(loadFault(unit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);
+    },
+  );
 
-  test('a unit that is loaded has no fault', () => {
+  test('is not reported if the unit file loads correctly', () => {
     expect(loadFault(unit('plasmavmc'))).toBeUndefined();
   });
 });
 
 describe('a note on a unit file', () => {
   test('says that a disabled unit will not start at boot', () => {
-    expect(withUnit(healthy(), { unitFile: 'disabled' })).toMatchObject({
+    expect(stateWithUnit(healthyWorld(), { unitFile: 'disabled' })).toMatchObject({
       verdict: 'ok',
       label: '4 ms',
       reason: saying('disabled: will not start at boot'),
@@ -75,7 +83,7 @@ describe('a note on a unit file', () => {
   });
 
   test('says that the file has changed on disk', () => {
-    expect(withUnit(healthy(), { needsReload: true })).toMatchObject({
+    expect(stateWithUnit(healthyWorld(), { needsReload: true })).toMatchObject({
       verdict: 'ok',
       reason: saying('unit file changed on disk: needs daemon-reload'),
     });
@@ -83,7 +91,7 @@ describe('a note on a unit file', () => {
 
   test('names a unit that systemctl cannot show', () => {
     const facts = { load: 'unreadable', active: 'unknown', sub: 'unknown' };
-    expect(withUnit(healthy(), facts)).toMatchObject({
+    expect(stateWithUnit(healthyWorld(), facts)).toMatchObject({
       verdict: 'ok',
       reason: saying('systemctl cannot show its unit'),
     });
@@ -91,7 +99,7 @@ describe('a note on a unit file', () => {
   });
 
   test('does not change the sentence of the headline', () => {
-    const world = looked(healthy(), 'node02', [
+    const world = looked(healthyWorld(), 'node02', [
       unit('plasmavmc', { unitFile: 'disabled', needsReload: true }),
     ]);
     expect(judged(world).verdict).toBe('ok');

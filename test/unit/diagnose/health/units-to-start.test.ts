@@ -1,4 +1,8 @@
-/** The units that a start of the boot target brings back, from the snapshot of a node. */
+/**
+ * Tests the prediction of a bring-up: which inactive units a start of the boot target starts, and which stay down.
+ * The cluster is the built-in PlasmaCloud topology, in which iam requires flaredb, which requires chainfire.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { nothingToStartText, predictBringUp } from '../../../../src/diagnose/health/units-to-start.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -8,7 +12,8 @@ import { inventoryOf, topology } from '../../act/world.ts';
 const [node] = inventoryOf(1).nodes;
 if (node === undefined) throw new Error('no node');
 
-const deadIn = (
+/** The prediction for a node whose units all run, except for these changes and unmet conditions. */
+const predictWith = (
   changes: Readonly<Record<string, Partial<UnitFacts>>>,
   conditions: Readonly<Record<string, string>> = {},
 ) => {
@@ -26,12 +31,12 @@ const deadIn = (
 const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
 
-describe('the inactive units of a node', () => {
+describe('the units that a start of the boot target brings back', () => {
   it('are none when all units are up', () => {
-    expect(deadIn({})).toEqual({ starts: [], leftDown: [] });
+    expect(predictWith({})).toEqual({ starts: [], leftDown: [] });
   });
 
-  it('include those that went down with chainfire and did not return with it', () => {
+  it('include units that stopped with chainfire and were not restarted', () => {
     const down = [
       'flaredb.service',
       'iam.service',
@@ -39,15 +44,15 @@ describe('the inactive units of a node', () => {
       'flaredb-cluster-join.service',
       'iam-initial-setup.service',
     ];
-    expect(deadIn(Object.fromEntries(down.map((unit) => [unit, DEAD])))).toEqual({
+    expect(predictWith(Object.fromEntries(down.map((unit) => [unit, DEAD])))).toEqual({
       starts: down,
       leftDown: [],
     });
   });
 
-  it.each<[string, Readonly<Record<string, Partial<UnitFacts>>>, ReturnType<typeof deadIn>]>([
+  it.each<[string, Readonly<Record<string, Partial<UnitFacts>>>, ReturnType<typeof predictWith>]>([
     [
-      'what is queued or starting is on its way',
+      'exclude units that are already queued or starting',
       {
         'iam.service': { ...DEAD, job: 5 },
         'flaredb.service': { active: 'activating', sub: 'start' },
@@ -56,7 +61,7 @@ describe('the inactive units of a node', () => {
       { starts: [], leftDown: [] },
     ],
     [
-      'what failed is not counted on, nor what requires it',
+      'exclude failed units and the units that require them',
       {
         'flaredb.service': FAILED,
         'iam.service': DEAD,
@@ -73,7 +78,7 @@ describe('the inactive units of a node', () => {
       },
     ],
     [
-      'what is masked, missing or disabled stays down',
+      'exclude masked, missing and disabled units',
       {
         'novanet.service': { ...DEAD, load: 'masked' },
         'flashdns.service': { ...DEAD, load: 'not-found' },
@@ -89,7 +94,7 @@ describe('the inactive units of a node', () => {
       },
     ],
     [
-      'what is disabled comes back when something else requires it',
+      'include a disabled unit that another unit requires',
       {
         'flaredb.service': { ...DEAD, unitFile: 'disabled' },
         'iam.service': DEAD,
@@ -97,32 +102,32 @@ describe('the inactive units of a node', () => {
       { starts: ['flaredb.service', 'iam.service'], leftDown: [] },
     ],
     [
-      'a step that is gone from the node is nothing',
+      'exclude a boot step whose unit does not exist, without listing it as down',
       {
         'iam-initial-setup.service': { ...DEAD, load: 'not-found' },
       },
       { starts: [], leftDown: [] },
     ],
-  ])('%s', (_name, changes, dead) => {
-    expect(deadIn(changes)).toEqual(dead);
+  ])('%s', (_name, changes, expected) => {
+    expect(predictWith(changes)).toEqual(expected);
   });
 
-  it('include one that systemd has skipped, unless it would skip it again', () => {
+  it('include a skipped unit, unless its condition is still unmet', () => {
     const changes = {
       'flaredb.service': { ...DEAD, condition: false, conditionMs: 900 },
       'iam.service': DEAD,
       'chainfire-cluster-join.service': { ...DEAD, condition: false, conditionMs: 900 },
     };
-    expect(deadIn(changes)).toEqual({ starts: ['flaredb.service', 'iam.service'], leftDown: [] });
-    expect(deadIn(changes, { 'flaredb.service': 'ConditionPathExists=/etc/flaredb.toml' })).toEqual({
+    expect(predictWith(changes)).toEqual({ starts: ['flaredb.service', 'iam.service'], leftDown: [] });
+    expect(predictWith(changes, { 'flaredb.service': 'ConditionPathExists=/etc/flaredb.toml' })).toEqual({
       starts: ['iam.service'],
       leftDown: [{ unit: 'flaredb.service', why: 'has an unmet ConditionPathExists=/etc/flaredb.toml' }],
     });
   });
 
-  it('are explained when none of them can be started', () => {
+  it('are replaced by an explanation if no unit can be started', () => {
     expect(nothingToStartText('node02', [])).toBe('nothing is down on node02');
-    const { leftDown } = deadIn({ 'flaredb.service': FAILED, 'iam.service': DEAD });
+    const { leftDown } = predictWith({ 'flaredb.service': FAILED, 'iam.service': DEAD });
     expect(nothingToStartText('node02', leftDown)).toBe(
       'nothing to start on node02: flaredb has failed and iam requires flaredb',
     );

@@ -1,4 +1,7 @@
-/** A program without its cache is slower, not lost, unless the topology says otherwise. */
+/**
+ * Tests that a service which loses its cache (Redis) is degraded, not lost, unless the topology says otherwise. Two
+ * nodes run redis, db and an app that provides the capability Orders.
+ */
 
 import { describe, expect, test } from 'vitest';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
@@ -6,15 +9,14 @@ import type { Cluster } from '../../../../src/model/cluster.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
 import { downSentence } from '../../../helpers/screen-text.ts';
 import { firstOf, topologyOf } from '../shop.ts';
-import { type Answers, judged, rounds, sick, silentOn, type World, worldOf } from '../world.ts';
+import { type Answers, judged, rounds, sick, silentOn, type World, worldWithTopology } from '../world.ts';
 
-type Told = { readonly needs?: string; readonly impact?: string; readonly check?: string };
+/** Pieces of YAML: what the app needs, the impact of losing Redis, and the kind of the app's check. */
+type TopologyOptions = { readonly needs?: string; readonly impact?: string; readonly check?: string };
 
-const worldWith = ({ needs = 'redis', impact = '', check = 'http' }: Told): World =>
+const worldWith = ({ needs = 'redis', impact = '', check = 'http' }: TopologyOptions): World =>
   rounds(
-    worldOf(
-      2,
-      undefined,
+    worldWithTopology(
       topologyOf(`
 name: x
 capabilities: [{ id: orders, title: Orders }]
@@ -28,67 +30,78 @@ services:
     checks: [{ id: web, kind: ${check}, port: 80 }]
     impact: [{ severity: lost, text: Nobody can order, capabilities: [orders] }]
 `),
+      { nodes: 2 },
     ),
     3,
   );
 
-const without = (services: readonly string[], told: Told = {}): Cluster =>
+/** Evaluates the cluster while these services refuse connections on both nodes. */
+const clusterWithout = (services: readonly string[], options: TopologyOptions = {}): Cluster =>
   judged(
-    rounds(worldWith(told), 4, silentOn(...services.flatMap((name) => [`${name}@node01`, `${name}@node02`]))),
+    rounds(
+      worldWith(options),
+      4,
+      silentOn(...services.flatMap((name) => [`${name}@node01`, `${name}@node02`])),
+    ),
   );
 
-const orders = ({ capabilities }: Cluster): string | undefined => capabilities[0]?.state;
+const ordersState = ({ capabilities }: Cluster): string | undefined => capabilities[0]?.state;
 
 describe('a lost cache', () => {
   test('degrades a program that needs nothing else', () => {
-    const state = without(['redis']);
-    expect(orders(state)).toBe('degraded');
+    const state = clusterWithout(['redis']);
+    expect(ordersState(state)).toBe('degraded');
     expect(state.headline.users).toBe(
       'Orders are degraded. This may mean: Programs lose their sessions, queues and caches.',
     );
   });
 
-  test('takes away what needs it, if the topology says that something is lost', () => {
+  test('loses the capability of its dependant if the topology declares its impact as "lost"', () => {
     const vital = ', impact: [{ severity: lost, text: All carts are gone }]';
-    expect(orders(without(['redis'], { impact: vital, check: 'tcp' }))).toBe('lost');
+    expect(ordersState(clusterWithout(['redis'], { impact: vital, check: 'tcp' }))).toBe('lost');
   });
 
   test.each([
     ['tcp', 'lost'],
     ['http', 'unknown'],
   ])(
-    'neither saves a program with a %s check that has lost its database, nor is named before that',
+    'neither softens nor outranks the loss of the database, for an app with a %s check',
     (check, expected) => {
-      const state = without(['redis', 'db'], { needs: 'redis, db', check });
-      expect(orders(state)).toBe(expected);
+      const state = clusterWithout(['redis', 'db'], { needs: 'redis, db', check });
+      expect(ordersState(state)).toBe(expected);
       expect(state.headline.sentence).toBe(downSentence('db', 'both nodes', 'refused'));
     },
   );
 
-  test('explains wrong answers, but not why a program does not run', () => {
-    const wrong = rounds(
+  test('explains the 503 responses of a dependant, but not its refused connections', () => {
+    const appReturns503 = rounds(
       worldWith({}),
       4,
       firstOf(silentOn('redis@node01', 'redis@node02'), (target, atMs) =>
         target.service === 'app' ? sick(atMs, {}) : undefined,
       ),
     );
-    expect(judged(wrong).causes.map(({ subjects }) => subjects.map(subjectName))).toEqual([
+    expect(judged(appReturns503).causes.map(({ subjects }) => subjects.map(subjectName))).toEqual([
       ['redis@node01', 'redis@node02'],
     ]);
-    expect(without(['redis', 'app']).instances.get('app@node01')?.verdict).toBe('down');
+    expect(clusterWithout(['redis', 'app']).instances.get('app@node01')?.verdict).toBe('down');
   });
 
-  test('does not take away a program that says it is degraded, but one that turns its callers away', () => {
-    const withApp = (status: number): Cluster => {
+  test('degrades the capability if the dependant returns 429, and loses it on 503', () => {
+    const clusterWithAppStatus = (status: number): Cluster => {
       const app: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}, status) : undefined);
       return judged(rounds(worldWith({}), 4, firstOf(silentOn('redis@node01', 'redis@node02'), app)));
     };
-    expect([429, 503].map((status) => orders(withApp(status)))).toEqual(['degraded', 'lost']);
-    expect(withApp(429).causes.map(({ explains }) => explains)).toEqual([['app@node01', 'app@node02']]);
+    expect([429, 503].map((status) => ordersState(clusterWithAppStatus(status)))).toEqual([
+      'degraded',
+      'lost',
+    ]);
+    expect(clusterWithAppStatus(429).causes.map(({ explains }) => explains)).toEqual([
+      ['app@node01', 'app@node02'],
+    ]);
   });
 
-  test('is foretold by the question what a stop would do', () => {
+  test('is forecast to degrade its dependant before the cache is stopped', () => {
     const world = worldWith({});
     const { sentence } = whatIf(judged(world), { kind: 'service', service: 'redis' });
     expect(sentence).toBe(

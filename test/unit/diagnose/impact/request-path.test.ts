@@ -1,4 +1,7 @@
-/** Checks the request path of judged clusters against the documented flow, copied by hand. */
+/**
+ * Tests how far a create-VM request gets through the services of PlasmaCloud when some of them fail. The expected
+ * hops are copied by hand from the documented request flow.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -6,31 +9,41 @@ import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
 import { type RequestPath, requestPath } from '../../../../src/diagnose/impact/request-path.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
-import type { ProbeResult } from '../../../../src/model/observation.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { cases } from '../../../helpers/cases.ts';
 import { TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { histories, reported } from '../arbitrary.ts';
-import { fail, judged, looked, pass, rounds, sick, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  pass,
+  rounds,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
 import { expectAgreement } from './agreement.ts';
 
-type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
-
 const pathOf = (world: World): RequestPath => requestPath(judged(world));
-const having = (answers?: Answers, nodes = 3): RequestPath =>
-  pathOf(rounds(rounds(worldOf(nodes), 3), 3, answers));
-const refused =
+/** The request path of a healthy cluster after three polls with these check results. */
+const pathAfter = (responder?: Answers, nodes = 3): RequestPath =>
+  pathOf(rounds(rounds(worldOf(nodes), 3), 3, responder));
+const refusedBy =
   (...ids: readonly string[]): Answers =>
   (target, atMs) =>
     ids.includes(target.instance) || ids.includes(target.service) ? fail(atMs, 'refused') : undefined;
 /** Hops such as `iam>flaredb dead`, with a `!` if a request reaches the hop. */
-const told_ = ({ hops }: RequestPath): readonly string[] =>
+const hopLabels = ({ hops }: RequestPath): readonly string[] =>
   hops.map(({ hop, state, reached }) => `${hop.from}>${hop.to} ${state}${reached ? '!' : ''}`);
 
 describe('a request', () => {
   test('takes the documented path', () => {
-    const path = having();
-    expect(told_(path)).toEqual([
+    const path = pathAfter();
+    expect(hopLabels(path)).toEqual([
       'client>fiberlb passes!',
       'fiberlb>iam passes!',
       'iam>flaredb passes!',
@@ -51,13 +64,15 @@ describe('a request', () => {
   });
 
   test('succeeds while every service on its path has enough working instances', () => {
-    const path = having(refused('fiberlb@node01', 'fiberlb@node02', 'novanet@node03', 'chainfire@node02'));
+    const path = pathAfter(
+      refusedBy('fiberlb@node01', 'fiberlb@node02', 'novanet@node03', 'chainfire@node02'),
+    );
     expect(path.sentence).toBe('A create-VM request would succeed.');
   });
 
   test('fails at IAM when FlareDB, which the token check needs, has no quorum', () => {
-    const path = having(refused('flaredb@node02', 'flaredb@node03'));
-    expect(told_(path).slice(0, 5)).toEqual([
+    const path = pathAfter(refusedBy('flaredb@node02', 'flaredb@node03'));
+    expect(hopLabels(path).slice(0, 5)).toEqual([
       'client>fiberlb passes!',
       'fiberlb>iam passes!',
       'iam>flaredb dead!',
@@ -73,12 +88,12 @@ describe('a request', () => {
   });
 
   test('reports the root cause when a service on its path is only blocked', () => {
-    const path = having((target, atMs) => {
+    const path = pathAfter((target, atMs) => {
       if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
       if (target.service === 'flaredb') {
         return sick(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' });
       }
-      return refused('chainfire@node02', 'chainfire@node03')(target, atMs);
+      return refusedBy('chainfire@node02', 'chainfire@node03')(target, atMs);
     });
     expect(path.sentence).toBe('A create-VM request fails at IAM: Chainfire has no quorum.');
     expect(path.workingDownstream).toEqual(['plasmavmc', 'lightningstor', 'novanet', 'flashdns']);
@@ -96,15 +111,15 @@ describe('a request', () => {
     ['chainfire', 'A create-VM request fails at PlasmaVMC: Chainfire has no quorum.', 'plasmavmc'],
     ['flashdns', 'A create-VM request fails at NovaNET: FlashDNS is down on all 3 nodes.', 'novanet'],
   ])('fails without %s, and the sentence says where', (service, sentence, failsAt) => {
-    expect(having(refused(service))).toMatchObject({ state: 'dead', sentence, failsAt });
+    expect(pathAfter(refusedBy(service))).toMatchObject({ state: 'dead', sentence, failsAt });
   });
 
   test('does not need services outside its path', () => {
-    expect(having(refused('k8shost')).sentence).toBe('A create-VM request would succeed.');
+    expect(pathAfter(refusedBy('k8shost')).sentence).toBe('A create-VM request would succeed.');
   });
 
   test('may fail at FlashDNS when DNS fails on every node', () => {
-    const path = having((target, atMs) =>
+    const path = pathAfter((target, atMs) =>
       target.spec.kind === 'dns' ? fail(atMs, 'status', 'SERVFAIL') : undefined,
     );
     expect(path.state).toBe('uncertain');
@@ -113,22 +128,22 @@ describe('a request', () => {
 
   test('is slow when all instances of a service are slow, or the leader of its quorum', () => {
     const slow =
-      (is: (target: CheckTarget) => boolean): Answers =>
+      (isSlow: (target: CheckTarget) => boolean): Answers =>
       (target, atMs) =>
-        is(target) ? pass(target, atMs, {}, 900) : undefined;
-    expect(having(slow((target) => target.service === 'novanet'))).toMatchObject({
+        isSlow(target) ? pass(target, atMs, {}, 900) : undefined;
+    expect(pathAfter(slow((target) => target.service === 'novanet'))).toMatchObject({
       state: 'slow',
       sentence: 'A create-VM request would succeed slowly: NovaNET, slow on all 3 nodes.',
     });
-    expect(having(slow((target) => target.instance === 'novanet@node02')).state).toBe('passes');
-    expect(having(slow((target) => target.instance === 'flaredb@node01')).sentence).toBe(
+    expect(pathAfter(slow((target) => target.instance === 'novanet@node02')).state).toBe('passes');
+    expect(pathAfter(slow((target) => target.instance === 'flaredb@node01')).sentence).toBe(
       'A create-VM request would succeed slowly: FlareDB, leader node01 slow 900 ms.',
     );
-    expect(having(slow((target) => target.instance === 'flaredb@node02')).state).toBe('passes');
+    expect(pathAfter(slow((target) => target.instance === 'flaredb@node02')).state).toBe('passes');
   });
 
   test('is uncertain with two leaders', () => {
-    const path = having((target, atMs) =>
+    const path = pathAfter((target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03'
         ? pass(target, atMs, { raft: 'leader' })
         : undefined,
@@ -139,8 +154,8 @@ describe('a request', () => {
   });
 
   test('does not succeed yet while a service on its path is starting', () => {
-    const world = looked(rounds(rounds(worldOf(1), 3), 3, refused('iam')), 'node01', [
-      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: 998_000 }),
+    const world = looked(rounds(rounds(worldOf(1), 3), 3, refusedBy('iam')), 'node01', [
+      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
     expect(pathOf(world)).toMatchObject({
       state: 'uncertain',
@@ -150,7 +165,7 @@ describe('a request', () => {
   });
 
   test('has an unknown result while no node answers', () => {
-    const path = having((_target, atMs) => fail(atMs, 'timeout'));
+    const path = pathAfter((_target, atMs) => fail(atMs, 'timeout'));
     expect(path.sentence).toBe('It is not known if a create-VM request gets past FiberLB.');
     expect(path.hops[0]?.why).toBe('no node answers');
     expect(path.failsAt).toBeUndefined();
@@ -167,14 +182,16 @@ describe('a request', () => {
 
 test('a topology without a flow gives no sentence, and one without a request name says "a request"', () => {
   const world = rounds(worldOf(1), 3);
-  const { request: _, ...wordless } = world.topology;
-  const still: Topology = { ...wordless, flow: [] };
-  expect(requestPath({ ...judged(world), topology: still })).toMatchObject({
+  const { request: _, ...withoutRequestName } = world.topology;
+  const withoutFlow: Topology = { ...withoutRequestName, flow: [] };
+  expect(requestPath({ ...judged(world), topology: withoutFlow })).toMatchObject({
     hops: [],
     sentence: '',
     state: 'unwatched',
   });
-  expect(requestPath({ ...judged(world), topology: wordless }).sentence).toBe('A request would succeed.');
+  expect(requestPath({ ...judged(world), topology: withoutRequestName }).sentence).toBe(
+    'A request would succeed.',
+  );
 });
 
 test.each(worldOf().topology.services.map(({ name }) => name))(
@@ -185,17 +202,17 @@ test.each(worldOf().topology.services.map(({ name }) => name))(
     const healthy = polled.inventory.nodes.reduce((world, { name }) => looked(world, name, units), polled);
     const { sentence, during } = whatIf(judged(healthy), { kind: 'service', service });
     expectAgreement(evaluateCluster({ ...during, nowMs: during.atMs }));
-    expect(/New VMs[^.]* would fail/u.test(sentence)).toBe(having(refused(service)).state === 'dead');
+    expect(/New VMs[^.]* would fail/u.test(sentence)).toBe(pathAfter(refusedBy(service)).state === 'dead');
   },
 );
 
-test('a request is not said to succeed while a service beside its flow takes its capability away', () => {
-  const cluster = judged(rounds(rounds(worldOf(), 3), 3, refused('plasmavmc')));
+test('does not claim that a request succeeds while a service outside its flow makes its capability fail', () => {
+  const cluster = judged(rounds(rounds(worldOf(), 3), 3, refusedBy('plasmavmc')));
   const flow = cluster.topology.flow.filter(({ to }) => to !== 'plasmavmc');
   expect(requestPath({ ...cluster, topology: { ...cluster.topology, flow } }).sentence).toBe('');
 });
 
-test('any history gives a sentence of one line, and hops are reached only up to the failing one', () => {
+test('for random cluster histories, the summary is one sentence, and no hop after a failed hop is reached', () => {
   const states = new Set<string>();
   fc.assert(
     fc.property(histories, (history) => {
@@ -205,9 +222,9 @@ test('any history gives a sentence of one line, and hops are reached only up to 
         expectAgreement(judged(world));
         expect(path.sentence).toMatch(path.state === 'unwatched' ? /^$/u : /^\S.*\.$/u);
         expect(path.sentence).not.toMatch(/undefined|: \.|, \.|is \./u);
-        const died = path.hops.findIndex((hop) => hop.state === 'dead');
+        const failedHopIndex = path.hops.findIndex((hop) => hop.state === 'dead');
         path.hops.forEach((hop, index) => {
-          expect(hop.reached).toBe(died < 0 || index <= died);
+          expect(hop.reached).toBe(failedHopIndex < 0 || index <= failedHopIndex);
           expect(hop.why === '').toBe(hop.state === 'passes' || hop.state === 'unwatched');
         });
         expect(path.failsAt !== undefined).toBe(path.state === 'dead');

@@ -1,6 +1,6 @@
 /**
- * Checks what users are said to lose in a cluster whose topology describes it in sentences, with and without
- * capabilities: now, in a forecast, and in the question before a stop.
+ * Tests the sentences about user impact in the header, in the forecast of a stop and in the confirmation of an
+ * action. The cluster is a shop on two nodes, whose impact texts are declared either with or without capabilities.
  */
 
 import { describe, expect, test } from 'vitest';
@@ -16,17 +16,17 @@ import { formatProblems } from '../../../../src/model/config-problem.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
-import { type Answers, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
+import { type Answers, judged, rounds, silentOn, type World, worldWithTopology } from '../world.ts';
 
 type Impacts = Readonly<Record<'etcd' | 'patroni' | 'proxy', string>>;
 
-const PLAIN: Impacts = {
+const WITHOUT_CAPABILITIES: Impacts = {
   etcd: '{ severity: lost, text: PostgreSQL is read-only }',
   patroni: '{ severity: lost, text: Nobody can order }',
   proxy: '{ severity: lost, text: Nobody reaches the shop }',
 };
 
-const NAMED: Impacts = {
+const WITH_CAPABILITIES: Impacts = {
   etcd: '{ severity: lost, text: PostgreSQL is read-only }',
   patroni: '{ severity: lost, text: Nobody can order, capabilities: [orders] }',
   proxy: '{ severity: lost, text: Nobody reaches the shop, capabilities: [orders, pages] }',
@@ -63,27 +63,27 @@ services:
   return loaded.topology;
 };
 
-const worldIn = (impacts: Impacts, answers: Answers = () => undefined): World =>
-  rounds(rounds(worldOf(2, undefined, shopOf(impacts)), 3), 4, answers);
+const worldIn = (impacts: Impacts, responder: Answers = () => undefined): World =>
+  rounds(rounds(worldWithTopology(shopOf(impacts), { nodes: 2 }), 3), 4, responder);
 
-const states = ({ capabilities }: ClusterHealth): Readonly<Record<string, string>> =>
+const capabilityStates = ({ capabilities }: ClusterHealth): Readonly<Record<string, string>> =>
   Object.fromEntries(capabilities.map(({ id, state }) => [id, state]));
 
 describe('a service that needs a lost quorum', () => {
   const ETCD = ['etcd@node01', 'etcd@node02'];
-  const BOTH = silentOn(...ETCD, 'patroni@node01', 'patroni@node02');
-  const withoutEtcd = (impacts: Impacts): Cluster => judged(worldIn(impacts, BOTH));
+  const ETCD_AND_PATRONI_DOWN = silentOn(...ETCD, 'patroni@node01', 'patroni@node02');
+  const withoutEtcd = (impacts: Impacts): Cluster => judged(worldIn(impacts, ETCD_AND_PATRONI_DOWN));
   const reportOf = (world: World): string => {
     const { add, finish } = createIncident();
     add(judged(world));
-    const told = [finish() ?? []].flat().map((one) => ({ incident: one, evidence: [], screens: [] }));
-    return toMarkdown(reportBlocks('', told, 0));
+    const incidents = [finish() ?? []].flat().map((one) => ({ incident: one, evidence: [], screens: [] }));
+    return toMarkdown(reportBlocks('', incidents, 0));
   };
 
-  test('is said neither to fail nor to work while its own checks pass', () => {
-    const world = worldIn(NAMED, silentOn(...ETCD));
+  test('has unknown capabilities while its own checks pass', () => {
+    const world = worldIn(WITH_CAPABILITIES, silentOn(...ETCD));
     const state = judged(world);
-    expect(states(state)).toEqual({ orders: 'unknown', pages: 'unknown' });
+    expect(capabilityStates(state)).toEqual({ orders: 'unknown', pages: 'unknown' });
     expect(state.capabilities[0]?.causes.map(({ message }) => message)).toEqual([
       'answers without etcd',
       'needs Patroni',
@@ -92,8 +92,8 @@ describe('a service that needs a lost quorum', () => {
     expect(reportOf(world)).toContain('it is not known whether users noticed');
   });
 
-  test('keeps its sentence if only a proxy passes its checks, which has other backends', () => {
-    const state = judged(worldIn(PLAIN, silentOn('patroni@node01', 'patroni@node02')));
+  test('has its impact shown when it is down, although the proxy before it passes its checks', () => {
+    const state = judged(worldIn(WITHOUT_CAPABILITIES, silentOn('patroni@node01', 'patroni@node02')));
     expect(state.headline.users).toBe('Nobody can order.');
   });
 
@@ -101,48 +101,55 @@ describe('a service that needs a lost quorum', () => {
     [false, 'PostgreSQL is read-only.', 'PostgreSQL is read-only.', 'occurred'],
     [true, 'This may mean: PostgreSQL is read-only.', '', 'may have occurred'],
   ])(
-    'with guess: %s, the header, the notification and the report say as much as is known',
-    (guess, shown, notified, was) => {
-      const world = worldIn({ ...PLAIN, etcd: PLAIN.etcd.replace(' }', `, guess: ${guess} }`) }, BOTH);
-      expect(judged(world).headline.users).toBe(shown);
-      expect(nextAlert(NO_ALERTS, judged(world)).alert?.users).toBe(notified);
-      expect(reportOf(world)).toContain(`| PostgreSQL is read-only | ${was} |`);
+    'has its impact worded as certain or as possible in the header, alert and report (guess: %s)',
+    (guess, headerText, alertText, reportText) => {
+      const world = worldIn(
+        { ...WITHOUT_CAPABILITIES, etcd: WITHOUT_CAPABILITIES.etcd.replace(' }', `, guess: ${guess} }`) },
+        ETCD_AND_PATRONI_DOWN,
+      );
+      expect(judged(world).headline.users).toBe(headerText);
+      expect(nextAlert(NO_ALERTS, judged(world)).alert?.users).toBe(alertText);
+      expect(reportOf(world)).toContain(`| PostgreSQL is read-only | ${reportText} |`);
     },
   );
 
-  test('loses what the forecast of the same stop says', () => {
-    const world = worldIn(NAMED);
-    const found = whatIf(judged(world), { kind: 'service', service: 'etcd' });
-    expect(found.sentence).toBe(
+  test('loses the same capabilities as the forecast of that stop predicts', () => {
+    const world = worldIn(WITH_CAPABILITIES);
+    const forecast = whatIf(judged(world), { kind: 'service', service: 'etcd' });
+    expect(forecast.sentence).toBe(
       "Breaks etcd's quorum: 0 of 2. Orders would fail. Shop pages would be degraded. PostgreSQL is read-only.",
     );
-    expect(states(found.during)).toEqual(states(withoutEtcd(NAMED)));
+    expect(capabilityStates(forecast.during)).toEqual(capabilityStates(withoutEtcd(WITH_CAPABILITIES)));
   });
 
-  test('is told in the words of the topology', () => {
-    expect(withoutEtcd(NAMED).headline.users).toBe(
+  test('has its impact described with the texts from the topology', () => {
+    expect(withoutEtcd(WITH_CAPABILITIES).headline.users).toBe(
       'Nobody can order. Shop pages are degraded. PostgreSQL is read-only.',
     );
-    expect(withoutEtcd(PLAIN).headline.users).toBe('PostgreSQL is read-only.');
+    expect(withoutEtcd(WITHOUT_CAPABILITIES).headline.users).toBe('PostgreSQL is read-only.');
   });
 });
 
 describe('the forecast of a stop', () => {
-  const stops = (impacts: Impacts, service: string): string => {
+  const stopForecast = (impacts: Impacts, service: string): string => {
     const world = worldIn(impacts);
     return whatIf(judged(world), { kind: 'service', service }).sentence;
   };
 
-  test('says what is lost without naming a capability', () => {
-    expect(stops(PLAIN, 'haproxy')).toBe('No HAProxy would be left. Nobody reaches the shop.');
-    expect(stops(PLAIN, 'etcd')).toBe(
+  test('quotes the impact texts if the topology links them to no capability', () => {
+    expect(stopForecast(WITHOUT_CAPABILITIES, 'haproxy')).toBe(
+      'No HAProxy would be left. Nobody reaches the shop.',
+    );
+    expect(stopForecast(WITHOUT_CAPABILITIES, 'etcd')).toBe(
       "Breaks etcd's quorum: 0 of 2. PostgreSQL is read-only. Nobody can order. HAProxy is degraded.",
     );
   });
 
   test('does not call a service harmless whose impact nobody has described', () => {
-    expect(stops(PLAIN, 'carts')).toBe('No carts would be left. The impact on users is not known.');
-    const world = worldIn(PLAIN);
+    expect(stopForecast(WITHOUT_CAPABILITIES, 'carts')).toBe(
+      'No carts would be left. The impact on users is not known.',
+    );
+    const world = worldIn(WITHOUT_CAPABILITIES);
     const one = whatIf(judged(world), { kind: 'instance', service: 'carts', node: 'node01' });
     expect(one.sentence).toBe(
       'Safe as far as is known: 1 of 2 carts instances remain, the impact on users is not known.',
@@ -150,9 +157,10 @@ describe('the forecast of a stop', () => {
   });
 });
 
-describe('the question before an action', () => {
-  const asked = (impacts: Impacts, verb: Verb, service: string, answers?: Answers) => {
-    const world = worldIn(impacts, answers);
+describe('the confirmation of an action', () => {
+  /** The user impact, the text to type and the risk of this action on node01. */
+  const confirmationFor = (impacts: Impacts, verb: Verb, service: string, responder?: Answers) => {
+    const world = worldIn(impacts, responder);
     const { users, confirmationText, risk } = planAction({
       ...world,
       cluster: judged(world),
@@ -160,19 +168,19 @@ describe('the question before an action', () => {
       target: { kind: 'instance', service, node: 'node01' },
       sudo: true,
     });
-    return { users, typed: confirmationText, risk };
+    return { users, confirmationText, risk };
   };
-  const alone = silentOn('haproxy@node02', 'nginx@node02');
+  const node02Down = silentOn('haproxy@node02', 'nginx@node02');
 
   test('shows what a stop takes away, and asks for the typed name, with and without capabilities', () => {
-    expect(asked(PLAIN, 'stop', 'haproxy', alone)).toEqual({
+    expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'haproxy', node02Down)).toEqual({
       users: ['Nobody reaches the shop.'],
-      typed: 'haproxy',
+      confirmationText: 'haproxy',
       risk: { kind: 'capability', titles: ['haproxy'] },
     });
-    expect(asked(NAMED, 'stop', 'haproxy', alone)).toEqual({
+    expect(confirmationFor(WITH_CAPABILITIES, 'stop', 'haproxy', node02Down)).toEqual({
       users: ['Nobody reaches the shop.'],
-      typed: 'haproxy',
+      confirmationText: 'haproxy',
       risk: { kind: 'capability', titles: ['Orders', 'Shop pages'] },
     });
   });
@@ -180,21 +188,27 @@ describe('the question before an action', () => {
   test('warns of the redundancy that a stop takes away, with and without capabilities', () => {
     const warning = {
       users: ['One more failure stops HAProxy: only node02 runs it.'],
-      typed: 'haproxy',
+      confirmationText: 'haproxy',
       risk: { kind: 'stays-down' },
     };
-    expect(asked(PLAIN, 'stop', 'haproxy')).toEqual(warning);
-    expect(asked(NAMED, 'stop', 'haproxy')).toEqual(warning);
+    expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'haproxy')).toEqual(warning);
+    expect(confirmationFor(WITH_CAPABILITIES, 'stop', 'haproxy')).toEqual(warning);
   });
 
-  test('does not claim that users No impact is expected where the impact is not described', () => {
-    expect(asked(PLAIN, 'stop', 'carts').users).toEqual(['The impact on users is not known.']);
-    expect(asked(PLAIN, 'restart', 'carts').users).toEqual(['The impact on users is not known.']);
-    expect(asked(PLAIN, 'restart', 'haproxy').users).toEqual(['The impact on users is not known.']);
+  test('calls the user impact unknown if the topology does not describe it', () => {
+    expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'carts').users).toEqual([
+      'The impact on users is not known.',
+    ]);
+    expect(confirmationFor(WITHOUT_CAPABILITIES, 'restart', 'carts').users).toEqual([
+      'The impact on users is not known.',
+    ]);
+    expect(confirmationFor(WITHOUT_CAPABILITIES, 'restart', 'haproxy').users).toEqual([
+      'The impact on users is not known.',
+    ]);
   });
 
-  test('does not call the impact unknown beside a known effect of another step', () => {
-    const { users } = asked(PLAIN, 'restart', 'carts');
+  test('says "There may be further effects" if one step has an unknown impact and another a known one', () => {
+    const { users } = confirmationFor(WITHOUT_CAPABILITIES, 'restart', 'carts');
     expect(combinedImpact(users)).toEqual(users);
     expect(combinedImpact([...users, 'PHP is degraded.'])).toEqual([
       'PHP is degraded.',

@@ -1,4 +1,7 @@
-/** Which fault is named first: by needs on the same node, by guesses, and where no need is known. */
+/**
+ * Tests which of several faults is named first, with declared, guessed and unknown dependencies. The cluster is a
+ * Slurm site with the head node node01 and two workers.
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -12,16 +15,20 @@ import {
   judged,
   later,
   looked,
+  NODE_CLOCK_MS,
   rounds,
   sick,
   unit,
-  worldOf,
+  worldWithTopology,
 } from '../world.ts';
 
-const check = (port: number): string => `checks: [{ id: ask, kind: http, port: ${port} }]`;
+const check = (port: number): string => `checks: [{ id: health, kind: http, port: ${port} }]`;
 const MUNGE = '{ service: munge, sameNode: true, guess: true }';
 
-/** As the nodes of a Slurm site tell it. slurmd knows its controller; the rest is from `After=`. */
+/**
+ * The discovered topology. The dependency of slurmd on its controller is certain; the others are guessed from
+ * `After=`.
+ */
 const slurm: Topology = {
   ...topologyOf(`
 name: hpc
@@ -42,26 +49,33 @@ services:
 const servicesOn = (node: string): readonly string[] =>
   node === 'node01' ? ['mariadb', 'munge', 'slurmctld', 'slurmdbd', 'web'] : ['munge', 'slurmd'];
 
-const ran = activeFor(600_000);
-const ended = { ...ran, activeExitMs: 990_000, inactiveEnterMs: 990_000 };
+const RUNNING = activeFor(600_000);
+const ended = { ...RUNNING, activeExitMs: NODE_CLOCK_MS - 10_000, inactiveEnterMs: NODE_CLOCK_MS - 10_000 };
 const STOPPED = { ...ended, active: 'inactive', sub: 'dead' };
-const CRASHED = { ...ended, active: 'failed', sub: 'failed', result: 'exit-code', exitHow: 1, exitCode: 1 };
-const NOT_STARTED = { ...CRASHED, inactiveExitMs: 989_000 };
-const KILLED = { ...NOT_STARTED, result: 'signal', exitHow: 2, exitCode: 9 };
+const CRASHED = {
+  ...ended,
+  active: 'failed',
+  sub: 'failed',
+  result: 'exit-code',
+  execMainCode: 1,
+  exitCode: 1,
+};
+const FAILED_START = { ...CRASHED, inactiveExitMs: NODE_CLOCK_MS - 11_000 };
+const KILLED = { ...FAILED_START, result: 'signal', execMainCode: 2, exitCode: 9 };
 
-type Faults = Readonly<Record<string, Partial<UnitFacts> | 'complains' | 'silent'>>;
+type Faults = Readonly<Record<string, Partial<UnitFacts> | 'returns-503' | 'refuses'>>;
 
-/** The judgement of a console that opens during these faults, which are by instance. */
-const during = (faults: Faults) => {
-  const all = worldOf(3, undefined, slurm);
+/** Evaluates the cluster for a console that opens during these faults, given by instance. */
+const evaluateDuring = (faults: Faults) => {
+  const all = worldWithTopology(slurm, { nodes: 3 });
   const nodes = all.inventory.nodes.map((node) => ({ ...node, services: servicesOn(node.name) }));
   const inventory = { ...all.inventory, nodes };
-  const answers: Answers = ({ instance }, atMs) =>
-    faults[instance] && (faults[instance] === 'complains' ? sick(atMs, {}) : fail(atMs, 'refused'));
-  const polled = rounds({ ...all, inventory, targets: expectedTargets(slurm, inventory) }, 8, answers);
+  const responder: Answers = ({ instance }, atMs) =>
+    faults[instance] && (faults[instance] === 'returns-503' ? sick(atMs, {}) : fail(atMs, 'refused'));
+  const polled = rounds({ ...all, inventory, targets: expectedTargets(slurm, inventory) }, 8, responder);
   const unitOn = (node: string, name: string): UnitFacts => {
     const fault = faults[`${name}@${node}`];
-    return unit(name, typeof fault === 'object' ? fault : ran);
+    return unit(name, typeof fault === 'object' ? fault : RUNNING);
   };
   return judged(
     nodes.reduce(
@@ -76,81 +90,92 @@ const during = (faults: Faults) => {
   );
 };
 
-const complaining = (...ids: readonly string[]): Faults =>
-  Object.fromEntries(ids.map((id) => [id, 'complains']));
+const returning503 = (...ids: readonly string[]): Faults =>
+  Object.fromEntries(ids.map((id) => [id, 'returns-503']));
 
-describe('the causes, in the order in which they are shown', () => {
+describe('the causes in the headline', () => {
   it.each<[string, Faults, readonly string[]]>([
     [
-      'munge stops on the head',
+      'are only munge if it stops on the head node and all Slurm daemons fail',
       {
         'munge@node01': STOPPED,
-        ...complaining('slurmctld@node01', 'slurmdbd@node01', 'slurmd@node02', 'slurmd@node03'),
+        ...returning503('slurmctld@node01', 'slurmdbd@node01', 'slurmd@node02', 'slurmd@node03'),
       },
       ['munge on node01'],
     ],
     [
-      'munge stops on a worker',
-      { 'munge@node02': STOPPED, 'slurmd@node02': 'complains' },
+      'are only munge if it stops on a worker whose slurmd fails',
+      { 'munge@node02': STOPPED, 'slurmd@node02': 'returns-503' },
       ['munge on node02'],
     ],
     [
-      'the controller then misses that worker',
-      { 'munge@node02': STOPPED, ...complaining('slurmd@node02', 'slurmctld@node01') },
+      'list munge on a worker before the failing controller',
+      { 'munge@node02': STOPPED, ...returning503('slurmd@node02', 'slurmctld@node01') },
       ['munge on node02', 'slurmctld on node01'],
     ],
     [
-      'munge stops on another node',
-      { 'munge@node03': STOPPED, 'slurmd@node02': 'complains' },
+      'list munge and slurmd separately if they fail on different nodes',
+      { 'munge@node03': STOPPED, 'slurmd@node02': 'returns-503' },
       ['munge on node03', 'slurmd on node02'],
     ],
-    ['MariaDB fails all checks', complaining('mariadb@node01', 'slurmdbd@node01'), ['mariadb on node01']],
-    ['MariaDB stops', { 'mariadb@node01': STOPPED, 'slurmdbd@node01': 'complains' }, ['mariadb on node01']],
     [
-      'a start fails without it',
-      { 'mariadb@node01': STOPPED, 'slurmdbd@node01': NOT_STARTED },
+      'are only MariaDB if both it and slurmdbd fail their checks',
+      returning503('mariadb@node01', 'slurmdbd@node01'),
       ['mariadb on node01'],
     ],
     [
-      'one is silent, and another one complains',
-      { 'slurmd@node02': 'silent', 'web@node01': 'complains' },
+      'are only MariaDB if it stops and slurmdbd fails its checks',
+      { 'mariadb@node01': STOPPED, 'slurmdbd@node01': 'returns-503' },
+      ['mariadb on node01'],
+    ],
+    [
+      'are only MariaDB if it stops and slurmdbd fails to start',
+      { 'mariadb@node01': STOPPED, 'slurmdbd@node01': FAILED_START },
+      ['mariadb on node01'],
+    ],
+    [
+      'list the only web server before one unrelated worker',
+      { 'slurmd@node02': 'refuses', 'web@node01': 'returns-503' },
       ['web on node01', 'slurmd on node02'],
     ],
     [
-      'two complain',
-      complaining('slurmd@node02', 'slurmd@node03', 'web@node01'),
+      'list slurmd before an unrelated web server if both fail on all their nodes',
+      returning503('slurmd@node02', 'slurmd@node03', 'web@node01'),
       ['slurmd on node02, node03', 'web on node01'],
     ],
-  ])('%s', (_, faults, places) => {
-    const { causes, cause } = during(faults).headline;
-    expect(causes?.map(({ where }) => where)).toEqual(places);
-    expect(cause?.split(' · ')[0]).toBe(places[0]);
+  ])('%s', (_, faults, expectedCauses) => {
+    const { causes, cause } = evaluateDuring(faults).headline;
+    expect(causes?.map(({ where }) => where)).toEqual(expectedCauses);
+    expect(cause?.split(' · ')[0]).toBe(expectedCauses[0]);
   });
 
   it('do not offer an unrelated fault as the cause of the worst effect', () => {
-    const { sentence, causes } = during({ 'munge@node02': STOPPED, 'web@node01': 'complains' }).headline;
+    const { sentence, causes } = evaluateDuring({
+      'munge@node02': STOPPED,
+      'web@node01': 'returns-503',
+    }).headline;
     expect(sentence).toMatch(/^web fails on node01/u);
     expect(causes).toMatchObject([{ label: 'symptom' }, { label: 'also', where: 'munge on node02' }]);
   });
 });
 
 it.each([
-  ['a guess', 'a stop', 'mariadb@node01', 'slurmdbd@node01', STOPPED],
-  ['a guess', 'a crash after a long run', 'mariadb@node01', 'slurmdbd@node01', CRASHED],
-  ['a guess', 'a kill', 'mariadb@node01', 'slurmdbd@node01', KILLED],
-  ['a need', 'a kill', 'slurmctld@node01', 'slurmd@node02', KILLED],
-] as const)('%s does not explain %s', (_, __, needed, id, end) => {
-  expect(during({ [needed]: STOPPED, [id]: end }).instances.get(id)?.verdict).toBe('down');
+  ['guessed', 'a stop', 'mariadb@node01', 'slurmdbd@node01', STOPPED],
+  ['guessed', 'a crash after a long run', 'mariadb@node01', 'slurmdbd@node01', CRASHED],
+  ['guessed', 'a kill', 'mariadb@node01', 'slurmdbd@node01', KILLED],
+  ['declared', 'a kill', 'slurmctld@node01', 'slurmd@node02', KILLED],
+] as const)('a stopped %s dependency does not explain %s of its dependant', (_, __, needed, id, end) => {
+  expect(evaluateDuring({ [needed]: STOPPED, [id]: end }).instances.get(id)?.verdict).toBe('down');
 });
 
 it.each([3, 12])(
-  'a guess explains a group that has no leader, %i polls after the console opened',
+  'a guessed dependency explains a group without a leader, %i polls after the console opened',
   (polls) => {
     const services = shop.services.map((one) =>
       one.name === 'patroni' ? { ...one, needs: [], mayNeed: ['etcd'] } : one,
     );
     const world = rounds(
-      worldOf(3, undefined, { ...shop, services }),
+      worldWithTopology({ ...shop, services }, { nodes: 3 }),
       polls,
       firstOf(etcdLost, noPrimary, noServer),
     );
@@ -158,7 +183,9 @@ it.each([3, 12])(
   },
 );
 
-it('a guess promises no loss', () => {
+it('a guessed dependency is not a hard dependency, and is not reported as missing when it stops', () => {
   expect(allHardDependencies(slurm, 'slurmd')).toEqual(['slurmctld']);
-  expect(during({ 'mariadb@node01': STOPPED }).services.get('slurmdbd')?.missingDependency).toBeUndefined();
+  expect(
+    evaluateDuring({ 'mariadb@node01': STOPPED }).services.get('slurmdbd')?.missingDependency,
+  ).toBeUndefined();
 });

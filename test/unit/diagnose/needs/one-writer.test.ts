@@ -1,11 +1,27 @@
-/** A database of which one member takes changes, asked as Patroni is: who leads is chosen elsewhere. */
+/**
+ * Tests the quorum of a database with one writable leader, which an external store elects. The service db has
+ * Patroni's checks and runs on three nodes; node01 leads by default. Polls are 2 s apart, and each check passes
+ * unless the test overrides its result.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { known } from '../../../helpers/known.ts';
 import { degradedSentence, twoLeadersSentence, unreachableNode } from '../../../helpers/screen-text.ts';
 import { topologyOf } from '../shop.ts';
-import { type Answers, fail, judged, looked, pass, rounds, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  pass,
+  rounds,
+  unit,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
 const patroni = known('patroni');
 
@@ -17,95 +33,107 @@ const topology = topologyOf(
   }),
 );
 
-const fresh = (): World => worldOf(3, undefined, topology);
-const well = (): World => rounds(fresh(), 3);
+const unpolledWorld = (): World => worldWithTopology(topology, { nodes: 3 });
+const healthyWorld = (): World => rounds(unpolledWorld(), 3);
 
-type Said = { readonly role?: string; readonly state?: string; readonly refuses?: string } | 'dark';
+/** The role and state that a member reports, and the id of a check that it refuses. */
+type MemberState =
+  { readonly role?: string; readonly state?: string; readonly refuses?: string } | 'unreachable';
 
-/** What the members say; the others are well. */
-const saying =
-  (members: Readonly<Record<string, Said>>): Answers =>
+/** Makes these members respond as given; the others are healthy. */
+const respondAs =
+  (members: Readonly<Record<string, MemberState>>): Answers =>
   (target, atMs) => {
-    const said = members[target.node];
-    if (said === 'dark') return fail(atMs, 'timeout');
-    if (said === undefined) return undefined;
-    if (said.refuses === target.spec.id) return fail(atMs, 'refused');
-    const { role, state } = said;
+    const member = members[target.node];
+    if (member === 'unreachable') return fail(atMs, 'timeout');
+    if (member === undefined) return undefined;
+    if (member.refuses === target.spec.id) return fail(atMs, 'refused');
+    const { role, state } = member;
     const json = { ...(role && { role }), ...(state && { state }) };
     return target.spec.id === 'role' ? pass(target, atMs, json) : undefined;
   };
 
-const judgedWhen = (count: number, members: Readonly<Record<string, Said>>, world = well()): Cluster =>
-  judged(rounds(world, count, saying(members)));
+const evaluateAfterPolls = (
+  count: number,
+  members: Readonly<Record<string, MemberState>>,
+  world = healthyWorld(),
+): Cluster => judged(rounds(world, count, respondAs(members)));
 
-const replicas = { node01: { role: 'replica' }, node02: { role: 'replica' }, node03: { role: 'replica' } };
+const allReplicas = { node01: { role: 'replica' }, node02: { role: 'replica' }, node03: { role: 'replica' } };
 
 describe('a database with one writer', () => {
-  it('rejects writes when the leader keeps its role, but not its PostgreSQL', () => {
+  it('is down if the leader keeps its role while its PostgreSQL is stopped', () => {
     const paused = { node01: { state: 'stopped', refuses: 'clients' } };
-    expect(judgedWhen(20, paused).headline).toMatchObject({
+    expect(evaluateAfterPolls(20, paused).headline).toMatchObject({
       verdict: 'down',
       sentence: 'db has no leader: 2 of 3 members answer.',
       cause: expect.stringContaining('db on node01'),
     });
-    const world = rounds(well(), 20, saying(paused));
+    const world = rounds(healthyWorld(), 20, respondAs(paused));
     expect(judged(rounds(world, 1)).verdict).toBe('ok');
   });
 
-  it.each<[string, Said]>([
-    ['it says that its start has failed, but takes connections', { state: 'start failed' }],
+  it.each<[string, MemberState]>([
+    ['the leader reports a failed start but accepts connections', { state: 'start failed' }],
     ['only its exporter is down', { refuses: 'exporter' }],
     ['its port is closed for this host', { refuses: 'clients' }],
-  ])('still has a leader when %s', (_, said) => {
-    const { verdict, services } = judgedWhen(20, { node01: said });
+  ])('still has a leader when %s', (_, member) => {
+    const { verdict, services } = evaluateAfterPolls(20, { node01: member });
     expect(verdict).toBe('degraded');
     expect(services.get('db')?.quorum).toMatchObject({ status: 'held', leader: 'node01' });
   });
 
-  it('may have a leader that this host does not reach', () => {
-    const { headline, services } = judgedWhen(20, { node01: 'dark' });
+  it("has an unknown quorum if the leader's node is unreachable", () => {
+    const { headline, services } = evaluateAfterPolls(20, { node01: 'unreachable' });
     expect(headline.sentence).toBe(`${unreachableNode('node01')}, which affects 1 instance.`);
     expect(headline.users).toBe('It is not known here whether db has a leader.');
     expect(services.get('db')?.quorum?.status).toBe('unknown');
   });
 
   it('stays lost until a leader is seen, also while a member reboots', () => {
-    const lost = rounds(well(), 8, saying(replicas));
+    const lost = rounds(healthyWorld(), 8, respondAs(allReplicas));
     expect(judged(lost).verdict).toBe('down');
-    const { node01: _, ...others } = replicas;
-    expect(judgedWhen(4, { ...others, node01: 'dark' }, lost).services.get('db')?.verdict).toBe('down');
-    expect(judgedWhen(1, {}, lost).verdict).toBe('ok');
+    const { node01: _, ...others } = allReplicas;
+    expect(
+      evaluateAfterPolls(4, { ...others, node01: 'unreachable' }, lost).services.get('db')?.verdict,
+    ).toBe('down');
+    expect(evaluateAfterPolls(1, {}, lost).verdict).toBe('ok');
   });
 
-  it('hands its leadership over without an alarm', () => {
-    for (const count of [1, 2, 5]) expect(judgedWhen(count, replicas).verdict).toBe('ok');
-    expect(judgedWhen(6, replicas).headline.sentence).toBe('db has no leader: 3 of 3 members answer.');
+  it('raises no alarm for up to five polls without a leader, as in a switchover', () => {
+    for (const count of [1, 2, 5]) expect(evaluateAfterPolls(count, allReplicas).verdict).toBe('ok');
+    expect(evaluateAfterPolls(6, allReplicas).headline.sentence).toBe(
+      'db has no leader: 3 of 3 members answer.',
+    );
   });
 
-  it('is not healthy for a first look that finds no leader', () => {
-    expect(judgedWhen(2, replicas, fresh()).verdict).toBe('starting');
-    expect(judgedWhen(7, replicas, fresh()).verdict).toBe('down');
+  it('is starting and then down if no poll has ever found a leader', () => {
+    expect(evaluateAfterPolls(2, allReplicas, unpolledWorld()).verdict).toBe('starting');
+    expect(evaluateAfterPolls(7, allReplicas, unpolledWorld()).verdict).toBe('down');
   });
 
-  it('is starting as long as its first leader is', () => {
+  it('is starting while the unit of its first leader is starting', () => {
     const members = { node02: { role: 'replica' }, node03: { role: 'replica' }, node01: { refuses: 'role' } };
-    const starting = unit('db', { active: 'activating', sub: 'start', inactiveExitMs: 999_000 });
-    const world = looked(rounds(fresh(), 2, saying(members)), 'node01', [starting]);
+    const starting = unit('db', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 });
+    const world = looked(rounds(unpolledWorld(), 2, respondAs(members)), 'node01', [starting]);
     expect(judged(world).verdict).toBe('starting');
   });
 
-  it('has two leaders, unless the old one is giving way', () => {
-    const old = (state: string) => ({ node01: { role: 'master', state }, node02: { role: 'master' } });
-    expect(judgedWhen(12, old('running')).headline.sentence).toBe(
+  it('reports two leaders, unless the old leader is stopping', () => {
+    const withOldLeaderIn = (state: string) => ({
+      node01: { role: 'master', state },
+      node02: { role: 'master' },
+    });
+    expect(evaluateAfterPolls(12, withOldLeaderIn('running')).headline.sentence).toBe(
       twoLeadersSentence('db', 'node01', 'node02'),
     );
-    expect(judgedWhen(12, old('stopping')).headline.sentence).toBe(
+    expect(evaluateAfterPolls(12, withOldLeaderIn('stopping')).headline.sentence).toBe(
       degradedSentence('db', 'node01', 'status stopping'),
     );
   });
 
-  it('elects another leader when the present one is stopped', () => {
-    const world = well();
+  it('is forecast to survive a stop of its leader', () => {
+    const world = healthyWorld();
     const stop = { kind: 'instance', service: 'db', node: 'node01' } as const;
     expect(whatIf(judged(world), stop).severity).toBe('safe');
   });

@@ -1,23 +1,28 @@
-/** A cluster in which systemd does not know who needs whom: what fails is told with what it means for the others. */
+/**
+ * Tests the headline and the service verdicts when dependencies cross nodes, and so are unknown to systemd. The
+ * cluster is a web shop on three nodes, in which HAProxy needs nginx and Patroni, and Patroni needs etcd. Polls are 2
+ * s apart, and each check passes unless the test overrides its result.
+ */
+
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { etcdLost, firstOf, noPrimary, shopWithoutCapabilities, topologyOf } from '../shop.ts';
-import { type Answers, judged, rounds, sick, silentOn, worldOf } from '../world.ts';
+import { type Answers, judged, rounds, sick, silentOn, worldWithTopology } from '../world.ts';
 
-const judgedWith = (answers: Answers, count = 8): Cluster =>
-  judged(rounds(rounds(worldOf(3, undefined, shopWithoutCapabilities), 3), count, answers));
+const evaluateAfter = (responder: Answers, pollCount = 8): Cluster =>
+  judged(rounds(rounds(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3), pollCount, responder));
 
-const told = ({ headline: { sentence, users, cause }, services }: Cluster) => ({
+const headlineAndVerdicts = ({ headline: { sentence, users, cause }, services }: Cluster) => ({
   sentence,
   users,
   cause,
   verdicts: Object.fromEntries([...services].map(([name, { verdict }]) => [name, verdict])),
 });
 
-describe('a cluster whose services need each other on any node', () => {
-  it('is healthy', () => {
-    expect(told(judgedWith(() => undefined))).toMatchInlineSnapshot(`
+describe('the diagnosis of a shop with dependencies across nodes', () => {
+  it('is healthy while all checks pass', () => {
+    expect(headlineAndVerdicts(evaluateAfter(() => undefined))).toMatchInlineSnapshot(`
       {
         "cause": undefined,
         "sentence": "All 5 services on 3 nodes are healthy.",
@@ -33,18 +38,18 @@ describe('a cluster whose services need each other on any node', () => {
     `);
   });
 
-  it('does not say that a database has no leader while nobody knows what runs on a node', () => {
-    const standing = (more: Partial<Topology>) =>
+  it('calls the quorum of a leaderless database unknown while a node is still undiscovered', () => {
+    const patroniQuorumStatus = (overrides: Partial<Topology>) =>
       judged(
-        rounds(worldOf(3, undefined, { ...shopWithoutCapabilities, ...more }), 12, noPrimary),
+        rounds(worldWithTopology({ ...shopWithoutCapabilities, ...overrides }, { nodes: 3 }), 12, noPrimary),
       ).services.get('patroni')?.quorum?.status;
-    expect(standing({})).toBe('lost');
-    expect(standing({ unreadNodes: ['node04'] })).toBe('unknown');
+    expect(patroniQuorumStatus({})).toBe('lost');
+    expect(patroniQuorumStatus({ unreadNodes: ['node04'] })).toBe('unknown');
   });
 
-  it('names the lost quorum below a database, and what the database can no longer do', () => {
-    const state = judgedWith(firstOf(etcdLost, noPrimary));
-    expect(told(state)).toMatchInlineSnapshot(`
+  it('names the lost etcd quorum and its effect on the database', () => {
+    const state = evaluateAfter(firstOf(etcdLost, noPrimary));
+    expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
       {
         "cause": "etcd on node02, node03 · refused · first seen 12 s ago",
         "sentence": "etcd has lost its quorum: 1 of 3 votes, 2 needed.",
@@ -61,7 +66,7 @@ describe('a cluster whose services need each other on any node', () => {
   });
 
   it('raises no alarm while a database hands its leadership over', () => {
-    expect(told(judgedWith(noPrimary, 3))).toMatchInlineSnapshot(`
+    expect(headlineAndVerdicts(evaluateAfter(noPrimary, 3))).toMatchInlineSnapshot(`
       {
         "cause": undefined,
         "sentence": "All 5 services on 3 nodes are healthy.",
@@ -77,9 +82,9 @@ describe('a cluster whose services need each other on any node', () => {
     `);
   });
 
-  it('names what all users need before what few need', () => {
+  it('names a lost load balancer before a lost cache', () => {
     const ids = ['node01', 'node02', 'node03'].flatMap((node) => [`haproxy@${node}`, `redis@${node}`]);
-    expect(told(judgedWith(silentOn(...ids)))).toMatchInlineSnapshot(`
+    expect(headlineAndVerdicts(evaluateAfter(silentOn(...ids)))).toMatchInlineSnapshot(`
       {
         "cause": "haproxy on node01, node02, node03 · refused · first seen 12 s ago · +1 more",
         "sentence": "HAProxy is down on all 3 nodes: refused.",
@@ -95,9 +100,9 @@ describe('a cluster whose services need each other on any node', () => {
     `);
   });
 
-  it('does not blame a service that works elsewhere', () => {
-    const state = judgedWith(silentOn('nginx@node01', 'haproxy@node01'));
-    expect(told(state)).toMatchInlineSnapshot(`
+  it('does not blame a dependency that still works on other nodes', () => {
+    const state = evaluateAfter(silentOn('nginx@node01', 'haproxy@node01'));
+    expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
       {
         "cause": "nginx, haproxy on node01 · refused · first seen 12 s ago",
         "sentence": "2 services are down on node01: refused.",
@@ -113,11 +118,11 @@ describe('a cluster whose services need each other on any node', () => {
     `);
   });
 
-  it('counts the healthy members of a group that tells no roles', () => {
-    const plain = topologyOf(
+  it('counts healthy members as votes if the group reports no roles', () => {
+    const topologyWithoutRoles = topologyOf(
       'name: x\nservices: [{ name: db, unit: db.service, quorum: {}, checks: [{ id: web, kind: http, port: 80 }] }]',
     );
-    const world = rounds(worldOf(3, undefined, plain), 3);
+    const world = rounds(worldWithTopology(topologyWithoutRoles, { nodes: 3 }), 3);
     const quorum = judged(
       rounds(world, 3, (target, atMs) => (target.node === 'node01' ? undefined : sick(atMs, {}))),
     ).services.get('db')?.quorum;

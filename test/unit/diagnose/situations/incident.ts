@@ -108,21 +108,21 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
 
   const overrides: Override[] = [];
   const changes = new Map<NodeName, (snapshot: NodeUnits) => NodeUnits>();
-  const darkNodes = new Set<NodeName>();
-  const sshless = new Set<NodeName>();
+  const unreachableNodes = new Set<NodeName>();
+  const nodesWithoutSsh = new Set<NodeName>();
   const connections = new Map<NodeName, SshState['state']>();
 
-  const probed = (target: CheckTarget, atMs: number): ProbeResult => {
+  const simulatedResult = (target: CheckTarget, atMs: number): ProbeResult => {
     const { service, node, host, port } = target;
-    if (darkNodes.has(node)) return failed(atMs, 'timeout', 'no answer in 1500 ms', 1500);
+    if (unreachableNodes.has(node)) return failed(atMs, 'timeout', 'no answer in 1500 ms', 1500);
     const endpoint = world.endpoint(node, service);
     if (endpoint.kind === 'silent') return failed(atMs, 'timeout', 'no answer in 1500 ms', 1500);
     if (endpoint.kind === 'closed') return failed(atMs, 'refused', `connect ECONNREFUSED ${host}:${port}`);
     return answered(world, target, atMs);
   };
 
-  const seen = (target: CheckTarget, atMs: number): ProbeResult => {
-    const real = probed(target, atMs);
+  const resultWithOverrides = (target: CheckTarget, atMs: number): ProbeResult => {
+    const real = simulatedResult(target, atMs);
     for (const override of overrides.toReversed()) {
       const other = override(target, atMs, real);
       if (other !== undefined) return other;
@@ -130,25 +130,25 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     return real;
   };
 
-  const linkOf = (node: NodeName): SshState =>
-    darkNodes.has(node) || world.node(node)?.power !== 'up' || sshless.has(node)
+  const sshStateOf = (node: NodeName): SshState =>
+    unreachableNodes.has(node) || world.node(node)?.power !== 'up' || nodesWithoutSsh.has(node)
       ? {
           state: 'failed',
           sinceMs: wallMs(),
-          failure: { kind: sshless.has(node) ? 'refused' : 'timeout', detail: 'no ssh', remedy: '' },
+          failure: { kind: nodesWithoutSsh.has(node) ? 'refused' : 'timeout', detail: 'no ssh', remedy: '' },
         }
       : { state: 'up', sinceMs: wallMs() };
 
   const snapshotOf = snapshotsOf(world);
-  const look = (): void => {
+  const poll = (): void => {
     const atMs = wallMs();
     const observations: Observation[] = targets.map((target) => ({
       kind: 'probe',
       check: target.id,
-      result: seen(target, atMs),
+      result: resultWithOverrides(target, atMs),
     }));
     for (const node of inventory.nodes) {
-      const connection = linkOf(node.name);
+      const connection = sshStateOf(node.name);
       if (connections.get(node.name) !== connection.state) {
         connections.set(node.name, connection.state);
         observations.push({ kind: 'connection', node: node.name, connection });
@@ -168,20 +168,20 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     const toMs = world.nowMs + seconds * 1000;
     while (world.nowMs < toMs) {
       world.advance(Math.min(toMs, world.nowMs + SNAPSHOT_MS));
-      look();
+      poll();
     }
     store.dispatch({ kind: 'tick', nowMs: wallMs() });
   };
 
-  const isAmong = (target: CheckTarget, service: ServiceName, on: readonly NodeName[]): boolean =>
-    target.service === service && on.includes(target.node);
+  const isAmong = (target: CheckTarget, service: ServiceName, nodeNames: readonly NodeName[]): boolean =>
+    target.service === service && nodeNames.includes(target.node);
 
   // The console must know that a steady cluster is healthy before anything goes wrong.
   if (scenario === 'steady') wait(10);
 
   return {
-    crash: (unit, on, code = 3) => {
-      for (const node of on) {
+    crash: (unit, nodeNames, code = 3) => {
+      for (const node of nodeNames) {
         world.inject({
           kind: 'exits',
           node,
@@ -208,20 +208,22 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     systemctl: (node, verb, unit) => {
       run(world, node, `systemctl ${verb} ${unit}`);
     },
-    unreachable: (...gone) => {
-      for (const node of gone) darkNodes.add(node);
+    unreachable: (...nodeNames) => {
+      for (const node of nodeNames) unreachableNodes.add(node);
     },
-    unanswered: (...on) => {
+    unanswered: (...nodeNames) => {
       overrides.push((target, atMs) =>
-        on.includes(target.node) ? failed(atMs, 'timeout', 'no connection within 1500 ms', 1500) : undefined,
+        nodeNames.includes(target.node)
+          ? failed(atMs, 'timeout', 'no connection within 1500 ms', 1500)
+          : undefined,
       );
     },
-    noSsh: (...gone) => {
-      for (const node of gone) sshless.add(node);
+    noSsh: (...nodeNames) => {
+      for (const node of nodeNames) nodesWithoutSsh.add(node);
     },
-    expired: (...on) => {
+    expired: (...nodeNames) => {
       overrides.push((target, atMs) =>
-        on.includes(target.node) && target.spec.kind.startsWith('https')
+        nodeNames.includes(target.node) && target.spec.kind.startsWith('https')
           ? {
               ...failed(atMs, 'tls-expired', 'certificate has expired'),
               certificate: {
@@ -243,14 +245,16 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
       );
     },
     split: (service, isolatedNodes) => world.inject({ kind: 'split', service, isolatedNodes }),
-    fails: (service, check, on, kind, detail) => {
+    fails: (service, check, nodeNames, kind, detail) => {
       overrides.push((target, atMs) =>
-        isAmong(target, service, on) && target.spec.id === check ? failed(atMs, kind, detail) : undefined,
+        isAmong(target, service, nodeNames) && target.spec.id === check
+          ? failed(atMs, kind, detail)
+          : undefined,
       );
     },
-    says: (service, on, json) => {
+    says: (service, nodeNames, json) => {
       overrides.push((target, atMs) =>
-        isAmong(target, service, on)
+        isAmong(target, service, nodeNames)
           ? {
               ...failed(atMs, 'status', '503 Service Unavailable'),
               response: { kind: 'http', status: 503, body: JSON.stringify(json), json },
@@ -258,14 +262,14 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
           : undefined,
       );
     },
-    reports: (service, on, fields) => {
+    reports: (service, nodeNames, fields) => {
       overrides.push((target, atMs) =>
-        isAmong(target, service, on) ? answerOk(target, atMs, 0, fields) : undefined,
+        isAmong(target, service, nodeNames) ? answerOk(target, atMs, 0, fields) : undefined,
       );
     },
-    slow: (service, on, totalMs) => {
+    slow: (service, nodeNames, totalMs) => {
       overrides.push((target, _, real) =>
-        isAmong(target, service, on) ? { ...real, phases: { ...real.phases, totalMs } } : undefined,
+        isAmong(target, service, nodeNames) ? { ...real, phases: { ...real.phases, totalMs } } : undefined,
       );
     },
     changeSnapshot: (node, change) => {

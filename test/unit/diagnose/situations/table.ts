@@ -40,10 +40,11 @@ export type Situation = {
   readonly capabilities: Readonly<Partial<Record<CapabilityId, 'at-risk' | 'degraded' | 'lost'>>> | undefined;
 };
 
-const ALL = ['node01', 'node02', 'node03'];
-const on = (service: string, nodes: readonly string[]): string[] => nodes.map((node) => `${service}@${node}`);
-const failed = (service: string, nodes: readonly string[]): string =>
-  ['failed', ...on(service, nodes)].join(' ');
+const ALL_NODES = ['node01', 'node02', 'node03'];
+const instancesOn = (service: string, nodes: readonly string[]): string[] =>
+  nodes.map((node) => `${service}@${node}`);
+const failedCause = (service: string, nodes: readonly string[]): string =>
+  ['failed', ...instancesOn(service, nodes)].join(' ');
 
 /** Every request to the API needs a token from IAM. */
 const API_LOST = { authentication: 'lost', networks: 'lost', volumes: 'lost' } as const;
@@ -69,74 +70,74 @@ const FLAREDB_LOST = { metrics: 'lost', ...API_LOST, 'create-vms': 'lost' } as c
 const FLAREDB_AT_RISK = { metrics: 'at-risk', ...API_AT_RISK, 'create-vms': 'at-risk' } as const;
 
 /** The service is down on node02 only: two more instances run, and no service depends on this one. */
-const oneLess = (service: string, title: string): Situation => ({
+const failsOnOneNode = (service: string, title: string): Situation => ({
   name: `${service} fails on one node`,
   happens: ({ crash, wait }) => {
     crash(`${service}.service`, ['node02']);
     wait();
   },
-  causes: [failed(service, ['node02'])],
+  causes: [failedCause(service, ['node02'])],
   echoes: [],
   sentence: downSentence(title, 'node02', failedWithExit(3)),
   users: pattern`^${NO_USER_IMPACT}`,
   capabilities: {},
 });
 
-const everywhere = (
+const failsOnAllNodes = (
   service: string,
   title: string,
   capabilities: NonNullable<Situation['capabilities']>,
 ): Situation => ({
   name: `${service} fails on every node`,
   happens: ({ crash, wait }) => {
-    crash(`${service}.service`, ALL);
+    crash(`${service}.service`, ALL_NODES);
     wait();
   },
-  causes: [failed(service, ALL)],
+  causes: [failedCause(service, ALL_NODES)],
   echoes: [],
   sentence: downSentence(title, 'all 3 nodes', failedWithExit(3)),
   capabilities,
 });
 
-const ALONE: readonly Situation[] = [
+const SINGLE_FAULTS: readonly Situation[] = [
   {
-    name: 'chainfire fails on one node: what requires it there goes with it',
+    name: 'chainfire fails on one node, and stops its dependants there',
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node02']);
       wait();
     },
-    causes: [failed('chainfire', ['node02'])],
+    causes: [failedCause('chainfire', ['node02'])],
     echoes: ['flaredb@node02', 'iam@node02'],
     sentence: downSentence('Chainfire', 'node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
-    name: 'flaredb fails on one node: IAM there goes with it',
+    name: 'flaredb fails on one node, and stops IAM there',
     happens: ({ crash, wait }) => {
       crash('flaredb.service', ['node02']);
       wait();
     },
-    causes: [failed('flaredb', ['node02'])],
+    causes: [failedCause('flaredb', ['node02'])],
     echoes: ['iam@node02'],
     sentence: downSentence('FlareDB', 'node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: FLAREDB_AT_RISK,
   },
-  oneLess('iam', 'IAM'),
-  oneLess('plasmavmc', 'PlasmaVMC'),
-  oneLess('novanet', 'NovaNET'),
-  oneLess('flashdns', 'FlashDNS'),
-  oneLess('fiberlb', 'FiberLB'),
-  oneLess('lightningstor', 'LightningStor'),
+  failsOnOneNode('iam', 'IAM'),
+  failsOnOneNode('plasmavmc', 'PlasmaVMC'),
+  failsOnOneNode('novanet', 'NovaNET'),
+  failsOnOneNode('flashdns', 'FlashDNS'),
+  failsOnOneNode('fiberlb', 'FiberLB'),
+  failsOnOneNode('lightningstor', 'LightningStor'),
   {
-    ...oneLess('k8shost', 'K8sHost'),
+    ...failsOnOneNode('k8shost', 'K8sHost'),
     name: 'k8shost fails on one node: its pods are evicted',
     users: `Pods are degraded. ${notAffected('Cluster operations')}.`,
     capabilities: { pods: 'degraded' },
   },
   {
-    name: 'one SIGKILL: systemd brings it and its dependants back',
+    name: 'chainfire is killed once, and systemd restarts it and its dependants',
     happens: ({ kill, wait }) => {
       kill('chainfire.service', 'node02');
       wait(120);
@@ -152,7 +153,7 @@ const ALONE: readonly Situation[] = [
       crash('iam.service', ['node02']);
       wait(25);
     },
-    causes: [failed('iam', ['node02'])],
+    causes: [failedCause('iam', ['node02'])],
     echoes: [],
     sentence: downSentence('IAM', 'node02', 'keeps crashing, exit 3'),
     capabilities: {},
@@ -163,11 +164,11 @@ const EVERYWHERE: readonly Situation[] = [
   {
     name: 'chainfire fails on every node',
     happens: ({ crash, wait }) => {
-      crash('chainfire.service', ALL);
+      crash('chainfire.service', ALL_NODES);
       wait();
     },
-    causes: [failed('chainfire', ALL)],
-    echoes: [...on('flaredb', ALL), ...on('iam', ALL)],
+    causes: [failedCause('chainfire', ALL_NODES)],
+    echoes: [...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('Chainfire', 0, 3, 2),
     users: `${CONTROL_PLANE_FAILS} ${notAffected('Running VMs')}.`,
     capabilities: CHAINFIRE_LOST,
@@ -175,97 +176,97 @@ const EVERYWHERE: readonly Situation[] = [
   {
     name: 'flaredb fails on every node',
     happens: ({ crash, wait }) => {
-      crash('flaredb.service', ALL);
+      crash('flaredb.service', ALL_NODES);
       wait();
     },
-    causes: [failed('flaredb', ALL)],
-    echoes: on('iam', ALL),
+    causes: [failedCause('flaredb', ALL_NODES)],
+    echoes: instancesOn('iam', ALL_NODES),
     sentence: lostQuorumSentence('FlareDB', 0, 3, 2),
     capabilities: FLAREDB_LOST,
   },
-  everywhere('iam', 'IAM', { 'create-vms': 'lost', ...API_LOST }),
-  everywhere('plasmavmc', 'PlasmaVMC', { 'create-vms': 'lost', metrics: 'degraded' }),
-  everywhere('novanet', 'NovaNET', { 'create-vms': 'lost', networks: 'lost' }),
-  everywhere('flashdns', 'FlashDNS', { 'create-vms': 'lost', dns: 'degraded' }),
-  everywhere('fiberlb', 'FiberLB', { 'create-vms': 'lost', 'load-balancing': 'degraded' }),
-  everywhere('lightningstor', 'LightningStor', {
+  failsOnAllNodes('iam', 'IAM', { 'create-vms': 'lost', ...API_LOST }),
+  failsOnAllNodes('plasmavmc', 'PlasmaVMC', { 'create-vms': 'lost', metrics: 'degraded' }),
+  failsOnAllNodes('novanet', 'NovaNET', { 'create-vms': 'lost', networks: 'lost' }),
+  failsOnAllNodes('flashdns', 'FlashDNS', { 'create-vms': 'lost', dns: 'degraded' }),
+  failsOnAllNodes('fiberlb', 'FiberLB', { 'create-vms': 'lost', 'load-balancing': 'degraded' }),
+  failsOnAllNodes('lightningstor', 'LightningStor', {
     'create-vms': 'lost',
     volumes: 'lost',
     'storage-io': 'degraded',
   }),
-  everywhere('k8shost', 'K8sHost', { pods: 'degraded' }),
+  failsOnAllNodes('k8shost', 'K8sHost', { pods: 'degraded' }),
 ];
 
 const QUORUM: readonly Situation[] = [
   {
-    name: 'chainfire loses two of three; what merely wants it goes on',
+    name: 'chainfire loses two of three members, and services that only want it keep running',
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node02', 'node03']);
       wait();
     },
-    causes: [failed('chainfire', ['node02', 'node03'])],
+    causes: [failedCause('chainfire', ['node02', 'node03'])],
     // The remaining member cannot elect a leader. No level-3 service is among the symptoms.
-    echoes: ['chainfire@node01', ...on('flaredb', ALL), ...on('iam', ALL)],
+    echoes: ['chainfire@node01', ...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('Chainfire', 1, 3, 2),
     users: `${CONTROL_PLANE_FAILS} ${notAffected('Running VMs')}.`,
     capabilities: CHAINFIRE_LOST,
   },
   {
-    name: 'flaredb loses two of three',
+    name: 'flaredb loses two of three members',
     happens: ({ crash, wait }) => {
       crash('flaredb.service', ['node02', 'node03']);
       wait();
     },
-    causes: [failed('flaredb', ['node02', 'node03'])],
-    echoes: ['flaredb@node01', ...on('iam', ALL)],
+    causes: [failedCause('flaredb', ['node02', 'node03'])],
+    echoes: ['flaredb@node01', ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('FlareDB', 1, 3, 2),
     capabilities: FLAREDB_LOST,
   },
   {
-    name: 'of five chainfire members one is down: one more may go',
+    name: 'one of five chainfire members is down, which leaves a spare vote',
     nodes: 5,
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node02']);
       wait();
     },
-    causes: [failed('chainfire', ['node02'])],
+    causes: [failedCause('chainfire', ['node02'])],
     echoes: ['flaredb@node02', 'iam@node02'],
     sentence: downSentence('Chainfire', 'node02', failedWithExit(3)),
     capabilities: {},
   },
   {
-    name: 'of five chainfire members two are down: none more may go',
+    name: 'two of five chainfire members are down, which leaves no spare vote',
     nodes: 5,
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node02', 'node04']);
       wait();
     },
-    causes: [failed('chainfire', ['node02', 'node04'])],
-    echoes: [...on('flaredb', ['node02', 'node04']), ...on('iam', ['node02', 'node04'])],
+    causes: [failedCause('chainfire', ['node02', 'node04'])],
+    echoes: [...instancesOn('flaredb', ['node02', 'node04']), ...instancesOn('iam', ['node02', 'node04'])],
     sentence: downSentence('Chainfire', 'node02 and node04', failedWithExit(3)),
     users: /One more/u,
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
-    name: 'of five chainfire members three are down',
+    name: 'three of five chainfire members are down',
     nodes: 5,
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node02', 'node04', 'node05']);
       wait();
     },
-    causes: [failed('chainfire', ['node02', 'node04', 'node05'])],
+    causes: [failedCause('chainfire', ['node02', 'node04', 'node05'])],
     sentence: lostQuorumSentence('Chainfire', 2, 5, 3),
     capabilities: CHAINFIRE_LOST,
   },
   {
-    name: 'chainfire on one node and flaredb on another: together they take the quorum of flaredb',
+    name: 'chainfire fails on one node and flaredb on another, so flaredb loses its quorum',
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node02']);
       crash('flaredb.service', ['node03']);
       wait();
     },
-    causes: [failed('chainfire', ['node02']), failed('flaredb', ['node03'])],
-    echoes: ['flaredb@node01', 'flaredb@node02', ...on('iam', ALL)],
+    causes: [failedCause('chainfire', ['node02']), failedCause('flaredb', ['node03'])],
+    echoes: ['flaredb@node01', 'flaredb@node02', ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('FlareDB', 1, 3, 2),
     capabilities: {
       metrics: 'lost',
@@ -282,13 +283,13 @@ const QUORUM: readonly Situation[] = [
       crash('chainfire.service', ['node01']);
       wait();
     },
-    causes: [failed('chainfire', ['node01'])],
+    causes: [failedCause('chainfire', ['node01'])],
     echoes: ['flaredb@node01', 'iam@node01'],
     sentence: lostQuorumSentence('Chainfire', 0, 1, 1),
     capabilities: CHAINFIRE_LOST,
   },
   {
-    name: 'a cluster of one node is not at risk by being one',
+    name: 'a healthy single-node cluster is not at risk',
     nodes: 1,
     happens: ({ wait }) => wait(20),
     causes: [],
@@ -302,7 +303,7 @@ const QUORUM: readonly Situation[] = [
       split('chainfire', ['node01']);
       wait(30);
     },
-    causes: ['split chainfire@node01 chainfire@node03'],
+    causes: ['split-brain chainfire@node01 chainfire@node03'],
     echoes: [],
     sentence: /^Chainfire has two leaders: node01 and node0[23]\.$/u,
     // Everything works, but the changes that one of the two sides accepts will be undone.
@@ -315,12 +316,12 @@ const QUORUM: readonly Situation[] = [
     },
   },
   {
-    name: 'a member counts fewer members than the others',
+    name: 'one member reports a smaller group size than the others',
     happens: ({ reports, wait }) => {
       reports('chainfire', ['node03'], { raft: 'follower', cluster_size: 2 });
       wait(30);
     },
-    causes: ['split chainfire@node03'],
+    causes: ['split-brain chainfire@node03'],
     echoes: [],
     sentence: 'Chainfire is degraded: sizes differ: 3, 2.',
     capabilities: {},
@@ -329,19 +330,19 @@ const QUORUM: readonly Situation[] = [
 
 const PAIRS: readonly Situation[] = [
   {
-    name: 'two services that have nothing to do with each other, on two nodes',
+    name: 'two unrelated services fail on two nodes',
     happens: ({ crash, wait }) => {
       crash('iam.service', ['node01']);
       crash('novanet.service', ['node03']);
       wait();
     },
-    causes: [failed('iam', ['node01']), failed('novanet', ['node03'])],
+    causes: [failedCause('iam', ['node01']), failedCause('novanet', ['node03'])],
     echoes: [],
     sentence: downSentence('IAM', 'node01', failedWithExit(3)),
     capabilities: {},
   },
   {
-    name: 'two services fail alike on one node: one thing about that node',
+    name: 'two services fail in the same way on one node, which is one cause',
     happens: ({ crash, wait }) => {
       crash('plasmavmc.service', ['node02']);
       crash('novanet.service', ['node02']);
@@ -353,19 +354,19 @@ const PAIRS: readonly Situation[] = [
     capabilities: {},
   },
   {
-    name: 'two services on one node, each in its own way',
+    name: 'one service fails and another is stopped on the same node',
     happens: ({ crash, systemctl, wait }) => {
       crash('plasmavmc.service', ['node02']);
       systemctl('node02', 'stop', 'novanet.service');
       wait();
     },
-    causes: [failed('plasmavmc', ['node02']), 'stopped novanet@node02'],
+    causes: [failedCause('plasmavmc', ['node02']), 'stopped novanet@node02'],
     echoes: [],
     sentence: downSentence('PlasmaVMC', 'node02', failedWithExit(3)),
     capabilities: {},
   },
   {
-    name: 'all of level 3 fails on one node',
+    name: 'all six application services fail on one node',
     happens: ({ crash, wait }) => {
       for (const name of ['plasmavmc', 'novanet', 'flashdns', 'fiberlb', 'lightningstor', 'k8shost']) {
         crash(`${name}.service`, ['node02']);
@@ -380,75 +381,75 @@ const PAIRS: readonly Situation[] = [
     capabilities: { pods: 'degraded' },
   },
   {
-    name: 'iam and plasmavmc everywhere: Wants= explains nothing',
+    name: 'iam and plasmavmc fail on all nodes, and Wants= does not link the two causes',
     happens: ({ crash, wait }) => {
-      crash('iam.service', ALL);
-      crash('plasmavmc.service', ALL);
+      crash('iam.service', ALL_NODES);
+      crash('plasmavmc.service', ALL_NODES);
       wait();
     },
-    causes: [failed('iam', ALL), failed('plasmavmc', ALL)],
+    causes: [failedCause('iam', ALL_NODES), failedCause('plasmavmc', ALL_NODES)],
     echoes: [],
     sentence: downSentence('IAM', 'all 3 nodes', failedWithExit(3)),
     users: /^New VMs, API logins, new networks and new volumes fail/u,
     capabilities: { ...API_LOST, 'create-vms': 'lost', metrics: 'degraded' },
   },
   {
-    name: 'iam everywhere and plasmavmc on one node: Wants= explains nothing',
+    name: 'iam fails on all nodes and plasmavmc on one, and Wants= does not link the two causes',
     happens: ({ crash, wait }) => {
-      crash('iam.service', ALL);
+      crash('iam.service', ALL_NODES);
       crash('plasmavmc.service', ['node01']);
       wait();
     },
-    causes: [failed('iam', ALL), failed('plasmavmc', ['node01'])],
+    causes: [failedCause('iam', ALL_NODES), failedCause('plasmavmc', ['node01'])],
     echoes: [],
     sentence: downSentence('IAM', 'all 3 nodes', failedWithExit(3)),
     capabilities: { 'create-vms': 'lost', ...API_LOST },
   },
   {
-    name: 'k8shost wants novanet and starts after plasmavmc: neither takes it along',
+    name: 'novanet and plasmavmc fail, which does not propagate to k8shost through Wants= or After=',
     happens: ({ crash, wait }) => {
-      crash('plasmavmc.service', ALL);
-      crash('novanet.service', ALL);
+      crash('plasmavmc.service', ALL_NODES);
+      crash('novanet.service', ALL_NODES);
       wait();
     },
-    causes: [failed('plasmavmc', ALL), failed('novanet', ALL)],
+    causes: [failedCause('plasmavmc', ALL_NODES), failedCause('novanet', ALL_NODES)],
     echoes: [],
     sentence: downSentence('NovaNET', 'all 3 nodes', failedWithExit(3)),
     capabilities: { 'create-vms': 'lost', metrics: 'degraded', networks: 'lost' },
   },
   {
-    name: 'two of three IAMs: the last one carries all logins',
+    name: 'two of three IAM instances fail',
     happens: ({ crash, wait }) => {
       crash('iam.service', ['node01', 'node02']);
       wait();
     },
-    causes: [failed('iam', ['node01', 'node02'])],
+    causes: [failedCause('iam', ['node01', 'node02'])],
     echoes: [],
     sentence: downSentence('IAM', 'node01 and node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: { 'create-vms': 'at-risk', ...API_AT_RISK },
   },
   {
-    name: 'two of three PlasmaVMCs',
+    name: 'two of three PlasmaVMC instances fail',
     happens: ({ crash, wait }) => {
       crash('plasmavmc.service', ['node01', 'node02']);
       wait();
     },
-    causes: [failed('plasmavmc', ['node01', 'node02'])],
+    causes: [failedCause('plasmavmc', ['node01', 'node02'])],
     echoes: [],
     sentence: downSentence('PlasmaVMC', 'node01 and node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: { 'create-vms': 'at-risk', metrics: 'at-risk' },
   },
   {
-    name: 'chainfire without a quorum, and an IAM that fails by itself: first things first',
+    name: 'chainfire loses its quorum while IAM also crashes, and only chainfire is blamed',
     happens: ({ crash, wait }) => {
       crash('chainfire.service', ['node01', 'node03']);
       crash('iam.service', ['node02']);
       wait();
     },
-    causes: [failed('chainfire', ['node01', 'node03'])],
-    echoes: ['chainfire@node02', ...on('flaredb', ALL), ...on('iam', ALL)],
+    causes: [failedCause('chainfire', ['node01', 'node03'])],
+    echoes: ['chainfire@node02', ...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('Chainfire', 1, 3, 2),
     capabilities: CHAINFIRE_LOST,
   },
@@ -482,9 +483,9 @@ const NODES: readonly Situation[] = [
     },
   },
   {
-    name: 'nothing answers at all: the fault may be here',
+    name: 'all nodes are unreachable, so the fault may be local',
     happens: ({ unreachable, wait }) => {
-      unreachable(...ALL);
+      unreachable(...ALL_NODES);
       wait(60);
     },
     causes: ['unreachable node01 node02 node03'],
@@ -498,12 +499,12 @@ const NODES: readonly Situation[] = [
       crash('chainfire.service', ['node03']);
       wait();
     },
-    causes: ['unreachable node02', failed('chainfire', ['node03'])],
+    causes: ['unreachable node02', failedCause('chainfire', ['node03'])],
     sentence: lostQuorumSentence('Chainfire', 1, 3, 2),
     capabilities: { ...CHAINFIRE_LOST, pods: 'degraded' },
   },
   {
-    name: 'ssh is refused while every endpoint is well: no service has failed',
+    name: 'ssh is refused on one node while all checks pass',
     happens: ({ noSsh, wait }) => {
       noSsh('node02');
       wait(60);
@@ -526,31 +527,32 @@ const SERVICES = [
   'lightningstor',
   'k8shost',
 ];
-const allOn = (...nodes: readonly string[]): string[] => SERVICES.flatMap((name) => on(name, nodes));
+const allInstancesOn = (...nodes: readonly string[]): string[] =>
+  SERVICES.flatMap((name) => instancesOn(name, nodes));
 
 /** ssh works and systemd reports all units as active, but all checks time out. The services count as not serving. */
 const PATHS: readonly Situation[] = [
   {
-    name: 'no check of one node is answered in time, and ssh is: one thing about the way there',
+    name: 'all checks of one node time out while ssh works',
     happens: ({ unanswered, wait }) => {
       unanswered('node02');
       wait(30);
     },
-    causes: ['path node02'],
-    echoes: allOn('node02'),
+    causes: ['checks-timing-out node02'],
+    echoes: allInstancesOn('node02'),
     sentence: 'node02 answers ssh, but none of its 10 checks within 1.5 s.',
     users: /One more/u,
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
-    name: 'so it is with two of three: said before the quorum that nobody can see',
+    name: 'all checks of two nodes time out while ssh works',
     happens: ({ unanswered, wait }) => {
       unanswered('node02', 'node03');
       wait(30);
     },
-    causes: ['path node02 node03'],
+    causes: ['checks-timing-out node02 node03'],
     // The members on node01 are no symptoms: they answer and report a leader.
-    echoes: allOn('node02', 'node03'),
+    echoes: allInstancesOn('node02', 'node03'),
     sentence: 'node02 and node03 answer ssh, but none of their 20 checks within 1.5 s.',
     users: /^New VMs, API logins, metrics, new networks and new volumes fail/u,
     capabilities: {
@@ -562,12 +564,12 @@ const PATHS: readonly Situation[] = [
     },
   },
   {
-    name: 'so it is with all of them: the link of this host',
+    name: 'all checks of all nodes time out while ssh works',
     happens: ({ unanswered, wait }) => {
-      unanswered(...ALL);
+      unanswered(...ALL_NODES);
       wait(30);
     },
-    causes: [`path ${ALL.join(' ')}`],
+    causes: [`checks-timing-out ${ALL_NODES.join(' ')}`],
     echoes: [],
     sentence: 'All 3 nodes answer ssh, but no health check answers in time.',
     users: /^If it works for others/u,
@@ -575,7 +577,7 @@ const PATHS: readonly Situation[] = [
     capabilities: undefined,
   },
   {
-    name: 'one port of that node refuses: packets come through, so that each service is what it says',
+    name: 'one port of a node refuses and the others time out, so the network path is not blamed',
     happens: ({ unanswered, fails, wait }) => {
       unanswered('node02');
       fails('lightningstor', 'health', ['node02'], 'refused', 'connect ECONNREFUSED');
@@ -589,7 +591,7 @@ const PATHS: readonly Situation[] = [
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
-    name: 'ssh has gone silent, too: the node is out of reach',
+    name: 'all checks of a node time out, and then ssh fails too',
     happens: ({ unanswered, noSsh, wait }) => {
       unanswered('node02');
       wait(30);
@@ -601,18 +603,18 @@ const PATHS: readonly Situation[] = [
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
-    name: 'chainfire has failed on that node, and systemd says so: that stays a cause of its own',
+    name: 'chainfire fails on a node whose checks all time out, which gives two causes',
     happens: ({ crash, unanswered, wait }) => {
       crash('chainfire.service', ['node02']);
       unanswered('node02');
       wait();
     },
-    causes: [failed('chainfire', ['node02']), 'path node02'],
+    causes: [failedCause('chainfire', ['node02']), 'checks-timing-out node02'],
     sentence: 'node02 answers ssh, but none of its 10 checks within 1.5 s.',
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
-    name: 'systemd says nothing of the units: nobody knows that they run',
+    name: 'all checks of a node time out, and systemd lists none of its units',
     happens: ({ unanswered, changeSnapshot, wait }) => {
       changeSnapshot('node02', (snapshot) => ({ ...snapshot, units: [] }));
       unanswered('node02');
@@ -639,7 +641,7 @@ const OPERATORS: readonly Situation[] = [
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
-    name: 'stopped and started again: what required it stays stopped',
+    name: 'chainfire is stopped and started again, and its dependants stay stopped',
     happens: ({ systemctl, wait }) => {
       systemctl('node02', 'stop', 'chainfire.service');
       wait(5);
@@ -647,7 +649,7 @@ const OPERATORS: readonly Situation[] = [
       wait(60);
     },
     causes: [
-      'left-behind chainfire-cluster-join@node02 flaredb-cluster-join@node02 flaredb@node02 iam-initial-setup@node02 iam@node02',
+      'stopped-with-dependency chainfire-cluster-join@node02 flaredb-cluster-join@node02 flaredb@node02 iam-initial-setup@node02 iam@node02',
     ],
     echoes: [],
     sentence: /not restarted/u,
@@ -665,7 +667,7 @@ const OPERATORS: readonly Situation[] = [
     capabilities: FLAREDB_AT_RISK,
   },
   {
-    name: 'chainfire is stopped under a flaredb that fails, too',
+    name: 'chainfire is stopped on a node where flaredb also crashes',
     happens: ({ crash, systemctl, wait }) => {
       crash('flaredb.service', ['node02']);
       systemctl('node02', 'stop', 'chainfire.service');
@@ -688,7 +690,7 @@ const OPERATORS: readonly Situation[] = [
       }));
       wait(30);
     },
-    causes: ['no-unit fiberlb@node02'],
+    causes: ['unit-load-failed fiberlb@node02'],
     echoes: [],
     sentence: downSentence('FiberLB', 'node02', 'unit is masked'),
     capabilities: {},
@@ -724,7 +726,7 @@ const OPERATORS: readonly Situation[] = [
       }));
       wait(30);
     },
-    causes: ['no-unit novanet@node02'],
+    causes: ['unit-load-failed novanet@node02'],
     echoes: [],
     sentence: downSentence('NovaNET', 'node02', 'no such unit'),
     capabilities: {},
@@ -738,13 +740,13 @@ const ENDPOINTS: readonly Situation[] = [
       expired('node02');
       wait(30);
     },
-    causes: ['certificate node02'],
+    causes: ['certificate-invalid node02'],
     sentence: 'The certificate of node02 has expired: 9 services there cannot be trusted.',
     // Clients that check certificates cannot use this node, so each quorum has one member less.
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
-    name: 'a certificate ends soon: nothing has failed yet',
+    name: 'a certificate expires in five days',
     happens: ({ expiring, wait }) => {
       expiring('node03', 5);
       wait(30);
@@ -769,7 +771,7 @@ const ENDPOINTS: readonly Situation[] = [
   {
     name: 'DNS alone fails everywhere, HTTPS is fine',
     happens: ({ fails, wait }) => {
-      fails('flashdns', 'dns', ALL, 'status', 'SERVFAIL');
+      fails('flashdns', 'dns', ALL_NODES, 'status', 'SERVFAIL');
       wait(30);
     },
     causes: ['unhealthy flashdns@node01 flashdns@node02 flashdns@node03'],
@@ -779,7 +781,7 @@ const ENDPOINTS: readonly Situation[] = [
     capabilities: { 'create-vms': 'degraded', dns: 'degraded' },
   },
   {
-    name: 'IAM says that it has lost its database, which is well',
+    name: 'IAM reports a disconnected database although the database is healthy',
     happens: ({ says, wait }) => {
       says('iam', ['node02'], { status: 'degraded', database: 'disconnected', version: '1.0.0' });
       wait(30);
@@ -790,7 +792,7 @@ const ENDPOINTS: readonly Situation[] = [
     capabilities: {},
   },
   {
-    name: 'systemd reports it as active, but its health check fails',
+    name: 'a unit is active, but its health check times out',
     happens: ({ fails, wait }) => {
       fails('plasmavmc', 'health', ['node02'], 'timeout', 'no answer in 1500 ms');
       wait(60);
@@ -818,7 +820,7 @@ const JOINS: readonly Situation[] = [
     name: 'flaredb cannot join on the last node',
     scenario: 'join-failure',
     happens: ({ wait }) => wait(150),
-    causes: ['step flaredb-cluster-join@node03'],
+    causes: ['boot-step-failed flaredb-cluster-join@node03'],
     // IAM starts after the join, but requires only flaredb.service, and reaches the members that did join.
     echoes: ['flaredb@node03'],
     sentence: /flaredb-cluster-join/u,
@@ -831,25 +833,25 @@ const JOINS: readonly Situation[] = [
       crash('chainfire-cluster-join.service', ['node03'], 1);
       wait(180);
     },
-    causes: ['step chainfire-cluster-join@node03'],
+    causes: ['boot-step-failed chainfire-cluster-join@node03'],
     echoes: ['chainfire@node03', 'flaredb@node03'],
     sentence: /chainfire-cluster-join/u,
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
-    name: 'the admin user cannot be made, and all services are well',
+    name: 'the step that creates the admin user fails while all services are healthy',
     scenario: 'first-boot',
     happens: ({ crash, wait }) => {
       crash('iam-initial-setup.service', ['node01'], 1);
       wait(180);
     },
-    causes: ['step iam-initial-setup@node01'],
+    causes: ['boot-step-failed iam-initial-setup@node01'],
     echoes: [],
     sentence: /iam-initial-setup/u,
     capabilities: {},
   },
   {
-    name: 'a first boot on its way: nothing has failed',
+    name: 'a first boot is in progress without failures',
     scenario: 'first-boot',
     happens: ({ wait }) => wait(20),
     causes: [],
@@ -860,7 +862,7 @@ const JOINS: readonly Situation[] = [
 ];
 
 export const SITUATIONS: readonly Situation[] = [
-  ...ALONE,
+  ...SINGLE_FAULTS,
   ...EVERYWHERE,
   ...QUORUM,
   ...PAIRS,

@@ -1,3 +1,8 @@
+/**
+ * Tests the safer action that the confirmation of a restart suggests. The sample clusters are "healthy" and
+ * "quorum-lost", in which chainfire has failed on node02 and node03 and iam depends on it.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { saferActionText, saferRolloutText } from '../../../../src/diagnose/steps/alternatives.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
@@ -6,23 +11,25 @@ import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts'
 import { pattern, restartStep } from '../../../helpers/screen-text.ts';
 import { splitBrain } from '../../../helpers/split-brain.ts';
 
-const safer = (situation: Situation, instance: InstanceId): string | undefined => {
+const alternativeTo = (situation: Situation, instance: InstanceId): string | undefined => {
   const { cluster } = sampleStore(situation).getState();
   return saferActionText(planRestart({ cluster, instance, sudo: true }), cluster);
 };
 
 describe('the safer alternative to a restart', () => {
   it('is absent in a healthy cluster and for a unit that systemd has seldom tried to start', () => {
-    expect(safer('healthy', 'chainfire@node02')).toBeUndefined();
-    expect(safer('quorum-lost', 'chainfire@node03')).toBeUndefined();
+    expect(alternativeTo('healthy', 'chainfire@node02')).toBeUndefined();
+    expect(alternativeTo('quorum-lost', 'chainfire@node03')).toBeUndefined();
   });
 
   it('is to read the log when many starts by systemd have failed', () => {
-    expect(safer('quorum-lost', 'chainfire@node02')).toBe('read its log first: 6 start attempts have failed');
+    expect(alternativeTo('quorum-lost', 'chainfire@node02')).toBe(
+      'read its log first: 6 start attempts have failed',
+    );
   });
 
   it('is to restart the failed service at the start of the dependency chain', () => {
-    expect(safer('quorum-lost', 'iam@node03')).toBe(
+    expect(alternativeTo('quorum-lost', 'iam@node03')).toBe(
       `${restartStep('chainfire', 'node03')} first: iam waits for it`,
     );
   });
@@ -30,9 +37,9 @@ describe('the safer alternative to a restart', () => {
   it('is to renew an expired certificate, which a restart does not fix', () => {
     const { cluster } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
-    const old = instances.get('iam@node02');
-    if (old === undefined) throw new Error('no such instance');
-    instances.set(old.id, { ...old, verdict: 'down', certificateNotAfterMs: cluster.atMs });
+    const iam = instances.get('iam@node02');
+    if (iam === undefined) throw new Error('no such instance');
+    instances.set(iam.id, { ...iam, verdict: 'down', certificateNotAfterMs: cluster.atMs });
     const plan = planRestart({
       cluster,
       instance: 'iam@node02',
@@ -58,9 +65,9 @@ describe('the safer alternative to a restart', () => {
   it('is to restart a member that is already down before one that still votes', () => {
     const { cluster } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
-    const dead = instances.get('chainfire@node03');
-    if (dead === undefined) throw new Error('no such instance');
-    instances.set(dead.id, { ...dead, verdict: 'down' });
+    const member = instances.get('chainfire@node03');
+    if (member === undefined) throw new Error('no such instance');
+    instances.set(member.id, { ...member, verdict: 'down' });
     const plan = planRestart({
       cluster,
       instance: 'chainfire@node01',
@@ -73,20 +80,23 @@ describe('the safer alternative to a restart', () => {
 });
 
 describe('the safer alternative to several restarts', () => {
-  const saferAll = (situation: Situation, instances: readonly InstanceId[]): string | undefined => {
+  const alternativeToRollout = (
+    situation: Situation,
+    instances: readonly InstanceId[],
+  ): string | undefined => {
     const { cluster } = sampleStore(situation).getState();
     const plans = instances.map((instance) => planRestart({ cluster, instance, sudo: true }));
     return saferRolloutText(plans, cluster);
   };
 
   it('is to restart the service that all of them wait for', () => {
-    expect(saferAll('quorum-lost', ['iam@node01', 'iam@node02', 'iam@node03'])).toMatch(
+    expect(alternativeToRollout('quorum-lost', ['iam@node01', 'iam@node02', 'iam@node03'])).toMatch(
       pattern`^(?:${restartStep('chainfire', 'node02')}|${restartStep('chainfire', 'node03')}) first: iam waits for it$`,
     );
   });
 
-  it('is absent when that service is restarted with them', () => {
-    expect(saferAll('quorum-lost', ['chainfire@node03', 'iam@node03'])).toBeUndefined();
-    expect(saferAll('healthy', ['chainfire@node01', 'chainfire@node02'])).toBeUndefined();
+  it('is absent if the failed dependency is restarted too, or the cluster is healthy', () => {
+    expect(alternativeToRollout('quorum-lost', ['chainfire@node03', 'iam@node03'])).toBeUndefined();
+    expect(alternativeToRollout('healthy', ['chainfire@node01', 'chainfire@node02'])).toBeUndefined();
   });
 });

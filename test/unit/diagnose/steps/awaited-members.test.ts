@@ -1,23 +1,39 @@
-/** Members start, but too few for a quorum: the steps say whom to wait for, whom to start, and what else to look at. */
+/** Tests the next steps while three etcd members are starting or stopped, and have no quorum yet. */
+
 import { describe, expect, it } from 'vitest';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { downSentence, readLogStep, restartStep } from '../../../helpers/screen-text.ts';
 import { shop } from '../shop.ts';
-import { type Answers, fail, judged, looked, rounds, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  NODE_CLOCK_MS,
+  rounds,
+  unit,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
-const noEtcd: Answers = (target, atMs) => (target.service === 'etcd' ? fail(atMs, 'refused') : undefined);
+const etcdRefuses: Answers = (target, atMs) =>
+  target.service === 'etcd' ? fail(atMs, 'refused') : undefined;
 const startingFor = (ms: number) =>
-  unit('etcd', { active: 'activating', sub: 'start', inactiveExitMs: 1_000_000 - ms });
-const stopped = unit('etcd', { active: 'inactive', sub: 'dead', inactiveEnterMs: 900_000 });
+  unit('etcd', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - ms });
+const stopped = unit('etcd', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 100_000 });
 
-const lost = (): World => rounds(rounds(worldOf(3, undefined, shop), 3), 3, noEtcd);
+const afterQuorumLoss = (): World => rounds(rounds(worldWithTopology(shop, { nodes: 3 }), 3), 3, etcdRefuses);
 
-const beginning = (): World => rounds(worldOf(3, undefined, shop), 3, noEtcd);
+const openedDuringOutage = (): World => rounds(worldWithTopology(shop, { nodes: 3 }), 3, etcdRefuses);
 
 const withUnits = (before: World, units: readonly ReturnType<typeof unit>[]): World =>
   units.reduce((now, one, index) => looked(now, `node0${index + 1}`, [one]), before);
 
-const stepsOf = (units: readonly ReturnType<typeof unit>[], before = lost()): readonly string[] => {
+/** The next steps with their reasons, given the etcd unit of each node. */
+const stepsOf = (
+  units: readonly ReturnType<typeof unit>[],
+  before = afterQuorumLoss(),
+): readonly string[] => {
   const world = withUnits(before, units);
   return nextSteps(judged(world)).map(
     ({ message, why, lastResort }) => `${message} · ${why}${lastResort ? ' · last resort' : ''}`,
@@ -25,7 +41,7 @@ const stepsOf = (units: readonly ReturnType<typeof unit>[], before = lost()): re
 };
 
 describe('without a quorum, while members start', () => {
-  it('the operator waits for them, and reads their log if they do not come', () => {
+  it('the steps are to wait for the members, and to read their logs as a last resort', () => {
     expect(stepsOf([startingFor(3000), startingFor(3000), startingFor(3000)])).toEqual([
       'wait for etcd on node01, node02, node03 · 0 of 3 votes, 2 needed',
       `${readLogStep('etcd on node01, node02, node03')} · if it is not up after 20 s, check that the members can reach each other · last resort`,
@@ -33,22 +49,24 @@ describe('without a quorum, while members start', () => {
   });
 
   it.each([
-    ['after a loss', lost()],
-    ['when the console has just begun', beginning()],
-  ])('the operator first starts those that are stopped, %s', (_, before) => {
+    ['after the quorum was lost', afterQuorumLoss()],
+    ['when the console opened during the outage', openedDuringOutage()],
+  ])('the first step is to start the stopped member, %s', (_, before) => {
     expect(stepsOf([startingFor(3000), startingFor(3000), stopped], before).slice(0, 2)).toEqual([
       `${restartStep('etcd', 'node03')} · stopped`,
       'wait for etcd on node01, node02 · 0 of 3 votes, 2 needed',
     ]);
   });
 
-  it('nobody claims that the group still answers', () => {
-    const { headline } = judged(withUnits(beginning(), [startingFor(3000), startingFor(3000), stopped]));
+  it('the headline names the stopped member and says that there is no quorum yet', () => {
+    const { headline } = judged(
+      withUnits(openedDuringOutage(), [startingFor(3000), startingFor(3000), stopped]),
+    );
     expect(headline.sentence).toBe(downSentence('etcd', 'node03', 'stopped'));
     expect(headline.users).toBe('No quorum yet, 0 of 3, 2 needed.');
   });
 
-  it('the operator reads the log of those that take too long', () => {
+  it('the step is to read the logs of members that take twice their usual start time', () => {
     expect(stepsOf([startingFor(30_000), startingFor(30_000), startingFor(30_000)])).toEqual([
       `${readLogStep('etcd on node01, node02, node03')} · more than twice its usual start time`,
     ]);

@@ -13,20 +13,25 @@ import {
   fail,
   judged,
   looked,
+  NODE_CLOCK_MS,
   nodeName,
   rounds,
   seen,
   unit,
   type World,
-  worldOf,
+  worldWithTopology,
 } from '../world.ts';
 
-const PROCEDURE = known('mariadb').bootstrap?.steps.map((step) => step.do) ?? [];
+const BOOTSTRAP_PROCEDURE = known('mariadb').bootstrap?.steps.map((step) => step.do) ?? [];
 
 type Member = Partial<UnitFacts> | undefined;
-const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 900_000 };
-const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1, exitHow: 1 };
-const startingFor = (ms: number) => ({ active: 'activating', sub: 'start', inactiveExitMs: 1_000_000 - ms });
+const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 100_000 };
+const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1, execMainCode: 1 };
+const startingFor = (ms: number) => ({
+  active: 'activating',
+  sub: 'start',
+  inactiveExitMs: NODE_CLOCK_MS - ms,
+});
 const RUNNING = activeFor(60_000);
 
 /** The keys that discovery writes for a running Galera cluster, and for servers that it has never seen running. */
@@ -35,18 +40,22 @@ const NEVER_SEEN = { replication: 'async' };
 const SEEN_BY_PORT = { ...NEVER_SEEN, ports: [{ port: 4567, name: 'peers' }] };
 
 /** A cluster whose checks are refused, except on members that run. An undefined member is one whose systemd has not answered. */
-const outage = (keys: object, members: readonly Member[]): World => {
-  const services = [{ name: 'mariadb', unit: 'mariadb.service', start: '5s', ...keys }];
-  const empty = worldOf(members.length, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
+const outage = (serviceKeys: object, members: readonly Member[]): World => {
+  const services = [{ name: 'mariadb', unit: 'mariadb.service', start: '5s', ...serviceKeys }];
+  const empty = worldWithTopology(topologyOf(JSON.stringify({ name: 'x', services })), {
+    nodes: members.length,
+  });
   const connections = empty.inventory.nodes.map(
     ({ name }) =>
       ({ kind: 'connection', node: name, connection: { state: 'up', sinceMs: empty.nowMs } }) as const,
   );
-  const runs = (node: string) =>
+  const isRunning = (node: string) =>
     members.some((one, index) => one === RUNNING && nodeName(index + 1) === node);
   return members.reduce<World>(
     (world, facts, index) => (facts ? looked(world, nodeName(index + 1), [unit('mariadb', facts)]) : world),
-    rounds(seen(empty, connections), 8, ({ node }, atMs) => (runs(node) ? undefined : fail(atMs, 'refused'))),
+    rounds(seen(empty, connections), 8, ({ node }, atMs) =>
+      isRunning(node) ? undefined : fail(atMs, 'refused'),
+    ),
   );
 };
 
@@ -69,7 +78,7 @@ const withLog = (world: World, name: string, invocation = 'a'): World => {
 
 const stepsOf = (world: World): readonly string[] =>
   plannedSteps(judged(world)).map(({ message }) => message);
-const fixedNodes = (world: World): readonly string[] =>
+const nodesStartedByFix = (world: World): readonly string[] =>
   fixActions(judged(world)).map(({ target }) => target.node);
 const ALL_STOPPED = [STOPPED, STOPPED, STOPPED];
 
@@ -79,24 +88,24 @@ describe('a Galera cluster that is down on all members', () => {
     ['have failed', [FAILED, FAILED, FAILED]],
     ['hang in their start', [startingFor(90_000), startingFor(90_000), startingFor(90_000)]],
     ['are in different states', [startingFor(2000), FAILED, STOPPED]],
-  ])('has only its procedure, and no fix, if they %s', (_, members) => {
+  ])('gets the manual bootstrap procedure and no automatic fix if the members %s', (_, members) => {
     const world = outage(SEEN_AS_GALERA, members);
-    expect(stepsOf(world)).toEqual(PROCEDURE);
+    expect(stepsOf(world)).toEqual(BOOTSTRAP_PROCEDURE);
     expect(stepsOf(world).join()).toContain('galera_new_cluster');
-    expect(fixedNodes(world)).toEqual([]);
+    expect(nodesStartedByFix(world)).toEqual([]);
   });
 
   it.each(['galera-stopped', 'galera-found-no-cluster'])('is recognised by the log %s', (name) => {
-    expect(stepsOf(withLog(outage(NEVER_SEEN, ALL_STOPPED), name))).toEqual(PROCEDURE);
+    expect(stepsOf(withLog(outage(NEVER_SEEN, ALL_STOPPED), name))).toEqual(BOOTSTRAP_PROCEDURE);
   });
 
   it('is recognised by the port on which its members were connected', () => {
-    expect(stepsOf(outage(SEEN_BY_PORT, ALL_STOPPED))).toEqual(PROCEDURE);
+    expect(stepsOf(outage(SEEN_BY_PORT, ALL_STOPPED))).toEqual(BOOTSTRAP_PROCEDURE);
   });
 
   it('takes no log line as proof that a start is safe, because clients can write to the log', () => {
     const world = withLog(outage(NEVER_SEEN, [STOPPED, RUNNING, STOPPED]), 'galera-stopped');
-    expect(fixedNodes(world)).toEqual([]);
+    expect(nodesStartedByFix(world)).toEqual([]);
   });
 
   it('needs the typed name for a plain start', () => {
@@ -109,11 +118,11 @@ describe('a Galera cluster that is down on all members', () => {
   });
 });
 
-describe('the procedure is not shown', () => {
+describe('the Galera bootstrap procedure is not shown', () => {
   it('once a member runs, and the fix then starts the others', () => {
     const world = outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]);
     expect(stepsOf(world)).toEqual([restartStep('mariadb', 'node01'), restartStep('mariadb', 'node03')]);
-    expect(fixedNodes(world)).toEqual(['node01', 'node03']);
+    expect(nodesStartedByFix(world)).toEqual(['node01', 'node03']);
   });
 
   it.each<[string, () => World]>([
@@ -129,6 +138,6 @@ describe('the procedure is not shown', () => {
       () => outage(SEEN_AS_GALERA, [2000, 2000, 2000].map(startingFor)),
     ],
   ])('%s', (_, build) => {
-    expect(stepsOf(build())).not.toContain(PROCEDURE[0]);
+    expect(stepsOf(build())).not.toContain(BOOTSTRAP_PROCEDURE[0]);
   });
 });

@@ -1,11 +1,17 @@
+/**
+ * Tests the content and order of the next steps after faults are injected into a simulated cluster. The cluster is
+ * the built-in PlasmaCloud topology, in which iam requires flaredb, which requires chainfire.
+ */
+
 import { describe, expect, test } from 'vitest';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { applyObservations } from '../../../../src/facts/fold-facts.ts';
 import { type Incident, startIncident } from '../situations/incident.ts';
 
-const reported = (happens: (incident: Incident) => void, nodes = 3): string[] => {
+/** Injects the faults, and returns each next step with its expected duration and the quorums that it restores. */
+const stepsAfter = (injectFaults: (incident: Incident) => void, nodes = 3): string[] => {
   const incident = startIncident(nodes);
-  happens(incident);
+  injectFaults(incident);
   return nextSteps(incident.state()).map(({ message, regains, lastResort, expectedMs }) =>
     [
       message,
@@ -19,7 +25,7 @@ const reported = (happens: (incident: Incident) => void, nodes = 3): string[] =>
 describe('the next steps', () => {
   test('restore the quorums first, then the remaining instances', () => {
     expect(
-      reported(({ crash, wait }) => {
+      stepsAfter(({ crash, wait }) => {
         crash('chainfire.service', ['node02', 'node03']);
         wait();
       }),
@@ -34,7 +40,7 @@ describe('the next steps', () => {
 
   test('bring up the whole node if a stop took other units down, else restart the one unit', () => {
     expect(
-      reported(({ systemctl, wait }) => {
+      stepsAfter(({ systemctl, wait }) => {
         systemctl('node02', 'stop', 'chainfire.service');
         systemctl('node03', 'stop', 'fiberlb.service');
         wait();
@@ -43,15 +49,15 @@ describe('the next steps', () => {
   });
 
   test('ask for manual work if no command helps, as with power or certificates', () => {
-    expect(reported(({ unreachable, wait }) => [unreachable('node02'), wait(30)])).toEqual([
+    expect(stepsAfter(({ unreachable, wait }) => [unreachable('node02'), wait(30)])).toEqual([
       'check power and network of node02',
     ]);
-    expect(reported(({ expired, wait }) => [expired('node02'), wait(30)])).toEqual([
+    expect(stepsAfter(({ expired, wait }) => [expired('node02'), wait(30)])).toEqual([
       'renew the certificate of node02',
     ]);
   });
 
-  test('start what systemd has skipped, unless it would skip it again', () => {
+  test('restart a unit that systemd skipped, unless its condition is still unmet', () => {
     const skip = ({ systemctl, changeSnapshot, wait }: Incident): void => {
       systemctl('node02', 'stop', 'fiberlb.service');
       changeSnapshot('node02', (snapshot) => ({
@@ -62,7 +68,7 @@ describe('the next steps', () => {
       }));
       wait(30);
     };
-    expect(reported(skip)).toEqual(['restart fiberlb on node02 · 5 s']);
+    expect(stepsAfter(skip)).toEqual(['restart fiberlb on node02 · 5 s']);
     const unmet = new Map([['fiberlb.service', 'ConditionPathExists=/etc/fiberlb.toml']]);
     const incident = startIncident(3);
     skip(incident);
@@ -75,8 +81,8 @@ describe('the next steps', () => {
     ]);
   });
 
-  test('hope for an unreachable node before a member that cannot start', () => {
-    const [first, ...rest] = reported(({ crash, unreachable, wait }) => {
+  test('try to recover an unreachable node before a member that keeps crashing', () => {
+    const [first, ...rest] = stepsAfter(({ crash, unreachable, wait }) => {
       crash('chainfire.service', ['node03']);
       unreachable('node01');
       wait();
@@ -87,7 +93,7 @@ describe('the next steps', () => {
 
   test('restart a slow instance last, and only as a last resort', () => {
     expect(
-      reported(({ slow, crash, wait }) => {
+      stepsAfter(({ slow, crash, wait }) => {
         slow('chainfire', ['node01'], 2000);
         crash('k8shost.service', ['node02']);
         wait();
@@ -101,7 +107,7 @@ describe('the next steps', () => {
   });
 
   test('are empty while the cluster is healthy or starting', () => {
-    expect(reported(({ wait }) => wait(10))).toEqual([]);
+    expect(stepsAfter(({ wait }) => wait(10))).toEqual([]);
     const booting = startIncident(3, 'first-boot');
     booting.wait(8);
     expect(nextSteps(booting.state())).toEqual([]);

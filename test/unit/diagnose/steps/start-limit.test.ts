@@ -1,3 +1,8 @@
+/**
+ * Tests the warning before a restart that may hit systemd's start rate limit, if the account may not run
+ * reset-failed.
+ */
+
 import { expect, it } from 'vitest';
 import { startLimitWarning } from '../../../../src/diagnose/steps/start-warnings.ts';
 import { ANY_UNIT, rightsCommand, rightsKey } from '../../../../src/model/actions/permissions.ts';
@@ -8,18 +13,22 @@ import { healthyWorld, inventoryOf } from '../../act/world.ts';
 const NOW = 1_800_000_000_000;
 const node = 'node02';
 const unit = 'fiberlb.service';
-const NONE = { requires: [], bindsTo: [], wants: [] };
-const FIVE: StartLimit = { starts: 5, withinMs: 300_000 };
+const NO_RELATIONS = { requires: [], bindsTo: [], wants: [] };
+const FIVE_STARTS_IN_5_MIN: StartLimit = { starts: 5, withinMs: 300_000 };
 
 type Case = {
   /** How long ago the unit was started, s; undefined when the journal could not be read. */
-  readonly agoS: readonly number[] | undefined;
+  readonly startsSecondsAgo: readonly number[] | undefined;
   readonly startLimit?: StartLimit;
   readonly mayReset?: boolean;
 };
 
-/** The warning for a restart. */
-const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | undefined => {
+/** The start limit warning for a restart of fiberlb on node02, if there is one. */
+const restartWarning = ({
+  startsSecondsAgo,
+  startLimit = FIVE_STARTS_IN_5_MIN,
+  mayReset = false,
+}: Case): string | undefined => {
   const world = healthyWorld(inventoryOf(3), NOW);
   world.look(NOW, node);
   const rights: NodeRights = {
@@ -34,11 +43,13 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
   world.observe(
     [
       { kind: 'rights', node, response: rights },
-      { kind: 'relations', node, response: [{ ...NONE, unit, startLimit }] },
+      { kind: 'relations', node, response: [{ ...NO_RELATIONS, unit, startLimit }] },
       { kind: 'log', node, lines: Array.from({ length: 100 }, () => line), dropped: 0 },
       {
         ...{ kind: 'starts', node },
-        response: new Map(agoS === undefined ? [] : [[unit, agoS.map((ago) => NOW - ago * 1000)]]),
+        response: new Map(
+          startsSecondsAgo === undefined ? [] : [[unit, startsSecondsAgo.map((ago) => NOW - ago * 1000)]],
+        ),
       },
     ],
     NOW,
@@ -54,27 +65,33 @@ const doubt = ({ agoS, startLimit = FIVE, mayReset = false }: Case): string | un
 };
 
 it('warns of a reached start limit where the account may not clear it, however much the service logs', () => {
-  expect(doubt({ agoS: [10, 20, 30, 40, 50] })).toBe(
+  expect(restartWarning({ startsSecondsAgo: [10, 20, 30, 40, 50] })).toBe(
     'fiberlb@node02 was started 5 times in 5 min: systemd may refuse to start it again, and this account may not run systemctl reset-failed',
   );
-  expect(doubt({ agoS: [10], startLimit: { starts: 1, withinMs: 60_000 } })).toMatch(
+  expect(restartWarning({ startsSecondsAgo: [10], startLimit: { starts: 1, withinMs: 60_000 } })).toMatch(
     /^fiberlb@node02 was started 1 time in 1 min: /u,
   );
 });
 
 it('warns of the last start that the limit allows, where the account may not clear it', () => {
-  expect(doubt({ agoS: [10, 20, 30, 40] })).toBe(
+  expect(restartWarning({ startsSecondsAgo: [10, 20, 30, 40] })).toBe(
     'fiberlb@node02 was started 4 times in 5 min: if this start fails, systemd may refuse the next one for up to 5 min, and this account may not run systemctl reset-failed',
   );
 });
 
 it.each<[string, Case]>([
-  ['two more starts are allowed', { agoS: [10, 20, 30] }],
-  ['one start is allowed and none was lately', { agoS: [], startLimit: { starts: 1, withinMs: 60_000 } }],
-  ['two starts are allowed and none was lately', { agoS: [], startLimit: { starts: 2, withinMs: 60_000 } }],
-  ['some starts are too old to count', { agoS: [10, 20, 30, 301, 302] }],
-  ['the limit is cleared first', { agoS: [10, 20, 30, 40, 50], mayReset: true }],
-  ['the starts are not known', { agoS: undefined, startLimit: { starts: 1, withinMs: 60_000 } }],
-])('does not warn when %s', (_name, known) => {
-  expect(doubt(known)).toBeUndefined();
+  ['two more starts are allowed', { startsSecondsAgo: [10, 20, 30] }],
+  [
+    'one start is allowed and there was no recent start',
+    { startsSecondsAgo: [], startLimit: { starts: 1, withinMs: 60_000 } },
+  ],
+  [
+    'two starts are allowed and there was no recent start',
+    { startsSecondsAgo: [], startLimit: { starts: 2, withinMs: 60_000 } },
+  ],
+  ['some starts are too old to count', { startsSecondsAgo: [10, 20, 30, 301, 302] }],
+  ['the limit is cleared first', { startsSecondsAgo: [10, 20, 30, 40, 50], mayReset: true }],
+  ['the starts are not known', { startsSecondsAgo: undefined, startLimit: { starts: 1, withinMs: 60_000 } }],
+])('does not warn when %s', (_name, setUp) => {
+  expect(restartWarning(setUp)).toBeUndefined();
 });

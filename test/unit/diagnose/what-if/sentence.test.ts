@@ -1,113 +1,126 @@
-/** Checks the description of a stop in the situations that operators ask about. */
+/**
+ * Tests the forecast of what stopping an instance, a service or a node would do. The cluster is the built-in
+ * PlasmaCloud topology, in which iam requires flaredb, which requires chainfire.
+ */
+
 import { describe, expect, test } from 'vitest';
 import type { Stop, WhatIf } from '../../../../src/diagnose/what-if/forecast-types.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
-import type { CheckTarget } from '../../../../src/model/inventory.ts';
-import type { ProbeResult } from '../../../../src/model/observation.ts';
-import { fail, judged, looked, pass, rounds, seen, sick, unit, type World, worldOf } from '../world.ts';
+import {
+  type Answers,
+  fail,
+  judged,
+  looked,
+  pass,
+  rounds,
+  seen,
+  sick,
+  unit,
+  type World,
+  worldOf,
+} from '../world.ts';
 
-type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+const instanceStop = (service: string, node: string): Stop => ({ kind: 'instance', service, node });
+const forecastOf = (world: World, stop: Stop): WhatIf => whatIf(judged(world), stop);
+const healthyWorld = (nodes: number): World => rounds(worldOf(nodes), 3);
+const worldWithFaults = (nodes: number, responder: Answers): World =>
+  rounds(healthyWorld(nodes), 3, responder);
 
-const on = (service: string, node: string): Stop => ({ kind: 'instance', service, node });
-const reported = (world: World, stop: Stop): WhatIf => whatIf(judged(world), stop);
-const well = (nodes: number): World => rounds(worldOf(nodes), 3);
-const troubled = (nodes: number, answers: Answers): World => rounds(well(nodes), 3, answers);
-
-const refuses =
+const refusedBy =
   (...ids: readonly string[]): Answers =>
   ({ instance }, atMs) =>
     ids.includes(instance) ? fail(atMs, 'refused') : undefined;
 
-describe('the sentence about a stop', () => {
+describe('the forecast of a stop', () => {
   test.each<readonly [string, World, Stop, string, WhatIf['severity']]>([
     [
-      'a member of three',
-      well(3),
-      on('chainfire', 'node02'),
+      'is safe for one of three quorum members',
+      healthyWorld(3),
+      instanceStop('chainfire', 'node02'),
       'Safe: quorum stays 2 of 3, no user impact.',
       'safe',
     ],
     [
-      'a member of two',
+      'predicts a lost quorum for one of two members',
       rounds(worldOf(2), 3, (target, atMs) => pass(target, atMs, { cluster_size: 2 })),
-      on('chainfire', 'node02'),
+      instanceStop('chainfire', 'node02'),
       "Breaks Chainfire's quorum: 1 of 2. New VMs, API logins, metrics, new networks and new volumes would fail.",
       'harm',
     ],
     [
-      'a member where another is down',
-      troubled(3, refuses('flaredb@node03')),
-      on('flaredb', 'node02'),
+      'predicts a lost quorum if another member is already down',
+      worldWithFaults(3, refusedBy('flaredb@node03')),
+      instanceStop('flaredb', 'node02'),
       "Breaks FlareDB's quorum: 1 of 3. New VMs, API logins, metrics, new networks and new volumes would fail.",
       'harm',
     ],
     [
-      'what is down',
-      troubled(3, refuses('iam@node03')),
-      on('iam', 'node03'),
+      'predicts no change for an instance that is already down',
+      worldWithFaults(3, refusedBy('iam@node03')),
+      instanceStop('iam', 'node03'),
       'IAM on node03 is already down: nothing would change.',
       'nothing',
     ],
     [
-      'a leaf that runs elsewhere',
-      well(3),
-      on('fiberlb', 'node01'),
+      'is safe for an instance without dependants whose service also runs elsewhere',
+      healthyWorld(3),
+      instanceStop('fiberlb', 'node01'),
       'Safe: 2 of 3 FiberLB instances remain, no user impact.',
       'safe',
     ],
     [
-      'the last of its kind',
-      troubled(3, refuses('plasmavmc@node01', 'plasmavmc@node02')),
-      on('plasmavmc', 'node03'),
+      'predicts user impact for the last instance of a service',
+      worldWithFaults(3, refusedBy('plasmavmc@node01', 'plasmavmc@node02')),
+      instanceStop('plasmavmc', 'node03'),
       'No PlasmaVMC would be left. New VMs would fail. Metrics would be degraded.',
       'harm',
     ],
     [
-      'a service everywhere',
-      well(3),
+      'predicts user impact for a whole service',
+      healthyWorld(3),
       { kind: 'service', service: 'novanet' },
       'No NovaNET would be left. New VMs (derived) and new networks would fail.',
       'harm',
     ],
     [
-      'a node of five',
-      well(5),
+      'predicts degraded pods but a held quorum for one of five nodes',
+      healthyWorld(5),
       { kind: 'node', node: 'node04' },
       'Pods would be degraded. Quorum stays 4 of 5.',
       'harm',
     ],
     [
-      'the last vote of a lost quorum',
-      troubled(3, (target, atMs) =>
+      'predicts no further impact for the last member of a lost quorum',
+      worldWithFaults(3, (target, atMs) =>
         target.instance === 'chainfire@node01'
           ? sick(atMs, { status: 'degraded', raft: 'candidate' })
-          : refuses('chainfire@node02', 'chainfire@node03')(target, atMs),
+          : refusedBy('chainfire@node02', 'chainfire@node03')(target, atMs),
       ),
-      on('chainfire', 'node01'),
+      instanceStop('chainfire', 'node01'),
       "Chainfire's quorum is already lost: 0 of 3 left. No further user impact.",
       'risk',
     ],
     [
-      'a node out of sight',
-      troubled(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
+      'is unknown for an unreachable node',
+      worldWithFaults(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
       { kind: 'node', node: 'node02' },
       'node02 is unreachable: the effect of a stop is not known.',
       'unseen',
     ],
     [
-      'beside a node out of sight',
-      troubled(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
-      on('fiberlb', 'node01'),
+      'is "safe as far as is known" while another node is unreachable',
+      worldWithFaults(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
+      instanceStop('fiberlb', 'node01'),
       'Safe as far as is known: 1 of 3 FiberLB instances remain, no user impact.',
       'safe',
     ],
   ])('%s', (_, world, stop, sentence, severity) => {
-    expect(reported(world, stop)).toMatchObject({ sentence, severity });
+    expect(forecastOf(world, stop)).toMatchObject({ sentence, severity });
   });
 
   test('does not rely on quorum members outside the inventory', () => {
     const world = rounds(worldOf(3), 3, (target, atMs) => pass(target, atMs, { cluster_size: 5 }));
-    expect(reported(world, on('chainfire', 'node02'))).toMatchObject({
+    expect(forecastOf(world, instanceStop('chainfire', 'node02'))).toMatchObject({
       severity: 'risk',
       sentence: 'Chainfire keeps its quorum only if members outside this inventory vote: 2 of 5 seen.',
     });
@@ -117,7 +130,7 @@ describe('the sentence about a stop', () => {
     const world = worldOf(3);
     const nowMs = world.nowMs + 2000;
     const healthy = rounds(world, 1);
-    const partly = seen(
+    const withoutNode03Data = seen(
       { ...world, nowMs },
       world.targets
         .filter(({ node }) => node !== 'node03')
@@ -126,19 +139,24 @@ describe('the sentence about a stop', () => {
           return result === undefined ? [] : [{ kind: 'probe' as const, check: target.id, result }];
         }),
     );
-    const found = reported(partly, on('chainfire', 'node02'));
-    expect(found).toMatchObject({
+    const forecast = forecastOf(withoutNode03Data, instanceStop('chainfire', 'node02'));
+    expect(forecast).toMatchObject({
       severity: 'risk',
       sentence: 'Chainfire keeps its quorum only if node03 votes: 1 of 3 seen.',
     });
-    expect(found.quorums[0]).toMatchObject({ before: 2, during: 1, becomes: 'unknown', unseen: ['node03'] });
+    expect(forecast.quorums[0]).toMatchObject({
+      before: 2,
+      during: 1,
+      becomes: 'unknown',
+      unseen: ['node03'],
+    });
   });
 });
 
-describe('the details of a stop', () => {
+describe('the details of the forecast of a stop', () => {
   test('name the leader that stops, and list no losses from an election', () => {
-    const found = reported(well(3), on('chainfire', 'node01'));
-    expect(found.quorums).toEqual([
+    const forecast = forecastOf(healthyWorld(3), instanceStop('chainfire', 'node01'));
+    expect(forecast.quorums).toEqual([
       {
         service: 'chainfire',
         expected: 3,
@@ -152,19 +170,19 @@ describe('the details of a stop', () => {
       },
       expect.objectContaining({ service: 'flaredb', leader: 'node01' }),
     ]);
-    expect(found.losses).toEqual([]);
-    expect(new Set(found.capabilities.map(({ during }) => during))).toEqual(new Set(['at-risk']));
+    expect(forecast.losses).toEqual([]);
+    expect(new Set(forecast.capabilities.map(({ during }) => during))).toEqual(new Set(['at-risk']));
   });
 
   test('list the stopped units in order, and those that stay up, are down or do not come back', () => {
     const names = ['chainfire', 'flaredb', 'iam', 'plasmavmc', 'chainfire-cluster-join'];
-    const world = looked(well(3), 'node02', [
+    const world = looked(healthyWorld(3), 'node02', [
       ...names.map((name) => unit(name)),
       unit('flaredb-cluster-join', { active: 'failed', sub: 'failed', result: 'exit-code' }),
       unit('iam-initial-setup', { active: 'inactive', sub: 'dead', job: 17 }),
       unit('cluster-health-check', { load: 'not-found', active: 'inactive', sub: 'dead' }),
     ]);
-    const [cascade] = reported(world, on('chainfire', 'node02')).cascades;
+    const [cascade] = forecastOf(world, instanceStop('chainfire', 'node02')).cascades;
     expect(cascade?.stops.map(({ name, from }) => [name, from])).toEqual([
       ['iam-initial-setup', 'coming'],
       ['iam', 'runs'],
@@ -179,9 +197,9 @@ describe('the details of a stop', () => {
   });
 
   test('list the instances that keep running without a service that they need', () => {
-    const world = troubled(3, refuses('chainfire@node03'));
-    const found = reported(world, on('chainfire', 'node02'));
-    expect(found.losses.map(({ instance, lostDependency }) => `${instance} ${lostDependency}`)).toEqual([
+    const world = worldWithFaults(3, refusedBy('chainfire@node03'));
+    const forecast = forecastOf(world, instanceStop('chainfire', 'node02'));
+    expect(forecast.losses.map(({ instance, lostDependency }) => `${instance} ${lostDependency}`)).toEqual([
       'chainfire@node01 chainfire',
       'flaredb@node01 chainfire',
       'flaredb@node03 chainfire',

@@ -1,4 +1,4 @@
-/** Tests the conversion of audit entries and sudo logs into acts. */
+/** Tests the conversion of audit entries and sudo logs into the operator actions of an incident report. */
 
 import { expect, it } from 'vitest';
 import type { AuditEntry } from '../../../../src/act/audit/records.ts';
@@ -9,7 +9,7 @@ import {
 import type { LoggedSudoCommand } from '../../../../src/logs/sudo-commands.ts';
 import { topology } from '../../act/world.ts';
 
-const sudo = (verb: string, ...units: readonly string[]): LoggedSudoCommand => ({
+const sudoCommand = (verb: string, ...units: readonly string[]): LoggedSudoCommand => ({
   node: 'node02',
   atMs: 0,
   user: 'alice',
@@ -18,11 +18,11 @@ const sudo = (verb: string, ...units: readonly string[]): LoggedSudoCommand => (
   units,
 });
 
-it('gives one act for each unit or node that a sudo command starts or stops', () => {
+it('creates one action for each unit or node that a sudo command starts or stops', () => {
   const commands = [
-    sudo('restart', 'iam.service', 'other.service'),
-    sudo('reset-failed', 'iam.service'),
-    sudo('kexec'),
+    sudoCommand('restart', 'iam.service', 'other.service'),
+    sudoCommand('reset-failed', 'iam.service'),
+    sudoCommand('kexec'),
   ];
   expect(
     sudoCommandsAsActions(commands, () => topology).map(({ verb, targets }) => [verb, ...targets]),
@@ -33,11 +33,11 @@ it('gives one act for each unit or node that a sudo command starts or stops', ()
   ]);
 });
 
-it('names the unit of a step after the step', () => {
+it('uses the name of a boot step as the target when sudo restarts its unit', () => {
   const steps = topology.firstBoot.steps.slice(0, 1).map((step) => ({ ...step, name: 'join' }));
   const renamed = { ...topology, firstBoot: { ...topology.firstBoot, steps } };
   expect(
-    sudoCommandsAsActions([sudo('restart', ...steps.map(({ unit }) => unit))], () => renamed),
+    sudoCommandsAsActions([sudoCommand('restart', ...steps.map(({ unit }) => unit))], () => renamed),
   ).toMatchObject([{ targets: ['join@node02'], isManual: true }]);
 });
 
@@ -48,7 +48,7 @@ it('keeps the operator, the reason and the error of an audited action, but not t
     target: 'iam@node01',
     user: { name: 'root', sudoUser: 'mara' },
     reason: 'ticket 4711',
-    end: { atMs: 1, outcome: 'failed', message, runs: new Map(), left: false },
+    end: { atMs: 1, outcome: 'failed', message, runs: new Map(), interrupted: false },
   };
   expect(operatorActionsOf([entry as AuditEntry], [], [])).toMatchObject([
     {

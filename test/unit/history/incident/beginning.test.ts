@@ -1,12 +1,14 @@
+/** Tests how the start and end of an incident are found in a recorded series of cluster verdicts. */
 import { describe, expect, it } from 'vitest';
 import { findIncidentAt, findLastIncident } from '../../../../src/history/recording/find-incidents.ts';
 import type { Moment } from '../../../../src/history/recording/moment.ts';
 import type { Verdict } from '../../../../src/model/cluster.ts';
 import { judged, rounds, silentOn, worldOf } from '../../diagnose/world.ts';
 
-type Changes = readonly (readonly [minute: number, to: Verdict, sentence?: string])[];
+type VerdictChanges = readonly (readonly [minute: number, to: Verdict, sentence?: string])[];
 
-const recordingOf = (changes: Changes): Parameters<typeof findLastIncident>[0] => ({
+/** A fake recording in which the verdict and the headline change at these minutes. */
+const recordingOf = (changes: VerdictChanges): Parameters<typeof findLastIncident>[0] => ({
   changesNewestFirst: async function* () {
     for (const [minute, to, reason = ''] of changes.toReversed())
       yield { seq: 0, subject: { kind: 'cluster' }, from: undefined, to, reason, atMs: minute * 60_000 };
@@ -14,71 +16,80 @@ const recordingOf = (changes: Changes): Parameters<typeof findLastIncident>[0] =
   at: async () => ({ cluster: judged(rounds(worldOf(), 4, silentOn('iam@node01'))) }) as Moment,
 });
 
-/** When the trouble began, in minutes, for what the cluster became at these minutes. */
-const beganAt = async (...changes: Changes): Promise<number | undefined> => {
+/** The minute at which the last incident began. */
+const startMinuteOf = async (...changes: VerdictChanges): Promise<number | undefined> => {
   const { fromMs } = await findIncidentAt(recordingOf(changes), Infinity);
   return fromMs === undefined ? undefined : fromMs / 60_000;
 };
 
-describe('the beginning of the last trouble', () => {
-  it('is the first sign of it, also where the cluster was well for a moment', async () => {
-    expect(await beganAt([0, 'ok'], [10, 'degraded'], [15, 'down'])).toBe(10);
-    expect(await beganAt([0, 'ok'], [10, 'degraded'], [15, 'ok'], [16, 'down'])).toBe(10);
-    expect(await beganAt([5, 'down'], [6, 'ok'], [10, 'degraded'], [15, 'ok'])).toBe(10);
+describe('the start of the last incident', () => {
+  it('is the first unhealthy verdict, even if the cluster recovered briefly in between', async () => {
+    expect(await startMinuteOf([0, 'ok'], [10, 'degraded'], [15, 'down'])).toBe(10);
+    expect(await startMinuteOf([0, 'ok'], [10, 'degraded'], [15, 'ok'], [16, 'down'])).toBe(10);
+    expect(await startMinuteOf([5, 'down'], [6, 'ok'], [10, 'degraded'], [15, 'ok'])).toBe(10);
   });
 
-  it('is not what was a little broken since yesterday', async () => {
-    expect(await beganAt([0, 'degraded'], [1500, 'down'], [1503, 'degraded'], [1504, 'down'])).toBe(1500);
+  it('ignores a degradation that began a day before the outage', async () => {
+    expect(await startMinuteOf([0, 'degraded'], [1500, 'down'], [1503, 'degraded'], [1504, 'down'])).toBe(
+      1500,
+    );
   });
 
-  it('is not another trouble shortly before, unless the pause was only a poll or two', async () => {
-    expect(await beganAt([1, 'down', 'db'], [2, 'ok'], [3, 'down', 'web'])).toBe(3);
-    expect(await beganAt([1, 'down', 'db'], [2, 'ok'], [3, 'down', 'db'])).toBe(1);
-    expect(await beganAt([1, 'down', 'db'], [2, 'ok'], [2.05, 'down', 'web'])).toBe(1);
+  it('ignores an earlier outage with another cause, unless only seconds lie between them', async () => {
+    expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [3, 'down', 'web'])).toBe(3);
+    expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [3, 'down', 'db'])).toBe(1);
+    expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [2.05, 'down', 'web'])).toBe(1);
   });
 
-  it('is not another outage on top of the same lesser fault, but is one whose repair goes on', async () => {
-    const first: Changes = [
+  it('includes an earlier outage only if the cluster has not returned to its previous degraded state', async () => {
+    const first: VerdictChanges = [
       [1, 'degraded', 'disk'],
       [2, 'down', 'db'],
     ];
-    expect(await beganAt(...first, [3, 'degraded', 'disk'], [4, 'down', 'web'])).toBe(4);
-    expect(await beganAt(...first, [3, 'degraded', 'db is back'], [4, 'down', 'web'])).toBe(1);
+    expect(await startMinuteOf(...first, [3, 'degraded', 'disk'], [4, 'down', 'web'])).toBe(4);
+    expect(await startMinuteOf(...first, [3, 'degraded', 'db is back'], [4, 'down', 'web'])).toBe(1);
   });
 
-  it('is unknown if all was well', async () => {
-    expect(await beganAt([0, 'ok'])).toBeUndefined();
+  it('is undefined if the cluster was always healthy', async () => {
+    expect(await startMinuteOf([0, 'ok'])).toBeUndefined();
   });
 });
 
-describe('the last trouble that is over', () => {
-  const overAt = async (...changes: Changes) => {
-    const trouble = await findLastIncident(recordingOf(changes), 3_600_000);
-    return trouble && [trouble.fromMs / 60_000, trouble.toMs / 60_000];
+describe('the last finished incident', () => {
+  const startAndEndMinutesOf = async (...changes: VerdictChanges) => {
+    const incident = await findLastIncident(recordingOf(changes), 3_600_000);
+    return incident && [incident.fromMs / 60_000, incident.toMs / 60_000];
   };
 
-  it('ends when the cluster was well, not when a console was opened', async () => {
+  it('ends at the first healthy verdict, not at a later one', async () => {
     expect(
-      await overAt([0, 'ok'], [10, 'degraded'], [11, 'down'], [14, 'degraded'], [15, 'ok'], [60, 'ok']),
+      await startAndEndMinutesOf(
+        [0, 'ok'],
+        [10, 'degraded'],
+        [11, 'down'],
+        [14, 'degraded'],
+        [15, 'ok'],
+        [60, 'ok'],
+      ),
     ).toEqual([10, 15]);
   });
 
-  it('is not told if it was a restart, or if it goes on', async () => {
-    expect(await overAt([0, 'ok'], [10, 'degraded'], [10.5, 'ok'])).toBeUndefined();
-    expect(await overAt([0, 'ok'], [10, 'down'])).toBeUndefined();
-    expect(await overAt([10, 'down'], [10.5, 'ok'])).toEqual([10, 10.5]);
+  it('is not reported for a brief degradation or an ongoing outage', async () => {
+    expect(await startAndEndMinutesOf([0, 'ok'], [10, 'degraded'], [10.5, 'ok'])).toBeUndefined();
+    expect(await startAndEndMinutesOf([0, 'ok'], [10, 'down'])).toBeUndefined();
+    expect(await startAndEndMinutesOf([10, 'down'], [10.5, 'ok'])).toEqual([10, 10.5]);
   });
 
-  it('judges a limited number of states, among them the short outage', async () => {
+  it('is built from 12 sampled states, one of them within the short outage', async () => {
     const degraded = Array.from({ length: 30 }, (_, index) => [10 + index, 'degraded'] as const);
     const recording = recordingOf([...degraded, [40, 'down'], [40.1, 'ok']]);
-    const sampled: number[] = [];
+    const sampledTimes: number[] = [];
     const at = (atMs: number) => {
-      sampled.push(atMs);
+      sampledTimes.push(atMs);
       return recording.at(atMs);
     };
     await findLastIncident({ ...recording, at }, 3_600_000);
-    expect(sampled).toHaveLength(12);
-    expect(sampled.filter((atMs) => atMs > 40 * 60_000)).toHaveLength(1);
+    expect(sampledTimes).toHaveLength(12);
+    expect(sampledTimes.filter((atMs) => atMs > 40 * 60_000)).toHaveLength(1);
   });
 });

@@ -1,4 +1,4 @@
-/** Plays a story of healthy and failing polls through the real diagnosis, and returns the incident that results. */
+/** Plays a scenario of healthy and failing polls through the real diagnosis, and returns the incident that results. */
 
 import { readFileSync } from 'node:fs';
 import { diffEvents } from '../../../../src/history/events.ts';
@@ -12,7 +12,7 @@ import { type Answers, judged, round, START, seen, silentOn, worldOf } from '../
 
 export const POLL_MS = 2000;
 
-/** One phase of a story. */
+/** One phase of a scenario. */
 export type Phase = {
   readonly seconds: number;
   readonly answers?: Answers;
@@ -35,7 +35,7 @@ export const refusing = (seconds: number, ...ids: readonly string[]): Phase => (
   answers: silentOn(...ids),
 });
 
-/** A time of the story, on our clock and on the monotonic clock of the nodes. */
+/** A time of the scenario, on our clock and on the monotonic clock of the nodes. */
 export const at = (seconds: number): number => START + seconds * 1000;
 export const onNodeAt = (seconds: number): number => 980_000 + seconds * 1000;
 
@@ -52,6 +52,7 @@ export const running = (changes: Readonly<Record<string, Partial<UnitFacts> | 's
     return change === 'stopped' ? unit : { ...unit, ...active, ...change };
   });
 
+/** Polls through the phases. Returns the incident, the events and the final cluster state. */
 export const play = (phases: readonly Phase[], start = worldOf()) => {
   const { add, finish } = createIncident();
   const events: ClusterEvent[] = [];

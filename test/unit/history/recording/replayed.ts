@@ -1,4 +1,4 @@
-/** Records histories of the core's tests, and compares what was judged live with what is judged from the recording. */
+/** Helpers that record observations, so that tests can compare the live evaluation with that of the replay. */
 
 import { beginFile } from '../../../../src/history/recording/encode.ts';
 import type { RecordedConsoleState } from '../../../../src/history/recording/moment.ts';
@@ -18,7 +18,9 @@ export const stateOf = ({ topology, inventory, options, nowMs }: World): AppStat
     timeZone: 60,
   }).getState();
 
-/** The states after each batch, and the files that a console writes; a new file begins before each of these batches. */
+/**
+ * Returns the live state after each batch, and the recorded files. `filesFrom` lists the batches that begin a file.
+ */
 export const recorded = (
   world: World,
   batches: readonly Batch[],
@@ -44,7 +46,7 @@ export const recorded = (
 
 export const linesOf = (file: string): readonly string[] => file.split('\n').filter((line) => line !== '');
 
-/** The judgement without latencies, which are recorded only roughly. */
+/** The evaluation without latencies, which are recorded only roughly. */
 export const judgementOf = ({
   atMs,
   facts,

@@ -1,4 +1,4 @@
-/** A recorded rollout is shown again as it was: its progress, what is next, and why it stopped. */
+/** Tests that replaying a recording restores the state of a rollout (a node-by-node restart) on a fake cluster. */
 
 import { expect, test } from 'vitest';
 import { beginFile } from '../../../../src/history/recording/encode.ts';
@@ -18,7 +18,7 @@ test('a rollout is recorded with each of its steps, also across files', async ()
   });
   await cluster.rollouts.execute(cluster.plan());
   const files: string[] = [];
-  const shown: AppState[] = [];
+  const liveStates: AppState[] = [];
   let state = stateOf(worldOf());
   let { encoder, lines } = beginFile(state);
   for (const [index, rollout] of cluster.told.entries()) {
@@ -30,25 +30,25 @@ test('a rollout is recorded with each of its steps, also across files', async ()
     state = reduce(state, { kind: 'rollout', rollout }).state;
     state = reduce(state, { kind: 'tick', nowMs: before.nowMs + 1000 }).state;
     lines += encoder.moment([], before, state);
-    shown.push(state);
+    liveStates.push(state);
   }
   files.push(lines);
   expect(files).toHaveLength(2);
-  expect(shown.at(-1)?.rollouts[0]?.state).toBe('stopped');
+  expect(liveStates.at(-1)?.rollouts[0]?.state).toBe('stopped');
   const moments = files.flatMap((file) => [...momentsOf(linesOf(file))]);
-  expect(moments.map(({ rollouts }) => rollouts)).toEqual(shown.map(({ rollouts }) => rollouts));
+  expect(moments.map(({ rollouts }) => rollouts)).toEqual(liveStates.map(({ rollouts }) => rollouts));
 });
 
-test('a single action is recorded as a rollout of one, and a running step keeps its action', async () => {
+test('a single action is recorded as a one-step rollout, and a running step keeps its action', async () => {
   const cluster = rolling({ nodes: 3 });
-  const ended = await cluster.rollouts.execute(cluster.plan());
-  const [begun] = cluster.told;
-  const action = ended.steps[0]?.action;
-  if (begun === undefined || action === undefined) throw new Error('nothing ran');
+  const finishedRollout = await cluster.rollouts.execute(cluster.plan());
+  const [initialRollout] = cluster.told;
+  const action = finishedRollout.steps[0]?.action;
+  if (initialRollout === undefined || action === undefined) throw new Error('nothing ran');
   const events: readonly AppEvent[] = [
-    { kind: 'rollout', rollout: begun },
+    { kind: 'rollout', rollout: initialRollout },
     { kind: 'action', action: { ...action, phase: 'watching', outcome: undefined } },
-    { kind: 'rollout', rollout: { ...begun, pendingRequest: 'pause' } },
+    { kind: 'rollout', rollout: { ...initialRollout, pendingRequest: 'pause' } },
     { kind: 'action', action: { ...action, id: 'single', part: undefined } },
   ];
   let state = stateOf(worldOf());

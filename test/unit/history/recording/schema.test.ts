@@ -1,4 +1,6 @@
-/** The schemas of a recording have every field of those types that are not derived from them. The compiler checks it. */
+/**
+ * A compile-time test: the schema of recorded facts must have the same fields as the hand-written type ClusterFacts.
+ */
 import { expect, test } from 'vitest';
 import type { StoredFacts } from '../../../../src/history/recording/schema/facts.ts';
 import type { ClusterFacts } from '../../../../src/model/cluster.ts';
@@ -14,7 +16,7 @@ type Shape<T> = T extends string | number | boolean | null
 
 type IsSame<One, Type> = [Shape<One>, Shape<Type>] extends [Shape<Type>, Shape<One>] ? true : false;
 
-test('no field is lost', () => {
-  const isWhole: IsSame<Omit<StoredFacts, 'checks'>, Omit<ClusterFacts, 'checks'>> = true;
-  expect(isWhole).toBe(true);
+test('the recording schema has every field of ClusterFacts', () => {
+  const hasSameFields: IsSame<Omit<StoredFacts, 'checks'>, Omit<ClusterFacts, 'checks'>> = true;
+  expect(hasSameFields).toBe(true);
 });

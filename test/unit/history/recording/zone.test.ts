@@ -9,31 +9,31 @@ import { initialState } from '../../../../src/state/store.ts';
 import { worldOf } from '../../diagnose/world.ts';
 import { linesOf } from './replayed.ts';
 
-const CHANGE_MS = Date.parse('2026-10-25T01:00Z');
+const DST_END_MS = Date.parse('2026-10-25T01:00Z');
 const HOUR_MS = 3_600_000;
 
-it('shows each time with the offset that it had', () => {
+it('formats each time with the UTC offset that applied at that moment', () => {
   const mode = { readOnly: false, source: 'live' } as const;
   const state = initialState({
     ...worldOf(),
     mode,
-    nowMs: CHANGE_MS - 30_000,
+    nowMs: DST_END_MS - 30_000,
     timeZone: 'Europe/Berlin',
   });
   const { lines, encoder } = beginFile(state);
-  const [moment] = momentsOf(linesOf(lines + encoder.moment([], state, { ...state, nowMs: CHANGE_MS })));
-  const clocks = [CHANGE_MS - 1000, CHANGE_MS].map((atMs) => formatClock(atMs, moment?.timeZone ?? 0));
+  const [moment] = momentsOf(linesOf(lines + encoder.moment([], state, { ...state, nowMs: DST_END_MS })));
+  const clocks = [DST_END_MS - 1000, DST_END_MS].map((atMs) => formatClock(atMs, moment?.timeZone ?? 0));
   expect(clocks).toEqual(['02:59:59', '02:00:00']);
-  expect(formatClock(CHANGE_MS, 'America/St_Johns')).toBe('22:30:00');
+  expect(formatClock(DST_END_MS, 'America/St_Johns')).toBe('22:30:00');
 });
 
-it('takes the recorded offset for a zone that this host does not know', () => {
+it('falls back to the recorded UTC offset for an unknown time zone', () => {
   expect(decodeTimeZone(JSON.parse('{"utcOffsetMinutes":120,"timeZone":"Mars/Olympus"}'))).toBe(120);
 });
 
-it('finds a time of day before the change, and the later of two', () => {
-  const span = { fromMs: CHANGE_MS - 5 * HOUR_MS, toMs: CHANGE_MS + 5 * HOUR_MS };
-  const hoursTo = (hours: number) =>
-    ((lastTimeOfDay(hours * HOUR_MS, span, 'Europe/Berlin') ?? Number.NaN) - CHANGE_MS) / HOUR_MS;
-  expect([23, 1, 2.5, 4].map(hoursTo)).toEqual([-4, -2, 0.5, 2]);
+it('resolves a time of day around the end of summer time, and picks the later one if it occurs twice', () => {
+  const span = { fromMs: DST_END_MS - 5 * HOUR_MS, toMs: DST_END_MS + 5 * HOUR_MS };
+  const hoursFromDstEnd = (hours: number) =>
+    ((lastTimeOfDay(hours * HOUR_MS, span, 'Europe/Berlin') ?? Number.NaN) - DST_END_MS) / HOUR_MS;
+  expect([23, 1, 2.5, 4].map(hoursFromDstEnd)).toEqual([-4, -2, 0.5, 2]);
 });

@@ -1,3 +1,5 @@
+/** Tests how the terminal is divided: the rows of the frame, and the column widths of the service tree. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { frameFor, MIN_COLUMNS, MIN_ROWS } from '../../../../src/hooks/screen/layout.ts';
@@ -33,41 +35,51 @@ describe('frameFor', () => {
 
 describe('treeColumns', () => {
   const FIGURES = ['requests', 'errors', 'p95', 'memory', 'cpu', 'uptime', 'restarts'] as const;
-  const nodesOf = (count: number) => sampleInventory(count).nodes.map(({ name }) => name);
-  const shapes = fc.record({
-    nodes: fc.constantFrom(1, 2, 3, 5, 10, 11, 200).map(nodesOf),
+  const nodeNames = (count: number) => sampleInventory(count).nodes.map(({ name }) => name);
+  const treeShapes = fc.record({
+    nodes: fc.constantFrom(1, 2, 3, 5, 10, 11, 200).map(nodeNames),
     nameColumns: fc.integer({ min: 6, max: 70 }),
     hasLevelNumbers: fc.boolean(),
     hasVersions: fc.boolean(),
     measured: fc.subarray([...FIGURES]).map((names) => new Set(names)),
   });
+  /** Returns the width of every possible column in a terminal of this width. A hidden column has width 0. */
   const widthsAt = (shape: TreeShape, width: number): readonly number[] => {
     const { level, name, state, cells, exceptions, version, figures, curved } = treeColumns(shape, width);
-    const ofFigures = FIGURES.map((one) => (figures.includes(one) ? UNIT_COLUMNS[one].width : 0));
-    const ofCells = cells ? shape.nodes.length * (cells.width + 1) : 0;
-    return [level, name, state, ofCells, exceptions, version, curved.length * CURVE_COLUMNS, ...ofFigures];
+    const figureWidths = FIGURES.map((one) => (figures.includes(one) ? UNIT_COLUMNS[one].width : 0));
+    const cellsWidth = cells ? shape.nodes.length * (cells.width + 1) : 0;
+    return [
+      level,
+      name,
+      state,
+      cellsWidth,
+      exceptions,
+      version,
+      curved.length * CURVE_COLUMNS,
+      ...figureWidths,
+    ];
   };
 
   it('fits the terminal, and narrows no column when the terminal gets wider', () => {
     fc.assert(
-      fc.property(shapes, fc.integer({ min: MIN_COLUMNS, max: 220 }), (shape, width) => {
+      fc.property(treeShapes, fc.integer({ min: MIN_COLUMNS, max: 220 }), (shape, width) => {
         const widths = widthsAt(shape, width);
         expect(widths.reduce((sum, one) => sum + one, 3)).toBeLessThanOrEqual(width);
-        expect(widthsAt(shape, width + 1).filter((one, at) => one < (widths[at] ?? 0))).toEqual([]);
+        expect(widthsAt(shape, width + 1).filter((one, index) => one < (widths[index] ?? 0))).toEqual([]);
       }),
       { numRuns: cases(1000) },
     );
   });
 
-  it('labels the nodes if they are few, with only the differing part if their names do not fit', () => {
+  it('labels node columns with full names, with their suffixes if space is short, and not at all for 20 nodes', () => {
     const labelsOf = (nodes: readonly string[]) =>
       treeColumns(
         { nodes, nameColumns: 15, hasLevelNumbers: false, hasVersions: false, measured: new Set() },
         80,
       ).cells?.labels;
-    expect(labelsOf(nodesOf(3))).toEqual(['node01', 'node02', 'node03']);
-    expect(labelsOf(nodesOf(9))?.slice(0, 2)).toEqual(['01', '02']);
-    expect(labelsOf(nodesOf(20))).toBeUndefined();
+    expect(labelsOf(nodeNames(3))).toEqual(['node01', 'node02', 'node03']);
+    expect(labelsOf(nodeNames(9))?.slice(0, 2)).toEqual(['01', '02']);
+    expect(labelsOf(nodeNames(20))).toBeUndefined();
     expect(labelsOf(['ash', 'birch', 'cedar', 'elm', 'fir'])).toEqual([
       'ash',
       'birch',

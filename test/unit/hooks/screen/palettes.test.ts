@@ -10,7 +10,7 @@ import { painted } from '../../../helpers/painted.tsx';
 const DARK = ['#000000', '#2e3440'] as const;
 const LIGHT = ['#ffffff', '#fdf6e3'] as const;
 
-const GROUNDS: Readonly<Record<ThemeName, readonly string[]>> = {
+const BACKGROUNDS: Readonly<Record<ThemeName, readonly string[]>> = {
   default: ['#000000', '#ffffff'],
   light: LIGHT,
   'colour-blind': DARK,
@@ -20,32 +20,33 @@ const GROUNDS: Readonly<Record<ThemeName, readonly string[]>> = {
  * Minimum contrast: WCAG AA for text, and AA for large or bold text in the default theme, which
  * must work on dark and light backgrounds.
  */
-const CONTRAST: Readonly<Record<ThemeName, number>> = {
+const MIN_CONTRAST: Readonly<Record<ThemeName, number>> = {
   default: 3,
   light: 4.5,
   'colour-blind': 4.5,
 };
 
+/** Returns the colours of a theme by name. A colour is its hex value followed by its xterm-256 index. */
 const colorsOf = (name: ThemeName) => {
   const { hues, muted } = PALETTES[name];
   return Object.entries({ ...hues, ...(muted === undefined ? {} : { muted }) });
 };
 
-const PAIRS: readonly (readonly [Hue, Hue])[] = [
+const VERDICT_PAIRS: readonly (readonly [Hue, Hue])[] = [
   ['ok', 'degraded'],
   ['ok', 'down'],
   ['degraded', 'down'],
 ];
 
-const nearest = (name: ThemeName, sight: ColourVision): number =>
+const minVerdictDistance = (name: ThemeName, vision: ColourVision): number =>
   Math.min(
-    ...PAIRS.map(([one, other]) =>
-      distance(PALETTES[name].hues[one][0], PALETTES[name].hues[other][0], sight),
+    ...VERDICT_PAIRS.map(([one, other]) =>
+      distance(PALETTES[name].hues[one][0], PALETTES[name].hues[other][0], vision),
     ),
   );
 
-describe('the colour measures', () => {
-  it('give the known values', () => {
+describe('the contrast and colour distance functions', () => {
+  it('return known reference values', () => {
     expect(contrast('#000000', '#ffffff')).toBeCloseTo(21, 5);
     expect(contrast('#777777', '#ffffff')).toBeCloseTo(4.48, 2);
     expect(distance('#000000', '#ffffff', 'full')).toBeCloseTo(100, 3);
@@ -59,21 +60,21 @@ describe('the colour measures', () => {
 
 describe.each(THEMES)('the theme %s', (name) => {
   it.each(colorsOf(name))('has enough contrast for %s, in true colour and in 256 colours', (_, color) => {
-    for (const ground of GROUNDS[name]) {
-      expect(contrast(color[0], ground)).toBeGreaterThanOrEqual(CONTRAST[name]);
-      expect(contrast(xtermColor(color[1]), ground)).toBeGreaterThanOrEqual(CONTRAST[name]);
+    for (const background of BACKGROUNDS[name]) {
+      expect(contrast(color[0], background)).toBeGreaterThanOrEqual(MIN_CONTRAST[name]);
+      expect(contrast(xtermColor(color[1]), background)).toBeGreaterThanOrEqual(MIN_CONTRAST[name]);
     }
   });
 
   it('has clearly different colours for ok, degraded and down', () => {
-    expect(nearest(name, 'full')).toBeGreaterThanOrEqual(30);
+    expect(minVerdictDistance(name, 'full')).toBeGreaterThanOrEqual(30);
   });
 
-  it('uses its own colours as far as the terminal supports them', () => {
+  it('writes the escape codes that match each colour mode', () => {
     const paint = (color: ColorMode): string =>
       painted(createTheme({ ascii: false, color, name }), 'ok', 'x');
     const [hex, index] = PALETTES[name].hues.ok;
-    const rgb = [1, 3, 5].map((at) => Number.parseInt(hex.slice(at, at + 2), 16)).join(';');
+    const rgb = [1, 3, 5].map((offset) => Number.parseInt(hex.slice(offset, offset + 2), 16)).join(';');
     expect(paint('truecolor')).toBe(`\u001b[38;2;${rgb}mx\u001b[39m`);
     expect(paint('256')).toBe(`\u001b[38;5;${index}mx\u001b[39m`);
     expect(paint('16')).toMatch(/^\u001b\[(?:3[1-6]|9[1-7])mx\u001b\[39m$/u);
@@ -102,13 +103,13 @@ describe('a banner', () => {
 describe('the colour-blind theme', () => {
   it.each(['protanopia', 'deuteranopia', 'tritanopia'] as const)(
     'has clearly different verdict colours with %s',
-    (sight) => {
-      expect(nearest('colour-blind', sight)).toBeGreaterThanOrEqual(40);
+    (vision) => {
+      expect(minVerdictDistance('colour-blind', vision)).toBeGreaterThanOrEqual(40);
     },
   );
 
-  it('passes a test that other themes fail', () => {
-    expect(nearest('default', 'deuteranopia')).toBeLessThan(10);
-    expect(nearest('light', 'protanopia')).toBeLessThan(10);
+  it('is needed because the default and light verdict colours look alike with red-green blindness', () => {
+    expect(minVerdictDistance('default', 'deuteranopia')).toBeLessThan(10);
+    expect(minVerdictDistance('light', 'protanopia')).toBeLessThan(10);
   });
 });

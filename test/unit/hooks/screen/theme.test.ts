@@ -1,23 +1,26 @@
+/** Tests the escape codes and glyphs of the theme in each colour mode, and the latency sparkline. */
+
 import { describe, expect, it } from 'vitest';
 import { colorModeFor, createTheme } from '../../../../src/hooks/screen/theme.ts';
 import { sparkline } from '../../../../src/views/sparkline.ts';
 import { asciiOnly } from '../../../../src/views/text.ts';
 import { painted } from '../../../helpers/painted.tsx';
 
-const plain = createTheme({ ascii: false, color: 'none' });
-const mono = createTheme({ ascii: false, color: 'mono' });
+const plainTheme = createTheme({ ascii: false, color: 'none' });
+const monoTheme = createTheme({ ascii: false, color: 'mono' });
 
 describe('the theme', () => {
   it('writes no escape code at all for a dumb terminal', () => {
     for (const tone of ['down', 'strong', 'faint', 'cursor', 'alarm', 'key'] as const) {
-      expect(painted(plain, tone, 'x')).toBe('x');
+      expect(painted(plainTheme, tone, 'x')).toBe('x');
     }
   });
 
   it('uses bold and inverse text, but no colour, for NO_COLOR', () => {
-    expect(painted(mono, 'cursor', 'x')).toBe('\u001b[7mx\u001b[27m');
-    expect(painted(mono, 'down', 'x')).toBe('\u001b[1mx\u001b[22m');
-    for (const tone of ['ok', 'degraded', 'starting'] as const) expect(painted(mono, tone, 'x')).toBe('x');
+    expect(painted(monoTheme, 'cursor', 'x')).toBe('\u001b[7mx\u001b[27m');
+    expect(painted(monoTheme, 'down', 'x')).toBe('\u001b[1mx\u001b[22m');
+    for (const tone of ['ok', 'degraded', 'starting'] as const)
+      expect(painted(monoTheme, tone, 'x')).toBe('x');
   });
 
   it('has only ASCII characters, of the same width, on a terminal without UTF-8', () => {
@@ -28,7 +31,7 @@ describe('the theme', () => {
 
   it('has a different mark for each verdict, in Unicode and in ASCII', () => {
     const verdicts = ['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown'] as const;
-    for (const theme of [plain, createTheme({ ascii: true, color: 'none' })]) {
+    for (const theme of [plainTheme, createTheme({ ascii: true, color: 'none' })]) {
       expect(new Set(verdicts.map((verdict) => theme.glyph(verdict))).size).toBe(verdicts.length);
     }
     expect(
@@ -40,10 +43,10 @@ describe('the theme', () => {
     'has distinct colours for the bright verdicts in %s',
     (color) => {
       const theme = createTheme({ ascii: false, color });
-      const all = (['ok', 'degraded', 'starting', 'late', 'down'] as const).map((tone) =>
+      const paintedTones = (['ok', 'degraded', 'starting', 'late', 'down'] as const).map((tone) =>
         painted(theme, tone, 'x'),
       );
-      expect(new Set(all).size).toBe(all.length);
+      expect(new Set(paintedTones).size).toBe(paintedTones.length);
     },
   );
 
@@ -60,14 +63,14 @@ describe('the theme', () => {
 });
 
 describe('sparkline', () => {
-  const at = (totalMs: number, ok = true) => ({ atMs: 0, ok, totalMs });
+  const sample = (totalMs: number, ok = true) => ({ atMs: 0, ok, totalMs });
 
   it('shows the newest result at the right end, and failures with their own mark', () => {
-    expect(sparkline([at(1), at(100), at(1, false)], 5, plain)).toBe('  ▁█✖');
-    expect(sparkline([at(1), at(100), at(1, false)], 2, plain)).toBe('█✖');
+    expect(sparkline([sample(1), sample(100), sample(1, false)], 5, plainTheme)).toBe('  ▁█✖');
+    expect(sparkline([sample(1), sample(100), sample(1, false)], 2, plainTheme)).toBe('█✖');
   });
 
   it('draws small latencies as low bars', () => {
-    expect(sparkline([at(2), at(3), at(5)], 3, plain)).toMatch(/^[▁▂]{3}$/u);
+    expect(sparkline([sample(2), sample(3), sample(5)], 3, plainTheme)).toMatch(/^[▁▂]{3}$/u);
   });
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests how the sudo and polkit rights of the ssh account decide which systemctl actions are refused, and that the
+ * shipped sudoers rules match the supported verbs.
+ */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import {
@@ -19,7 +23,7 @@ import type { NodeRights, Privilege } from '../../../../src/model/observation.ts
 const UNITS = ['chainfire.service', 'iam.service'];
 
 /** The sudo rights of a node, as `allows` decides for each verb and unit. */
-const rightsThat = (allows: (verb: Verb, unit: string) => boolean): NodeRights => ({
+const rightsAllowing = (allows: (verb: Verb, unit: string) => boolean): NodeRights => ({
   by: 'sudo',
   atMs: 0,
   may: new Map(
@@ -29,9 +33,9 @@ const rightsThat = (allows: (verb: Verb, unit: string) => boolean): NodeRights =
   ),
 });
 
-const sudo = (...words: string[]): readonly string[] => ['sudo', '-n', 'systemctl', ...words];
+const sudo = (...args: string[]): readonly string[] => ['sudo', '-n', 'systemctl', ...args];
 
-/** The question about a job names its id, for which a rule has a pattern. */
+/** The sudoers rule for a verb, with `*` in place of the unit or job id. */
 const ruleOf = (verb: Verb): string => rightsKey(rightsCommand(verb, '*')).replace(/ \d+$/u, ' *');
 
 /** `thaw` has a second command, for a suspended process. */
@@ -53,8 +57,8 @@ describe('sudo rights', () => {
     expect(rules.toSorted()).toEqual(RULES.toSorted());
   });
 
-  it('name the place of the rules on the node', () => {
-    const rights = { ...rightsThat(() => false), systemctl: '/run/current-system/sw/bin/systemctl' };
+  it('point to security.sudo.extraRules in a refusal on NixOS', () => {
+    const rights = { ...rightsAllowing(() => false), systemctl: '/run/current-system/sw/bin/systemctl' };
     const [refusal] = rightsRefusals('node02', rights, [sudo('restart', '--', 'iam.service')]);
     expect(refusal).toContain(
       'allow it in security.sudo.extraRules of node02, or set ssh.sudoNeedsPassword: true if sudo asks for your password',
@@ -62,8 +66,8 @@ describe('sudo rights', () => {
   });
 
   it('refuse exactly the command that sudo refuses', () => {
-    const rights = rightsThat((verb, unit) => verb === 'restart' && unit === 'iam.service');
-    const refusals = (...words: string[]) => rightsRefusals('node02', rights, [sudo(...words)]);
+    const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
+    const refusals = (...args: string[]) => rightsRefusals('node02', rights, [sudo(...args)]);
     expect(refusals('restart', '--', 'iam.service')).toEqual([]);
     expect(refusals('restart', '--', 'chainfire.service')).toEqual([
       'no permission for `sudo -n systemctl restart -- chainfire.service` on node02: allow it in /etc/sudoers.d on node02, see docs/rights.md',
@@ -73,8 +77,8 @@ describe('sudo rights', () => {
     expect(refusals('restart', '--', 'iam.service', 'chainfire.service')).toEqual([]);
   });
 
-  it('refuse one command of several, but none that runs without sudo or when the rights are unknown', () => {
-    const rights = rightsThat((verb) => verb === 'reset-failed');
+  it('refuse a sequence with one denied command, unless it runs without sudo or the rights are unknown', () => {
+    const rights = rightsAllowing((verb) => verb === 'reset-failed');
     const rerun = [
       sudo('reset-failed', '--', 'iam.service'),
       sudo('restart', '--no-block', '--', 'iam.service'),
@@ -85,41 +89,41 @@ describe('sudo rights', () => {
   });
 
   it('allow a command on several units when any unit is allowed, and refuse it when none is', () => {
-    const several = [sudo('restart', '--', ...UNITS)];
+    const multiUnitCommands = [sudo('restart', '--', ...UNITS)];
     expect(
       rightsRefusals(
         'n',
-        rightsThat(() => true),
-        several,
+        rightsAllowing(() => true),
+        multiUnitCommands,
       ),
     ).toEqual([]);
     expect(
       rightsRefusals(
         'n',
-        rightsThat(() => false),
-        several,
+        rightsAllowing(() => false),
+        multiUnitCommands,
       ),
     ).toHaveLength(1);
   });
 
-  it('decide which start limits are cleared before a start, and do not forbid the start', () => {
+  it('limit which units get a reset-failed before a start, without blocking the start', () => {
     expect(resettableUnitGroups(undefined, UNITS)).toEqual([UNITS]);
     expect(
       resettableUnitGroups(
-        rightsThat(() => true),
+        rightsAllowing(() => true),
         UNITS,
       ),
     ).toEqual([UNITS]);
     // sudo compares whole command lines, so a rule for one unit needs a command of its own.
-    const each = rightsThat((_, unit) => unit !== ANY_UNIT);
-    expect(resettableUnitGroups(each, UNITS)).toEqual(UNITS.map((unit) => [unit]));
-    const onlyRestart = rightsThat((verb) => verb === 'restart');
+    const perUnitRights = rightsAllowing((_, unit) => unit !== ANY_UNIT);
+    expect(resettableUnitGroups(perUnitRights, UNITS)).toEqual(UNITS.map((unit) => [unit]));
+    const onlyRestart = rightsAllowing((verb) => verb === 'restart');
     expect(resettableUnitGroups(onlyRestart, UNITS)).toEqual([]);
     expect(rightsRefusals('n', onlyRestart, [sudo('restart', '--', 'iam.service')])).toEqual([]);
   });
 
-  it('bar a verb on a unit, and on a whole node only when no unit allows it', () => {
-    const rights = rightsThat((verb, unit) => verb === 'restart' && unit === 'iam.service');
+  it('deny a verb on a unit, and on a whole node only when no unit allows it', () => {
+    const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
     expect(verbDenialReason('n', rights, 'restart', 'iam.service')).toBeUndefined();
     expect(verbDenialReason('n', rights, 'restart', 'chainfire.service')).toMatch(
       /sudo systemctl restart on n/,
@@ -130,63 +134,63 @@ describe('sudo rights', () => {
     expect(
       verbDenialReason(
         'n',
-        rightsThat(() => false),
+        rightsAllowing(() => false),
         'stop',
       ),
     ).toMatch(/anything with sudo on n/);
   });
 
   it('are summarised in a line that names the missing rights, empty when none are missing', () => {
-    expect(rightsText(rightsThat(() => true))).toBe('');
-    expect(rightsText(rightsThat(() => false))).toMatch(/allows no action/);
-    expect(rightsText(rightsThat((verb) => verb === 'restart' || verb === 'start'))).toBe(
+    expect(rightsText(rightsAllowing(() => true))).toBe('');
+    expect(rightsText(rightsAllowing(() => false))).toMatch(/allows no action/);
+    expect(rightsText(rightsAllowing((verb) => verb === 'restart' || verb === 'start'))).toBe(
       'sudo: restart and start allowed; stop, reset-failed, rerun and bring-up denied',
     );
-    expect(rightsText(rightsThat((verb, unit) => verb !== 'stop' && unit !== 'iam.service'))).toMatch(
+    expect(rightsText(rightsAllowing((verb, unit) => verb !== 'stop' && unit !== 'iam.service'))).toMatch(
       /stop denied/,
     );
   });
 
-  it('names the units only of rules that allow the usual verbs on some units', () => {
-    expect(sudoPermittedUnits(rightsThat((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
-    expect(sudoPermittedUnits(rightsThat((verb, unit) => verb !== 'stop' && unit === 'iam.service'))).toEqual(
-      [],
-    );
-    expect(sudoPermittedUnits(rightsThat(() => true))).toEqual([]);
+  it('list the permitted units only if all usual verbs are allowed on a subset of units', () => {
+    expect(sudoPermittedUnits(rightsAllowing((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
+    expect(
+      sudoPermittedUnits(rightsAllowing((verb, unit) => verb !== 'stop' && unit === 'iam.service')),
+    ).toEqual([]);
+    expect(sudoPermittedUnits(rightsAllowing(() => true))).toEqual([]);
   });
 });
 
 describe('an account without sudo', () => {
-  const privilege = (of: Privilege): NodeRights => ({ by: 'account', atMs: 0, privilege: of });
+  const accountRights = (privilege: Privilege): NodeRights => ({ by: 'account', atMs: 0, privilege });
   const restart = ['systemctl', 'restart', '--', 'iam.service'];
 
   it('is refused only when it is not root and the node has no polkit', () => {
-    expect(rightsRefusals('node02', privilege('none'), [restart])).toEqual([
+    expect(rightsRefusals('node02', accountRights('none'), [restart])).toEqual([
       'no permission for `systemctl restart -- iam.service` on node02: without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md',
     ]);
-    expect(verbDenialReason('node02', privilege('none'), 'restart', 'iam.service')).toBe(
+    expect(verbDenialReason('node02', accountRights('none'), 'restart', 'iam.service')).toBe(
       'only root may run systemctl restart on node02, there is no polkit: see docs/rights.md',
     );
-    for (const of of ['root', 'polkit', 'untold'] as const) {
-      expect(rightsRefusals('node02', privilege(of), [restart])).toEqual([]);
-      expect(verbDenialReason('node02', privilege(of), 'restart', 'iam.service')).toBeUndefined();
-      expect(hasNoRights(privilege(of))).toBe(false);
+    for (const privilege of ['root', 'polkit', 'untold'] as const) {
+      expect(rightsRefusals('node02', accountRights(privilege), [restart])).toEqual([]);
+      expect(verbDenialReason('node02', accountRights(privilege), 'restart', 'iam.service')).toBeUndefined();
+      expect(hasNoRights(accountRights(privilege))).toBe(false);
     }
     // Polkit does not decide about commands that run with sudo.
-    expect(rightsRefusals('node02', privilege('none'), [['sudo', '-n', ...restart]])).toEqual([]);
+    expect(rightsRefusals('node02', accountRights('none'), [['sudo', '-n', ...restart]])).toEqual([]);
   });
 
-  it('gets a warning when rights are missing or only an attempt can show them', () => {
-    expect(rightsText(privilege('root'))).toBe('');
-    expect(rightsText(privilege('polkit'))).toBe('');
-    expect(rightsText(privilege('untold'))).toMatch(/it may allow some$/);
-    expect(rightsText(privilege('none'))).toMatch(/^no polkit:/);
-    expect(polkitWarning('node02', privilege('untold'))).toMatch(/^polkit on node02 may refuse it/);
-    expect(polkitWarning('node02', privilege('polkit'))).toBeUndefined();
+  it('gets a warning if its rights are missing or cannot be determined in advance', () => {
+    expect(rightsText(accountRights('root'))).toBe('');
+    expect(rightsText(accountRights('polkit'))).toBe('');
+    expect(rightsText(accountRights('untold'))).toMatch(/it may allow some$/);
+    expect(rightsText(accountRights('none'))).toMatch(/^no polkit:/);
+    expect(polkitWarning('node02', accountRights('untold'))).toMatch(/^polkit on node02 may refuse it/);
+    expect(polkitWarning('node02', accountRights('polkit'))).toBeUndefined();
     expect(polkitWarning('node02', undefined)).toBeUndefined();
   });
 
-  it('is neither barred nor refused when its rights are unknown', () => {
+  it('is not denied any action nor refused when its rights are unknown', () => {
     const unknown: NodeRights = { by: 'unknown', atMs: 0 };
     expect(rightsRefusals('node02', unknown, [restart, ['sudo', '-n', ...restart]])).toEqual([]);
     expect(verbDenialReason('node02', unknown, 'stop')).toBeUndefined();

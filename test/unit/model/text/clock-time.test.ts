@@ -1,3 +1,4 @@
+/** Tests the parsing of a typed time of day, and its resolution to a moment within a time span. */
 import { describe, expect, test } from 'vitest';
 import { lastTimeOfDay, parseClock } from '../../../../src/model/text/clock-time.ts';
 
@@ -12,18 +13,20 @@ describe('a time of day', () => {
     ['12:60', undefined],
     ['12', undefined],
     ['', undefined],
-  ])('%s', (text, ms) => expect(parseClock(text)).toBe(ms));
+  ])('"%s" is parsed into milliseconds since midnight if it is valid', (text, ms) =>
+    expect(parseClock(text)).toBe(ms),
+  );
 
-  test('is found on the last day of a span, in the time zone of the console', () => {
+  test('resolves to its last occurrence within a time span, in the given time zone', () => {
     const span = { fromMs: Date.parse('2026-12-23T20:00Z'), toMs: Date.parse('2026-12-24T07:00Z') };
-    const at = (hours: number, offset = 0): string | undefined => {
-      const atMs = lastTimeOfDay(hours * HOUR, span, offset);
+    const resolveHour = (hours: number, utcOffsetMinutes = 0): string | undefined => {
+      const atMs = lastTimeOfDay(hours * HOUR, span, utcOffsetMinutes);
       return atMs === undefined ? undefined : new Date(atMs).toISOString().slice(0, 16);
     };
-    expect(at(3)).toBe('2026-12-24T03:00');
-    expect(at(22)).toBe('2026-12-23T22:00');
-    expect(at(12)).toBeUndefined();
-    expect(at(3, 60)).toBe('2026-12-24T02:00');
-    expect(at(22, -480)).toBe('2026-12-24T06:00');
+    expect(resolveHour(3)).toBe('2026-12-24T03:00');
+    expect(resolveHour(22)).toBe('2026-12-23T22:00');
+    expect(resolveHour(12)).toBeUndefined();
+    expect(resolveHour(3, 60)).toBe('2026-12-24T02:00');
+    expect(resolveHour(22, -480)).toBe('2026-12-24T06:00');
   });
 });

@@ -1,3 +1,4 @@
+/** Tests the formatting of ages, elapsed times, latencies, clock times, plurals and lists. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -54,7 +55,7 @@ describe('formatting', () => {
     expect(formatClock(noon, -750)).toBe('23:30:05');
   });
 
-  it('writes a time that no date can hold, because a damaged recording may say it', () => {
+  it('formats timestamps outside the range of Date without throwing', () => {
     for (const atMs of [9e15, -9e15, Number.MAX_VALUE]) {
       for (const format of [formatClock, formatDateTime]) expect(format(atMs, 60)).toMatch(/:/u);
       expect(formatDate(atMs)).toMatch(/^[+-]\d/u);

@@ -10,6 +10,6 @@ it.each([
   ['web1 web02', 'web[1,02]'],
   ['db1.dc2.example db1.dc3.example', 'db1.dc[2-3].example'],
   ['web web1 web2 db1 web2', 'web, web[1-2], db1'],
-])('writes "%s" as "%s"', (names, ranges) => {
+])('abbreviates the node names "%s" as "%s"', (names, ranges) => {
   expect(nodeRanges(names.split(' ').filter(Boolean))).toBe(ranges);
 });

@@ -1,11 +1,13 @@
+/** Tests the removal of terminal escape sequences and invisible characters from untrusted text. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { sanitiseBlock, sanitiseLine } from '../../../../src/model/text/sanitise.ts';
 
 /** Characters that could move the cursor, change a mode, or reorder or hide text. */
-const dangerous = /[\x00-\x09\x0b-\x1f\x7f-\x9f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/u;
+const DANGEROUS_CHARACTER =
+  /[\x00-\x09\x0b-\x1f\x7f-\x9f\u00ad\u061c\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/u;
 
-const hostile = fc.oneof(
+const hostileText = fc.oneof(
   fc.string({ unit: 'binary' }),
   fc
     .array(
@@ -45,7 +47,7 @@ describe('sanitiseLine', () => {
     expect(sanitiseLine('exe\u202egpj')).toBe('exe·gpj');
   });
 
-  it('shows invisible characters, and drops what only changes the look of others', () => {
+  it('replaces invisible characters with a dot, and drops emoji modifiers and variation selectors', () => {
     expect(sanitiseLine('a\u3164b\u115fc\uffa0d\u034fe')).toBe('a·b·c·d·e');
     expect(sanitiseLine('done 👍🏽 ⚠️ 1️⃣')).toBe('done 👍 ⚠ 1\u20e3');
   });
@@ -54,16 +56,16 @@ describe('sanitiseLine', () => {
     expect(sanitiseLine('one\r\ntwo\u2028three')).toBe('one two·three');
   });
 
-  it('cuts long text and marks the cut', () => {
+  it('truncates long text with an ellipsis', () => {
     expect(sanitiseLine('abcdef', 4)).toBe('abc…');
     expect(sanitiseLine('x'.repeat(5_000_000), 10)).toHaveLength(10);
   });
 
   it('removes every dangerous character', () => {
     fc.assert(
-      fc.property(hostile, fc.integer({ min: 1, max: 60 }), (text, max) => {
+      fc.property(hostileText, fc.integer({ min: 1, max: 60 }), (text, max) => {
         const clean = sanitiseLine(text, max);
-        expect(clean).not.toMatch(dangerous);
+        expect(clean).not.toMatch(DANGEROUS_CHARACTER);
         expect(clean).not.toContain('\n');
         expect(clean.isWellFormed()).toBe(true);
         expect(clean.length).toBeLessThanOrEqual(max);
@@ -72,13 +74,13 @@ describe('sanitiseLine', () => {
   });
 
   it('changes nothing when it is applied again', () => {
-    fc.assert(fc.property(hostile, (text) => sanitiseLine(sanitiseLine(text)) === sanitiseLine(text)));
+    fc.assert(fc.property(hostileText, (text) => sanitiseLine(sanitiseLine(text)) === sanitiseLine(text)));
   });
 });
 
 describe('sanitiseBlock', () => {
   it.each(['\x90', '\x98', '\x9d', '\x9e', '\x9f'])(
-    'reads many unclosed starts %j as one sequence, so that no text is scanned twice',
+    'treats repeated unterminated sequence introducers %j as one sequence',
     (start) => {
       const unclosed = `${start.repeat(65_536)}\x1bx`;
       expect(sanitiseBlock(unclosed, 65_536)).toBe('··');
@@ -97,9 +99,9 @@ describe('sanitiseBlock', () => {
 
   it('removes every dangerous character except line feeds', () => {
     fc.assert(
-      fc.property(hostile, (text) => {
+      fc.property(hostileText, (text) => {
         const clean = sanitiseBlock(text, 200);
-        expect(clean).not.toMatch(dangerous);
+        expect(clean).not.toMatch(DANGEROUS_CHARACTER);
         expect(clean.isWellFormed()).toBe(true);
         expect(clean.length).toBeLessThanOrEqual(200);
       }),

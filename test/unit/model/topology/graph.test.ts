@@ -99,7 +99,7 @@ describe('the PlasmaCloud topology', () => {
     expect(requiredBy(plasmacloud, unit)).toEqual(expected);
   });
 
-  it('says how services depend on each other', () => {
+  it('lists the dependencies and dependents of its services', () => {
     expect(dependenciesOf(plasmacloud, 'flaredb')).toEqual([{ service: 'chainfire', by: 'requires' }]);
     expect(dependenciesOf(plasmacloud, 'plasmavmc')).toEqual([
       { service: 'chainfire', by: 'wants' },
@@ -132,20 +132,20 @@ describe('the PlasmaCloud topology', () => {
 });
 
 describe('any topology', () => {
-  it('lists as requiring a unit exactly the services with that unit in their hard closure', () => {
+  it('has requiredBy return exactly the services that transitively require a unit', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
         for (const { name, unit } of topology.services) {
-          const along = topology.services
+          const expectedUnits = topology.services
             .filter(
               (other) => other.name !== name && allHardDependencies(topology, other.name).includes(name),
             )
             .map((other) => other.unit);
-          const taken = requiredBy(topology, unit).filter(
+          const requiringUnits = requiredBy(topology, unit).filter(
             (other) => serviceByUnit(topology, other) !== undefined,
           );
-          expect(taken.toSorted()).toEqual(along.toSorted());
-          expect(new Set(taken).size).toBe(taken.length);
+          expect(requiringUnits.toSorted()).toEqual(expectedUnits.toSorted());
+          expect(new Set(requiringUnits).size).toBe(requiringUnits.length);
         }
       }),
     );
@@ -155,13 +155,13 @@ describe('any topology', () => {
     fc.assert(
       fc.property(topologies(true), (topology) => {
         for (const { unit } of topology.services) {
-          const seen = [unit];
+          const listedUnits = [unit];
           for (const other of requiredBy(topology, unit)) {
             const requires = [...topology.services, ...topology.firstBoot.steps].find(
               (candidate) => candidate.unit === other,
             )?.requires;
-            expect(requires?.some((required) => seen.includes(required))).toBe(true);
-            seen.push(other);
+            expect(requires?.some((required) => listedUnits.includes(required))).toBe(true);
+            listedUnits.push(other);
           }
         }
       }),
@@ -171,11 +171,12 @@ describe('any topology', () => {
   it('has dependents that mirror the dependencies', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
-        const edges = (of: typeof dependenciesOf, turn: boolean): string[] =>
+        const edges = (neighboursOf: typeof dependenciesOf, isReversed: boolean): string[] =>
           topology.services
             .flatMap(({ name }) =>
-              of(topology, name).map(
-                (other) => `${turn ? other.service : name}>${turn ? name : other.service} ${other.by}`,
+              neighboursOf(topology, name).map(
+                (other) =>
+                  `${isReversed ? other.service : name}>${isReversed ? name : other.service} ${other.by}`,
               ),
             )
             .toSorted();
@@ -187,15 +188,15 @@ describe('any topology', () => {
   it('is drawn with every service once and every dependency, even with cycles', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
-        const drawn = flatten(dependencyForest(topology));
-        expect(drawn.map(({ node }) => node.service).toSorted()).toEqual(
+        const treeNodes = flatten(dependencyForest(topology));
+        expect(treeNodes.map(({ node }) => node.service).toSorted()).toEqual(
           topology.services.map(({ name }) => name).toSorted(),
         );
-        for (const { node, parent } of drawn) {
-          const above = parent === undefined ? [] : [{ service: parent, by: node.edge }];
+        for (const { node, parent } of treeNodes) {
+          const parentEdge = parent === undefined ? [] : [{ service: parent, by: node.edge }];
           const byName = (a: { service: string }, b: { service: string }) =>
             a.service.localeCompare(b.service);
-          expect([...above, ...node.otherDependencies].toSorted(byName)).toEqual(
+          expect([...parentEdge, ...node.otherDependencies].toSorted(byName)).toEqual(
             dependenciesOf(topology, node.service).toSorted(byName),
           );
         }
@@ -206,13 +207,13 @@ describe('any topology', () => {
   it('without cycles is drawn with each service under its strongest and deepest dependency, if any', () => {
     fc.assert(
       fc.property(topologies(true), (topology) => {
-        const drawn = flatten(dependencyForest(topology));
+        const treeNodes = flatten(dependencyForest(topology));
         const depthOf = (name: string): number =>
-          drawn.find(({ node }) => node.service === name)?.depth ?? -1;
-        for (const { node, parent, depth } of drawn) {
+          treeNodes.find(({ node }) => node.service === name)?.depth ?? -1;
+        for (const { node, parent, depth } of treeNodes) {
           if (parent === undefined) expect(dependenciesOf(topology, node.service)).toEqual([]);
           const rivals = node.otherDependencies.filter((other) => other.by === node.edge);
-          for (const concurrent of rivals) expect(depthOf(concurrent.service)).toBeLessThanOrEqual(depth - 1);
+          for (const rival of rivals) expect(depthOf(rival.service)).toBeLessThanOrEqual(depth - 1);
           if (node.edge === 'wants') expect(node.otherDependencies.some(isHardDependency)).toBe(false);
         }
       }),
@@ -264,10 +265,10 @@ describe('the checks of an inventory', () => {
     });
   });
 
-  it('go over ssh if the node or the check says so', () => {
+  it('run over ssh if the node sets "via: ssh" or the check sets a host', () => {
     const [iam] = expectedTargets(plasmacloud, inventory(node('n1', { services: ['iam'], via: 'ssh' })));
     expect(iam).toMatchObject({ host: 'n1.example', via: 'ssh', serverName: 'n1.example' });
-    const listening = (host: string): Topology => ({
+    const topologyWithHost = (host: string): Topology => ({
       ...plasmacloud,
       services: plasmacloud.services.map((one) => ({
         ...one,
@@ -275,7 +276,7 @@ describe('the checks of an inventory', () => {
       })),
     });
     const hostOf = (host: string) =>
-      expectedTargets(listening(host), inventory(node('n1', { services: ['iam'] })))[0];
+      expectedTargets(topologyWithHost(host), inventory(node('n1', { services: ['iam'] })))[0];
     expect(hostOf('127.0.0.1')).toMatchObject({ host: '127.0.0.1', via: 'ssh' });
     expect(hostOf('{address}')).toMatchObject({ host: 'n1.example', via: 'ssh' });
   });

@@ -1,4 +1,6 @@
-/** Two clusters of one program, whose members all run as the same unit, on nodes of their own. */
+/**
+ * Tests two database clusters, orders (node01, node02) and users (node03, node04), that both run as patroni.service.
+ */
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
@@ -26,7 +28,7 @@ const PATRONI = `unit: patroni.service
     quorum: { votes: 1 }
     checks: [{ id: role, kind: http, port: 8008, path: /patroni, fields: [{ name: role, role: raft }] }]`;
 
-const TEXT = `
+const TOPOLOGY_YAML = `
 name: databases
 services:
   - name: orders
@@ -43,26 +45,26 @@ services:
 `;
 
 const topology = (() => {
-  const loaded = loadTopology({ text: TEXT });
+  const loaded = loadTopology({ text: TOPOLOGY_YAML });
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
   return loaded.topology;
 })();
 
-const GROUPS = { node01: 'orders', node02: 'orders', node03: 'users', node04: 'users' } as const;
+const SERVICE_BY_NODE = { node01: 'orders', node02: 'orders', node03: 'users', node04: 'users' } as const;
 
 /** One primary in each cluster. */
-const roles: Answers = (target, atMs) =>
+const roleResponses: Answers = (target, atMs) =>
   target.spec.kind === 'tcp'
     ? undefined
     : pass(target, atMs, { role: ['node01', 'node03'].includes(target.node) ? 'leader' : 'follower' });
 
-const healthy = (answers: Answers = roles): World => {
+const healthy = (responses: Answers = roleResponses): World => {
   const world = worldOf(4, undefined, topology);
   const inventory: Inventory = {
     ...world.inventory,
     nodes: world.inventory.nodes.map((node) => ({
       ...node,
-      services: [GROUPS[node.name as keyof typeof GROUPS], 'pool'],
+      services: [SERVICE_BY_NODE[node.name as keyof typeof SERVICE_BY_NODE], 'pool'],
     })),
   };
   const targets = expectedTargets(topology, inventory);
@@ -70,7 +72,7 @@ const healthy = (answers: Answers = roles): World => {
   const connections = new Map(
     inventory.nodes.map(({ name }) => [name, { state: 'up' as const, sinceMs: 0 }]),
   );
-  const asked = inventory.nodes.reduce<World>(
+  const withSnapshots = inventory.nodes.reduce<World>(
     (all, node) =>
       looked(
         all,
@@ -79,10 +81,15 @@ const healthy = (answers: Answers = roles): World => {
       ),
     { ...world, inventory, targets, facts: { ...facts, connections } },
   );
-  return rounds(asked, 3, answers);
+  return rounds(withSnapshots, 3, responses);
 };
 
-const planOn = (node: string, service: string, running: readonly Action[] = [], world = healthy()): Plan =>
+const planRestartOn = (
+  node: string,
+  service: string,
+  running: readonly Action[] = [],
+  world = healthy(),
+): Plan =>
   planAction({
     verb: 'restart',
     target: { kind: 'instance', service, node },
@@ -93,7 +100,7 @@ const planOn = (node: string, service: string, running: readonly Action[] = [], 
   });
 
 describe('two clusters whose members run as the same unit', () => {
-  it('each have a leader of their own, which is no fault', () => {
+  it('each have a leader, which is not reported as a fault', () => {
     const { services, causes } = judged(healthy());
     expect(causes).toEqual([]);
     expect(['orders', 'users'].map((name) => services.get(name)?.quorum?.leader)).toEqual([
@@ -102,11 +109,11 @@ describe('two clusters whose members run as the same unit', () => {
     ]);
   });
 
-  it('are told apart by the node', () => {
+  it('are distinguished by the node on which the unit runs', () => {
     const world = healthy();
     expect(unitSubject(world, 'patroni.service', 'node02')).toBe('instance:orders@node02');
     expect(unitSubject(world, 'patroni.service', 'node04')).toBe('instance:users@node04');
-    const act = {
+    const sudoCommand = {
       atMs: 1,
       user: 'ada',
       verb: 'restart',
@@ -114,34 +121,38 @@ describe('two clusters whose members run as the same unit', () => {
       node: 'node04',
       argv: [],
     };
-    const [restart] = sudoCommandsAsActions([act], (node) => topologyAt(world, node));
+    const [restart] = sudoCommandsAsActions([sudoCommand], (node) => topologyAt(world, node));
     expect(restart?.description).toBe('restart users@node04');
   });
 
-  it('lose votes and users only where a unit is restarted', () => {
-    const plan = planOn('node03', 'users');
+  it('have restart plans that affect only the quorum of the restarted cluster', () => {
+    const plan = planRestartOn('node03', 'users');
     expect(plan).toMatchObject({ units: ['patroni.service'], propagatesTo: ['pool.service'], refusals: [] });
     expect(plan.quorum.map(({ service }) => service)).toEqual(['users']);
     expect(plan.expectedMs).toBeGreaterThanOrEqual(300_000);
-    expect(planOn('node01', 'orders').expectedMs).toBeLessThan(300_000);
+    expect(planRestartOn('node01', 'orders').expectedMs).toBeLessThan(300_000);
   });
 
-  it('do not wait for each other', () => {
-    const job = (node: string, service: string): Action => ({
+  it('do not treat a restart in the other cluster as a concurrent action', () => {
+    const runningRestart = (node: string, service: string): Action => ({
       ...{
         id: '1',
-        plan: { ...planOn(node, service), propagatesTo: [] },
+        plan: { ...planRestartOn(node, service), propagatesTo: [] },
         phase: 'watching',
         startedAtMs: 0,
         message: '',
       },
       from: 'ada',
     });
-    expect(planOn('node03', 'users', [job('node04', 'users')]).concurrentActions).toHaveLength(1);
-    expect(planOn('node03', 'users', [job('node02', 'orders')])).not.toHaveProperty('concurrentActions');
+    expect(
+      planRestartOn('node03', 'users', [runningRestart('node04', 'users')]).concurrentActions,
+    ).toHaveLength(1);
+    expect(planRestartOn('node03', 'users', [runningRestart('node02', 'orders')])).not.toHaveProperty(
+      'concurrentActions',
+    );
   });
 
-  it('stop only what requires them on their own nodes', () => {
+  it('propagate a stop only to dependent units on their own nodes', () => {
     const { lostServiceNames, losses, cascades } = whatIf(judged(healthy()), {
       kind: 'service',
       service: 'users',
@@ -151,9 +162,9 @@ describe('two clusters whose members run as the same unit', () => {
     expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);
   });
 
-  it('explain what is blocked on their own nodes only', () => {
+  it('are named as the blocker of a dependent service only on their own nodes', () => {
     const silent = silentOn('orders@node01', 'orders@node02', 'pool@node01', 'pool@node04');
-    const down: Answers = (target, atMs) => silent(target, atMs) ?? roles(target, atMs);
+    const down: Answers = (target, atMs) => silent(target, atMs) ?? roleResponses(target, atMs);
     const { instances } = judged(rounds(healthy(), 3, down));
     expect(instances.get('pool@node01')).toMatchObject({ blockedBy: { service: 'orders' } });
     expect(instances.get('pool@node04')?.blockedBy).toBeUndefined();

@@ -1,9 +1,10 @@
+/** Tests unit patterns such as `worker@*.service`, which stand for all instances of a systemd template. */
 import { describe, expect, it } from 'vitest';
 import { expandUnitPatterns, matchesUnitPattern } from '../../../../src/model/topology/service-units.ts';
 import { unit } from '../../diagnose/world.ts';
 
-describe('a pattern for the instances of a template', () => {
-  it.each(['worker@1.service', 'worker@a\\x2db.service', 'worker@mail:2.service'])('fits %s', (name) => {
+describe('the unit pattern worker@*.service', () => {
+  it.each(['worker@1.service', 'worker@a\\x2db.service', 'worker@mail:2.service'])('matches %s', (name) => {
     expect(matchesUnitPattern('worker@*.service', name)).toBe(true);
   });
 
@@ -11,18 +12,18 @@ describe('a pattern for the instances of a template', () => {
     ...['worker@.service', 'worker.service', 'worker@1.socket', 'coworker@1.service', 'worker@1.service;id'],
     ...['worker@$(id).service', 'worker@1 2.service', 'worker@*.service.service', 'worker@1\n.service'],
     `worker@${'1'.repeat(250)}.service`,
-  ])('does not fit %j', (name) => {
+  ])('does not match %j', (name) => {
     expect(matchesUnitPattern('worker@*.service', name)).toBe(false);
   });
 
-  it('stands for the units of a node in the order of their numbers', () => {
+  it('expands to the matching units of a node in numeric order', () => {
     const units = ['worker@10', 'db', 'worker@9'].map((name) => unit(`${name}.service`));
     expect(expandUnitPatterns(['worker@*.service', 'a.service'], { units })).toEqual([
       ...['worker@9.service', 'worker@10.service', 'a.service'],
     ]);
   });
 
-  it('stays where it fits no unit', () => {
+  it('is left unexpanded if no unit matches', () => {
     expect(expandUnitPatterns(['worker@*.service'], { units: [] })).toEqual(['worker@*.service']);
   });
 });

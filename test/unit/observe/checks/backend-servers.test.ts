@@ -1,4 +1,4 @@
-/** Tests what is kept and shown of a load balancer's pages. */
+/** Tests the server list read from a recorded HAProxy statistics page, and the summaries of response bodies. */
 
 import { expect, it } from 'vitest';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
@@ -6,7 +6,7 @@ import { bodySummary, isHttp, serversOf } from '../../../../src/model/checks/kin
 import { readReply } from '../../../../src/observe/checks/http-response.ts';
 import { known, recordedAs } from '../../../helpers/known.ts';
 
-it("lists the servers of HAProxy's table, those that are not up first", () => {
+it('lists the servers in the HAProxy statistics, with servers that are not UP first', () => {
   const recorded = recordedAs('haproxy-stats');
   const check = checkSchema.parse(known('haproxy').checks.at(-1));
   if (!isHttp(check) || !('status' in recorded)) throw new Error('the last check does not read the table');
@@ -25,6 +25,6 @@ it.each([
   ],
   ['<html><body><p>Welcome', '(a web page)'],
   ['{"status":\n"ok"}', '{"status": "ok"}'],
-])('summarises the body %j', (body, summary) => {
+])('summarises the response body %j in one line', (body, summary) => {
   expect(bodySummary(body)).toBe(summary);
 });

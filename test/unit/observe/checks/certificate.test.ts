@@ -1,21 +1,22 @@
+/** Tests how the TLS certificate of a peer is read, and how it is used to explain a failed check. */
 import type { PeerCertificate } from 'node:tls';
 import { describe, expect, it } from 'vitest';
 import { readCertificate, withCertificate } from '../../../../src/observe/checks/certificate.ts';
 
-const peer = (over: object = {}): PeerCertificate =>
+const peerCertificate = (overrides: object = {}): PeerCertificate =>
   ({
     subject: { O: 'Plasma', CN: 'node01' },
     issuer: { CN: 'Plasma CA' },
     subjectaltname: 'DNS:node01, IP Address:10.0.0.1',
     valid_from: 'Nov  1 00:00:00 2026 GMT',
     valid_to: 'Dec  1 00:00:00 2026 GMT',
-    ...over,
+    ...overrides,
   }) as PeerCertificate;
 const now = Date.parse('2026-11-23T00:00:00Z');
 
 describe('readCertificate', () => {
   it('reads names and dates', () => {
-    expect(readCertificate(peer())).toEqual({
+    expect(readCertificate(peerCertificate())).toEqual({
       subject: 'CN=node01, O=Plasma',
       issuer: 'CN=Plasma CA',
       names: ['node01', '10.0.0.1'],
@@ -24,16 +25,18 @@ describe('readCertificate', () => {
     });
   });
 
-  it('is not fooled by a name that contains another name', () => {
-    const names = readCertificate(peer({ subjectaltname: 'DNS:"evil, DNS:node02", DNS:x' }))?.names;
+  it('does not split a quoted alternative name that contains another DNS name', () => {
+    const names = readCertificate(
+      peerCertificate({ subjectaltname: 'DNS:"evil, DNS:node02", DNS:x' }),
+    )?.names;
     expect(names).not.toContain('node02');
     expect(names).toContain('x');
   });
 
-  it('limits what a node sends, and removes control characters', () => {
-    const many = Array.from({ length: 500 }, (_, index) => `DNS:n${index}`).join(', ');
+  it('limits the number of names and the subject length, and removes control characters', () => {
+    const manyNames = Array.from({ length: 500 }, (_, index) => `DNS:n${index}`).join(', ');
     const certificate = readCertificate(
-      peer({ subjectaltname: many, subject: { CN: ['a\u001b[31m', 'b'.repeat(1000)] } }),
+      peerCertificate({ subjectaltname: manyNames, subject: { CN: ['a\u001b[31m', 'b'.repeat(1000)] } }),
     );
     expect(certificate?.names).toHaveLength(16);
     expect(certificate?.subject.length).toBeLessThanOrEqual(200);
@@ -41,38 +44,45 @@ describe('readCertificate', () => {
   });
 
   it('reads the serial number and the fingerprint, unless they are malformed', () => {
-    const colons = Array.from({ length: 32 }, () => 'aB').join(':');
-    expect(readCertificate(peer({ serialNumber: '01ab', fingerprint256: colons }))).toMatchObject({
+    const fingerprintWithColons = Array.from({ length: 32 }, () => 'aB').join(':');
+    expect(
+      readCertificate(peerCertificate({ serialNumber: '01ab', fingerprint256: fingerprintWithColons })),
+    ).toMatchObject({
       serial: '01AB',
       fingerprint: 'AB'.repeat(32),
     });
     const hostile = readCertificate(
-      peer({ serialNumber: '01\u001b]52;c;x\u0007', fingerprint256: `${colons}:FF` }),
+      peerCertificate({
+        serialNumber: '01\u001b]52;c;x\u0007',
+        fingerprint256: `${fingerprintWithColons}:FF`,
+      }),
     );
     expect(hostile?.serial).toBeUndefined();
     expect(hostile?.fingerprint).toBeUndefined();
-    expect(readCertificate(peer({ serialNumber: 'A'.repeat(65) }))?.serial).toBeUndefined();
+    expect(readCertificate(peerCertificate({ serialNumber: 'A'.repeat(65) }))?.serial).toBeUndefined();
   });
 
   it('marks a certificate that has more names than are kept', () => {
     const names = (count: number): string =>
       Array.from({ length: count }, (_, index) => `DNS:n${index}`).join(', ');
-    expect(readCertificate(peer({ subjectaltname: names(17) }))).toMatchObject({ namesCut: true });
-    expect(readCertificate(peer({ subjectaltname: names(16) }))?.namesCut).toBeUndefined();
+    expect(readCertificate(peerCertificate({ subjectaltname: names(17) }))).toMatchObject({ namesCut: true });
+    expect(readCertificate(peerCertificate({ subjectaltname: names(16) }))?.namesCut).toBeUndefined();
   });
 
   it('returns nothing without valid dates', () => {
     expect(readCertificate({} as PeerCertificate)).toBeUndefined();
-    expect(readCertificate(peer({ valid_to: 'never' }))).toBeUndefined();
-    expect(readCertificate(peer({ subject: undefined, subjectaltname: undefined }))).toMatchObject({
-      subject: '',
-      names: [],
-    });
+    expect(readCertificate(peerCertificate({ valid_to: 'never' }))).toBeUndefined();
+    expect(readCertificate(peerCertificate({ subject: undefined, subjectaltname: undefined }))).toMatchObject(
+      {
+        subject: '',
+        names: [],
+      },
+    );
   });
 });
 
 describe('withCertificate', () => {
-  const certificate = readCertificate(peer());
+  const certificate = readCertificate(peerCertificate());
 
   it('names the issuer if that has expired and the certificate itself has not', () => {
     const failure = { kind: 'tls-expired', detail: 'certificate has expired' } as const;

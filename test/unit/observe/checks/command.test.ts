@@ -1,4 +1,7 @@
-/** The shipped commands, with output in the form of Slurm 22.05 and its neighbours, and what their results mean. */
+/**
+ * Tests health checks that run a command on the node, with the built-in checks for Slurm 22.05, munge and sssd. The
+ * failure `not-sent` means that ssh did not deliver the command, and `not-run` that the node could not start it.
+ */
 import { describe, expect, it } from 'vitest';
 import { knownSoftware } from '../../../../src/config/topology/known-software.ts';
 import { loadTopology } from '../../../../src/config/topology/load.ts';
@@ -22,7 +25,7 @@ const specOf = (unit: string, id: string) => {
 const NO_DATABASE = 'sacctmgr: error: Sending PersistInit msg: Unable to connect to database';
 const DOWN = 'Slurmctld(primary) at node01 is DOWN';
 
-describe('a command', () => {
+describe('a command check', () => {
   it.each([
     ['slurmd', 'controller', 0, 'Slurmctld(primary) at node01 is UP\n', '', undefined],
     ['slurmd', 'controller', 1, `${DOWN}\n`, '', DOWN],
@@ -39,23 +42,23 @@ describe('a command', () => {
     ],
     ['slurmdbd', 'query', 1, '', `sacctmgr: error: slurm_persist_conn_open: …\n${NO_DATABASE}`, NO_DATABASE],
     ['sssd', 'lookup', 2, '', '', undefined],
-  ])('of %s, %s, with exit code %i and %j', (unit, id, exit, stdout, stderr, detail) => {
+  ])('of %s (%s) interprets exit code %i and the output %j', (unit, id, exit, stdout, stderr, detail) => {
     expect(readCommand(specOf(unit, id), exit, stdout, stderr).failure?.detail).toBe(detail);
   });
 
   it.each([
     [['hung', 'hung'], 'failing'],
-    [['unasked'], 'ok'],
-    [['unasked', 'unasked'], 'unknown'],
+    [['not-sent'], 'ok'],
+    [['not-sent', 'not-sent'], 'unknown'],
     [['not-run'], 'unknown'],
-  ] as const)('that passes, and then is %j, is %s', (kinds, verdict) => {
+  ] as const)('that passes and then has the failures %j gets the verdict %s', (kinds, verdict) => {
     const passed: ProbeResult = {
       ok: true,
       atMs: 0,
       phases: { totalMs: 2000 },
       response: { kind: 'text', body: '' },
     };
-    const empty: CheckFacts = {
+    const initialFacts: CheckFacts = {
       target: target(0, specOf('munge', 'sign')),
       failuresInRow: 0,
       passesInRow: 0,
@@ -63,33 +66,37 @@ describe('a command', () => {
     };
     const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(
       withCheckResult,
-      empty,
+      initialFacts,
     );
-    const common = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
-    expect(evaluateCheck(empty.target.id, 'sign', facts, common, 2).state.verdict).toBe(verdict);
+    const defaultSchedule = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
+    expect(evaluateCheck(initialFacts.target.id, 'sign', facts, defaultSchedule, 2).state.verdict).toBe(
+      verdict,
+    );
     // The longest pause after a hang does not make it stale.
     if (kinds[0] === 'hung')
-      expect(evaluateCheck(empty.target.id, 'sign', facts, common, 80_000).state.verdict).toBe(verdict);
+      expect(
+        evaluateCheck(initialFacts.target.id, 'sign', facts, defaultSchedule, 80_000).state.verdict,
+      ).toBe(verdict);
   });
 });
 
-describe('a service with a command', () => {
+describe('a service with a command check', () => {
   const loaded = loadTopology({
     text: 'name: t\nservices: [{ name: munge, unit: munge.service, checks: [{ id: a, kind: command, run: [munge] }] }]',
   });
-  const judgedWith = (facts: Partial<UnitFacts>, answers?: Answers) => {
+  const instanceWith = (facts: Partial<UnitFacts>, responses?: Answers) => {
     if (!loaded.ok) throw new Error('the topology is wrong');
     const world = looked(worldOf(1, undefined, loaded.topology), 'node01', [unit('munge', facts)]);
-    return instanceIn(rounds(world, 2, answers), 'munge@node01');
+    return instanceIn(rounds(world, 2, responses), 'munge@node01');
   };
 
-  it('is down while its unit is, however the command ends', () => {
-    expect(judgedWith(stopped).verdict).toBe('down');
-    expect(judgedWith(stopped, (_, atMs) => failed(atMs, 'status', 'no socket')).verdict).toBe('down');
+  it('is down while its unit is stopped, whatever the result of the command', () => {
+    expect(instanceWith(stopped).verdict).toBe('down');
+    expect(instanceWith(stopped, (_, atMs) => failed(atMs, 'status', 'no socket')).verdict).toBe('down');
   });
 
-  it('is down by itself if the command hangs: its node has answered', () => {
-    expect(judgedWith({}, (_, atMs) => failed(atMs, 'hung', ''))).toMatchObject({
+  it('is down with a timeout if the command hangs', () => {
+    expect(instanceWith({}, (_, atMs) => failed(atMs, 'hung', ''))).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-answer', failure: 'timeout' },
     });

@@ -1,8 +1,9 @@
+/** Tests how network errors, TLS errors and timeouts become check failures with a kind and a printable detail. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { failureOf, overdueFailure, probeFailure } from '../../../../src/observe/checks/failure.ts';
 
-const error = (code: string, message = `it failed: ${code}`): Error =>
+const errorWithCode = (code: string, message = `it failed: ${code}`): Error =>
   Object.assign(new Error(message), { code });
 
 describe('failureOf', () => {
@@ -29,27 +30,27 @@ describe('failureOf', () => {
     ['SOMETHING_NEW', 'protocol'],
     ['toString', 'protocol'],
   ])('classifies %s as %s', (code, kind) => {
-    expect(failureOf(error(code)).kind).toBe(kind);
+    expect(failureOf(errorWithCode(code)).kind).toBe(kind);
   });
 
-  it('names this host, not the node, if file descriptors run out', () => {
-    expect(failureOf(error('EMFILE'))).toEqual({
+  it('blames the local host, not the node, if file descriptors run out', () => {
+    expect(failureOf(errorWithCode('EMFILE'))).toEqual({
       kind: 'unreachable',
       detail: 'not sent: this host has no file descriptors left (EMFILE), raise ulimit -n',
     });
   });
 
   it('reports the error of the first of several addresses', () => {
-    const tried = new AggregateError([
-      error('ECONNREFUSED', 'connect ECONNREFUSED ::1:1'),
-      error('EHOSTUNREACH'),
+    const aggregate = new AggregateError([
+      errorWithCode('ECONNREFUSED', 'connect ECONNREFUSED ::1:1'),
+      errorWithCode('EHOSTUNREACH'),
     ]);
-    expect(failureOf(tried)).toEqual({ kind: 'refused', detail: 'connect ECONNREFUSED ::1:1' });
+    expect(failureOf(aggregate)).toEqual({ kind: 'refused', detail: 'connect ECONNREFUSED ::1:1' });
   });
 
   it("keeps OpenSSL's reason and drops its addresses and file names", () => {
     const raw = Object.assign(
-      error('ERR_SSL_TLSV1_ALERT_INTERNAL_ERROR', '409DE7:error:0A00:ssl/record.c:9'),
+      errorWithCode('ERR_SSL_TLSV1_ALERT_INTERNAL_ERROR', '409DE7:error:0A00:ssl/record.c:9'),
       {
         reason: 'tlsv1 alert internal error',
       },
@@ -61,7 +62,7 @@ describe('failureOf', () => {
     const thrown = fc.oneof(
       fc.anything(),
       fc.string({ unit: 'binary' }).map((message) => new Error(message)),
-      fc.string().map((code) => error(code)),
+      fc.string().map((code) => errorWithCode(code)),
     );
     fc.assert(
       fc.property(thrown, (value) => {
@@ -75,11 +76,11 @@ describe('failureOf', () => {
 
 describe('overdueFailure', () => {
   it('names the step that took too long', () => {
-    const said = (['name', 'connect', 'tls', 'response', 'body'] as const).map(
+    const details = (['name', 'connect', 'tls', 'response', 'body'] as const).map(
       (stage) => overdueFailure('timeout', stage, 2000).detail,
     );
-    expect(new Set(said).size).toBe(5);
-    for (const detail of said) expect(detail).toContain('2000 ms');
+    expect(new Set(details).size).toBe(5);
+    for (const detail of details) expect(detail).toContain('2000 ms');
     expect(overdueFailure('timeout', 'name', 2000).kind).toBe('dns');
     expect(overdueFailure('aborted', 'name', 2000).kind).toBe('timeout');
   });

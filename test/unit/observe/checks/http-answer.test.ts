@@ -1,3 +1,4 @@
+/** Tests how an HTTP health check reads a response: its status, and a body of JSON, Prometheus metrics or CSV. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -10,34 +11,39 @@ import { firstSampleValue } from '../../../../src/observe/checks/metrics-text.ts
 import { jsonSpec, textSpec } from './target.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
-const reply = (body: string, over = {}) => ({ status: 200, statusText: 'OK', body: bytes(body), ...over });
-const CONTROL = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202a-\u202e]/u;
+const reply = (body: string, overrides = {}) => ({
+  status: 200,
+  statusText: 'OK',
+  body: bytes(body),
+  ...overrides,
+});
+const CONTROL_CHARACTER = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202a-\u202e]/u;
 
 it.each([
-  ['metrics', (word: string) => `up{job="${word}"} 0\nup 1\n`],
-  ['a table', (word: string) => `# name,up,\n"${word}",0,\nb,1,\n`],
-])('passes over a line of %s that no program writes so long', (_, body) => {
+  ['metrics', (label: string) => `up{job="${label}"} 0\nup 1\n`],
+  ['a table', (label: string) => `# name,up,\n"${label}",0,\nb,1,\n`],
+])('skips a line of 20,000 characters in %s', (_, body) => {
   expect(firstSampleValue(body('a'.repeat(1000)), 'up')).toBe('0');
   expect(firstSampleValue(body('a'.repeat(20_000)), 'up')).toBe('1');
 });
 
-describe('narrowed', () => {
+describe('filterMetricLines', () => {
   const spec = jsonSpec({ json: false, fields: [{ name: 'up{job="b"}', role: 'info' }] });
-  const narrow = (body: string, rules = spec): string =>
+  const filterBody = (body: string, rules = spec): string =>
     filterMetricLines(rules, Buffer.from(body)).toString();
   const METRICS = '# HELP up Whether it is up\nup{job="a"} 0\nother{of="up"} 3\nup{job="b"} 1\nuptime 9';
 
-  it('keeps the lines that a check may read, and so its answer', () => {
-    expect(narrow(METRICS)).toBe('up{job="a"} 0\nup{job="b"} 1\nuptime 9');
-    expect(readReply(spec, reply(narrow(METRICS)))).toEqual(readReply(spec, reply(METRICS)));
+  it('keeps the metric lines that the check needs, so that its result is unchanged', () => {
+    expect(filterBody(METRICS)).toBe('up{job="a"} 0\nup{job="b"} 1\nuptime 9');
+    expect(readReply(spec, reply(filterBody(METRICS)))).toEqual(readReply(spec, reply(METRICS)));
   });
 
   it.each([
-    ['metrics without such a line', '# HELP down\ndown 1', spec],
+    ['metrics without a matching line', '# HELP down\ndown 1', spec],
     ['a table', '# name,up,\nup,1,\n', spec],
     ['metrics where a text is expected', METRICS, textSpec()],
-  ])('leaves %s alone', (_, body, rules) => {
-    expect(narrow(body, rules)).toBe(body);
+  ])('does not filter %s', (_, body, rules) => {
+    expect(filterBody(body, rules)).toBe(body);
   });
 });
 
@@ -77,10 +83,10 @@ describe('scalarFields', () => {
         const fields = scalarFields(value);
         expect(Object.keys(fields).length).toBeLessThanOrEqual(32);
         for (const [name, field] of Object.entries(fields)) {
-          expect(name).not.toMatch(CONTROL);
+          expect(name).not.toMatch(CONTROL_CHARACTER);
           expect(name.length).toBeLessThanOrEqual(64);
           if (typeof field === 'string') {
-            expect(field).not.toMatch(CONTROL);
+            expect(field).not.toMatch(CONTROL_CHARACTER);
             expect(field.length).toBeLessThanOrEqual(200);
           } else expect(JSON.parse(JSON.stringify(field))).toEqual(Object.is(field, -0) ? 0 : field);
         }
@@ -90,12 +96,12 @@ describe('scalarFields', () => {
 });
 
 describe('readReply', () => {
-  it('names the samples that have another value, and keeps only what it has read', () => {
+  it('names the metric samples with an unexpected value, and keeps only matching lines in the body', () => {
     const samples = {
       name: 'up{job="db"}',
       by: 'host',
       equals: '1',
-      otherwise: 'no',
+      message: 'no',
     } as const;
     const spec = jsonSpec({ json: false, samples });
     const metrics = (values: Readonly<Record<string, number>>): string =>
@@ -112,9 +118,9 @@ describe('readReply', () => {
     expect(failureOf(metrics({}))).toMatch(/^no up\{job="db"\} in "# HELP up/u);
   });
 
-  it('reads the rows of a CSV table, with quoted cells, and shows those of the wrong ones first', () => {
+  it('reads a CSV table with quoted cells, and lists the rows of failing backends first', () => {
     const name = 'status{type="1"}';
-    const samples = { name, by: 'pxname', equals: 'UP', otherwise: 'no' };
+    const samples = { name, by: 'pxname', equals: 'UP', message: 'no' };
     const rows = [
       ...['# pxname,svname,last_chk,status,type,', 'web,w1,"""a"", or b",UP 1/3,2,', 'web,BACKEND,,UP,1,'],
       ...['db,d1,"refused, twice",DOWN,2,', 'db,BACKEND,,DOWN,1,', ''],
@@ -125,14 +131,14 @@ describe('readReply', () => {
     );
     expect(failure?.detail).toBe('no db');
     expect(response.body).toBe('db/d1 DOWN\ndb/BACKEND DOWN\nweb/w1 UP 1/3\nweb/BACKEND UP');
-    const last = { ...samples, name: 'status{last_chk="refused, twice"}' };
+    const quotedCellSamples = { ...samples, name: 'status{last_chk="refused, twice"}' };
     expect(
-      readReply(jsonSpec({ json: false, samples: last, fields: [] }), reply(rows.join('\r\n'))).failure
-        ?.detail,
+      readReply(jsonSpec({ json: false, samples: quotedCellSamples, fields: [] }), reply(rows.join('\r\n')))
+        .failure?.detail,
     ).toBe('no db');
-    const one = { name: 'status{svname="w1"}', role: 'status', equals: 'UP' } as const;
-    const spec = jsonSpec({ json: false, fields: [one] });
-    expect(readReply(spec, reply(rows.join('\n'))).response.json).toEqual({ [one.name]: 'UP' });
+    const statusField = { name: 'status{svname="w1"}', role: 'status', equals: 'UP' } as const;
+    const spec = jsonSpec({ json: false, fields: [statusField] });
+    expect(readReply(spec, reply(rows.join('\n'))).response.json).toEqual({ [statusField.name]: 'UP' });
   });
 
   it('says which status was expected when it is not 200', () => {
@@ -141,9 +147,9 @@ describe('readReply', () => {
   });
 
   it('reports a wrong status first, then a broken body, then a wrong content', () => {
-    const broken = { kind: 'timeout', detail: 'unfinished' } as const;
-    expect(readReply(jsonSpec(), reply('{', { status: 503, broken })).failure?.kind).toBe('status');
-    expect(readReply(jsonSpec(), reply('{"status":"healthy"}', { broken })).failure).toEqual(broken);
+    const bodyError = { kind: 'timeout', detail: 'unfinished' } as const;
+    expect(readReply(jsonSpec(), reply('{', { status: 503, bodyError })).failure?.kind).toBe('status');
+    expect(readReply(jsonSpec(), reply('{"status":"healthy"}', { bodyError })).failure).toEqual(bodyError);
   });
 
   it('shortens a long body and marks the end', () => {
@@ -167,11 +173,11 @@ describe('readReply', () => {
         fc.string({ unit: 'binary' }),
         (body, status, text) => {
           const { response, failure } = readReply(spec, { status, statusText: text, location: text, body });
-          expect(response.body).not.toMatch(CONTROL);
+          expect(response.body).not.toMatch(CONTROL_CHARACTER);
           if (failure === undefined) {
             expect(status).toBe(200);
             expect(response.json).toBeDefined();
-          } else expect(failure.detail).not.toMatch(CONTROL);
+          } else expect(failure.detail).not.toMatch(CONTROL_CHARACTER);
         },
       ),
     );

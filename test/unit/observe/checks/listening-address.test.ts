@@ -7,25 +7,25 @@ import { startStopwatch } from '../../../../src/observe/checks/timing.ts';
 import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { target } from './target.ts';
 
-const row = (address: string, unit: string): string =>
+const ssLine = (address: string, unit: string): string =>
   `tcp LISTEN 0 4096 ${address}:2380 0.0.0.0:* uid:102 ino:1 sk:1 cgroup:/system.slice/${unit} <->`;
 
-/** The node holds the moving address 10.0.0.100 at the moment. */
+/** The node holds the floating address 10.0.0.100 at the moment. */
 const ADDRESSES = [
   '2: eth0    inet 10.0.0.1/24 brd 10.0.0.255 scope global eth0',
   '2: eth0    inet 10.0.0.100/32 scope global eth0',
 ].join('\n');
 
 /** A node on which these sockets listen. It resolves its own name to none of them. */
-const nodeWith = (...sockets: readonly (readonly [address: string, unit: string])[]) => {
+const fakeNodeListeningOn = (...sockets: readonly (readonly [address: string, unit: string])[]) => {
   const tried: string[] = [];
   let listings = 0;
   const run = async ([program]: readonly string[]) => {
     if (program === 'ip') return { ok: true, exitCode: 0, stdout: ADDRESSES };
     listings += 1;
-    return { ok: true, exitCode: 0, stdout: sockets.map((one) => row(...one)).join('\n') };
+    return { ok: true, exitCode: 0, stdout: sockets.map((one) => ssLine(...one)).join('\n') };
   };
-  const byRoute = createRoutes(new WeakMap(), () => ({ run }) as unknown as SshConnection, {
+  const probeViaRoute = createRoutes(new WeakMap(), () => ({ run }) as unknown as SshConnection, {
     ...systemClock,
     monotonic: () => 0,
   });
@@ -37,34 +37,41 @@ const nodeWith = (...sockets: readonly (readonly [address: string, unit: string]
     );
   };
   const spec = { kind: 'tcp', id: 'peers', port: 2380 } as const;
-  const check = (host = 'node01', own: { readonly host?: string } = {}) =>
-    byRoute(target(2380, { ...spec, ...own }, { host, via: 'ssh' }), probe, new AbortController().signal);
+  const check = (host = 'node01', overrides: { readonly host?: string } = {}) =>
+    probeViaRoute(
+      target(2380, { ...spec, ...overrides }, { host, via: 'ssh' }),
+      probe,
+      new AbortController().signal,
+    );
   return { check, tried, listings: () => listings };
 };
 
-describe('a check over ssh that loopback refuses', () => {
+describe('a check over ssh of a port that is closed on loopback', () => {
   it('connects to the address on which its service listens, and from then on only there', async () => {
-    const { check, tried } = nodeWith(['10.0.0.100', 'haproxy.service'], ['10.0.0.1', 'etcd.service']);
+    const { check, tried } = fakeNodeListeningOn(
+      ['10.0.0.100', 'haproxy.service'],
+      ['10.0.0.1', 'etcd.service'],
+    );
     expect(await check()).toMatchObject({ ok: true, fromNode: '10.0.0.1' });
     await check();
     expect(tried).toEqual(['127.0.0.1', '10.0.0.1', '10.0.0.1']);
   });
 
-  it('also finds that address for a check of "{address}", and does not try loopback', async () => {
-    const { check, tried } = nodeWith(['10.0.0.1', 'etcd.service']);
+  it('finds the listening address for a check of "{address}", and does not try loopback', async () => {
+    const { check, tried } = fakeNodeListeningOn(['10.0.0.1', 'etcd.service']);
     expect(await check('node01', { host: '{address}' })).toMatchObject({ ok: true, fromNode: '10.0.0.1' });
     expect(tried).toEqual(['node01', '10.0.0.1']);
   });
 
-  it('is refused if the port is only open on a moving address, and does not list the sockets at each poll', async () => {
-    const { check, listings } = nodeWith(['10.0.0.100', 'haproxy.service']);
+  it('is refused if the port is only open on a floating address, and does not list the sockets at each poll', async () => {
+    const { check, listings } = fakeNodeListeningOn(['10.0.0.100', 'haproxy.service']);
     for (const _ of ['first poll', 'second poll'])
       expect(await check()).toMatchObject({ failure: { kind: 'refused' } });
     expect(listings()).toBe(1);
   });
 
-  it('keeps to an address that the configuration names', async () => {
-    const { check } = nodeWith(['10.0.0.1', 'etcd.service']);
+  it('does not try other addresses if the configuration names an IP address', async () => {
+    const { check } = fakeNodeListeningOn(['10.0.0.1', 'etcd.service']);
     expect(await check('10.0.0.2')).toMatchObject({ failure: { kind: 'refused' } });
   });
 });

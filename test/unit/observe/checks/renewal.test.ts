@@ -1,22 +1,28 @@
+/** Tests how often the keep-alive connections of checks are reopened, depending on the number of checks. */
 import { expect, it } from 'vitest';
 import { createRenewalPeriods, RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
 import { jsonSpec, target } from './target.ts';
 
-const periodsOf = (checks: number, isStable = false): readonly number[] => {
+/**
+ * The renewal period of each check in ms. A first pass registers all checks, because periods depend on their number.
+ */
+const periodsOf = (checkCount: number, isStable = false): readonly number[] => {
   const periodOf = createRenewalPeriods(() => isStable);
-  const all = Array.from({ length: checks }, (_, at) => target(80, jsonSpec(), { id: `svc@node${at}#web` }));
-  all.forEach(periodOf);
-  return all.map(periodOf);
+  const targets = Array.from({ length: checkCount }, (_, index) =>
+    target(80, jsonSpec(), { id: `svc@node${index}#web` }),
+  );
+  targets.forEach(periodOf);
+  return targets.map(periodOf);
 };
 
-it('gives a small cluster the shortest period, and a large one about 20 connections a second', () => {
+it('renews connections at the shortest period in a small cluster, and about 20 per second in a large one', () => {
   expect(new Set(periodsOf(100))).toEqual(new Set([RENEW_MS]));
   const periods = periodsOf(10_000);
   expect(periods.reduce((rate, ms) => rate + 1000 / ms, 0)).toBeCloseTo(22, 0);
   expect(new Set(periods.map((ms) => Math.round(ms / 1000))).size).toBeGreaterThan(400);
 });
 
-it('stretches the periods of calm nodes only if there are many checks, and to at most 150 s', () => {
+it('lengthens the connection renewal period of stable nodes only with many checks, up to 150 s', () => {
   expect(new Set(periodsOf(149, true))).toEqual(new Set([25_000]));
   expect(Math.max(...periodsOf(1500, true))).toBeCloseTo(150_000, -3);
 });

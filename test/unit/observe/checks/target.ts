@@ -37,7 +37,7 @@ export const dnsSpec = (spec: Partial<SpecOf<'dns'>> = {}): SpecOf<'dns'> => ({
   ...spec,
 });
 
-export const target = (port: number, spec: CheckSpec, over: Partial<CheckTarget> = {}): CheckTarget => ({
+export const target = (port: number, spec: CheckSpec, overrides: Partial<CheckTarget> = {}): CheckTarget => ({
   id: `svc@node01#${spec.id}`,
   instance: 'svc@node01',
   service: 'svc',
@@ -45,6 +45,6 @@ export const target = (port: number, spec: CheckSpec, over: Partial<CheckTarget>
   spec,
   host: '127.0.0.1',
   port,
-  serverName: over.host ?? '127.0.0.1',
-  ...over,
+  serverName: overrides.host ?? '127.0.0.1',
+  ...overrides,
 });

@@ -14,6 +14,6 @@ it.each([
   ['/var/log/postgresql/pgbouncer.log', 'pgbouncer'],
   ['/run/redis/cache.sock', 'redis-server'],
   ['/var/log/dpkg.log', undefined],
-])('attributes %s', (path, name) => {
+])('derives the owning unit, if any, from the path %s', (path, name) => {
   expect(ownerByName(path, UNITS)).toBe(name && `${name}.service`);
 });

@@ -1,19 +1,23 @@
+/**
+ * Tests the inbox, which batches polled results (`observe`) and streamed events (`push`) before delivering them. The
+ * timers are fake, and the sub-state of a unit only labels each observation.
+ */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import { createInbox } from '../../../../src/observe/poll/inbox.ts';
 
-const facts = (unit: string, sub: string): UnitFacts => ({
+const unitFacts = (unit: string, sub: string): UnitFacts => ({
   ...{ unit, sub, load: 'loaded', active: 'active', result: 'success' },
 });
-const pushed = (sub: string): Observation => ({
-  ...{ kind: 'unit', node: 'node01', atMs: 1, unit: facts('iam.service', sub) },
+const pushedEvent = (sub: string): Observation => ({
+  ...{ kind: 'unit', node: 'node01', atMs: 1, unit: unitFacts('iam.service', sub) },
 });
-const asked = (sub: string): Observation => ({
-  ...{ kind: 'units', node: 'node01', snapshot: { atMs: 1, units: [facts('iam.service', sub)] } },
+const polledSnapshot = (sub: string): Observation => ({
+  ...{ kind: 'units', node: 'node01', snapshot: { atMs: 1, units: [unitFacts('iam.service', sub)] } },
 });
 
-const open = () => {
+const createTestInbox = () => {
   const delivered: (readonly Observation[])[] = [];
   const inbox = createInbox({
     clock: systemClock,
@@ -22,65 +26,68 @@ const open = () => {
   return { inbox, delivered };
 };
 
+/** A routine observation does not trigger a delivery by itself. */
+const IS_ROUTINE = true;
+
 beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
 
 describe('the inbox', () => {
   it('holds everything back until it is started', () => {
-    const { inbox, delivered } = open();
-    inbox.observe(asked('a'));
-    inbox.push(pushed('b'));
+    const { inbox, delivered } = createTestInbox();
+    inbox.observe(polledSnapshot('a'));
+    inbox.push(pushedEvent('b'));
     vi.advanceTimersByTime(1000);
     expect(delivered).toEqual([]);
     inbox.start();
-    expect(delivered).toEqual([[asked('a'), pushed('b')]]);
+    expect(delivered).toEqual([[polledSnapshot('a'), pushedEvent('b')]]);
   });
 
-  it('delivers the answers of one round together', () => {
-    const { inbox, delivered } = open();
+  it('delivers the results of one poll round in one batch', () => {
+    const { inbox, delivered } = createTestInbox();
     inbox.start();
     for (const sub of ['a', 'b', 'c']) {
-      inbox.observe(asked(sub));
+      inbox.observe(polledSnapshot(sub));
       vi.advanceTimersByTime(30);
     }
     expect(delivered).toEqual([[]]);
     vi.advanceTimersByTime(100);
-    expect(delivered).toEqual([[], [asked('a'), asked('b'), asked('c')]]);
+    expect(delivered).toEqual([[], [polledSnapshot('a'), polledSnapshot('b'), polledSnapshot('c')]]);
   });
 
   it('keeps routine observations until the next delivery, in their order', () => {
-    const { inbox, delivered } = open();
+    const { inbox, delivered } = createTestInbox();
     inbox.start();
-    inbox.observe(asked('a'), true);
+    inbox.observe(polledSnapshot('a'), IS_ROUTINE);
     vi.advanceTimersByTime(5000);
     expect(delivered).toEqual([[]]);
-    inbox.observe(asked('b'));
-    inbox.observe(asked('c'), true);
+    inbox.observe(polledSnapshot('b'));
+    inbox.observe(polledSnapshot('c'), IS_ROUTINE);
     vi.advanceTimersByTime(200);
-    expect(delivered).toEqual([[], [asked('a'), asked('b'), asked('c')]]);
+    expect(delivered).toEqual([[], [polledSnapshot('a'), polledSnapshot('b'), polledSnapshot('c')]]);
     expect(inbox.flush()).toBe(false);
-    inbox.observe(asked('d'), true);
+    inbox.observe(polledSnapshot('d'), IS_ROUTINE);
     expect(inbox.flush()).toBe(true);
-    expect(delivered.at(-1)).toEqual([asked('d')]);
+    expect(delivered.at(-1)).toEqual([polledSnapshot('d')]);
   });
 
   it('delivers pushed events before the round ends, and keeps the order', () => {
-    const { inbox, delivered } = open();
+    const { inbox, delivered } = createTestInbox();
     inbox.start();
     vi.advanceTimersByTime(500);
-    inbox.observe(asked('a'));
-    inbox.push(pushed('b'));
+    inbox.observe(polledSnapshot('a'));
+    inbox.push(pushedEvent('b'));
     vi.advanceTimersByTime(30);
-    expect(delivered.slice(1)).toEqual([[asked('a'), pushed('b')]]);
+    expect(delivered.slice(1)).toEqual([[polledSnapshot('a'), pushedEvent('b')]]);
     vi.advanceTimersByTime(500);
     expect(delivered).toHaveLength(2);
   });
 
   it('delivers a flood completely, about twenty times a second at most', () => {
-    const { inbox, delivered } = open();
+    const { inbox, delivered } = createTestInbox();
     inbox.start();
     for (let ms = 0; ms < 1000; ms++) {
-      inbox.push(pushed(String(ms)));
+      inbox.push(pushedEvent(String(ms)));
       vi.advanceTimersByTime(1);
     }
     vi.advanceTimersByTime(100);
@@ -89,14 +96,14 @@ describe('the inbox', () => {
     expect(delivered.flat()).toHaveLength(1000);
   });
 
-  it('knows the newest facts that are not delivered yet', () => {
-    const { inbox } = open();
+  it('returns the newest undelivered facts of a unit', () => {
+    const { inbox } = createTestInbox();
     inbox.start();
     expect(inbox.pendingFacts('node01', 'iam.service')).toBeUndefined();
-    inbox.push(pushed('a'));
-    inbox.observe(asked('b'));
+    inbox.push(pushedEvent('a'));
+    inbox.observe(polledSnapshot('b'));
     expect(inbox.pendingFacts('node01', 'iam.service')?.sub).toBe('b');
-    inbox.push(pushed('c'));
+    inbox.push(pushedEvent('c'));
     expect(inbox.pendingFacts('node01', 'iam.service')?.sub).toBe('c');
     expect(inbox.pendingFacts('node02', 'iam.service')).toBeUndefined();
     expect(inbox.pendingFacts('node01', 'flaredb.service')).toBeUndefined();
@@ -105,27 +112,27 @@ describe('the inbox', () => {
   });
 
   it('delivers nothing after it was stopped', () => {
-    const { inbox, delivered } = open();
+    const { inbox, delivered } = createTestInbox();
     inbox.start();
-    inbox.push(pushed('a'));
+    inbox.push(pushedEvent('a'));
     inbox.stop();
-    inbox.push(pushed('b'));
+    inbox.push(pushedEvent('b'));
     vi.advanceTimersByTime(500);
     expect(delivered).toEqual([[]]);
   });
 });
 
-it('lets poll results of a large cluster wait after a slow delivery, but not the change of a unit', () => {
+it('delays poll results in a large cluster after a slow delivery, but delivers pushed unit changes at once', () => {
   const deliver = vi.fn(() => void vi.advanceTimersByTime(100));
   const inbox = createInbox({ clock: systemClock, isLarge: () => true, deliver });
   inbox.start();
   deliver.mockReset().mockImplementation(() => {});
-  inbox.observe(asked('a'));
+  inbox.observe(polledSnapshot('a'));
   vi.advanceTimersByTime(500);
   expect(deliver).not.toHaveBeenCalled();
   expect(inbox.isCoolingDown()).toBe(true);
-  inbox.push(pushed('b'));
+  inbox.push(pushedEvent('b'));
   vi.advanceTimersByTime(5);
-  expect(deliver).toHaveBeenCalledExactlyOnceWith([asked('a'), pushed('b')]);
+  expect(deliver).toHaveBeenCalledExactlyOnceWith([polledSnapshot('a'), pushedEvent('b')]);
   expect(inbox.isCoolingDown()).toBe(false);
 });

@@ -1,18 +1,21 @@
-/** Tests what the collectors of a node keep when the configuration changes. */
+/**
+ * Tests that the collectors of a node keep their state when they are recreated, as after a configuration reload. The
+ * fake node has two log files: a.log is readable, and b.log is not, which makes it a blind spot.
+ */
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { type CollectorMemories, createNodeCollector } from '../../../../src/observe/poll/node-collector.ts';
 import { judged, looked, unit, worldOf } from '../../diagnose/world.ts';
 
-it('keeps the offsets of log files and the blind spots for the same connection', async () => {
+it('recreated collectors keep log file offsets and blind spots if the ssh connection is the same', async () => {
   const world = looked(worldOf(1), 'node01', [unit('iam')]);
-  const listing = [
+  const findOutput = [
     '1:1 9 1 +0000 root root 600 /var/log/iam/a.log',
     'readable',
     '1:2 9 1 +0000 root root 600 /var/log/iam/b.log',
   ];
-  let readings = 0;
-  const answer = (lines: readonly string[]) => ({
+  let readCount = 0;
+  const runResult = (lines: readonly string[]) => ({
     ok: true,
     exitCode: 0,
     stdout: lines.join('\n'),
@@ -22,14 +25,14 @@ it('keeps the offsets of log files and the blind spots for the same connection',
     state: () => ({ state: 'up', sinceMs: 0 }),
     spareChannels: () => 1,
     runLine: async (line: string) =>
-      answer(
+      runResult(
         line.includes(' find ')
-          ? ['1798711200.0', `${listing.join('\0')}\0`]
+          ? ['1798711200.0', `${findOutput.join('\0')}\0`]
           : ['plasmatop:all', 'plasmatop:end'],
       ),
-    run: async (words: readonly string[]) => {
-      readings += Number(words.includes('/var/log/iam/a.log'));
-      return answer(['plasmatop:range', 'read 9 0 0 0 0 0']);
+    run: async (argv: readonly string[]) => {
+      readCount += Number(argv.includes('/var/log/iam/a.log'));
+      return runResult(['plasmatop:range', 'read 9 0 0 0 0 0']);
     },
   };
   const context = {
@@ -43,11 +46,11 @@ it('keeps the offsets of log files and the blind spots for the same connection',
     memories: new WeakMap() as CollectorMemories,
     cluster: () => judged(world),
   };
-  const [first, second] = [1, 2].map(() => createNodeCollector(context as never, options));
-  const readLogs = (node: typeof first) =>
+  const [original, recreated] = [1, 2].map(() => createNodeCollector(context as never, options));
+  const readLogs = (node: typeof original) =>
     node?.collectors.find(({ name }) => name === 'traffic')?.collect(new AbortController().signal);
-  await readLogs(first);
-  expect(second?.blindSpots()).toMatchObject([{ subject: 'iam/b.log' }]);
-  await readLogs(second);
-  expect(readings).toBe(1);
+  await readLogs(original);
+  expect(recreated?.blindSpots()).toMatchObject([{ subject: 'iam/b.log' }]);
+  await readLogs(recreated);
+  expect(readCount).toBe(1);
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests the scheduler of periodic tasks with fake timers. A task runs every second, and returns whether it
+ * succeeded.
+ */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import {
@@ -9,32 +13,32 @@ import {
 } from '../../../../src/observe/poll/poller.ts';
 
 const pollers: Poller[] = [];
-const poll = (tasks: readonly PollTask[], options: Partial<PollerOptions> = {}): Poller => {
+const createTestPoller = (tasks: readonly PollTask[], options: Partial<PollerOptions> = {}): Poller => {
   const poller = createPoller({ tasks, clock: systemClock, random: () => 0.5, ...options });
   pollers.push(poller);
   return poller;
 };
 
 /** A task that counts its runs. `run` decides when and how a run ends. */
-const counted = (id: string, run: () => boolean | Promise<boolean> = () => true) => {
-  const seen = { runs: 0, inFlight: 0, most: 0 };
+const countingTask = (id: string, run: () => boolean | Promise<boolean> = () => true) => {
+  const stats = { runs: 0, inFlight: 0, maxInFlight: 0 };
   const task: PollTask = {
     id,
     intervalMs: 1000,
     run: async () => {
-      seen.runs += 1;
-      seen.inFlight += 1;
-      seen.most = Math.max(seen.most, seen.inFlight);
+      stats.runs += 1;
+      stats.inFlight += 1;
+      stats.maxInFlight = Math.max(stats.maxInFlight, stats.inFlight);
       try {
         return await run();
       } finally {
-        seen.inFlight -= 1;
+        stats.inFlight -= 1;
       }
     },
   };
-  return { task, seen };
+  return { task, stats };
 };
-const forever = (): Promise<boolean> => new Promise(() => {});
+const neverResolves = (): Promise<boolean> => new Promise(() => {});
 
 beforeEach(() => {
   vi.useFakeTimers();
@@ -50,22 +54,22 @@ describe('the poller', () => {
   it('starts successful tasks together at a tick, and keeps their interval', async () => {
     const starts: number[][] = [[], [], []];
     const tasks = starts.map(
-      (times, at) => counted(`${at}`, () => times.push(systemClock.monotonic()) > 0).task,
+      (times, index) => countingTask(`${index}`, () => times.push(systemClock.monotonic()) > 0).task,
     );
-    poll(tasks, { tickMs: 500, random: Math.random }).start();
+    createTestPoller(tasks, { tickMs: 500, random: Math.random }).start();
     await vi.advanceTimersByTimeAsync(10_000);
     const [first = [], ...others] = starts.map((times) => times.slice(1, 6));
     expect(others).toEqual([first, first]);
-    expect(first.slice(1).map((ms, at) => ms - (first[at] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
+    expect(first.slice(1).map((ms, index) => ms - (first[index] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
   });
 
   it('spreads many tasks over the ticks again after they have all run at once', async () => {
     let starts: number[] = [];
     const tasks = Array.from(
       { length: 400 },
-      (_, at) => counted(`${at}`, () => starts.push(systemClock.monotonic()) > 0).task,
+      (_, index) => countingTask(`${index}`, () => starts.push(systemClock.monotonic()) > 0).task,
     );
-    const poller = poll(tasks, { tickMs: 125 });
+    const poller = createTestPoller(tasks, { tickMs: 125 });
     poller.start();
     await vi.advanceTimersByTimeAsync(5000);
     for (const { id } of tasks) void poller.pollNow([id]);
@@ -73,34 +77,34 @@ describe('the poller', () => {
     starts = [];
     await vi.advanceTimersByTimeAsync(1000);
     expect(starts).toHaveLength(400);
-    const mostWithin = (spanMs: number) =>
+    const maxStartsWithin = (spanMs: number) =>
       Math.max(
         ...[...Map.groupBy(starts, (ms) => Math.floor(ms / spanMs)).values()].map(({ length }) => length),
       );
-    expect(mostWithin(125)).toBe(100);
-    // Keys are read between the slices of a tick.
-    expect(mostWithin(1)).toBe(10);
+    expect(maxStartsWithin(125)).toBe(100);
+    // Tasks start in batches of ten, so that keyboard input is handled in between.
+    expect(maxStartsWithin(1)).toBe(10);
   });
 
-  it('starts first runs in slices while its timers fire late', async () => {
-    const all = Array.from({ length: 100 }, (_, at) => counted(`${at}`, forever));
+  it('starts the first runs in batches of ten if timers fire late', async () => {
+    const all = Array.from({ length: 100 }, (_, index) => countingTask(`${index}`, neverResolves));
     const after: typeof systemClock.after = (ms, then) =>
       systemClock.after(ms === STOP_GRACE_MS ? ms : 200, then);
-    poll(
+    createTestPoller(
       all.map(({ task }) => task),
       { clock: { ...systemClock, after } },
     ).start();
     await vi.advanceTimersByTimeAsync(1000);
-    expect(all.filter(({ seen }) => seen.runs > 0)).toHaveLength(1 + 4 * 10);
+    expect(all.filter(({ stats }) => stats.runs > 0)).toHaveLength(1 + 4 * 10);
   });
 
-  it('reports how late the tasks are that succeeded before', async () => {
+  it('reports the lag of previously successful tasks, and ignores failing tasks', async () => {
     let isLate = false;
-    const looks = {
-      well: counted('well', () => (isLate ? forever() : true)),
-      unhealthy: counted('ill', () => false),
+    const tasks = {
+      healthy: countingTask('healthy', () => (isLate ? neverResolves() : true)),
+      unhealthy: countingTask('unhealthy', () => false),
     };
-    const poller = poll([looks.well.task, looks.unhealthy.task]);
+    const poller = createTestPoller([tasks.healthy.task, tasks.unhealthy.task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(20_000);
     expect(poller.lagMs()).toBe(0);
@@ -109,78 +113,80 @@ describe('the poller', () => {
     expect(poller.lagMs()).toBeGreaterThan(7000);
   });
 
-  it('runs healthy tasks less often if told to, but failing ones as often as before', async () => {
-    const well = counted('well');
-    const unhealthy = counted('ill', () => false);
-    poll([well.task, unhealthy.task], { stretch: () => 3 }).start();
+  it('applies the slowdown factor to healthy tasks, but not to failing tasks', async () => {
+    const healthy = countingTask('healthy');
+    const unhealthy = countingTask('unhealthy', () => false);
+    createTestPoller([healthy.task, unhealthy.task], { stretch: () => 3 }).start();
     await vi.advanceTimersByTimeAsync(2900);
-    expect([well.seen.runs, unhealthy.seen.runs]).toEqual([1, 3]);
+    expect([healthy.stats.runs, unhealthy.stats.runs]).toEqual([1, 3]);
     await vi.advanceTimersByTimeAsync(200);
-    expect(well.seen.runs).toBe(2);
+    expect(healthy.stats.runs).toBe(2);
   });
 
-  it('answers a request after a run that began after it, or at the stop', async () => {
-    const slow = counted('slow', () => new Promise((resolve) => setTimeout(resolve, 100, true)));
-    const poller = poll([slow.task, counted('hanging', forever).task]);
-    const answered: string[] = [];
-    const request = (id: string) => void poller.pollNow([id]).then(() => answered.push(id));
+  it('resolves pollNow after a run that started after the call, or when the poller stops', async () => {
+    const slow = countingTask('slow', () => new Promise((resolve) => setTimeout(resolve, 100, true)));
+    const poller = createTestPoller([slow.task, countingTask('hanging', neverResolves).task]);
+    const resolvedIds: string[] = [];
+    const request = (id: string) => void poller.pollNow([id]).then(() => resolvedIds.push(id));
     poller.start();
     await vi.advanceTimersByTimeAsync(50);
     for (const id of ['slow', 'slow', 'hanging']) request(id);
     await vi.advanceTimersByTimeAsync(100);
-    expect(answered).toEqual([]);
+    expect(resolvedIds).toEqual([]);
     await vi.advanceTimersByTimeAsync(100);
-    expect([answered, slow.seen.runs]).toEqual([['slow', 'slow'], 2]);
+    expect([resolvedIds, slow.stats.runs]).toEqual([['slow', 'slow'], 2]);
     void poller.stop();
     await vi.advanceTimersByTimeAsync(0);
-    expect(answered).toContain('hanging');
+    expect(resolvedIds).toContain('hanging');
   });
 
   it('runs a task at once and then at every interval', async () => {
-    const { task, seen } = counted('a');
-    const poller = poll([task]);
+    const { task, stats } = countingTask('a');
+    const poller = createTestPoller([task]);
     await vi.advanceTimersByTimeAsync(5000);
-    expect(seen.runs).toBe(0);
+    expect(stats.runs).toBe(0);
     poller.start();
     await vi.advanceTimersByTimeAsync(0);
-    expect(seen.runs).toBe(1);
+    expect(stats.runs).toBe(1);
     await vi.advanceTimersByTimeAsync(3000);
-    expect(seen.runs).toBe(4);
+    expect(stats.runs).toBe(4);
   });
 
-  it('changes the interval of a task as soon as the task asks for it', async () => {
-    const { task, seen } = counted('a');
-    poll([{ ...task, intervalMs: 60_000, nextIntervalMs: () => (seen.runs < 3 ? 1000 : 60_000) }]).start();
+  it('applies a changed nextIntervalMs of a task immediately', async () => {
+    const { task, stats } = countingTask('a');
+    createTestPoller([
+      { ...task, intervalMs: 60_000, nextIntervalMs: () => (stats.runs < 3 ? 1000 : 60_000) },
+    ]).start();
     await vi.advanceTimersByTimeAsync(2000);
-    expect(seen.runs).toBe(3);
+    expect(stats.runs).toBe(3);
     await vi.advanceTimersByTimeAsync(59_999);
-    expect(seen.runs).toBe(3);
+    expect(stats.runs).toBe(3);
     await vi.advanceTimersByTimeAsync(1);
-    expect(seen.runs).toBe(4);
+    expect(stats.runs).toBe(4);
   });
 
   it('keeps every other task on time while one hangs', async () => {
-    const hanging = counted('dead', forever);
-    const lively = counted('alive');
-    poll([hanging.task, lively.task]).start();
+    const hanging = countingTask('dead', neverResolves);
+    const responsive = countingTask('alive');
+    createTestPoller([hanging.task, responsive.task]).start();
     await vi.advanceTimersByTimeAsync(10_010);
-    expect(hanging.seen.runs).toBe(1);
-    expect(lively.seen.runs).toBe(11);
+    expect(hanging.stats.runs).toBe(1);
+    expect(responsive.stats.runs).toBe(11);
   });
 
   it('never overlaps the runs of one task, even if it is requested', async () => {
-    const slow = counted('slow', () => new Promise((resolve) => setTimeout(() => resolve(true), 3500)));
-    const poller = poll([slow.task]);
+    const slow = countingTask('slow', () => new Promise((resolve) => setTimeout(() => resolve(true), 3500)));
+    const poller = createTestPoller([slow.task]);
     poller.start();
     for (let i = 0; i < 40; i += 1) {
       await vi.advanceTimersByTimeAsync(250);
       void poller.pollNow(['slow']);
     }
-    expect(slow.seen.runs).toBe(3);
-    expect(slow.seen.most).toBe(1);
+    expect(slow.stats.runs).toBe(3);
+    expect(slow.stats.maxInFlight).toBe(1);
   });
 
-  it('goes on after a task throws, rejects or fails, more slowly after the third time', async () => {
+  it('keeps running a task that throws, rejects or fails, and backs off after the third time', async () => {
     const throwing = { runs: 0 };
     const thrower: PollTask = {
       id: 'thrower',
@@ -190,13 +196,13 @@ describe('the poller', () => {
         throw new Error('synchronous');
       },
     };
-    const rejecting = counted('rejecting', () => Promise.reject(new Error('later')));
-    const failing = counted('failing', () => false);
-    poll([thrower, rejecting.task, failing.task]).start();
+    const rejecting = countingTask('rejecting', () => Promise.reject(new Error('later')));
+    const failing = countingTask('failing', () => false);
+    createTestPoller([thrower, rejecting.task, failing.task]).start();
     await vi.advanceTimersByTimeAsync(2900);
-    expect([throwing.runs, rejecting.seen.runs, failing.seen.runs]).toEqual([3, 3, 3]);
+    expect([throwing.runs, rejecting.stats.runs, failing.stats.runs]).toEqual([3, 3, 3]);
     await vi.advanceTimersByTimeAsync(60_000);
-    for (const runs of [throwing.runs, rejecting.seen.runs, failing.seen.runs]) {
+    for (const runs of [throwing.runs, rejecting.stats.runs, failing.stats.runs]) {
       expect(runs).toBeGreaterThanOrEqual(7);
       expect(runs).toBeLessThan(15);
     }
@@ -204,50 +210,50 @@ describe('the poller', () => {
 
   it('returns to the normal interval as soon as a task recovers', async () => {
     let healthy = false;
-    const { task, seen } = counted('a', () => healthy);
-    poll([task]).start();
+    const { task, stats } = countingTask('a', () => healthy);
+    createTestPoller([task]).start();
     await vi.advanceTimersByTimeAsync(60_000);
     healthy = true;
     await vi.advanceTimersByTimeAsync(15_000);
-    const recovered = seen.runs;
+    const recovered = stats.runs;
     await vi.advanceTimersByTimeAsync(5000);
-    expect(seen.runs).toBe(recovered + 5);
+    expect(stats.runs).toBe(recovered + 5);
   });
 
   it('runs requested tasks at once and leaves the others alone', async () => {
-    const one = counted('one');
-    const two = counted('two');
-    const poller = poll([one.task, two.task]);
+    const one = countingTask('one');
+    const two = countingTask('two');
+    const poller = createTestPoller([one.task, two.task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(100);
     void poller.pollNow(['two', 'nobody']);
     await vi.advanceTimersByTimeAsync(0);
-    expect([one.seen.runs, two.seen.runs]).toEqual([1, 2]);
+    expect([one.stats.runs, two.stats.runs]).toEqual([1, 2]);
   });
 
   it('runs a task without an interval once for each request, also if it fails', async () => {
-    const { task, seen } = counted('a', () => false);
-    const poller = poll([{ ...task, intervalMs: Infinity }]);
+    const { task, stats } = countingTask('a', () => false);
+    const poller = createTestPoller([{ ...task, intervalMs: Infinity }]);
     poller.start();
     await vi.advanceTimersByTimeAsync(60_000);
-    expect(seen.runs).toBe(0);
+    expect(stats.runs).toBe(0);
     void poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(60_000);
-    expect(seen.runs).toBe(1);
+    expect(stats.runs).toBe(1);
   });
 
   it('runs a task again if it was requested during a run', async () => {
     let end: ((ok: boolean) => void) | undefined;
-    const { task, seen } = counted('a', () => new Promise((resolve) => (end = resolve)));
-    const poller = poll([task]);
+    const { task, stats } = countingTask('a', () => new Promise((resolve) => (end = resolve)));
+    const poller = createTestPoller([task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(10);
     void poller.pollNow(['a']);
     await vi.advanceTimersByTimeAsync(10);
-    expect(seen.runs).toBe(1);
+    expect(stats.runs).toBe(1);
     end?.(true);
     await vi.advanceTimersByTimeAsync(1);
-    expect(seen.runs).toBe(2);
+    expect(stats.runs).toBe(2);
   });
 
   it('aborts running tasks on stop and begins none afterwards', async () => {
@@ -265,7 +271,7 @@ describe('the poller', () => {
           });
         }),
     };
-    const poller = poll([task]);
+    const poller = createTestPoller([task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(0);
     // Resolves without any time passing: the task heeds its signal.
@@ -279,8 +285,8 @@ describe('the poller', () => {
   });
 
   it('stops within a second even when a task ignores its signal', async () => {
-    const { task } = counted('deaf', forever);
-    const poller = poll([task]);
+    const { task } = countingTask('deaf', neverResolves);
+    const poller = createTestPoller([task]);
     poller.start();
     await vi.advanceTimersByTimeAsync(0);
     let stopped = false;

@@ -1,14 +1,17 @@
-/** Tests in which order the operator is asked about refused logins. */
+/**
+ * Tests the order of interactive login prompts. Five fake nodes always refuse the login, and each round ends after
+ * three refusals, so the next round must continue with the remaining nodes.
+ */
 import { expect, it } from 'vitest';
 import { needsOperator } from '../../../../src/model/lookup.ts';
 import type { SshState } from '../../../../src/model/observation.ts';
 import type { Login } from '../../../../src/observe/ssh/login.ts';
 import { promptEachLogin } from '../../../../src/observe/ssh/prompt.ts';
 
-it('nodes that always refuse do not keep the others from their turn', async () => {
+it('rotates login prompts through all nodes, even if the first nodes always refuse the login', async () => {
   const failure = { kind: 'auth', detail: 'Permission denied (publickey).', remedy: '' } as const;
   const refused: SshState = { state: 'failed', sinceMs: 0, failure };
-  let asked = '';
+  let promptOrder = '';
   const nodes = [...'abcde'].map((name) => {
     const login: Login = {
       state: () => refused,
@@ -16,7 +19,7 @@ it('nodes that always refuse do not keep the others from their turn', async () =
       problem: () => failure,
       hasGivenUp: () => true,
       connect: async () => {
-        asked += name;
+        promptOrder += name;
         return refused;
       },
       ready: async () => failure,
@@ -33,5 +36,5 @@ it('nodes that always refuse do not keep the others from their turn', async () =
   });
   for (let round = 0; round < 3; round += 1)
     await promptEachLogin(nodes, () => [], { onLine: () => {} }, needsOperator);
-  expect(asked).toBe('abcdeabcd');
+  expect(promptOrder).toBe('abcdeabcd');
 });

@@ -1,3 +1,4 @@
+/** Tests how the error output of the OpenSSH client is classified into kinds of connection failure. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -5,7 +6,7 @@ import type { SshFailureKind } from '../../../../src/model/observation.ts';
 import { classifyConnection } from '../../../../src/observe/ssh/classify-failure.ts';
 
 /** What the OpenSSH client really printed, see test/fixtures/ssh. */
-const said = (name: string): string =>
+const recordedStderr = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/ssh/${name}`, import.meta.url), 'utf8');
 
 describe('classifyConnection', () => {
@@ -26,8 +27,8 @@ describe('classifyConnection', () => {
     ['cut-drop-mux-cmd.err', 'timeout', 'ssh: connect to host 10.77.0.13 port 22: Connection timed out'],
     ['perm-root-login.err', 'auth', 'root@10.77.0.11: Permission denied (publickey).'],
     ['parallel-30-maxstartups.out', 'busy', '8 kex_exchange_identification: read: Connection reset by peer'],
-  ])('%s is %s', (name, kind, detail) => {
-    const failure = classifyConnection(said(name));
+  ])('classifies the recorded output %s as %s', (name, kind, detail) => {
+    const failure = classifyConnection(recordedStderr(name));
     expect(failure).toMatchObject({ kind, detail });
     expect(failure.remedy).not.toBe('');
   });
@@ -46,14 +47,14 @@ describe('classifyConnection', () => {
     ],
     ['Connection to 10.0.0.1 closed by remote host.', 'closed'],
     ['Load key "/k": invalid format\r\nops@a: Permission denied (publickey).', 'auth'],
-    ['Load key "/k": invalid format\r\nops@a: Permission denied (password).', 'asks'],
+    ['Load key "/k": invalid format\r\nops@a: Permission denied (password).', 'interactive-auth'],
     [
       'Load key "/k": invalid format\r\nops@jump: Permission denied (publickey).\r\nConnection closed by UNKNOWN port 65535',
       'auth',
     ],
     ['something else', 'closed'],
     ['', 'closed'],
-  ])('%j is %s', (text, kind) => {
+  ])('classifies the message %j as %s', (text, kind) => {
     expect(classifyConnection(text).kind).toBe(kind);
   });
 
@@ -61,7 +62,7 @@ describe('classifyConnection', () => {
     ['Closed until 5 pm.\r\nConnection closed by 10.0.0.1 port 22', 'Closed until 5 pm.'],
     ['Received disconnect from 10.0.0.1 port 22:11: bye\r\nDisconnected from 10.0.0.1 port 22', /: bye$/],
     ['Connection closed by 10.0.0.1 port 22', 'Connection closed by 10.0.0.1 port 22'],
-  ])('shows what the node said last: %j', (text, detail) => {
+  ])('uses the last message of the server as the detail: %j', (text, detail) => {
     const expected = typeof detail === 'string' ? detail : expect.stringMatching(detail);
     expect(classifyConnection(text)).toMatchObject({ kind: 'closed', detail: expected as unknown });
   });
@@ -71,7 +72,7 @@ describe('classifyConnection', () => {
     ['ssh: Could not resolve hostname jump: Name or service not known', true],
     ['ops@10.0.0.9: Permission denied (publickey).', true],
     ['channel 0: open failed: connect failed: Connection refused\r\nstdio forwarding failed', undefined],
-  ])('tells whether the jump host itself has failed: %j', (text, atJump) => {
+  ])('detects whether the jump host itself has failed: %j', (text, atJump) => {
     const closed = 'kex_exchange_identification: Connection closed by remote host';
     expect(classifyConnection(`${text}\r\n${closed}`).atJump).toBe(atJump);
     expect(classifyConnection(text).atJump).toBeUndefined();

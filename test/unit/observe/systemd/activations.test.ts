@@ -1,7 +1,7 @@
 /**
- * Reads what a host of the lab (systemd 257, laid out like NixOS) answered after each of these steps: two switches and a
- * rollback; the way forward again, and `nixos-rebuild boot`; a reboot; a rollback and `nixos-rebuild test`. Of the units,
- * the answers keep four.
+ * Tests the detection of NixOS generation changes. The fixtures come from a host with systemd 257 and a NixOS
+ * layout: `rollback` after two switches and a rollback, `boot` after switching forward and `nixos-rebuild boot`,
+ * `reboot` after a reboot, and `test` after a rollback and `nixos-rebuild test`.
  */
 
 import { readFileSync } from 'node:fs';
@@ -12,24 +12,28 @@ import { changesCollector } from '../../../../src/observe/software/changes.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
 const PROFILE = '/nix/var/nix/profiles/system';
-const JOURNALS = {
+const FIXTURE_KEY_BY_JOURNAL_MATCH = {
   'SYSLOG_IDENTIFIER=nixos': 'switches',
   'MESSAGE=Reloading.': 'manager',
   'JOB_TYPE=start': 'starts',
 };
 
-const asked = async (step: string, isRefused: (words: string) => boolean = () => false) => {
+/** Runs the collector on the recorded output of a step. Commands that match `isRefused` fail. */
+const collectChanges = async (step: string, isRefused: (command: string) => boolean = () => false) => {
   const file = new URL(`../../../fixtures/systemd/nixos/${step}.json`, import.meta.url);
-  const answers: Record<string, string> = JSON.parse(readFileSync(file, 'utf8'));
-  const ran = (key = '') => ({ ok: true, stdout: answers[key] ?? '', stderr: '', exitCode: 0 });
-  const run = async (words: readonly string[]) => {
-    if (isRefused(words.join(' '))) return { ...ran(), exitCode: 1 };
-    return ran(Object.entries(JOURNALS).find(([match]) => words.includes(match))?.[1] ?? words[1]);
+  const outputs: Record<string, string> = JSON.parse(readFileSync(file, 'utf8'));
+  const resultFor = (key = '') => ({ ok: true, stdout: outputs[key] ?? '', stderr: '', exitCode: 0 });
+  const run = async (command: readonly string[]) => {
+    if (isRefused(command.join(' '))) return { ...resultFor(), exitCode: 1 };
+    return resultFor(
+      Object.entries(FIXTURE_KEY_BY_JOURNAL_MATCH).find(([match]) => command.includes(match))?.[1] ??
+        command[1],
+    );
   };
-  const link = { state: () => ({ state: 'up' }), runLine: async () => ran('changes'), run };
-  const nowMs = Number(answers.changes?.split('\n')[1]) * 1000;
-  const ask = collectorOn(changesCollector, link, { clock: { ...systemClock, now: () => nowMs } });
-  const { changes = [], starts } = (await ask()) ?? {};
+  const connection = { state: () => ({ state: 'up' }), runLine: async () => resultFor('changes'), run };
+  const nowMs = Number(outputs.changes?.split('\n')[1]) * 1000;
+  const collect = collectorOn(changesCollector, connection, { clock: { ...systemClock, now: () => nowMs } });
+  const { changes = [], starts } = (await collect()) ?? {};
   return { changes, starts, activations: changes.filter((one) => one.kind === 'activation') };
 };
 
@@ -43,14 +47,17 @@ it.each([
     'NixOS went from generation 3 to a test configuration (dropped cart)',
     `${PROFILE}/bin/switch-to-configuration test`,
   ],
-])('takes what was activated for the last change, and only undoes that: %s', async (step, text, command) => {
-  const { activations } = await asked(step);
-  expect(activations.map(changeText).at(-1)).toBe(text);
-  expect(activations.flatMap(({ undo }) => undo ?? [])).toEqual([expect.stringContaining(command)]);
-});
+])(
+  'describes the latest NixOS activation, and offers an undo command only for that one: %s',
+  async (step, text, command) => {
+    const { activations } = await collectChanges(step);
+    expect(activations.map(changeText).at(-1)).toBe(text);
+    expect(activations.flatMap(({ undo }) => undo ?? [])).toEqual([expect.stringContaining(command)]);
+  },
+);
 
-it('tells each switch as one change, without the files, reloads and starts that are part of it', async () => {
-  const { changes, starts } = await asked('rollback');
+it('reports each NixOS switch as one change, without the files, reloads and starts that are part of it', async () => {
+  const { changes, starts } = await collectChanges('rollback');
   expect(changes.slice(changes.findLastIndex(({ kind }) => kind === 'boot') + 1).map(changeText)).toEqual([
     'NixOS went from generation 1 to 2 (changed cart, shop)',
     'NixOS went from generation 2 to 3 (changed shop)',
@@ -61,8 +68,10 @@ it('tells each switch as one change, without the files, reloads and starts that 
 
 it.each([
   ['the journal is unreadable', 'journalctl'],
-  ['the garbage collector has removed the system before', 'find /nix/store'],
-])('says what runs, and guesses no way back, if %s', async (_, refused) => {
-  const last = (await asked('rollback', (words) => words.startsWith(refused))).activations.at(-1);
+  ['the previous generation was garbage-collected', 'find /nix/store'],
+])('reports the active generation without an undo command if %s', async (_, refused) => {
+  const last = (await collectChanges('rollback', (command) => command.startsWith(refused))).activations.at(
+    -1,
+  );
   expect(last && [changeText(last), last.undo]).toEqual(['NixOS activated generation 2', undefined]);
 });

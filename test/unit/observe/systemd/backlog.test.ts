@@ -7,13 +7,13 @@ import { run } from '../../demo/shells.ts';
 import { worldOf } from '../../demo/worlds.ts';
 import { unit } from '../../diagnose/world.ts';
 
-it('has the lines of each failing unit, however much another one has logged since, and reads them once', async () => {
+it('reads the last log lines of each failed unit once, even if another unit has flooded the journal', async () => {
   const world = worldOf('steady');
   const log = (name: string, line: string) =>
     world.inject({ kind: 'log', node: 'node01', unit: `${name}.service`, line });
   log('novanet', 'cannot open the lease file');
   for (let count = 0; count < 200; count += 1) log('fiberlb', 'served a request');
-  const link = {
+  const connection = {
     state: () => ({ state: 'up' }),
     run: async (command: readonly string[]) => {
       const { out, err, code } = run(world, 'node01', remoteCommand(command));
@@ -23,13 +23,13 @@ it('has the lines of each failing unit, however much another one has logged sinc
   const units = ['novanet', 'fiberlb'].map((name) =>
     unit(name, { active: 'failed', sub: 'failed', result: 'exit-code' }),
   );
-  const read = collectorOn(backlogCollector, link, { isOnce: true, snapshot: { atMs: 0, units } });
-  expect(await read()).toMatchObject({
+  const collect = collectorOn(backlogCollector, connection, { isOnce: true, snapshot: { atMs: 0, units } });
+  expect(await collect()).toMatchObject({
     isBacklog: true,
     lines: expect.arrayContaining([
       expect.objectContaining({ unit: 'novanet.service', text: 'cannot open the lease file' }),
       expect.objectContaining({ unit: 'fiberlb.service', text: 'served a request' }),
     ]),
   });
-  expect(await read()).toBeUndefined();
+  expect(await collect()).toBeUndefined();
 });

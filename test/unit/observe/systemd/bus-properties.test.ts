@@ -1,10 +1,11 @@
+/** Tests how unit properties from D-Bus signals are converted and applied to the known facts of a unit. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { UNIT_PROPERTIES, withProperties } from '../../../../src/observe/systemd/unit-facts.ts';
 import { propertyText } from '../../../../src/observe/systemd/unit-signals.ts';
 
-const known: UnitFacts = {
+const runningUnit: UnitFacts = {
   unit: 'chainfire.service',
   load: 'loaded',
   active: 'active',
@@ -13,7 +14,7 @@ const known: UnitFacts = {
   type: 'notify',
   unitFile: 'enabled',
   restarts: 1,
-  exitHow: 1,
+  execMainCode: 1,
   exitCode: 3,
   mainPid: 541,
   statusText: 'serving',
@@ -39,15 +40,15 @@ describe('properties from the bus', () => {
     expect(propertyText('StatusText', [['a', 'b']])).toBeUndefined();
   });
 
-  it('change the facts that they name and leave the rest', () => {
+  it('update the corresponding unit facts and leave the others unchanged', () => {
     const changed = new Map([
       ['ActiveState', 'failed'],
       ['SubState', 'failed'],
       ['Result', 'exit-code'],
       ['StateChangeTimestampMonotonic', '2500000'],
     ]);
-    expect(withProperties(known, changed)).toEqual({
-      ...known,
+    expect(withProperties(runningUnit, changed)).toEqual({
+      ...runningUnit,
       active: 'failed',
       sub: 'failed',
       result: 'exit-code',
@@ -56,26 +57,28 @@ describe('properties from the bus', () => {
   });
 
   it('remove facts if their value is empty or zero', () => {
-    const { job: _job, mainPid: _pid, exitCode: _code, exitHow: _how, ...rest } = known;
+    const { job: _job, mainPid: _pid, exitCode: _code, execMainCode: _how, ...rest } = runningUnit;
     const changed = new Map([
       ['Job', ''],
       ['MainPID', '0'],
       ['ExecMainCode', '0'],
       ['ExecMainStatus', '0'],
     ]);
-    expect(withProperties(known, changed)).toEqual(rest);
+    expect(withProperties(runningUnit, changed)).toEqual(rest);
   });
 
   it('never turn an infinite timeout into a short one', () => {
     const infinite = new Map([['TimeoutStartUSec', String(propertyText('TimeoutStartUSec', 2 ** 64))]]);
-    expect(withProperties(known, infinite).timeoutStartMs ?? Number.POSITIVE_INFINITY).toBeGreaterThan(1e15);
+    expect(withProperties(runningUnit, infinite).timeoutStartMs ?? Number.POSITIVE_INFINITY).toBeGreaterThan(
+      1e15,
+    );
   });
 
   it('never rename a unit, whatever they hold', () => {
     const name = fc.constantFrom('Id', ...Object.values(UNIT_PROPERTIES).map(([property]) => property));
     fc.assert(
       fc.property(fc.array(fc.tuple(name, fc.string({ unit: 'binary' }))), (entries) => {
-        const facts = withProperties(known, new Map(entries));
+        const facts = withProperties(runningUnit, new Map(entries));
         expect(facts.unit).toBe('chainfire.service');
         expect(JSON.stringify(facts)).not.toMatch(/\\u001b|\\u0000/);
       }),

@@ -1,4 +1,7 @@
-/** Reads what a host of the lab (Debian 12) answered after a reboot, three runs of dpkg, a failed reload and a drop-in. */
+/**
+ * Tests the list of recent changes on a node. The fixtures come from Debian 12 after a reboot, three runs of dpkg, a
+ * failed reload and a new drop-in file.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -10,23 +13,29 @@ import { changesCollector, parseNodeChanges } from '../../../../src/observe/soft
 import { sudoLogCollector } from '../../../../src/observe/sudo/sudo-log.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
 
-const read = (name: string): string =>
+const readFixture = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/systemd/changes/${name}.txt`, import.meta.url), 'utf8');
-const real = { files: read('files'), manager: read('manager'), sudo: read('sudo'), rpm: '' };
+const recordedOutputs = {
+  files: readFixture('files'),
+  manager: readFixture('manager'),
+  sudo: readFixture('sudo'),
+  rpm: '',
+};
 const nowMs = Date.parse('2026-12-26T12:16:24Z');
-const parsed = (changed: Partial<typeof real> = {}, aheadMs = 0) => {
-  const { files, rpm, manager, sudo } = { ...real, ...changed };
-  const answer = {
+/** Parses the recorded outputs, with some replaced. `aheadMs` is the error of the node's clock. */
+const parseChangesWith = (changed: Partial<typeof recordedOutputs> = {}, aheadMs = 0) => {
+  const { files, rpm, manager, sudo } = { ...recordedOutputs, ...changed };
+  const result = {
     files: files.split('\n'),
     rpm: rpm.split('\n'),
     manager: parseRecords(manager),
     sudo: parseRecords(sudo),
   };
-  return parseNodeChanges(answer, ['nginx.service'], { nowMs, aheadMs }).changes;
+  return parseNodeChanges(result, ['nginx.service'], { nowMs, aheadMs }).changes;
 };
 
-it('lists the changes by time, without passwords and without commands that only look', () => {
-  const texts = parsed()
+it('lists the changes by time, without passwords and without read-only commands', () => {
+  const texts = parseChangesWith()
     .filter(({ atMs }) => atMs > nowMs - 60_000)
     .map(changeText);
   expect(texts).toMatchInlineSnapshot(`
@@ -54,17 +63,17 @@ it('lists the changes by time, without passwords and without commands that only 
   `);
 });
 
-it('keeps what names a unit when a burst follows', () => {
+it("keeps the change of a unit's drop-in file when 900 other files change afterwards", () => {
   const burst = Array.from(
     { length: 900 },
     (_, index) => `${nowMs / 1000 - index / 1000} /etc/ssl/${index}.pem`,
   );
-  const changes = parsed({ files: [real.files, ...burst].join('\n') });
+  const changes = parseChangesWith({ files: [recordedOutputs.files, ...burst].join('\n') });
   expect(changes.map(changeText)).toContain('hardening.conf changed');
   expect(changes.length).toBeLessThan(60);
 });
 
-it('reads rpm 4.18, a zone and what follows zero bytes, and corrects the clock of the node', () => {
+it('parses rpm and dpkg logs despite time zones and NUL bytes, and corrects the clock skew of the node', () => {
   const rpm = 'shop-agent-2.1-3.el9.noarch                   Sat Dec 26 12:12:44 2026\n';
   const files = [
     '+0530',
@@ -73,7 +82,7 @@ it('reads rpm 4.18, a zone and what follows zero bytes, and corrects the clock o
     '2026-12-26 17:4\0\0\u00002026-12-26 17:45:00 upgrade b:amd64 1 2',
     '1798287300.0 /etc/ld.so.cache',
   ].join('\n');
-  const changes = parsed({ rpm, files, manager: '', sudo: '' }, 60_000);
+  const changes = parseChangesWith({ rpm, files, manager: '', sudo: '' }, 60_000);
   expect(
     changes.map((one) => `${new Date(one.atMs).toISOString().slice(11, 19)} ${changeText(one)}`),
   ).toEqual(['12:11:44 shop-agent 2.1-3.el9 installed', '12:12:00 a 1 → 2', '12:14:00 b 1 → 2']);
@@ -98,31 +107,35 @@ it.each([
   ['pkill -STOP etcd', 'pkill -STOP etcd'],
   ['apt-get -y install libssl3 nginx', 'apt-get -y install libssl3 nginx'],
   ['rpm -i https://mara:hunter2@repo/a.rpm', 'rpm -i …'],
-])('keeps no password of %s', (line, command) => {
-  const sudo = real.sudo.replace('systemctl reload nginx', line);
-  expect(parsed({ sudo })).toContainEqual(expect.objectContaining({ command }));
+])('keeps only arguments that cannot be secrets from the sudo command %s', (line, command) => {
+  const sudo = recordedOutputs.sudo.replace('systemctl reload nginx', line);
+  expect(parseChangesWith({ sudo })).toContainEqual(expect.objectContaining({ command }));
 });
 
-it('keeps its files when find is killed, and tells a busy node from one without a journal', async () => {
-  const ran = (stdout: string, exitCode = 0) => ({ ok: true, stdout, exitCode, stderr: '' });
-  let [files, journal, monotonicMs]: [object, object, number] = [ran(real.files), ran(''), 0];
-  const link = { state: () => ({ state: 'up' }), runLine: async () => files, run: async () => journal };
+it('keeps earlier file changes if find is killed, and distinguishes a journal timeout from a missing journal', async () => {
+  const runResult = (stdout: string, exitCode = 0) => ({ ok: true, stdout, exitCode, stderr: '' });
+  let [files, journal, monotonicMs]: [object, object, number] = [
+    runResult(recordedOutputs.files),
+    runResult(''),
+    0,
+  ];
+  const connection = { state: () => ({ state: 'up' }), runLine: async () => files, run: async () => journal };
   const clock = { ...systemClock, now: () => nowMs, monotonic: () => (monotonicMs += 5000) };
-  const ask = collectorOn(changesCollector, link, { clock });
-  const whole = await ask();
-  files = ran(`${real.files.split('\n', 3).join('\n')}\n`, 137);
-  expect(await ask()).toEqual(whole);
+  const collect = collectorOn(changesCollector, connection, { clock });
+  const fullResult = await collect();
+  files = runResult(`${recordedOutputs.files.split('\n', 3).join('\n')}\n`, 137);
+  expect(await collect()).toEqual(fullResult);
   journal = { ok: false, failure: { kind: 'timeout' } };
-  expect(await ask()).toBeUndefined();
-  journal = ran('', 127);
-  expect(await ask()).toEqual({ ...whole, hasJournal: false });
+  expect(await collect()).toBeUndefined();
+  journal = runResult('', 127);
+  expect(await collect()).toEqual({ ...fullResult, hasJournal: false });
 });
 
-it('makes one row of a burst, and of the same on two nodes', () => {
+it('merges a burst of changes, and equal changes on two nodes, into one row', () => {
   const rows = changeEvents(
     new Map([
-      ['a', { atMs: nowMs, hasJournal: true, changes: parsed() }],
-      ['b', { atMs: nowMs, hasJournal: true, changes: parsed({ sudo: '' }, 5000) }],
+      ['a', { atMs: nowMs, hasJournal: true, changes: parseChangesWith() }],
+      ['b', { atMs: nowMs, hasJournal: true, changes: parseChangesWith({ sudo: '' }, 5000) }],
     ]),
   ).map(({ change, reason }) => `${change.nodes} ${change.label} ${reason}`);
   expect(rows).toContain('a,b package shop-agent 1.0 installed, shop-agent 1.0 → 1.1, shop-agent removed');
@@ -130,7 +143,7 @@ it('makes one row of a burst, and of the same on two nodes', () => {
   expect(rows.join()).not.toContain('systemctl restart');
 });
 
-it('names a person only if root or that account wrote the line', async () => {
+it('accepts a sudo log entry only if root or the named account wrote it', async () => {
   // As journald has them: real sudo logs with the user id of its caller.
   const line = (user: string, _UID: string | undefined, unit: string) =>
     JSON.stringify({
@@ -148,18 +161,18 @@ it('names a person only if root or that account wrote the line', async () => {
     line('alice', '4711', 'of-no-account'),
     line('alice', undefined, 'of-no-writer'),
   ].join('\n');
-  const actsWith = async (passwd: string) => {
-    const run = async (words: readonly string[]) => {
-      const stdout = words.join(' ').endsWith('getent passwd 1000 65534 4711') ? passwd : journal;
+  const affectedUnitsWith = async (passwd: string) => {
+    const run = async (argv: readonly string[]) => {
+      const stdout = argv.join(' ').endsWith('getent passwd 1000 65534 4711') ? passwd : journal;
       return { ok: true, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 0 } as const;
     };
-    const link = { node: 'web', run, state: () => ({ state: 'up', sinceMs: 0 }) as const };
-    const answer = await collectorOn(sudoLogCollector, link)();
-    return (answer?.kind === 'view' ? answer.data.sudoActions : [])?.flatMap(({ units }) => units);
+    const connection = { node: 'web', run, state: () => ({ state: 'up', sinceMs: 0 }) as const };
+    const result = await collectorOn(sudoLogCollector, connection)();
+    return (result?.kind === 'view' ? result.data.sudoActions : [])?.flatMap(({ units }) => units);
   };
   const passwd = 'alice:x:1000:1000::/home/alice:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n';
-  expect(await actsWith(passwd)).toEqual(['own.service', 'by-root.service']);
-  expect(await actsWith('')).toEqual(['by-root.service']);
+  expect(await affectedUnitsWith(passwd)).toEqual(['own.service', 'by-root.service']);
+  expect(await affectedUnitsWith('')).toEqual(['by-root.service']);
 });
 
 it('names a changed file by its path', () => {

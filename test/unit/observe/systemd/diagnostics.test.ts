@@ -52,10 +52,10 @@ const portsTried = async (exitCode: number) => {
   return diagnostics?.instances[0]?.tries.filter(({ node }) => node === 'node02').map(({ port }) => port);
 };
 
-it('does not connect to an unchecked port while the sshd of its node is reachable', async () => {
+it('does not probe a dependency port without a health check while sshd on that node is reachable', async () => {
   expect(await portsTried(0)).toEqual([22]);
 });
 
-it('also connects to an unchecked port if the sshd of its node is unreachable', async () => {
+it('probes a dependency port without a health check if sshd on that node is unreachable', async () => {
   expect(await portsTried(124)).toEqual([6817, 22]);
 });

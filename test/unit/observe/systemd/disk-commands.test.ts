@@ -1,4 +1,7 @@
-/** Tests which questions about disks are asked while some of them hang. */
+/**
+ * Tests which disk usage commands run while a mount hangs. Normally two combined commands ('disks' and 'folders')
+ * cover all paths. After a hang, each path gets a separate command.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   type DiskCommand,
@@ -10,80 +13,96 @@ import {
 import { mountsToQuery, timedOutDiskCommands } from '../../../../src/observe/host/host-command.ts';
 
 const node = { mounts: ['/', '/mnt'], folders: ['/mnt/a', '/var/b'], isBusybox: false };
-const names = (questions: readonly DiskCommand[]): string =>
-  questions
+/** Labels each command with its path, or with 'disks' or 'folders' if it is a combined command. */
+const labelsOf = (commands: readonly DiskCommand[]): string =>
+  commands
     .map(({ part, path = 'all' }) => `${path === 'all' ? part : ''}${path === 'all' ? '' : path}`)
     .join(' ');
-const needsMnt = ({ argv }: DiskCommand): boolean =>
-  argv.includes('-l') || argv.some((word) => word.startsWith('/mnt'));
+const touchesMnt = ({ argv }: DiskCommand): boolean =>
+  argv.includes('-l') || argv.some((argument) => argument.startsWith('/mnt'));
 
-/** Asks a node whose /mnt hangs until `backMs`, every 12 s for an hour. */
-const hour = (isKillable: boolean, backMs = Number.POSITIVE_INFINITY) => {
+/** Polls a node every 12 s for an hour. Its /mnt hangs until `recoveryMs`. */
+const simulateHour = ({
+  isKillable,
+  recoveryMs = Number.POSITIVE_INFINITY,
+}: {
+  isKillable: boolean;
+  recoveryMs?: number;
+}) => {
   let hanging: HangingCommands = new Map();
   let processes: readonly string[] = [];
   const rounds: string[] = [];
   const hung: DiskCommand[] = [];
   for (let nowMs = 0; nowMs < 3_600_000; nowMs += 12_000) {
-    if (nowMs >= backMs) processes = [];
+    if (nowMs >= recoveryMs) processes = [];
     const plan = planDisks({ ...node, processes, hanging, nowMs });
-    const late = nowMs < backMs ? plan.toRun.filter(needsMnt) : [];
-    if (!isKillable) processes = [...processes, ...late.map(({ argv }) => `7 ${argv.join(' ')}`)];
-    hanging = hangingAfter(hanging, plan, late, nowMs);
-    rounds.push(names(plan.toRun));
-    hung.push(...late);
+    const timedOut = nowMs < recoveryMs ? plan.toRun.filter(touchesMnt) : [];
+    if (!isKillable) processes = [...processes, ...timedOut.map(({ argv }) => `7 ${argv.join(' ')}`)];
+    hanging = hangingAfter(hanging, plan, timedOut, nowMs);
+    rounds.push(labelsOf(plan.toRun));
+    hung.push(...timedOut);
   }
   return { rounds, hung, processes };
 };
 
 describe('while a mount hangs', () => {
-  it('no question is asked twice whose process cannot be killed, and the others go on', () => {
-    const { rounds, hung } = hour(false);
-    expect(names(hung)).toBe('disks folders /mnt /mnt/a');
+  it('an unkillable command is not repeated, and the other paths are still queried', () => {
+    const { rounds, hung } = simulateHour({ isKillable: false });
+    expect(labelsOf(hung)).toBe('disks folders /mnt /mnt/a');
     expect(new Set(rounds.slice(2))).toEqual(new Set(['/ /var/b']));
   });
 
-  it('the next console leaves no further process', () => {
-    const { processes } = hour(false);
-    expect(names(planDisks({ ...node, processes, hanging: new Map(), nowMs: 0 }).toRun)).toBe('/ /var/b');
+  it('a newly started console skips the commands that still hang on the node', () => {
+    const { processes } = simulateHour({ isKillable: false });
+    expect(labelsOf(planDisks({ ...node, processes, hanging: new Map(), nowMs: 0 }).toRun)).toBe('/ /var/b');
   });
 
-  it('a question that can be killed is asked ever more rarely', () => {
-    expect(hour(true).hung.filter(({ path }) => path === '/mnt')).toHaveLength(9);
+  it('a killable command is retried with backoff', () => {
+    expect(simulateHour({ isKillable: true }).hung.filter(({ path }) => path === '/mnt')).toHaveLength(9);
   });
 
-  it.each([true, false])('all are asked together again once it is back; killable: %s', (isKillable) => {
-    expect(hour(isKillable, 100_000).rounds[20]).toBe('disks folders');
-  });
+  it.each([true, false])(
+    'the combined commands resume after the mount recovers (killable: %s)',
+    (isKillable) => {
+      expect(simulateHour({ isKillable, recoveryMs: 100_000 }).rounds[20]).toBe('disks folders');
+    },
+  );
 });
 
-describe('while the question about all mounts is left out', () => {
-  const { processes } = hour(false);
-  const detached = { ...node, mounts: ['/'], folders: [], hanging: new Map(), nowMs: 0 };
+describe('while the combined command for all mounts is suspended', () => {
+  const { processes } = simulateHour({ isKillable: false });
+  const withoutMnt = { ...node, mounts: ['/'], folders: [], hanging: new Map(), nowMs: 0 };
 
-  it('its old process is no fault once every mount answers', () => {
-    expect(faultyDiskCommands(planDisks({ ...detached, processes }), [])).toEqual([]);
+  it('its leftover process is not a fault once every mount responds', () => {
+    expect(faultyDiskCommands(planDisks({ ...withoutMnt, processes }), [])).toEqual([]);
   });
 
   it('a mount that still hangs is a fault', () => {
-    expect(names(faultyDiskCommands(planDisks({ ...detached, mounts: node.mounts, processes }), []))).toBe(
-      '/mnt',
+    expect(
+      labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, mounts: node.mounts, processes }), [])),
+    ).toBe('/mnt');
+  });
+
+  it('the command is reported as a fault if no single mount can be queried instead', () => {
+    expect(labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, mounts: [], processes }), []))).toBe(
+      'disks',
     );
   });
 
-  it('it is a fault if no mount could be asked instead', () => {
-    expect(names(faultyDiskCommands(planDisks({ ...detached, mounts: [], processes }), []))).toBe('disks');
-  });
-
-  it('it is a fault if it was killed and rests', () => {
-    const first = planDisks({ ...detached, processes: [] });
+  it('the command is reported as a fault if it was killed and awaits a retry', () => {
+    const first = planDisks({ ...withoutMnt, processes: [] });
     const hanging = hangingAfter(new Map(), first, first.toRun, 0);
-    expect(names(faultyDiskCommands(planDisks({ ...detached, processes: [], hanging }), []))).toBe('disks');
+    expect(labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, processes: [], hanging }), []))).toBe(
+      'disks',
+    );
   });
 });
 
-it('a question hangs if it has used up its time without a word, not if it fails or is slow', () => {
-  const asked = ['/fails', '/hangs', '/slow'].map((path): DiskCommand => ({ part: 'disks', argv: [], path }));
-  const answer = [
+it('a disk command counts as hanging only if it times out without output', () => {
+  const commands = ['/fails', '/hangs', '/slow'].map(
+    (path): DiskCommand => ({ part: 'disks', argv: [], path }),
+  );
+  const output = [
     'time',
     '10.9',
     'disks',
@@ -99,10 +118,10 @@ it('a question hangs if it has used up its time without a word, not if it fails 
   ]
     .map((line) => (line === 'time' || line === 'disks' ? `plasmatop:${line}` : line))
     .join('\n');
-  expect(names(timedOutDiskCommands(answer, asked))).toBe('/hangs');
+  expect(labelsOf(timedOutDiskCommands(output, commands))).toBe('/hangs');
 });
 
-it('each file system that may hold data is asked about once, and no path with odd characters', () => {
+it('queries each data file system once, and skips paths with shell metacharacters', () => {
   const mounts = [
     '28 1 254:1 / / rw - ext4 /dev/vda1 rw',
     '29 28 254:1 /srv /var/lib/app rw - ext4 /dev/vda1 rw',

@@ -1,3 +1,7 @@
+/**
+ * Tests how a failed ExecStartPre or ExecStartPost command is identified, with a fake `systemctl show`. `exitHow` is
+ * systemd's ExecMainCode: 1 for an exit, 2 for a signal.
+ */
 import { describe, expect, it } from 'vitest';
 import { evaluateUnit } from '../../../../src/diagnose/health/unit-verdict.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -11,8 +15,8 @@ import { createUnitDetails } from '../../../../src/observe/systemd/unit-details.
 
 const TIMES = 'start_time=[Thu 2026-12-24 14:41:50 UTC] ; stop_time=[Thu 2026-12-24 14:41:52 UTC] ; pid=103';
 
-/** As systemd 257 answers. */
-const TOLD: Readonly<Record<string, string>> = {
+/** The output of systemd 257 for each unit. */
+const SHOW_OUTPUT: Readonly<Record<string, string>> = {
   'pre.service': `ExecStartPre={ path=/bin/true ; argv[]=/bin/true ; ignore_errors=no ; ${TIMES} ; code=exited ; status=0 }
 ExecStartPre={ path=/usr/bin/touch ; argv[]=/usr/bin/touch /srv/full/a b ; ignore_errors=no ; ${TIMES} ; code=exited ; status=1 }
 ExecStartPre={ path=/bin/true ; argv[]=/bin/true ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=0 ; code=(null) ; status=0/0 }`,
@@ -22,23 +26,27 @@ ExecStartPre={ path=/bin/true ; argv[]=/bin/true ; ignore_errors=no ; start_time
   'ignored.service': `ExecStartPre={ path=/bin/false ; argv[]=/bin/false ; ignore_errors=yes ; ${TIMES} ; code=exited ; status=1 }`,
 };
 
-const failed = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts => ({
+const failedUnit = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts => ({
   ...{ unit: `${name}.service`, load: 'loaded', active: 'failed', sub: 'failed', result: 'exit-code' },
   ...{ invocation: 'a', ...facts },
 });
 
-const asking = () => {
-  const asked: string[] = [];
+const fakeSystemd = () => {
+  const queries: string[] = [];
   const runLine = async (line: string) => {
     const names = line.split(' -- ')[1]?.split(' ') ?? [];
-    asked.push(names.join(' '));
-    return { ok: true, exitCode: 0, stdout: names.map((name) => `${TOLD[name]}\nId=${name}\n`).join('\n') };
+    queries.push(names.join(' '));
+    return {
+      ok: true,
+      exitCode: 0,
+      stdout: names.map((name) => `${SHOW_OUTPUT[name]}\nId=${name}\n`).join('\n'),
+    };
   };
   const details = createUnitDetails({ monotonic: () => 0 });
   return {
-    asked,
+    queries,
     /** How each unit ended, in words. */
-    ask: async (...units: readonly UnitFacts[]) => {
+    readResults: async (...units: readonly UnitFacts[]) => {
       await details.read(shellOn({ runLine } as unknown as SshConnection), { atMs: 0, units }, []);
       return details.addTo({ atMs: 0, units }, []).units.map((unit) => resultText(unitEndOf(unit)));
     },
@@ -46,19 +54,19 @@ const asking = () => {
 };
 
 describe('a unit that fails although its main process does not', () => {
-  it('keeps none of the arguments of the command', async () => {
-    expect(await asking().ask(failed('secret'))).toEqual(['ExecStartPre=mysql: exit 1']);
+  it('is described without the arguments of the failed command', async () => {
+    expect(await fakeSystemd().readResults(failedUnit('secret'))).toEqual(['ExecStartPre=mysql: exit 1']);
   });
 
   it('names the command that failed', async () => {
-    const { ask, asked } = asking();
-    const stopped = { exitHow: 2, exitCode: 15 };
+    const { readResults, queries } = fakeSystemd();
+    const stopped = { execMainCode: 2, exitCode: 15 };
     expect(
-      await ask(
-        failed('pre'),
-        failed('post', stopped),
-        failed('late', { result: 'timeout' }),
-        failed('ignored'),
+      await readResults(
+        failedUnit('pre'),
+        failedUnit('post', stopped),
+        failedUnit('late', { result: 'timeout' }),
+        failedUnit('ignored'),
       ),
     ).toEqual([
       'ExecStartPre=touch: exit 1',
@@ -66,28 +74,28 @@ describe('a unit that fails although its main process does not', () => {
       'ExecStartPre=sleep: timed out',
       '',
     ]);
-    expect(asked).toEqual(['pre.service post.service late.service ignored.service system.slice']);
+    expect(queries).toEqual(['pre.service post.service late.service ignored.service system.slice']);
   });
 
   it.each([
     ['has not begun', {}],
-    ['ended well', { exitHow: 1, exitCode: 0 }],
-    ['was stopped', { exitHow: 2, exitCode: 15 }],
-  ])('says no more than that until the command is known: its main process %s', (_, main) => {
+    ['exited successfully', { execMainCode: 1, exitCode: 0 }],
+    ['was stopped', { execMainCode: 2, exitCode: 15 }],
+  ])('has a generic failure text until the failed command is known, if its main process %s', (_, main) => {
     const { snapshot, service } = { snapshot: { atMs: 0, units: [] }, service: { startMs: 0 } as Service };
     const text = (unit: UnitFacts) => reasonText(evaluateUnit(service, unit, snapshot, 0)?.reason);
-    expect(text(failed('pre', main))).toBe('failed');
-    const trying = { active: 'activating', sub: 'auto-restart', restarts: 1 };
-    expect(text(failed('pre', { ...trying, ...main }))).toBe('keeps restarting, 1 restart');
+    expect(text(failedUnit('pre', main))).toBe('failed');
+    const restarting = { active: 'activating', sub: 'auto-restart', restarts: 1 };
+    expect(text(failedUnit('pre', { ...restarting, ...main }))).toBe('keeps restarting, 1 restart');
   });
 
-  it('is asked about once for each run, and not where the main process has failed', async () => {
-    const { ask, asked } = asking();
-    await ask(failed('pre'));
-    await ask(failed('pre'));
-    expect(await ask(failed('post', { exitHow: 1, exitCode: 4 }))).toEqual(['exit 4']);
-    expect(asked).toHaveLength(1);
-    await ask(failed('pre', { invocation: 'b' }));
-    expect(asked).toHaveLength(2);
+  it('is queried once for each run, and not where the main process has failed', async () => {
+    const { readResults, queries } = fakeSystemd();
+    await readResults(failedUnit('pre'));
+    await readResults(failedUnit('pre'));
+    expect(await readResults(failedUnit('post', { execMainCode: 1, exitCode: 4 }))).toEqual(['exit 4']);
+    expect(queries).toHaveLength(1);
+    await readResults(failedUnit('pre', { invocation: 'b' }));
+    expect(queries).toHaveLength(2);
   });
 });

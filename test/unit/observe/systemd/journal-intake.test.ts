@@ -1,3 +1,4 @@
+/** Tests the bounded buffer that turns the byte stream of `journalctl -o json` into log entries. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createJournalIntake, type JournalIntake } from '../../../../src/observe/journal/journal-intake.ts';
@@ -13,21 +14,21 @@ const line = (index: number, unit = 'a.service', extra: Readonly<Record<string, 
   })}\n`;
 const lines = (from: number, to: number, unit?: string): string =>
   Array.from({ length: to - from }, (_, index) => line(from + index, unit)).join('');
-const take = (intake: JournalIntake, text: string): void => intake.take(Buffer.from(text));
-const texts = (intake: JournalIntake): readonly string[] =>
+const feedText = (intake: JournalIntake, text: string): void => intake.take(Buffer.from(text));
+const drainTexts = (intake: JournalIntake): readonly string[] =>
   intake.drain().entries.map((entry) => entry.line.text);
 
-describe('the intake of a journal', () => {
+describe('the journal stream buffer', () => {
   it('joins the parts of a line, even if it is cut within a character', () => {
-    const whole = Buffer.from(lines(0, 20));
+    const bytes = Buffer.from(lines(0, 20));
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }), (sizes) => {
         const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
-        let at = 0;
-        for (let index = 0; at < whole.length; index += 1) {
+        let offset = 0;
+        for (let index = 0; offset < bytes.length; index += 1) {
           const size = sizes[index % sizes.length] ?? 1;
-          intake.take(whole.subarray(at, at + size));
-          at += size;
+          intake.take(bytes.subarray(offset, offset + size));
+          offset += size;
         }
         const batch = intake.drain();
         expect(batch.entries.map((entry) => entry.line.text)).toEqual(
@@ -40,50 +41,50 @@ describe('the intake of a journal', () => {
 
   it('keeps the order of lines across units, and holds back an unfinished line', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
-    take(intake, line(1, 'b.service') + line(2) + line(3, 'b.service') + line(4).trimEnd());
-    expect(texts(intake)).toEqual(['line 1 äöü', 'line 2 äöü', 'line 3 äöü']);
-    take(intake, '\n');
-    expect(texts(intake)).toEqual(['line 4 äöü']);
-    expect(texts(intake)).toEqual([]);
+    feedText(intake, line(1, 'b.service') + line(2) + line(3, 'b.service') + line(4).trimEnd());
+    expect(drainTexts(intake)).toEqual(['line 1 äöü', 'line 2 äöü', 'line 3 äöü']);
+    feedText(intake, '\n');
+    expect(drainTexts(intake)).toEqual(['line 4 äöü']);
+    expect(drainTexts(intake)).toEqual([]);
   });
 
   it('keeps the newest lines of a flood, counts the dropped ones, and keeps lines of other units', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
-    take(intake, line(0, 'b.service'));
-    let held = 0;
+    feedText(intake, line(0, 'b.service'));
+    let peakBufferedChars = 0;
     for (let from = 1; from <= 100_000; from += 1000) {
-      take(intake, lines(from, from + 1000));
-      held = Math.max(held, intake.bufferedChars());
+      feedText(intake, lines(from, from + 1000));
+      peakBufferedChars = Math.max(peakBufferedChars, intake.bufferedChars());
     }
     const { entries, dropped } = intake.drain();
     expect(entries.map((entry) => entry.line.unit)).toEqual(['b.service', ...Array(50).fill('a.service')]);
     expect(entries.at(-1)?.line.text).toBe('line 100000 äöü');
     expect(dropped).toBe(100_000 - 50);
-    expect(held).toBeLessThan(1024 * 1024);
+    expect(peakBufferedChars).toBeLessThan(1024 * 1024);
     expect(intake.drain()).toMatchObject({ entries: [], dropped: 0 });
   });
 
-  it('stays small even if the lines are long', () => {
+  it('stays below 1 MiB even if the lines are long', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
-    const fat = { MESSAGE: 'x'.repeat(40_000) };
-    let held = 0;
+    const longMessage = { MESSAGE: 'x'.repeat(40_000) };
+    let peakBufferedChars = 0;
     for (let index = 0; index < 500; index += 1) {
-      take(intake, line(index, index % 2 === 0 ? 'a.service' : 'b.service', fat));
-      held = Math.max(held, intake.bufferedChars());
+      feedText(intake, line(index, index % 2 === 0 ? 'a.service' : 'b.service', longMessage));
+      peakBufferedChars = Math.max(peakBufferedChars, intake.bufferedChars());
     }
-    expect(held).toBeLessThan(1024 * 1024);
+    expect(peakBufferedChars).toBeLessThan(1024 * 1024);
     const { entries, dropped } = intake.drain();
     expect(entries.length + dropped).toBe(500);
     expect(entries).toHaveLength(100);
   });
 
-  it('drops a line that does not end, and continues after it', () => {
+  it('drops an overlong line and continues with the next line', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     for (let index = 0; index < 100; index += 1) {
-      take(intake, 'x'.repeat(10_000));
+      feedText(intake, 'x'.repeat(10_000));
       expect(intake.bufferedChars()).toBeLessThanOrEqual(64 * 1024 + 10_000);
     }
-    take(intake, `\n${line(7)}`);
+    feedText(intake, `\n${line(7)}`);
     const { entries, dropped } = intake.drain();
     expect(entries.map((entry) => entry.line.text)).toEqual(['line 7 äöü']);
     expect(dropped).toBe(1);
@@ -91,17 +92,17 @@ describe('the intake of a journal', () => {
 
   it('delivers a line once, even if a new session repeats it', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
-    take(intake, lines(0, 40) + line(40).slice(0, 30));
+    feedText(intake, lines(0, 40) + line(40).slice(0, 30));
     expect(intake.drain().entries).toHaveLength(40);
     intake.restart(200);
-    take(intake, lines(10, 45));
-    expect(texts(intake)).toEqual([40, 41, 42, 43, 44].map((index) => `line ${index} äöü`));
+    feedText(intake, lines(10, 45));
+    expect(drainTexts(intake)).toEqual([40, 41, 42, 43, 44].map((index) => `line ${index} äöü`));
   });
 
   it('does not count older lines of its first read as dropped', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     intake.restart(200);
-    take(intake, lines(0, 200));
+    feedText(intake, lines(0, 200));
     expect(intake.drain()).toMatchObject({ dropped: 0, entries: { length: 50 } });
   });
 
@@ -110,7 +111,7 @@ describe('the intake of a journal', () => {
       fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.nat(99))), (chunks) => {
         const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
         for (const chunk of chunks) {
-          if (typeof chunk === 'number') take(intake, `\n${line(chunk)}`);
+          if (typeof chunk === 'number') feedText(intake, `\n${line(chunk)}`);
           else intake.take(chunk);
         }
         for (const { line: one } of intake.drain().entries) expect(UNITS.has(one.unit)).toBe(true);

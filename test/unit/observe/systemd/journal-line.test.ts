@@ -1,10 +1,11 @@
+/** Tests the parser for lines of `journalctl -o json`, with recorded, hand-built and random input. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseJournalLine, unitOfRawLine } from '../../../../src/observe/journal/journal-line.ts';
 
-const said = (name: string): readonly string[] =>
+const fixtureLines = (name: string): readonly string[] =>
   readFileSync(fileURLToPath(new URL(`../../../fixtures/systemd/${name}`, import.meta.url)), 'utf8')
     .trimEnd()
     .split('\n');
@@ -21,12 +22,12 @@ const line = (fields: Readonly<Record<string, unknown>>): string =>
     MESSAGE: 'hello',
     ...fields,
   });
-const read = (fields: Readonly<Record<string, unknown>>) => parseJournalLine(line(fields), UNITS);
-const text = (message: unknown) => read({ MESSAGE: message })?.line.text;
+const parseWithFields = (fields: Readonly<Record<string, unknown>>) => parseJournalLine(line(fields), UNITS);
+const text = (message: unknown) => parseWithFields({ MESSAGE: message })?.line.text;
 
 describe('a line of journalctl -o json', () => {
   it('gives the text, source, priority and job of a unit at its start limit', () => {
-    const entries = said('start-limit-journal-json.out').map((one) => parseJournalLine(one, UNITS));
+    const entries = fixtureLines('start-limit-journal-json.out').map((one) => parseJournalLine(one, UNITS));
     expect(entries.map((entry) => [entry?.line.from, entry?.line.priority, entry?.line.text])).toEqual([
       ['systemd', 6, 'Stopped chainfire.service - ChainFire consensus store.'],
       ['systemd', 6, 'Starting chainfire.service - ChainFire consensus store...'],
@@ -49,7 +50,7 @@ describe('a line of journalctl -o json', () => {
   });
 
   it('counts for a unit only if that unit itself or systemd wrote it', () => {
-    const all = said('journal-follow-json.out').flatMap((one) => parseJournalLine(one, UNITS) ?? []);
+    const all = fixtureLines('journal-follow-json.out').flatMap((one) => parseJournalLine(one, UNITS) ?? []);
     expect(all.map(({ line: { from, text }, job }) => [from, text, job?.result])).toEqual([
       ['unit', 'iam: SIGTERM, stopping', undefined],
       ['systemd', 'Stopping iam.service - IAM service...', undefined],
@@ -60,19 +61,27 @@ describe('a line of journalctl -o json', () => {
       ['unit', 'iam: listening on :8080/health', undefined],
     ]);
     // These lines have no _PID and no _SYSTEMD_UNIT: any process may have written them.
-    const unsigned = said('boot-join-journal.out').map((one) =>
+    const withoutOrigin = fixtureLines('boot-join-journal.out').map((one) =>
       parseJournalLine(one, new Set(['chainfire-cluster-join.service', 'flaredb-cluster-join.service'])),
     );
-    expect(unsigned).toEqual([undefined, undefined, undefined]);
-    expect(read({ _SYSTEMD_UNIT: 'evil.service', _PID: '7', UNIT: 'iam.service' })).toBeUndefined();
-    expect(read({ _PID: '7', UNIT: 'iam.service', JOB_ID: '7', JOB_RESULT: 'done' })).toMatchObject({
+    expect(withoutOrigin).toEqual([undefined, undefined, undefined]);
+    expect(
+      parseWithFields({ _SYSTEMD_UNIT: 'evil.service', _PID: '7', UNIT: 'iam.service' }),
+    ).toBeUndefined();
+    expect(
+      parseWithFields({ _PID: '7', UNIT: 'iam.service', JOB_ID: '7', JOB_RESULT: 'done' }),
+    ).toMatchObject({
       line: { unit: 'chainfire.service', from: 'unit' },
     });
-    expect(read({ _PID: '7', JOB_ID: '7', JOB_RESULT: 'done' })).not.toHaveProperty('job');
-    expect(read({ _SYSTEMD_UNIT: 'x.service', _UID: '0', COREDUMP_UNIT: 'iam.service' })).toMatchObject({
+    expect(parseWithFields({ _PID: '7', JOB_ID: '7', JOB_RESULT: 'done' })).not.toHaveProperty('job');
+    expect(
+      parseWithFields({ _SYSTEMD_UNIT: 'x.service', _UID: '0', COREDUMP_UNIT: 'iam.service' }),
+    ).toMatchObject({
       line: { unit: 'iam.service', from: 'systemd' },
     });
-    expect(read({ _SYSTEMD_UNIT: 'x.service', _UID: '9', COREDUMP_UNIT: 'iam.service' })).toBeUndefined();
+    expect(
+      parseWithFields({ _SYSTEMD_UNIT: 'x.service', _UID: '9', COREDUMP_UNIT: 'iam.service' }),
+    ).toBeUndefined();
   });
 
   it('may contain its message in any of the forms of journalctl', () => {
@@ -83,20 +92,22 @@ describe('a line of journalctl -o json', () => {
     expect(text(['one', 'two'])).toBe('one two');
     expect(text(['one', [104, 105], null])).toBe('one hi (a line too long to be sent)');
     expect(text('first\nsecond\r\n\tthird')).toBe('first second third');
-    for (const none of ['', '\n', 7, true, {}, [], [{}], [[['deep']]], [300], undefined]) {
-      expect(text(none)).toBeUndefined();
+    for (const invalidMessage of ['', '\n', 7, true, {}, [], [{}], [[['deep']]], [300], undefined]) {
+      expect(text(invalidMessage)).toBeUndefined();
     }
     expect(text('x'.repeat(100_000))).toHaveLength(500);
   });
 
   it('needs a valid time, and has one of eight priorities', () => {
-    expect(read({})).toMatchObject({ line: { atMs: AT_MS, priority: 6 } });
+    expect(parseWithFields({})).toMatchObject({ line: { atMs: AT_MS, priority: 6 } });
     for (const time of ['', '-1', '1e9', '9'.repeat(18), 5, null, [AT_US], undefined]) {
-      expect(read({ __REALTIME_TIMESTAMP: time })).toBeUndefined();
+      expect(parseWithFields({ __REALTIME_TIMESTAMP: time })).toBeUndefined();
     }
-    expect(['0', '3', '7', '8', '-1', 'x', 3, null].map((p) => read({ PRIORITY: p })?.line.priority)).toEqual(
-      [0, 3, 7, 6, 6, 6, 6, 6],
-    );
+    expect(
+      ['0', '3', '7', '8', '-1', 'x', 3, null].map(
+        (priority) => parseWithFields({ PRIORITY: priority })?.line.priority,
+      ),
+    ).toEqual([0, 3, 7, 6, 6, 6, 6, 6]);
   });
 
   it('is ignored if it is incomplete, noise or not an object', () => {
@@ -109,7 +120,7 @@ describe('a line of journalctl -o json', () => {
     }
   });
 
-  it('is read behind what a login script has printed without a line end', () => {
+  it('is parsed even after login script output that has no trailing newline', () => {
     expect(parseJournalLine(`\u001b[m${line({})}`, UNITS)?.line.text).toBe('hello');
   });
 
@@ -120,8 +131,8 @@ describe('a line of journalctl -o json', () => {
       value,
     );
     fc.assert(
-      fc.property(fields, fc.constantFrom(...UNITS), (own, unit) => {
-        const entry = parseJournalLine(line({ ...own, _SYSTEMD_UNIT: unit }), UNITS);
+      fc.property(fields, fc.constantFrom(...UNITS), (randomFields, unit) => {
+        const entry = parseJournalLine(line({ ...randomFields, _SYSTEMD_UNIT: unit }), UNITS);
         if (entry === undefined) return;
         expect(UNITS.has(entry.line.unit)).toBe(true);
         expect(entry.line.text).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/u);
@@ -148,7 +159,7 @@ describe('the quick search for the unit of a line', () => {
       'iam.service',
     );
     expect(unitOfRawLine(line({ _SYSTEMD_UNIT: 'other.service' }), UNITS)).toBeUndefined();
-    for (const one of said('start-limit-journal-json.out')) {
+    for (const one of fixtureLines('start-limit-journal-json.out')) {
       expect(unitOfRawLine(one, UNITS)).toBe(parseJournalLine(one, UNITS)?.line.unit);
     }
   });
@@ -156,7 +167,7 @@ describe('the quick search for the unit of a line', () => {
 
 it("takes the priority of a container's line from its text, and not from its stream", () => {
   const priorityOf = (MESSAGE: string) =>
-    read({ PRIORITY: '3', CONTAINER_NAME: 'wiki', MESSAGE })?.line.priority;
+    parseWithFields({ PRIORITY: '3', CONTAINER_NAME: 'wiki', MESSAGE })?.line.priority;
   expect(['imported 1837 rows', 'ERROR no rows'].map(priorityOf)).toEqual([6, 3]);
 });
 
@@ -165,5 +176,5 @@ it.each([
   '203.0.113.9:4711 [05/Jan/2026:10:00:07.120] https/1: SSL handshake failure',
   '[ERROR] Error handling request /reset?q=hush',
 ])('removes the client and the query string from %s, because the line may be recorded', (MESSAGE) => {
-  expect(read({ MESSAGE })?.line.text).not.toMatch(/203\.0|hush/u);
+  expect(parseWithFields({ MESSAGE })?.line.text).not.toMatch(/203\.0|hush/u);
 });

@@ -1,4 +1,7 @@
-/** Tries the patterns of a search on lines that systemd 257 has stored. Like journalctl, it compares bytes. */
+/**
+ * Tests that a log search finds the same lines on the node (`journalctl --grep`) as in the log view. The fixture,
+ * from systemd 257, has non-Latin text and colour codes.
+ */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { findRow } from '../../../../src/logs/filter-rows.ts';
@@ -10,17 +13,20 @@ const FILE = new URL('../../../fixtures/systemd/journal-scripts-colours-257.out'
 const LINES = readFileSync(FILE, 'utf8').trim().split('\n');
 
 /** Bytes beyond ASCII move to characters for private use, which have no case. */
-const ofByte = (byte: number): string => String.fromCharCode(byte < 0x80 ? byte : 0xe000 + byte);
+const characterForByte = (byte: number): string => String.fromCharCode(byte < 0x80 ? byte : 0xe000 + byte);
 
-const onNode = (pattern: string): readonly number[] => {
+/** Emulates the bytewise matching of `journalctl --grep`. Returns the indexes of the matching lines. */
+const journalctlMatches = (pattern: string): readonly number[] => {
   const source = tolerantPattern(pattern)
-    .replace(/\\x([89a-f].)/gu, (_, hex) => ofByte(Number.parseInt(hex, 16)))
+    .replace(/\\x([89a-f].)/gu, (_, hex) => characterForByte(Number.parseInt(hex, 16)))
     .replaceAll(')*+', ')*');
-  const messages = LINES.map((line) => [...Buffer.from(JSON.parse(line).MESSAGE)].map(ofByte).join(''));
+  const messages = LINES.map((line) =>
+    [...Buffer.from(JSON.parse(line).MESSAGE)].map(characterForByte).join(''),
+  );
   return messages.flatMap((message, index) => (new RegExp(source, 'i').test(message) ? [index] : []));
 };
 
-const inView = (text: string): readonly number[] =>
+const logViewMatches = (text: string): readonly number[] =>
   LINES.flatMap((json, index) => {
     const row = { kind: 'line', ...parseJournalLine(json, { has: () => true }) } as LogRow;
     return findRow([row], text, 0, 1) === undefined ? [] : [index];
@@ -33,17 +39,20 @@ it.each([
   ['fatal', [2, 6]],
   ['fatal: quota', []],
   ['fatal: disk quota gone', [2]],
-])('finds the text %j on the node and in the view', (text, lines) => {
-  expect(onNode(literalPattern(text))).toEqual(lines);
-  expect(inView(text)).toEqual(lines);
+])('finds the same lines for %j with journalctl --grep and in the log view', (text, lines) => {
+  expect(journalctlMatches(literalPattern(text))).toEqual(lines);
+  expect(logViewMatches(text)).toEqual(lines);
 });
 
 it.each([
   ['^fatal: +disk (?:quota|x)', [2]],
   ['échec|ОШЕЙКА', [1, 5]],
   ['disk[ :-]\\d{1,2}(?= quota)', [6]],
-])('keeps the meaning of the pattern %j', (pattern, lines) => expect(onNode(pattern)).toEqual(lines));
+])(
+  'matches the expected lines after the regular expression %j is converted for journalctl',
+  (pattern, lines) => expect(journalctlMatches(pattern)).toEqual(lines),
+);
 
-it('sends a plain word without signs that a command filter refuses', () => {
+it('encodes a plain search word without characters that an ssh command filter would refuse', () => {
   expect(tolerantPattern(literalPattern('oom_kill2'))).toBe('\\x6fom_kill2');
 });

@@ -1,8 +1,8 @@
-/** A node that answers far more than it was asked. */
+/** Tests that the parser of systemd snapshots limits what it accepts from a node that prints too much. */
 import { expect, it } from 'vitest';
 import { parseSnapshot } from '../../../../src/observe/systemd/snapshot.ts';
 
-const block = (name: string): string =>
+const unitText = (name: string): string =>
   `Id=${name}.service\nLoadState=loaded\nActiveState=active\nSubState=running\n`;
 const snapshotWith = (units: string) =>
   parseSnapshot(
@@ -11,14 +11,14 @@ const snapshotWith = (units: string) =>
     0,
   );
 
-it('is believed only about the units that were asked for', () => {
-  const units = ['other', 'iam', 'iam', 'more'].map(block).join('\n');
+it('ignores duplicate units and units that were not requested', () => {
+  const units = ['other', 'iam', 'iam', 'more'].map(unitText).join('\n');
   expect(snapshotWith(units)).toMatchObject({ snapshot: { units: [{ unit: 'iam.service' }] } });
 });
 
-it('is not read to the end of countless lines', () => {
-  expect(snapshotWith(`${block('iam')}${'\n'.repeat(1000)}`)).toMatchObject({ ok: true });
-  expect(snapshotWith(`${block('iam')}${'\n'.repeat(100_000)}`)).toEqual({
+it('accepts output with 1,000 lines, but rejects output with 100,000 lines as truncated', () => {
+  expect(snapshotWith(`${unitText('iam')}${'\n'.repeat(1000)}`)).toMatchObject({ ok: true });
+  expect(snapshotWith(`${unitText('iam')}${'\n'.repeat(100_000)}`)).toEqual({
     ok: false,
     detail: 'the answer was cut short',
   });

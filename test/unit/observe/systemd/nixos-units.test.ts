@@ -1,4 +1,4 @@
-/** Tests what follows from unit files that are links into a read-only store. Paths and mounts are those of the lab. */
+/** Tests the handling of NixOS unit files, which are symlinks into the read-only Nix store. */
 
 import { expect, it } from 'vitest';
 import { unitResults } from '../../../../src/commands/doctor/installed-units.ts';
@@ -7,7 +7,7 @@ import { manifestCollector } from '../../../../src/observe/software/manifest.ts'
 import { collectorOn } from '../../../helpers/collector.ts';
 import { looked, seen, unit, worldOf } from '../../diagnose/world.ts';
 
-/** `mounts`: what findmnt of util-linux 2.41 prints. */
+/** The units of a node with a disabled iam. `mounts` holds the options that findmnt prints for the unit directory. */
 const unitsWith = (mounts: string) => {
   const host = parseHost(`plasmatop:files\n${mounts}\nplasmatop:end\n`, 0, 0);
   const world = looked(worldOf(1), 'node01', [unit('iam', { unitFile: 'disabled' })]);
@@ -19,12 +19,12 @@ it.each([
   ['rw,relatime', /systemctl enable iam/u],
   ['rw,relatime\nro,relatime', /is read-only/u],
   ['', /systemctl enable iam/u],
-])('advises systemctl enable only where it may work: %j', (mounts, remedy) => {
+])('suggests systemctl enable unless the unit directory is read-only: mount options %j', (mounts, remedy) => {
   const [finding] = unitResults({ name: 'node01', ssh: 'node01' }, true, unitsWith(mounts));
   expect(finding?.remedy).toMatch(remedy);
 });
 
-it('lists a drop-in once, and takes no file of the store for newer than its process', async () => {
+it('lists a drop-in once, and does not flag a Nix store file as changed since the process started', async () => {
   const [file, dropIn] = ['api.service', 'api.service.d/overrides.conf'].map(
     (one) => `/etc/systemd/system/${one}`,
   );

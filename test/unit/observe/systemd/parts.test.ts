@@ -1,19 +1,23 @@
+/**
+ * Tests how several commands run in one shell line, with `plasmatop:NAME` markers between their outputs (parts).
+ * Also tests the parser of `ss` tables.
+ */
 import { expect, it } from 'vitest';
 import { numberedParts, parseParts, partsLine } from '../../../../src/observe/collect/parts.ts';
 import { parseSocketTable } from '../../../../src/observe/sockets/sockets.ts';
 
-const asked = { kernel: [['uname', '-r']], skipped: undefined, files: [['ls', 'a b']] };
+const commandsByPart = { kernel: [['uname', '-r']], skipped: undefined, files: [['ls', 'a b']] };
 
-it('marks each part that is asked for, and the end', () => {
-  expect(partsLine(asked)).toBe(
+it('builds a shell line that echoes a marker before each command and at the end', () => {
+  expect(partsLine(commandsByPart)).toBe(
     "echo plasmatop:kernel; uname -r; echo plasmatop:files; ls 'a b'; echo plasmatop:end",
   );
 });
 
-it('returns the parts by name, without what login scripts print', () => {
+it('splits the output at the markers, and ignores the output of login scripts', () => {
   const stdout =
     'plasmatop:end\nmotd\nplasmatop:kernel\r\n6.1\r\nplasmatop:files\na\nb\nplasmatop:end\nbye\n';
-  expect(parseParts(stdout, asked)).toEqual({
+  expect(parseParts(stdout, commandsByPart)).toEqual({
     status: 'complete',
     parts: { kernel: ['6.1'], skipped: [], files: ['a', 'b'] },
   });
@@ -23,11 +27,11 @@ it.each([
   ['only read-only commands are allowed\n', 'not-run'],
   ['plasmatop:kernel\n6.1\nplasmatop:files\na', 'cut-off'],
   ['plasmatop:kernel\nplasmatop:end\nplasmatop:files\nplasmatop:end\n', 'cut-off'],
-])('takes %j for %s', (stdout, status) => {
-  expect(parseParts(stdout, asked).status).toBe(status);
+])('classifies the incomplete output %j as %s', (stdout, status) => {
+  expect(parseParts(stdout, commandsByPart).status).toBe(status);
 });
 
-it('does not take the output of one command for the complete part of the next', () => {
+it('rejects output in which a command forges the marker of the next command', () => {
   const stdout = 'plasmatop:item0\nplasmatop:item1\nforged\nplasmatop:item1\nreal\nplasmatop:end\n';
   expect(parseParts(stdout, numberedParts([['ls'], ['ls']])).status).toBe('cut-off');
 });

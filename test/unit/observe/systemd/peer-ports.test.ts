@@ -1,3 +1,7 @@
+/**
+ * Tests the probing of peer (replication) ports before a restart, on three nodes. Each node has two addresses of its
+ * own, and the Docker bridge address 172.17.0.1.
+ */
 import { expect, it } from 'vitest';
 import type { ConnectResult } from '../../../../src/model/diagnostics.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
@@ -7,6 +11,7 @@ import { planOn, type Setup, STOPPED, smallCluster } from '../../act/plan/small-
 
 const app = { ports: [{ port: 4567, name: 'peers' }], checks: [{ id: 'port', kind: 'tcp', port: 3306 }] };
 
+/** The cluster in which node01 cannot connect to the `unanswered` endpoints. */
 const clusterWith = (unanswered: readonly Endpoint[], setup: Setup = {}) =>
   smallCluster({
     nodes: 3,
@@ -26,10 +31,13 @@ const clusterWith = (unanswered: readonly Endpoint[], setup: Setup = {}) =>
   });
 
 /** Tests the peers of node01, while only these addresses accept connections. */
-const closedWith = async (open: readonly string[], setup?: Setup): Promise<readonly Endpoint[]> => {
+const closedPortsWhenOpen = async (
+  openHosts: readonly string[],
+  setup?: Setup,
+): Promise<readonly Endpoint[]> => {
   const cluster = clusterWith([], setup);
   const resultOf = (path: string): ConnectResult =>
-    open.some((host) => path === `${host}/4567`) ? 'accepted' : 'refused';
+    openHosts.some((host) => path === `${host}/4567`) ? 'accepted' : 'refused';
   const peers = peersOf(cluster, [planOn(cluster, 'restart')]);
   const closed = await closedPeerPorts(
     cluster,
@@ -39,8 +47,8 @@ const closedWith = async (open: readonly string[], setup?: Setup): Promise<reado
   return [...(closed?.values() ?? [])];
 };
 
-it('degrades a member whose peer port is closed at all of its own addresses, which then is no healthy peer', async () => {
-  const closed = await closedWith(['172.17.0.1', '10.1.0.2']);
+it('degrades a member whose peer port is closed, and requires typed confirmation to restart another member', async () => {
+  const closed = await closedPortsWhenOpen(['172.17.0.1', '10.1.0.2']);
   expect(closed).toEqual([{ host: '10.0.0.3', port: 4567 }]);
   const cluster = clusterWith(closed);
   expect(cluster.instances.get('app@node03')?.verdict).toBe('degraded');
@@ -55,6 +63,6 @@ it.each<[string, Setup]>([
     'a port that a health check covers',
     { services: { app: { ...app, ports: [{ port: 3306, name: 'peers' }] } } },
   ],
-])('does not test %s', async (_, setup) => {
-  expect(await closedWith(['10.0.0.2'], setup)).toEqual([]);
+])('skips the peer port probe for %s', async (_, setup) => {
+  expect(await closedPortsWhenOpen(['10.0.0.2'], setup)).toEqual([]);
 });

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { parseQueues, queuesCollector } from '../../../../src/observe/sockets/accept-queues.ts';
 
-it('finds the queues of watched units on ports and on Unix sockets', () => {
+it('finds the non-empty accept queues of watched units on ports and on Unix sockets', () => {
   const lines = [
     'u_str LISTEN 21     4096   /run/php/php8.2-fpm.sock 8425520       * 0 <-> ino:146 dev:0/103 peers:',
     'u_str LISTEN 3      4096   /run/dbus/system_bus_socket 8424243    * 0 <-> ino:111 dev:0/103 peers:',
@@ -17,7 +17,7 @@ it('finds the queues of watched units on ports and on Unix sockets', () => {
   ]);
 });
 
-it('keeps its full speed on a calm node while any node of the cluster serves real requests', () => {
+it('polls accept queues less often only while no node serves requests', () => {
   const maySlowDownAt = (perSecond: number) =>
     queuesCollector.maySlowDown?.(new Map(), {
       facts: { traffic: new Map([['node02', [{ perSecond }]]]) },

@@ -1,3 +1,4 @@
+/** Tests a single read of the journal over a fake connection. journalctl prints the newest entry first. */
 import { expect, it } from 'vitest';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { readJournal } from '../../../../src/observe/journal/journal-query.ts';
@@ -12,18 +13,28 @@ const entry = (second: number): string =>
   });
 
 it.each([
-  ['a whole answer', '', undefined],
-  ['an answer that was cut off', entry(1).slice(0, 30), expect.stringContaining('only the newest')],
-])('reads %s oldest line first, and says whether lines are missing', async (_what, rest, detail) => {
-  const stdout = `${entry(3)}\n${entry(2)}\n${rest}`;
-  const ran = { ok: true, exitCode: 0, stdout, stderr: '', truncated: rest !== '', durationMs: 1 } as const;
-  const ask = { units: [UNIT], follow: false, lines: 10 };
-  const shell = shellOn({
-    run: async () => ran,
-    runLine: async () => ran,
-    state: () => ({ state: 'up', sinceMs: 0 }),
-  });
-  const { entries, problem } = await readJournal(shell, ask, false);
-  expect(problem?.detail).toEqual(detail);
-  expect(entries.map(({ line }) => line.text)).toEqual(['line 2', 'line 3']);
-});
+  ['complete output', '', undefined],
+  ['truncated output', entry(1).slice(0, 30), expect.stringContaining('only the newest')],
+])(
+  'returns the entries of %s oldest first, and reports whether lines are missing',
+  async (_what, partialLine, detail) => {
+    const stdout = `${entry(3)}\n${entry(2)}\n${partialLine}`;
+    const runResult = {
+      ok: true,
+      exitCode: 0,
+      stdout,
+      stderr: '',
+      truncated: partialLine !== '',
+      durationMs: 1,
+    } as const;
+    const query = { units: [UNIT], follow: false, lines: 10 };
+    const shell = shellOn({
+      run: async () => runResult,
+      runLine: async () => runResult,
+      state: () => ({ state: 'up', sinceMs: 0 }),
+    });
+    const { entries, problem } = await readJournal(shell, query, false);
+    expect(problem?.detail).toEqual(detail);
+    expect(entries.map(({ line }) => line.text)).toEqual(['line 2', 'line 3']);
+  },
+);

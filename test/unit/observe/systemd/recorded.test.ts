@@ -1,4 +1,7 @@
-/** Parses all recorded answers of real systemd, as they are and with noise, cuts and odd values. */
+/**
+ * Tests the parsers of `systemctl show` and `list-jobs` on all recorded outputs: unchanged, with noise, truncated
+ * and with odd values.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -9,13 +12,13 @@ import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 import { cases } from '../../../helpers/cases.ts';
 
 const directory = new URL('../../../fixtures/systemd/', import.meta.url);
-const said = (name: string): string => readFileSync(new URL(name, directory), 'utf8');
+const readFixture = (name: string): string => readFileSync(new URL(name, directory), 'utf8');
 
 /** File → its content: units as `Id ActiveState/SubState Result job N`, and jobs as printed if it lists any. */
 type Manifest = Readonly<
   Record<string, { readonly units: readonly string[]; readonly jobs?: readonly string[] }>
 >;
-const manifest = JSON.parse(said('manifest.json')) as Manifest;
+const manifest = JSON.parse(readFixture('manifest.json')) as Manifest;
 
 const unitText = ({ unit, active, sub, result, job }: UnitFacts): string =>
   [unit, `${active}/${sub}`, result, job === undefined ? '' : `job ${job}`]
@@ -24,7 +27,7 @@ const unitText = ({ unit, active, sub, result, job }: UnitFacts): string =>
 const jobSummary = (text: string): readonly string[] | undefined =>
   parseJobs(linesOf(text))?.map(({ id, unit, type, state }) => `${id} ${unit} ${type} ${state}`);
 
-describe('recorded answers', () => {
+describe('recorded systemctl outputs', () => {
   it('are all in the manifest', () => {
     const files = readdirSync(directory).filter((name) => name.endsWith('.out'));
     expect(files.filter((name) => !/journal|clock|unit-list|unit-contents/u.test(name)).toSorted()).toEqual(
@@ -33,14 +36,14 @@ describe('recorded answers', () => {
   });
 
   it.each(Object.entries(manifest))('are parsed as the manifest says: %s', (name, { units, jobs }) => {
-    const text = said(name);
+    const text = readFixture(name);
     expect(parseShow(text).map(unitText)).toEqual(units);
     expect(jobSummary(text)).toEqual(jobs);
   });
 });
 
-const shows = Object.keys(manifest).filter((name) => (manifest[name]?.units.length ?? 0) > 0);
-const queues = Object.keys(manifest).filter((name) => manifest[name]?.jobs !== undefined);
+const unitFixtures = Object.keys(manifest).filter((name) => (manifest[name]?.units.length ?? 0) > 0);
+const jobFixtures = Object.keys(manifest).filter((name) => manifest[name]?.jobs !== undefined);
 
 /** What login scripts, systemctl's own warnings and older versions put between the lines. */
 const NOISE = [
@@ -60,56 +63,66 @@ const NOISE = [
 ];
 
 /** Each of these facts must be in `whole`. Facts may be missing. */
-const expectNoMoreThan = (facts: readonly UnitFacts[], whole: readonly UnitFacts[]): void => {
+const expectSubsetOf = (facts: readonly UnitFacts[], whole: readonly UnitFacts[]): void => {
   const known = new Map(whole.map((unit) => [unit.unit, unit]));
   for (const unit of facts) {
-    const told = Object.entries(unit).filter(([, value]) => value !== '' && value !== undefined);
-    expect(known.get(unit.unit)).toMatchObject(Object.fromEntries(told));
+    const presentFields = Object.entries(unit).filter(([, value]) => value !== '' && value !== undefined);
+    expect(known.get(unit.unit)).toMatchObject(Object.fromEntries(presentFields));
   }
 };
 
-const noisy = fc.array(fc.tuple(fc.nat(400), fc.constantFrom(...NOISE)), { maxLength: 8 });
+/** Numbers must be finite and not negative, and strings short and printable. */
+const expectSafeValues = (unit: UnitFacts): void => {
+  for (const value of Object.values(unit)) {
+    if (typeof value === 'number') expect(Number.isFinite(value) && value >= 0).toBe(true);
+    if (typeof value !== 'string') continue;
+    expect(value).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202e]/u);
+    expect(value.length).toBeLessThanOrEqual(200);
+  }
+};
+
+const randomNoise = fc.array(fc.tuple(fc.nat(400), fc.constantFrom(...NOISE)), { maxLength: 8 });
 const withNoise = (text: string, noise: readonly (readonly [number, string])[]): string => {
   const lines = text.split('\n');
-  for (const [at, line] of noise) lines.splice(at % lines.length, 0, line);
+  for (const [position, line] of noise) lines.splice(position % lines.length, 0, line);
   return lines.join('\n');
 };
 
-describe('recorded units with noise', () => {
-  it('give no false fact, wherever the noise is and wherever the text is cut', () => {
+describe('systemctl show outputs with noise lines', () => {
+  it('yield no wrong value, wherever noise is inserted or the text is truncated', () => {
     fc.assert(
       fc.property(
-        fc.constantFrom(...shows),
-        noisy,
+        fc.constantFrom(...unitFixtures),
+        randomNoise,
         fc.boolean(),
         fc.double({ min: 0, max: 1, noNaN: true }),
         (name, noise, crlf, share) => {
-          const whole = withNoise(said(name), noise);
+          const whole = withNoise(readFixture(name), noise);
           const text = crlf ? whole.replaceAll('\n', '\r\n') : whole;
-          const cut = text.slice(0, Math.floor(text.length * share));
-          expectNoMoreThan(parseShow(text), parseShow(said(name)));
-          expectNoMoreThan(parseShow(cut), parseShow(said(name)));
+          const truncated = text.slice(0, Math.floor(text.length * share));
+          expectSubsetOf(parseShow(text), parseShow(readFixture(name)));
+          expectSubsetOf(parseShow(truncated), parseShow(readFixture(name)));
         },
       ),
       { numRuns: cases(400) },
     );
   });
 
-  it('lose no fact unless the noise is an empty line', () => {
+  it('are parsed without loss if no noise line is empty', () => {
     fc.assert(
       fc.property(
-        fc.constantFrom(...shows),
-        noisy.map((noise) => noise.filter(([, line]) => line !== '')),
+        fc.constantFrom(...unitFixtures),
+        randomNoise.map((noise) => noise.filter(([, line]) => line !== '')),
         (name, noise) => {
-          expect(parseShow(withNoise(said(name), noise))).toEqual(parseShow(said(name)));
+          expect(parseShow(withNoise(readFixture(name), noise))).toEqual(parseShow(readFixture(name)));
         },
       ),
     );
   });
 
   it('leave out a unit if the text is cut within its last line', () => {
-    for (const name of shows) {
-      const text = said(name).trimEnd();
+    for (const name of unitFixtures) {
+      const text = readFixture(name).trimEnd();
       const last = /^Id=(.*)$/mu.exec(text.split('\n\n').at(-1) ?? '')?.[1];
       if (last === undefined) continue;
       expect(parseShow(`${text}\n`).at(-1)?.unit).toBe(last);
@@ -126,21 +139,18 @@ describe('recorded units with noise', () => {
       fc.constant('\u001b]0;owned\u0007\u001b[2J\u202e'),
     );
     fc.assert(
-      fc.property(fc.constantFrom(...shows), fc.array(fc.tuple(fc.nat(400), value)), (name, changes) => {
-        const lines = said(name).split('\n');
-        for (const [at, next] of changes) {
-          const index = at % lines.length;
-          lines[index] = (lines[index] ?? '').replace(/=.*$/u, () => `=${next}`);
-        }
-        for (const unit of parseShow(lines.join('\n'))) {
-          for (const told of Object.values(unit)) {
-            if (typeof told === 'number') expect(Number.isFinite(told) && told >= 0).toBe(true);
-            if (typeof told !== 'string') continue;
-            expect(told).not.toMatch(/[\u0000-\u001f\u007f-\u009f\u202e]/u);
-            expect(told.length).toBeLessThanOrEqual(200);
+      fc.property(
+        fc.constantFrom(...unitFixtures),
+        fc.array(fc.tuple(fc.nat(400), value)),
+        (name, changes) => {
+          const lines = readFixture(name).split('\n');
+          for (const [position, next] of changes) {
+            const index = position % lines.length;
+            lines[index] = (lines[index] ?? '').replace(/=.*$/u, () => `=${next}`);
           }
-        }
-      }),
+          for (const unit of parseShow(lines.join('\n'))) expectSafeValues(unit);
+        },
+      ),
     );
   });
 });
@@ -148,8 +158,8 @@ describe('recorded units with noise', () => {
 describe('a recorded list of jobs', () => {
   it('is read correctly despite noise and CRLF', () => {
     fc.assert(
-      fc.property(fc.constantFrom(...queues), noisy, fc.boolean(), (name, noise, crlf) => {
-        const text = withNoise(said(name), noise);
+      fc.property(fc.constantFrom(...jobFixtures), randomNoise, fc.boolean(), (name, noise, crlf) => {
+        const text = withNoise(readFixture(name), noise);
         expect(jobSummary(crlf ? text.replaceAll('\n', '\r\n') : text)).toEqual(manifest[name]?.jobs);
       }),
     );

@@ -10,7 +10,7 @@ const UPTIME_MS = 86_400_000;
 const HOUR = 3_600_000;
 
 /** The entry of a start that was `agoMs` ago, when the node's wall clock was `aheadMs` ahead. */
-const started = (agoMs: number, aheadMs: number): string =>
+const startEntry = (agoMs: number, aheadMs: number): string =>
   JSON.stringify({
     __CURSOR: `s=${agoMs}`,
     __REALTIME_TIMESTAMP: String((NOW - agoMs + aheadMs) * 1000),
@@ -21,7 +21,7 @@ const started = (agoMs: number, aheadMs: number): string =>
     MESSAGE: 'Started web.service.',
   });
 
-const seriesOf = async (entries: readonly string[], monotonicMs: number | undefined) => {
+const collectRestarts = async (entries: readonly string[], monotonicMs: number | undefined) => {
   const run = async () => ({ ok: true, exitCode: 0, stdout: `${entries.join('\n')}\n`, stderr: '' });
   const units = [unit('web', { activeEnterMs: UPTIME_MS - 5000, stateChangeMs: UPTIME_MS - 5000 })];
   const read = collectorOn(restartsCollector, { run, runLine: run, state: () => ({ state: 'up' }) });
@@ -31,13 +31,15 @@ const seriesOf = async (entries: readonly string[], monotonicMs: number | undefi
 const EXPECTED = { count: 2, firstMs: NOW - 25_000, lastMs: NOW - 5000 };
 
 it('dates restarts by the wall clock if the snapshot has no uptime', async () => {
-  expect(await seriesOf([started(5000, 0), started(25_000, 0)], undefined)).toEqual(EXPECTED);
+  expect(await collectRestarts([startEntry(5000, 0), startEntry(25_000, 0)], undefined)).toEqual(EXPECTED);
 });
 
-it('dates no restart in the future if that clock is ahead', async () => {
-  expect((await seriesOf([started(5000, HOUR), started(25_000, HOUR)], undefined))?.lastMs).toBe(NOW);
+it('dates no restart in the future if the node clock is ahead', async () => {
+  expect((await collectRestarts([startEntry(5000, HOUR), startEntry(25_000, HOUR)], undefined))?.lastMs).toBe(
+    NOW,
+  );
 });
 
 it('keeps the true times of restarts from before the clock was set back', async () => {
-  expect(await seriesOf([started(5000, 0), started(25_000, HOUR)], UPTIME_MS)).toEqual(EXPECTED);
+  expect(await collectRestarts([startEntry(5000, 0), startEntry(25_000, HOUR)], UPTIME_MS)).toEqual(EXPECTED);
 });

@@ -1,3 +1,4 @@
+/** Tests the parser of `systemctl show`, with output recorded from systemd 252 and with malformed variants of it. */
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
@@ -6,17 +7,17 @@ import { pairsIn, parseFields, raw, repeated, spanMs } from '../../../../src/obs
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
 
 const directory = new URL('../../../fixtures/systemd/', import.meta.url);
-/** The recorded answer of systemd 252. */
-const said = (name: string): string => readFileSync(new URL(name, directory), 'utf8');
-const only = (name: string): UnitFacts => {
-  const units = parseShow(said(name));
+/** The recorded output of systemd 252. */
+const readFixture = (name: string): string => readFileSync(new URL(name, directory), 'utf8');
+const parseSingleUnit = (name: string): UnitFacts => {
+  const units = parseShow(readFixture(name));
   expect(units).toHaveLength(1);
   return units[0] as UnitFacts;
 };
 
-describe('parseShow on real answers', () => {
+describe('parseShow on real output', () => {
   it('reads a running notify unit in full', () => {
-    expect(only('show-notify-running.out')).toEqual({
+    expect(parseSingleUnit('show-notify-running.out')).toEqual({
       unit: 'chainfire.service',
       load: 'loaded',
       active: 'active',
@@ -38,19 +39,19 @@ describe('parseShow on real answers', () => {
   });
 
   it('reads a finished oneshot', () => {
-    expect(only('show-oneshot-exited.out')).toMatchObject({
+    expect(parseSingleUnit('show-oneshot-exited.out')).toMatchObject({
       unit: 'chainfire-cluster-join.service',
       type: 'oneshot',
       active: 'active',
       sub: 'exited',
-      exitHow: 1,
+      execMainCode: 1,
       exitCode: 0,
       timeoutStartMs: 120_000,
     });
   });
 
   it('reads a unit that does not exist', () => {
-    expect(only('show-notfound.out')).toEqual({
+    expect(parseSingleUnit('show-notfound.out')).toEqual({
       unit: 'nosuch.service',
       load: 'not-found',
       active: 'inactive',
@@ -63,12 +64,12 @@ describe('parseShow on real answers', () => {
     });
   });
 
-  it('reads a unit between two tries after its start timed out', () => {
-    expect(only('show-start-timeout.out')).toMatchObject({
+  it('reads a unit that awaits an automatic restart after its start timed out', () => {
+    expect(parseSingleUnit('show-start-timeout.out')).toMatchObject({
       active: 'activating',
       sub: 'auto-restart',
       result: 'timeout',
-      exitHow: 2,
+      execMainCode: 2,
       exitCode: 15,
       timeoutStartMs: 6000,
     });
@@ -76,7 +77,7 @@ describe('parseShow on real answers', () => {
 
   it('reads a unit that ran into its start limit', () => {
     expect(
-      parseShow(said('start-limit-show.out')).map((unit) => [unit.unit, unit.active, unit.restarts]),
+      parseShow(readFixture('start-limit-show.out')).map((unit) => [unit.unit, unit.active, unit.restarts]),
     ).toEqual([
       ['chainfire.service', 'failed', 4],
       ['flaredb.service', 'inactive', 0],
@@ -85,8 +86,8 @@ describe('parseShow on real answers', () => {
     ]);
   });
 
-  it('returns thirteen units in the order of the question', () => {
-    expect(parseShow(said('show-13-units.out')).map((unit) => unit.unit)).toEqual([
+  it('returns thirteen units in the requested order', () => {
+    expect(parseShow(readFixture('show-13-units.out')).map((unit) => unit.unit)).toEqual([
       'chainfire.service',
       'chainfire-cluster-join.service',
       'flaredb.service',
@@ -104,7 +105,7 @@ describe('parseShow on real answers', () => {
   });
 
   it('reads the jobs of a first boot', () => {
-    const units = new Map(parseShow(said('firstboot-show-01.out')).map((unit) => [unit.unit, unit]));
+    const units = new Map(parseShow(readFixture('firstboot-show-01.out')).map((unit) => [unit.unit, unit]));
     expect(units.get('chainfire.service')).toMatchObject({ active: 'activating', sub: 'start', job: 64 });
     const waiting = units.get('chainfire-cluster-join.service');
     expect(waiting).toMatchObject({ active: 'inactive', job: 66 });
@@ -113,20 +114,20 @@ describe('parseShow on real answers', () => {
   });
 
   it('reads a full show without -p, and ignores the output of other commands after it', () => {
-    expect(only('show-full-chainfire.out')).toMatchObject({
+    expect(parseSingleUnit('show-full-chainfire.out')).toMatchObject({
       unit: 'chainfire.service',
       active: 'active',
       mainPid: 29,
     });
-    expect(parseShow(said('join-fail-state.out')).map((unit) => unit.result)).toEqual([
+    expect(parseShow(readFixture('join-fail-state.out')).map((unit) => unit.result)).toEqual([
       'exit-code',
       'success',
     ]);
   });
 });
 
-describe('parseShow on malformed answers', () => {
-  const text = said('show-13-units.out');
+describe('parseShow on malformed output', () => {
+  const text = readFixture('show-13-units.out');
 
   it('accepts CRLF', () => {
     expect(parseShow(text.replaceAll('\n', '\r\n'))).toEqual(parseShow(text));
@@ -136,7 +137,7 @@ describe('parseShow on malformed answers', () => {
     expect(parseShow(`Welcome to node01!\n  * load: 0.1\nmotd=1\n\n${text}`)).toEqual(parseShow(text));
   });
 
-  it('accepts an answer without the keys that systemd 239 lacks', () => {
+  it('accepts output without the keys that systemd 239 lacks', () => {
     const old = 'Id=a.service\nActiveState=active\nSubState=running\nSomethingNew=1\n';
     expect(parseShow(old)).toEqual([
       { unit: 'a.service', load: '', active: 'active', sub: 'running', result: '' },
@@ -164,21 +165,21 @@ describe('parseShow on malformed answers', () => {
   });
 
   it('returns no false facts if the text is cut anywhere', () => {
-    const whole = parseShow(text);
+    const allUnits = parseShow(text);
     fc.assert(
-      fc.property(fc.nat(text.length), (at) => {
-        const facts = parseShow(text.slice(0, at));
-        expect(facts.length).toBeLessThanOrEqual(whole.length);
-        const done = facts.slice(0, -1);
-        expect(done).toEqual(whole.slice(0, done.length));
+      fc.property(fc.nat(text.length), (length) => {
+        const facts = parseShow(text.slice(0, length));
+        expect(facts.length).toBeLessThanOrEqual(allUnits.length);
+        const completeUnits = facts.slice(0, -1);
+        expect(completeUnits).toEqual(allUnits.slice(0, completeUnits.length));
         const last = facts.at(-1);
         const known = Object.entries(last ?? {}).filter(([, value]) => value !== undefined);
-        expect(whole[facts.length - 1] ?? {}).toMatchObject(Object.fromEntries(known));
+        expect(allUnits[facts.length - 1] ?? {}).toMatchObject(Object.fromEntries(known));
       }),
     );
   });
 
-  it('leaves out units that have run into each other, and values that contradict each other', () => {
+  it('drops units without a separating blank line, and properties with conflicting values', () => {
     const block = (unit: string, more = ''): string =>
       `Id=${unit}\nActiveState=active\nSubState=running\n${more}`;
     expect(parseShow(block('a.service') + block('b.service'))).toEqual([]);
@@ -213,7 +214,7 @@ describe('spanMs', () => {
   });
 });
 
-it('gives a repeating property all its values, and any other none if they contradict each other', () => {
+it('parseFields collects all values of a repeatable property, and drops conflicting values of any other', () => {
   const pairs = pairsIn(['constructor=x', 'A=1', 'A=2']);
   expect(parseFields({ one: ['A', raw], all: ['A', repeated] }, pairs)).toEqual({ one: '', all: ['1', '2'] });
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests the collector that finds what a reboot would interrupt: logind inhibitors, package manager locks and running
+ * jobs. A fact that cannot be determined is undefined.
+ */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -8,10 +12,13 @@ import { collectorOn } from '../../../helpers/collector.ts';
 import { IDLE_NODE, inventoryOf, topology } from '../../act/world.ts';
 
 const plans = [{} as Plan];
-const PROC = '/proc/locks,22,4026532020';
-const IDLE = {
+const PROC_LOCKS_STAT = '/proc/locks,22,4026532020';
+/**
+ * The command outputs of an idle node. `files` has lines of `path,device,inode`, and `inhibitors` comes from busctl.
+ */
+const IDLE_OUTPUTS = {
   inhibitors: 'a(ssssuu) 0',
-  files: `${PROC}\n/var/lib/dpkg/lock,65025,1311`,
+  files: `${PROC_LOCKS_STAT}\n/var/lib/dpkg/lock,65025,1311`,
   locks: '',
   memory: '',
   units: 'systemd-logind.service loaded active running User Login Management',
@@ -20,8 +27,9 @@ const IDLE = {
   bootId: 'another',
 };
 
-const read = (changes: Partial<typeof IDLE>) => {
-  const { properties, stderr, bootId, ...parts } = { ...IDLE, ...changes };
+/** Runs the collector on a fake node whose outputs differ from those of an idle node by `changes`. */
+const collectWith = (changes: Partial<typeof IDLE_OUTPUTS>) => {
+  const { properties, stderr, bootId, ...parts } = { ...IDLE_OUTPUTS, ...changes };
   const listing = Object.entries({ ...parts, end: '' }).map(([name, text]) => `plasmatop:${name}\n${text}\n`);
   const runLine = async (line: string) => {
     const units = line.split(' -- ')[1]?.split(' ');
@@ -31,11 +39,12 @@ const read = (changes: Partial<typeof IDLE>) => {
   return collectorOn(shutdownCollector, { runLine })({ plans, snapshot: { atMs: 0, units: [], bootId } });
 };
 
-const lock = (file: string, kind = 'WRITE') => `1: POSIX  ADVISORY  ${kind} 712 ${file} 0 EOF`;
-const running = (...units: readonly string[]) =>
+/** A line of /proc/locks for the file `major:minor:inode`. */
+const lockLine = (file: string, kind = 'WRITE') => `1: POSIX  ADVISORY  ${kind} 712 ${file} 0 EOF`;
+const runningUnitLines = (...units: readonly string[]) =>
   units.map((unit) => `${unit} loaded active running x`).join('\n');
 
-it.each<[string, Partial<typeof IDLE>, object]>([
+it.each<[string, Partial<typeof IDLE_OUTPUTS>, object]>([
   ['an idle node', {}, {}],
   [
     'inhibitors that do not block a shutdown',
@@ -53,18 +62,18 @@ it.each<[string, Partial<typeof IDLE>, object]>([
     { inhibitors: undefined },
   ],
   ['a logind that does not answer', { inhibitors: '' }, { inhibitors: undefined }],
-  ['a node without logind', { inhibitors: '', units: running('cron.service') }, {}],
+  ['a node without logind', { inhibitors: '', units: runningUnitLines('cron.service') }, {}],
   [
     'a systemd that does not answer',
     { inhibitors: '', units: '' },
     { inhibitors: undefined, jobs: undefined },
   ],
-  ['the lock of dpkg', { locks: lock('fe:01:1311') }, { packageManagers: ['dpkg'] }],
-  ['the same inode on other disks', { locks: `${lock('fe:02:1311')}\n${lock('00:01:1311')}` }, {}],
-  ['a read lock', { locks: lock('fe:01:1311', 'READ') }, {}],
+  ['the lock of dpkg', { locks: lockLine('fe:01:1311') }, { packageManagers: ['dpkg'] }],
+  ['the same inode on other disks', { locks: `${lockLine('fe:02:1311')}\n${lockLine('00:01:1311')}` }, {}],
+  ['a read lock', { locks: lockLine('fe:01:1311', 'READ') }, {}],
   [
     'the lock of rpm on btrfs',
-    { files: `${PROC}\n/var/lib/rpm/.rpm.lock,35,9`, locks: lock('00:1f:9') },
+    { files: `${PROC_LOCKS_STAT}\n/var/lib/rpm/.rpm.lock,35,9`, locks: lockLine('00:1f:9') },
     { packageManagers: ['rpm'] },
   ],
   ['a stat that prints nothing', { files: '' }, { packageManagers: undefined }],
@@ -77,37 +86,40 @@ it.each<[string, Partial<typeof IDLE>, object]>([
   [
     'transient units',
     {
-      units: running('session-1.scope', 'dbus-:1.2-org.x@0.service', 'run-r1.scope'),
+      units: runningUnitLines('session-1.scope', 'dbus-:1.2-org.x@0.service', 'run-r1.scope'),
       properties: 'Transient=yes',
     },
     { jobs: ['run-r1.scope'] },
   ],
   ['a unit that cannot be shown', { properties: '' }, { jobs: undefined }],
-])('reads %s', async (_, answer, facts) => {
-  expect(await read(answer)).toEqual({ ...IDLE_NODE, memoryFolders: [], ...facts });
+])('reports the obstacles to a reboot, given %s', async (_, outputs, facts) => {
+  expect(await collectWith(outputs)).toEqual({ ...IDLE_NODE, memoryFolders: [], ...facts });
 });
 
 const BOOT_ID = '/proc/sys/kernel/random/boot_id';
 
 it.runIf(existsSync(BOOT_ID))(
-  'does not take another container with our boot ID for the own host',
+  'does not mistake another container with the same boot ID for the local host',
   async () => {
     const bootId = readFileSync(BOOT_ID, 'utf8').trim();
-    const isOwn = async (inode: number) =>
-      (await read({ bootId, files: `/proc/self/ns/pid,4,${inode}` }))?.isConsoleHost;
-    expect(await isOwn(statSync('/proc/self/ns/pid').ino)).toBe(true);
-    expect(await isOwn(1)).toBe(false);
+    const isConsoleHost = async (inode: number) =>
+      (await collectWith({ bootId, files: `/proc/self/ns/pid,4,${inode}` }))?.isConsoleHost;
+    expect(await isConsoleHost(statSync('/proc/self/ns/pid').ino)).toBe(true);
+    expect(await isConsoleHost(1)).toBe(false);
   },
 );
 
-it('replaces the last answer while ssh is down', async () => {
-  const link = {
+it('returns an empty result instead of stale shutdown facts while ssh is down', async () => {
+  const connection = {
     state: () => ({ state: 'connecting' }),
     spareChannels: () => 1,
     runLine: async () => ({ ok: false }),
   };
   const config = { topology, inventory: inventoryOf(1), ssh: { sudo: false } };
-  const [node] = nodeCollectors(config, () => link as never, { optInCollectors: [], clock: systemClock });
+  const [node] = nodeCollectors(config, () => connection as never, {
+    optInCollectors: [],
+    clock: systemClock,
+  });
   const collector = node?.collectors.find(({ name }) => name === 'shutdown');
   expect(await collector?.collect(new AbortController().signal, { plans })).toEqual({
     kind: 'shutdown',

@@ -1,4 +1,7 @@
-/** Tests the measurement of flows, their comparison with the past, and the limits of control groups. */
+/**
+ * Tests the evidence for slow services: network flows measured with `ss` (waits for a response, slow or lossy
+ * paths), their comparison with a learned baseline, and exhausted cgroup limits.
+ */
 
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -19,7 +22,7 @@ import { addReading, newFlowHistory } from '../../../../src/observe/sockets/flow
 const measure = (lines: readonly string[]) =>
   measureFlows(parseConnections(lines, new Set([80]), (host) => !host.startsWith('10.')));
 
-it('tells waiting connections from idle ones, in the output of ss from Debian 12', () => {
+it('distinguishes waiting connections from idle ones, in the output of ss from Debian 12', () => {
   // Two PHP workers wait for a provider over TLS 1.3, while they hold idle connections to PgBouncer and Redis.
   const text = readFileSync(new URL('../../../fixtures/traffic/ss-outgoing.out', import.meta.url), 'utf8');
   expect(
@@ -38,7 +41,7 @@ it.each([
   ['10.0.0.2', 'bytes_sent:1000 bytes_retrans:300', ['lossy-path']],
   ['10.0.0.2', 'bytes_sent:1000 bytes_retrans:300 dsack_dups:1', []],
   ['10.0.0.2', 'backoff:4 notsent:90000', []],
-])('a connection from %s with %s gives %j', (host, info, kinds) => {
+])('classifies a connection from %s with the TCP statistics %s as %j', (host, info, kinds) => {
   const lines = [`ESTAB 0 0 10.0.0.1:80 ${host}:40000 cgroup:/system.slice/web.service`, `\t cubic ${info}`];
   expect(measure(lines).map(({ kind }) => kind)).toEqual(kinds);
 });
@@ -46,7 +49,7 @@ it.each([
 it.each([
   ['a request', 3, ['wait']],
   ['a one-way stream', 900, []],
-])('measures %s without an answer, with %i sent segments, as %j', (_, segments, kinds) => {
+])('classifies %s with %i sent segments and no response as %j', (_, segments, kinds) => {
   const lines = [
     'ESTAB 0 0 10.0.0.1:40000 10.0.0.2:514 cgroup:/system.slice/web.service',
     `\t cubic data_segs_out:${segments} data_segs_in:2 lastsnd:2000 lastrcv:9000`,
@@ -54,7 +57,7 @@ it.each([
   expect(measure(lines).map(({ kind }) => kind)).toEqual(kinds);
 });
 
-it('drops the addresses of outside clients from a slow path', () => {
+it('omits the addresses of external clients when it reports a slow network path', () => {
   const lines = [7, 8, 9].flatMap((host) => [
     `ESTAB 0 0 10.0.0.1:80 192.0.2.${host}:40000 cgroup:/system.slice/web.service`,
     '\t cubic rtt:2400.5/3',
@@ -68,15 +71,18 @@ it('counts an open DNS query as a wait', () => {
   ).toMatchObject([{ kind: 'wait', unit: 'app.service', host: '10.0.0.53', port: 53 }]);
 });
 
-describe('the history of a flow', () => {
-  /** Returns a function that lets seconds pass with so many waiting requests, and returns the number of episodes. */
-  const watch = () => {
+describe('the baseline of a network flow', () => {
+  /**
+   * Returns a function that simulates `seconds` with `count` waiting requests, and returns the number of anomalies.
+   * The suspicion 'harmful' means that clients are affected.
+   */
+  const createSimulation = () => {
     const history = newFlowHistory();
     let nowMs = 0;
     return (seconds: number, count: number, suspicion: Suspicion = 'none'): number => {
       let episodes = 0;
       for (const endMs = nowMs + seconds * 1000; nowMs < endMs; nowMs += 5000) {
-        const samples = Array.from({ length: count }, (_, at) => ({ id: `${nowMs} ${at}`, ms: 4000 }));
+        const samples = Array.from({ length: count }, (_, index) => ({ id: `${nowMs} ${index}`, ms: 4000 }));
         const wait: Measurement = {
           kind: 'wait',
           unit: 'app.service',
@@ -91,34 +97,36 @@ describe('the history of a flow', () => {
   };
 
   it('ignores a long poll that was always there, also during an incident', () => {
-    const during = watch();
-    expect([during(60, 2), during(60, 2, 'harmful'), during(5, 6, 'harmful')]).toEqual([0, 0, 1]);
+    const simulate = createSimulation();
+    expect([simulate(60, 2), simulate(60, 2, 'harmful'), simulate(5, 6, 'harmful')]).toEqual([0, 0, 1]);
   });
 
-  it('does not learn a hang that is already there when the console opens', () => {
-    const during = watch();
-    during(15, 5);
-    expect(during(900, 5, 'harmful')).toBe(1);
+  it('does not treat a hang that exists at startup as normal', () => {
+    const simulate = createSimulation();
+    simulate(15, 5);
+    expect(simulate(900, 5, 'harmful')).toBe(1);
   });
 
-  it('bridges a gap in a wait, and ends the wait afterwards', () => {
-    const during = watch();
-    expect([during(60, 0), during(5, 3), during(10, 0), during(10, 0)]).toEqual([0, 1, 1, 0]);
+  it('keeps reporting a wait for 10 s after its last sample, and then ends it', () => {
+    const simulate = createSimulation();
+    expect([simulate(60, 0), simulate(5, 3), simulate(10, 0), simulate(10, 0)]).toEqual([0, 1, 1, 0]);
   });
 
-  it('keeps a wait that few readings catch for as long as clients suffer', () => {
-    const during = watch();
-    expect([during(60, 0), during(5, 1), during(60, 0, 'harmful'), during(5, 0)]).toEqual([0, 1, 1, 0]);
+  it('keeps reporting a rarely sampled wait while clients are affected', () => {
+    const simulate = createSimulation();
+    expect([simulate(60, 0), simulate(5, 1), simulate(60, 0, 'harmful'), simulate(5, 0)]).toEqual([
+      0, 1, 1, 0,
+    ]);
   });
 
-  it('gets used to a new wait that harms nobody, and forgets it after its end', () => {
-    const during = watch();
-    expect([during(60, 0), during(60, 2, 'unusual'), during(3600, 2, 'unusual')]).toEqual([0, 1, 0]);
-    expect([during(700, 0), during(5, 2)]).toEqual([0, 1]);
+  it('accepts a harmless new wait as normal within an hour, and forgets it after it ends', () => {
+    const simulate = createSimulation();
+    expect([simulate(60, 0), simulate(60, 2, 'unusual'), simulate(3600, 2, 'unusual')]).toEqual([0, 1, 0]);
+    expect([simulate(700, 0), simulate(5, 2)]).toEqual([0, 1]);
   });
 });
 
-describe('the limits of a control group', () => {
+describe('the exhausted cgroup limits', () => {
   /** In `lines`, `#` is a counter that rises by 10 between the two readings. */
   const limitsOf = (lines: readonly string[], state = 'Ssl') => {
     const reading = (count: number) => ({
@@ -153,8 +161,7 @@ describe('the limits of a control group', () => {
     ['nothing without the files', [], []],
   ])('include %s', (_, lines, expected) => expect(limitsOf(lines)).toEqual(expected));
 
-  it('give way to a suspended process', () =>
-    expect(limitsOf([], 'T')).toEqual(['suspended app.service 812']));
+  it('include a suspended process', () => expect(limitsOf([], 'T')).toEqual(['suspended app.service 812']));
 
   it('are not read from a path that leaves the hierarchy', () => {
     expect(parseProcessGroups(['1 S 0::/../other.service', '2 S 0::/a$b.service'])).toEqual([]);

@@ -1,3 +1,4 @@
+/** Tests how the permitted systemctl commands are determined with `sudo -l`, on a fake node. */
 import { describe, expect, it } from 'vitest';
 import {
   ANY_UNIT,
@@ -14,13 +15,13 @@ import { topology } from '../../act/world.ts';
 const UNITS = ['chainfire.service', 'iam.service'];
 
 /** A node whose sudo allows the commands that `allows` accepts, and which prints `stderr` at each call. */
-const node = (allows: (command: string) => boolean, stderr = '', path = '/usr/bin/systemctl') => {
+const fakeNode = (allows: (command: string) => boolean, stderr = '', path = '/usr/bin/systemctl') => {
   const lines: string[] = [];
   const runLine = async (line: string): Promise<RunResult> => {
     lines.push(line);
-    const questions = line.split('; ');
-    expect(questions.splice(-2).join('; ')).toBe("sh -c 'command -v systemctl; sudo --version 2>&1'");
-    const stdout = questions
+    const queries = line.split('; ');
+    expect(queries.splice(-2).join('; ')).toBe("sh -c 'command -v systemctl; sudo --version 2>&1'");
+    const stdout = queries
       .map((one, index) => {
         const command = /^sudo -n -l -- (.*) >\/dev\/null && /u.exec(one)?.[1] ?? '';
         return `plasmatop:${allows(command) ? 'may' : 'not'} ${index}\n`;
@@ -35,78 +36,83 @@ const node = (allows: (command: string) => boolean, stderr = '', path = '/usr/bi
 };
 
 describe('the check of sudo rights', () => {
-  it('sends all questions in one line, with every word quoted', () => {
+  it('builds a sudo -l command line with shell-quoted arguments', () => {
     expect(rightsLine([['systemctl', 'restart', '--', "a';reboot.service"]])).toBe(
       "sudo -n -l -- systemctl restart -- 'a'\\'';reboot.service' >/dev/null && echo plasmatop:may 0 || echo plasmatop:not 0",
     );
   });
 
-  it('reads only its own answers, whatever else a node prints', () => {
-    const asked = [rightsCommand('restart', 'a.service'), rightsCommand('stop', 'a.service')];
-    const said = 'motd\nplasmatop:may 7\nplasmatop:may 1x\n plasmatop:may 1\nplasmatop:may 0\n';
-    expect([...parseRights(said, asked)]).toEqual([['systemctl restart -- a.service', true]]);
+  it('parses only valid result markers, and ignores other output', () => {
+    const commands = [rightsCommand('restart', 'a.service'), rightsCommand('stop', 'a.service')];
+    const stdout = 'motd\nplasmatop:may 7\nplasmatop:may 1x\n plasmatop:may 1\nplasmatop:may 0\n';
+    expect([...parseRights(stdout, commands)]).toEqual([['systemctl restart -- a.service', true]]);
   });
 
-  it('asks one question for each verb if everything is allowed', async () => {
-    const open = node(() => true);
-    const may = await open.may();
-    expect(open.lines).toHaveLength(1);
+  it('sends one query for each verb if everything is allowed', async () => {
+    const permissiveNode = fakeNode(() => true);
+    const may = await permissiveNode.may();
+    expect(permissiveNode.lines).toHaveLength(1);
     expect([...(may?.values() ?? [])]).toEqual(Array(6).fill(true));
   });
 
-  it('asks about each unit only what is not allowed for all', async () => {
-    const strict = node((command) => command.startsWith('systemctl restart -- '));
-    const may = await strict.may();
-    expect(strict.lines).toHaveLength(2);
-    expect(strict.lines[1]).not.toContain('systemctl restart -- ');
+  it('queries single units only for verbs that are not allowed on all units', async () => {
+    const restrictedNode = fakeNode((command) => command.startsWith('systemctl restart -- '));
+    const may = await restrictedNode.may();
+    expect(restrictedNode.lines).toHaveLength(2);
+    expect(restrictedNode.lines[1]).not.toContain('systemctl restart -- ');
     expect(may?.get(rightsKey(rightsCommand('restart', ANY_UNIT)))).toBe(true);
     expect(may?.get(rightsKey(rightsCommand('stop', 'iam.service')))).toBe(false);
   });
 
   it('finds the one command that is allowed', async () => {
-    const strict = node((command) => command === 'systemctl restart -- iam.service');
-    const may = await strict.may();
+    const restrictedNode = fakeNode((command) => command === 'systemctl restart -- iam.service');
+    const may = await restrictedNode.may();
     expect([...(may ?? [])].filter(([, allowed]) => allowed)).toEqual([
       ['systemctl restart -- iam.service', true],
     ]);
   });
 
-  it('asks nothing more if the user may not use sudo at all', async () => {
-    const none = node(() => false, 'sudo: a password is required\n');
-    const may = await none.may();
-    expect(none.lines).toHaveLength(1);
+  it('sends no further query if the user may not use sudo at all', async () => {
+    const nodeWithoutSudo = fakeNode(() => false, 'sudo: a password is required\n');
+    const may = await nodeWithoutSudo.may();
+    expect(nodeWithoutSudo.lines).toHaveLength(1);
     expect(new Set(may?.values())).toEqual(new Set([false]));
   });
 
   it.each([
     ['sudo: sorry, you must have a tty to run sudo', true],
     ['sudo: a terminal is required to read the password', false],
-  ])('tells whether requiretty is the cause of: %s', async (stderr, isCause) => {
-    const rights = await node(() => false, stderr).rights();
+  ])('detects whether requiretty is the cause of: %s', async (stderr, isCause) => {
+    const rights = await fakeNode(() => false, stderr).rights();
     const remedy = rights && sudoRemedy('node01', { by: 'sudo', atMs: 0, ...rights });
     expect(remedy?.includes('"Defaults:ops !requiretty"')).toBe(isCause);
   });
 
   it('finds where systemctl is, because a sudo rule must contain its path', async () => {
     const path = '/run/current-system/sw/bin/systemctl';
-    expect((await node(() => false, '', path).rights())?.systemctl).toBe(path);
-    expect((await node(() => true, '', 'alias systemctl=rm').rights())?.systemctl).toBeUndefined();
+    expect((await fakeNode(() => false, '', path).rights())?.systemctl).toBe(path);
+    expect((await fakeNode(() => true, '', 'alias systemctl=rm').rights())?.systemctl).toBeUndefined();
   });
 
-  it('understands sudo-rs, which apologises for each command that it refuses', async () => {
-    const strict = node(
+  it('recognises the refusal messages of sudo-rs', async () => {
+    const restrictedNode = fakeNode(
       (command) => command === 'systemctl restart -- iam.service',
       "sudo: I'm sorry ops. I'm afraid I can't do that\n",
     );
-    expect([...((await strict.may()) ?? [])].filter(([, allowed]) => allowed)).toHaveLength(1);
-    const none = node(() => false, 'sudo: interactive authentication is required\n');
-    await none.may();
-    expect(none.lines).toHaveLength(1);
+    expect([...((await restrictedNode.may()) ?? [])].filter(([, allowed]) => allowed)).toHaveLength(1);
+    const nodeWithoutSudo = fakeNode(() => false, 'sudo: interactive authentication is required\n');
+    await nodeWithoutSudo.may();
+    expect(nodeWithoutSudo.lines).toHaveLength(1);
   });
 
   it('returns nothing if sudo is broken, but ignores its warning about an unknown host name', async () => {
-    expect(await node(() => false, 'sudo: unable to open /etc/sudoers: I/O error\n').may()).toBeUndefined();
-    const unresolved = node(() => true, 'sudo: unable to resolve host node01: Name or service not known\n');
+    expect(
+      await fakeNode(() => false, 'sudo: unable to open /etc/sudoers: I/O error\n').may(),
+    ).toBeUndefined();
+    const unresolved = fakeNode(
+      () => true,
+      'sudo: unable to resolve host node01: Name or service not known\n',
+    );
     expect((await unresolved.may())?.size).toBe(PRECHECKED_VERBS.length);
   });
 });

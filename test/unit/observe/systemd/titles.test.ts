@@ -1,4 +1,7 @@
-/** The rules of known/postgresql.yaml on the process titles of a real PostgreSQL 17. */
+/**
+ * Tests how roles and faults are derived from process titles by the rules in known/postgresql.yaml. The fixtures are
+ * process listings of a real PostgreSQL 17 with a primary (`main`) and a standby (`sb`).
+ */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
@@ -12,7 +15,7 @@ const topology = topologyOf(`
 name: t
 services: [{ name: main, unit: postgresql@17-main.service }, { name: sb, unit: postgresql@17-sb.service }]`);
 
-const listing = (name: string): string =>
+const processListing = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/inside/postgresql-${name}.txt`, import.meta.url), 'utf8');
 
 const AFTER_FIRST_READING = judged(
@@ -21,8 +24,10 @@ const AFTER_FIRST_READING = judged(
   ]),
 );
 
-/** Returns a function that lets some seconds pass with one listing, and resolves with the last readings. */
-const watch = () => {
+/**
+ * Sets up the collector on a fake node. `pollFor` polls one listing for some seconds, and returns the last readings.
+ */
+const setUpCollector = () => {
   const node = { nowMs: 0, stdout: '', commands: 0, invocation: 'a1' };
   const clock = { ...systemClock, now: () => node.nowMs, monotonic: () => node.nowMs };
   const run = async () => {
@@ -30,7 +35,7 @@ const watch = () => {
     return { ok: true, exitCode: 0, stdout: node.stdout, stderr: '' };
   };
   const read = collectorOn(titlesCollector, { run }, { topology, clock });
-  const during = async (seconds: number, stdout: string) => {
+  const pollFor = async (seconds: number, stdout: string) => {
     node.stdout = stdout;
     const units = topology.services.map((service) => unit(service.unit, { invocation: node.invocation }));
     let readings: Awaited<ReturnType<typeof read>>;
@@ -38,51 +43,51 @@ const watch = () => {
       readings = await read({ snapshot: { atMs: node.nowMs, units }, cluster: AFTER_FIRST_READING });
     return readings ?? [];
   };
-  return { node, during, read };
+  return { node, pollFor, read };
 };
 
 const faultsAfter = async (seconds: number, stdout: string) =>
-  (await watch().during(seconds, stdout)).map(({ fault }) => fault?.kind);
+  (await setUpCollector().pollFor(seconds, stdout)).map(({ fault }) => fault?.kind);
 
-test('a healthy pair has roles, and is read every ten seconds', async () => {
-  const { node, during } = watch();
-  expect(await during(62, listing('healthy'))).toEqual([
+test('derives the roles of a healthy primary and standby, and reads process titles every ten seconds', async () => {
+  const { node, pollFor } = setUpCollector();
+  expect(await pollFor(62, processListing('healthy'))).toEqual([
     { unit: 'postgresql@17-main.service', invocation: 'a1', role: 'leader' },
     { unit: 'postgresql@17-sb.service', invocation: 'a1', role: 'follower' },
   ]);
   expect(node.commands).toBe(7);
 });
 
-test('a calm node is asked less often only if it runs no such software', () => {
+test('polls a stable node less often only if none of its software has process title rules', () => {
   const state = titlesCollector.newState?.();
   const maySlowDown = (readings: unknown[]) =>
     titlesCollector.maySlowDown?.({ ...state, readings } as never, undefined);
   expect([[], [{ unit: 'postgresql@17-main.service' }]].map(maySlowDown)).toEqual([true, false]);
 });
 
-test('a node without such software is not asked', async () => {
-  const { node, read } = watch();
+test('runs no command on a node whose software has no process title rules', async () => {
+  const { node, read } = setUpCollector();
   expect(await read({ snapshot: { atMs: 0, units: [unit('nginx')] } })).toEqual([]);
   expect(node.commands).toBe(0);
 });
 
 test('a lasting lock wait names the statement and the holder, but no client', async () => {
-  const { during } = watch();
-  const [main] = await during(12, listing('locks'));
+  const { pollFor } = setUpCollector();
+  const [main] = await pollFor(12, processListing('locks'));
   expect(main?.fault).toMatchObject({
     kind: 'lock-wait',
-    means: 'a query (INSERT) waits for a lock, probably held by process 1749 (idle in transaction)',
+    message: 'a query (INSERT) waits for a lock, probably held by process 1749 (idle in transaction)',
   });
   expect(JSON.stringify(main)).not.toMatch(/127\.0|app/u);
-  expect((await during(2, listing('healthy')))[0]?.fault).toBeUndefined();
+  expect((await pollFor(2, processListing('healthy')))[0]?.fault).toBeUndefined();
 });
 
-test('short waits are no fault, however many follow each other', async () => {
-  const { during } = watch();
+test('consecutive short lock waits are not a fault', async () => {
+  const { pollFor } = setUpCollector();
   for (let turn = 0; turn < 6; turn += 1) {
-    const [main] = await during(
+    const [main] = await pollFor(
       8,
-      listing('locks')
+      processListing('locks')
         .replaceAll(' 17', ` ${turn}7`)
         .replaceAll(/ \d7\//gu, ' 17/'),
     );
@@ -90,18 +95,21 @@ test('short waits are no fault, however many follow each other', async () => {
   }
 });
 
-test('a running statement may hold the lock, and an advisory lock is no fault', async () => {
-  const [main] = await watch().during(12, listing('locks').replace('idle in transaction', 'VACUUM'));
-  expect(main?.fault?.means).toContain('(VACUUM)');
-  const advisory = listing('locks').replaceAll(
+test('a running statement may hold the lock, and an advisory lock is not a fault', async () => {
+  const [main] = await setUpCollector().pollFor(
+    12,
+    processListing('locks').replace('idle in transaction', 'VACUUM'),
+  );
+  expect(main?.fault?.message).toContain('(VACUUM)');
+  const advisory = processListing('locks').replaceAll(
     /idle in transaction|(?:INSERT|ALTER TABLE) waiting/gu,
     'idle',
   );
   expect(await faultsAfter(30, advisory)).toEqual([undefined, undefined]);
 });
 
-test('a client cannot forge a wait with its name', async () => {
-  const forged = listing('locks').replaceAll(
+test('a client cannot forge a lock wait through its user name', async () => {
+  const forged = processListing('locks').replaceAll(
     /app postgres (\S+) .*/gu,
     'x) INSERT waiting db $1 authentication',
   );
@@ -109,22 +117,28 @@ test('a client cannot forge a wait with its name', async () => {
 });
 
 test('commits that wait for a synchronous standby are a fault', async () => {
-  expect(await faultsAfter(12, listing('sync'))).toEqual(['sync-wait', undefined]);
+  expect(await faultsAfter(12, processListing('sync'))).toEqual(['sync-wait', undefined]);
 });
 
-test.each(['lost-standby', 'dead-primary'])('a standby without a receiver is a fault: %s', async (name) => {
-  const { during } = watch();
-  expect((await during(6, listing(name)))[1]).toEqual(
-    expect.not.objectContaining({ fault: expect.anything() }),
-  );
-  expect((await during(6, listing(name)))[1]).toMatchObject({ role: 'candidate', fault: { kind: 'no-wal' } });
-});
+test.each(['lost-standby', 'dead-primary'])(
+  'a standby without a WAL receiver is a fault: %s',
+  async (name) => {
+    const { pollFor } = setUpCollector();
+    expect((await pollFor(6, processListing(name)))[1]).toEqual(
+      expect.not.objectContaining({ fault: expect.anything() }),
+    );
+    expect((await pollFor(6, processListing(name)))[1]).toMatchObject({
+      role: 'candidate',
+      fault: { kind: 'no-wal' },
+    });
+  },
+);
 
-test('a restart of the standby begins the wait anew', async () => {
-  const { node, during } = watch();
-  await during(8, listing('lost-standby'));
+test('a restart of the standby resets the grace period for a missing WAL receiver', async () => {
+  const { node, pollFor } = setUpCollector();
+  await pollFor(8, processListing('lost-standby'));
   node.invocation = 'a2';
-  expect((await during(8, listing('lost-standby')))[1]?.fault).toBeUndefined();
+  expect((await pollFor(8, processListing('lost-standby')))[1]?.fault).toBeUndefined();
 });
 
 test('finds the lock waits of a PostgreSQL under Patroni by the same rules', () => {
@@ -133,9 +147,9 @@ test('finds the lock waits of a PostgreSQL under Patroni by the same rules', () 
   expect(lockRules('patroni')).toHaveLength(4);
 });
 
-test('the roles are read anew for an action', async () => {
-  const { node, during, read } = watch();
-  await during(4, listing('healthy'));
+test('rereads the database roles immediately when an action is planned', async () => {
+  const { node, pollFor, read } = setUpCollector();
+  await pollFor(4, processListing('healthy'));
   const before = node.commands;
   const units = topology.services.map((service) => unit(service.unit, { invocation: node.invocation }));
   const run = { snapshot: { atMs: node.nowMs, units }, cluster: AFTER_FIRST_READING };
@@ -145,7 +159,7 @@ test('the roles are read anew for an action', async () => {
   expect(node.commands).toBe(before + 1);
 });
 
-test('a lock wait that blocks nobody else is no fault', async () => {
-  const alone = listing('locks').replaceAll(/(?:INSERT|SELECT) waiting/gu, 'idle');
-  expect(await faultsAfter(30, alone)).toEqual([undefined, undefined]);
+test('a lock wait that blocks nobody else is not a fault', async () => {
+  const singleWaiter = processListing('locks').replaceAll(/(?:INSERT|SELECT) waiting/gu, 'idle');
+  expect(await faultsAfter(30, singleWaiter)).toEqual([undefined, undefined]);
 });

@@ -1,10 +1,11 @@
+/** Tests how the period of a systemd timer is derived from `systemctl show`. */
 import { expect, it } from 'vitest';
 import { parseTriggers } from '../../../../src/observe/systemd/triggers.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** As systemd 257 answers while the job runs. */
-const timer = (...settings: readonly string[]): string =>
+/** The output of systemd 257 for a timer with these settings, while its service runs. */
+const timerOutput = (...settings: readonly string[]): string =>
   [
     ...settings,
     'NextElapseUSecRealtime=',
@@ -23,7 +24,7 @@ it.each([
   ['on working days', [calendar('Mon..Fri *-*-* 02:00:00 Europe/Berlin')], 168 * HOUR_MS],
   ['each quarter of an hour', [calendar('*-*-* *:00/15:00')], HOUR_MS],
   ['every few seconds', [calendar('*-*-* *:*:00/5')], 60_000],
-  ['twice', [calendar('*-*-* 02:00:00'), calendar('*-*-* *:30:00')], HOUR_MS],
+  ['on two schedules', [calendar('*-*-* 02:00:00'), calendar('*-*-* *:30:00')], HOUR_MS],
   [
     'some time after its last start',
     [
@@ -34,14 +35,14 @@ it.each([
   ],
   ['each month', [calendar('*-*-01 02:00:00')], undefined],
   ['only after the boot', ['TimersMonotonic={ OnBootUSec=15min ; next_elapse=15min }'], undefined],
-])('a timer that elapses %s does so again after a known time', (_, settings, everyMs) => {
-  expect(parseTriggers(timer(...settings))[0]?.everyMs).toBe(everyMs);
+])('derives an upper bound for the period, if possible, of a timer that fires %s', (_, settings, everyMs) => {
+  expect(parseTriggers(timerOutput(...settings))[0]?.everyMs).toBe(everyMs);
 });
 
 it.each([
   ['2020..2024-*-* 02:00:00', true],
   ['2024-01,07-01 02:00:00', true],
   ['2024-06-01 02:00:00', false],
-])('a timer with OnCalendar=%s is meant to repeat: %s', (spec, repeats) => {
-  expect(parseTriggers(timer(calendar(spec)))[0]?.repeatingSub !== undefined).toBe(repeats);
+])('detects whether OnCalendar=%s is recurring: %s', (spec, repeats) => {
+  expect(parseTriggers(timerOutput(calendar(spec)))[0]?.repeatingSub !== undefined).toBe(repeats);
 });

@@ -1,3 +1,4 @@
+/** Tests the detection of what a restart would affect: the processes and sockets of a unit, and folders on tmpfs. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parseParts } from '../../../../src/observe/collect/parts.ts';
@@ -8,6 +9,7 @@ import { unit } from '../../diagnose/world.ts';
 /** From Debian 12, twelve seconds after a web page has launched a worker. */
 const OUTPUT = readFileSync(new URL('../../../fixtures/systemd/unit-contents.out', import.meta.url), 'utf8');
 
+/** Parses the output for these units, given as the main process id by unit name. */
 const parse = (mainPids: Readonly<Record<string, number>>, output = OUTPUT) =>
   parseContents(
     parseParts(output, CONTENTS_PARTS).parts,
@@ -45,16 +47,16 @@ it('does not guess which instance of a template owns a socket', () => {
   ]);
 });
 
-it('finds the folders in memory, except those that are meant to be temporary', () => {
-  const healthy = [' Used Mounted on', '    0 /tmp', '    0 /dev', ' 1052 /dev/shm', '  164 /run'];
+it('lists tmpfs folders that hold data, except those meant to be temporary', () => {
+  const standardMounts = [' Used Mounted on', '    0 /tmp', '    0 /dev', ' 1052 /dev/shm', '  164 /run'];
   const temporary = [
     '/dev/shm/qb-712-730-9-x1YzAb',
     '90000 /var/cache/nginx',
     ' 9000 /run/user/0',
     '   28 /srv/keys',
   ];
-  expect(memoryFoldersIn([...healthy, ...temporary])).toEqual([]);
-  expect(memoryFoldersIn(['/dev/shm/uploads', ...healthy, ' 1024 /srv/new files'])).toEqual([
+  expect(memoryFoldersIn([...standardMounts, ...temporary])).toEqual([]);
+  expect(memoryFoldersIn(['/dev/shm/uploads', ...standardMounts, ' 1024 /srv/new files'])).toEqual([
     '/dev/shm/uploads',
     '/srv/new files',
   ]);

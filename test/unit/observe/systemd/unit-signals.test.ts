@@ -1,3 +1,7 @@
+/**
+ * Tests how D-Bus signals of systemd become observations about units. `take` buffers a signal and returns whether it
+ * is relevant, and `drain(atMs, knownFacts)` returns the observations. Signals are recorded or hand-built.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
@@ -19,7 +23,7 @@ const UNITS = [
   'iam-initial-setup.service',
 ];
 
-const running = (unit: string): UnitFacts => ({
+const runningUnit = (unit: string): UnitFacts => ({
   unit,
   load: 'loaded',
   active: 'active',
@@ -27,57 +31,60 @@ const running = (unit: string): UnitFacts => ({
   result: 'success',
 });
 
-/** What a recording tells about the units, if the signals are drained after every so many. */
-const replay = (name: RecordingName, every: number) => {
-  const facts = new Map(UNITS.map((unit) => [unit, running(unit)]));
+/**
+ * Replays a recording, draining after every `drainEvery` messages. Returns the final facts, job results and state
+ * sequences.
+ */
+const replay = (name: RecordingName, drainEvery: number) => {
+  const facts = new Map(UNITS.map((unit) => [unit, runningUnit(unit)]));
   const signals = new UnitSignals('node02', UNITS);
   const ends: string[] = [];
   const states = new Map<string, string[]>(UNITS.map((unit) => [unit, []]));
-  let pushed = 0;
+  let observationCount = 0;
   const take = (observations: readonly Observation[]): void => {
     for (const observation of observations) {
-      pushed += 1;
+      observationCount += 1;
       if (observation.kind === 'job-end') ends.push(`${observation.end.unit} ${observation.end.result}`);
       if (observation.kind !== 'unit') continue;
       const { unit, active, sub } = observation.unit;
       facts.set(unit, observation.unit);
-      const seen = states.get(unit);
-      if (seen?.at(-1) !== `${active}/${sub}`) seen?.push(`${active}/${sub}`);
+      const stateSequence = states.get(unit);
+      if (stateSequence?.at(-1) !== `${active}/${sub}`) stateSequence?.push(`${active}/${sub}`);
     }
   };
   const drain = (): void => take(signals.drain(5, (unit) => facts.get(unit)).observations);
   for (const [index, message] of recordedMessages(name).entries()) {
     if (message.type === MESSAGE_TYPE.signal) signals.take(message);
-    if (index % every === 0) drain();
+    if (index % drainEvery === 0) drain();
   }
   drain();
-  return { facts, ends, states, pushed };
+  return { facts, ends, states, observationCount };
 };
 
 const signal = (
-  place: { readonly path: string; readonly interface: string; readonly member: string },
+  header: { readonly path: string; readonly interface: string; readonly member: string },
   signature: string,
   body: readonly unknown[],
 ): Message =>
   decodeMessage(
-    encodeMessage({ type: MESSAGE_TYPE.signal, serial: 1, sender: ':1.0', ...place, signature, body }),
+    encodeMessage({ type: MESSAGE_TYPE.signal, serial: 1, sender: ':1.0', ...header, signature, body }),
   );
 
-const job = (member: 'JobNew' | 'JobRemoved', id: number, unit: string, result?: string): Message =>
+const jobSignal = (member: 'JobNew' | 'JobRemoved', id: number, unit: string, result?: string): Message =>
   signal(
     { path: '/org/freedesktop/systemd1', interface: 'org.freedesktop.systemd1.Manager', member },
     result === undefined ? 'uos' : 'uoss',
     [id, `/org/freedesktop/systemd1/job/${id}`, unit, ...(result === undefined ? [] : [result])],
   );
 
-const properties = (path: string, dict: readonly unknown[]): Message =>
+const propertiesChanged = (path: string, dict: readonly unknown[]): Message =>
   signal({ path, interface: 'org.freedesktop.DBus.Properties', member: 'PropertiesChanged' }, 'sa{sv}as', [
     'org.freedesktop.systemd1.Unit',
     dict,
     [],
   ]);
 
-const CHAINFIRE = '/org/freedesktop/systemd1/unit/chainfire_2eservice';
+const CHAINFIRE_PATH = '/org/freedesktop/systemd1/unit/chainfire_2eservice';
 
 describe('signals of a real systemd', () => {
   it('show how a stop passes through the units, and how they start again', () => {
@@ -97,7 +104,7 @@ describe('signals of a real systemd', () => {
     ]);
     expect(new Set(ends.map((end) => end.split(' ')[1]))).toEqual(new Set(['done']));
     expect(facts.get('chainfire.service')).toEqual({
-      ...running('chainfire.service'),
+      ...runningUnit('chainfire.service'),
       invocation: 'd636588a74594c3ca881a4b2120221f1',
       restarts: 0,
       mainPid: 541,
@@ -129,38 +136,38 @@ describe('signals of a real systemd', () => {
     for (const name of ['stop-start', 'dependency'] as const) {
       const often = replay(name, 1);
       fc.assert(
-        fc.property(fc.integer({ min: 2, max: 500 }), (every) => {
-          const seldom = replay(name, every);
+        fc.property(fc.integer({ min: 2, max: 500 }), (drainEvery) => {
+          const seldom = replay(name, drainEvery);
           expect(seldom.facts).toEqual(often.facts);
           expect(seldom.ends.sort()).toEqual(often.ends.sort());
         }),
         { numRuns: cases(20, 4) },
       );
-      expect(replay(name, 10_000).pushed).toBeLessThan(often.pushed / 3);
+      expect(replay(name, 10_000).observationCount).toBeLessThan(often.observationCount / 3);
     }
   });
 });
 
 describe('unit signals', () => {
-  it('are taken for each instance of a template, and for no other name', () => {
+  it('are accepted for each instance of a template, and for no other name', () => {
     const signals = new UnitSignals('node02', ['worker@*.service']);
-    const at = (label: string) => properties(`/org/freedesktop/systemd1/unit/${label}`, []);
-    expect(signals.take(at('worker_403_2eservice'))).toBe(true);
-    expect(signals.take(job('JobNew', 7, 'worker@3.service'))).toBe(true);
-    const [one] = signals.drain(5, running).observations;
-    expect(one).toMatchObject({ kind: 'unit', unit: { unit: 'worker@3.service', job: 7 } });
+    const signalFor = (label: string) => propertiesChanged(`/org/freedesktop/systemd1/unit/${label}`, []);
+    expect(signals.take(signalFor('worker_403_2eservice'))).toBe(true);
+    expect(signals.take(jobSignal('JobNew', 7, 'worker@3.service'))).toBe(true);
+    const [observation] = signals.drain(5, runningUnit).observations;
+    expect(observation).toMatchObject({ kind: 'unit', unit: { unit: 'worker@3.service', job: 7 } });
     for (const label of ['chainfire_2eservice', 'worker_403_0a_2eservice', 'worker_4_2eservice', '../x'])
-      expect(signals.take(at(label))).toBe(false);
+      expect(signals.take(signalFor(label))).toBe(false);
   });
 
   it('remove the job of a unit only if that job has ended', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
-    const known = (unit: string): UnitFacts => ({ ...running(unit), job: 7 });
-    signals.take(job('JobRemoved', 5, 'chainfire.service', 'canceled'));
+    const known = (unit: string): UnitFacts => ({ ...runningUnit(unit), job: 7 });
+    signals.take(jobSignal('JobRemoved', 5, 'chainfire.service', 'canceled'));
     expect(signals.drain(5, known).observations.map(({ kind }) => kind)).toEqual(['job-end']);
-    signals.take(job('JobRemoved', 7, 'chainfire.service', 'done'));
-    const [one] = signals.drain(6, known).observations;
-    expect(one?.kind === 'unit' && one.unit.job).toBeUndefined();
+    signals.take(jobSignal('JobRemoved', 7, 'chainfire.service', 'done'));
+    const [observation] = signals.drain(6, known).observations;
+    expect(observation?.kind === 'unit' && observation.unit.job).toBeUndefined();
   });
 
   it('with properties of a wrong type are ignored', () => {
@@ -172,46 +179,48 @@ describe('unit signals', () => {
       ['sa{si}', ['x', [['ActiveState', 1]]]],
       ['u', [1]],
     ];
-    const place = { interface: 'org.freedesktop.DBus.Properties', member: 'PropertiesChanged' };
+    const header = { interface: 'org.freedesktop.DBus.Properties', member: 'PropertiesChanged' };
     for (const [signature, body] of bodies) {
       const signals = new UnitSignals('node02', ['chainfire.service']);
-      expect(() => signals.take(signal({ path: CHAINFIRE, ...place }, signature, body))).not.toThrow();
-      const [one] = signals.drain(5, running).observations;
-      expect(one === undefined || (one.kind === 'unit' && one.unit.active === 'active')).toBe(true);
+      expect(() => signals.take(signal({ path: CHAINFIRE_PATH, ...header }, signature, body))).not.toThrow();
+      const [observation] = signals.drain(5, runningUnit).observations;
+      expect(
+        observation === undefined || (observation.kind === 'unit' && observation.unit.active === 'active'),
+      ).toBe(true);
     }
   });
 
   it('give no observations about units that are not watched or not known yet', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
-    expect(signals.take(properties('/org/freedesktop/systemd1/unit/ssh_2eservice', []))).toBe(false);
-    expect(signals.take(job('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
-    expect(signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'failed']]]))).toBe(true);
+    expect(signals.take(propertiesChanged('/org/freedesktop/systemd1/unit/ssh_2eservice', []))).toBe(false);
+    expect(signals.take(jobSignal('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
+    expect(signals.take(propertiesChanged(CHAINFIRE_PATH, [['ActiveState', ['s', 'failed']]]))).toBe(true);
     expect(signals.drain(5, () => undefined)).toEqual({ observations: [], changedUnits: new Set() });
   });
 
-  it('tell the failure of a unit that is not watched', () => {
+  it('reveal the failure of a unit that is not watched', () => {
     const withState = (state: string) =>
-      properties('/org/freedesktop/systemd1/unit/backup_2eservice', [['ActiveState', ['s', state]]]);
+      propertiesChanged('/org/freedesktop/systemd1/unit/backup_2eservice', [['ActiveState', ['s', state]]]);
     expect(
-      [withState('failed'), withState('inactive'), job('JobNew', 3, 'a.service')].map(isFailure),
+      [withState('failed'), withState('inactive'), jobSignal('JobNew', 3, 'a.service')].map(isFailure),
     ).toEqual([true, false, false]);
   });
 
   it('name the units whose state changed, and not those that only have a job', () => {
     const units = ['chainfire.service', 'iam.service'];
     const signals = new UnitSignals('node02', units);
-    signals.take(properties(CHAINFIRE, [['ActiveState', ['s', 'deactivating']]]));
-    signals.take(job('JobNew', 9, 'iam.service'));
-    const { changedUnits, observations } = signals.drain(5, running);
+    signals.take(propertiesChanged(CHAINFIRE_PATH, [['ActiveState', ['s', 'deactivating']]]));
+    signals.take(jobSignal('JobNew', 9, 'iam.service'));
+    const { changedUnits, observations } = signals.drain(5, runningUnit);
     expect([...changedUnits]).toEqual(['chainfire.service']);
     expect(observations).toContainEqual({
       ...{ kind: 'unit', node: 'node02', atMs: 5 },
-      unit: { ...running('iam.service'), job: 9 },
+      unit: { ...runningUnit('iam.service'), job: 9 },
     });
-    signals.take(job('JobRemoved', 9, 'iam.service', 'canceled'));
-    const after = signals.drain(6, (unit) => ({ ...running(unit), job: 9 }));
+    signals.take(jobSignal('JobRemoved', 9, 'iam.service', 'canceled'));
+    const after = signals.drain(6, (unit) => ({ ...runningUnit(unit), job: 9 }));
     expect(after.observations).toEqual([
-      { kind: 'unit', node: 'node02', atMs: 6, unit: running('iam.service') },
+      { kind: 'unit', node: 'node02', atMs: 6, unit: runningUnit('iam.service') },
       {
         kind: 'job-end',
         node: 'node02',
@@ -222,26 +231,26 @@ describe('unit signals', () => {
 
   it('keep a new job when the one that it replaces ends', () => {
     const signals = new UnitSignals('node02', ['iam.service']);
-    signals.take(job('JobNew', 10, 'iam.service'));
-    signals.take(job('JobRemoved', 9, 'iam.service', 'canceled'));
-    const { observations } = signals.drain(5, running);
+    signals.take(jobSignal('JobNew', 10, 'iam.service'));
+    signals.take(jobSignal('JobRemoved', 9, 'iam.service', 'canceled'));
+    const { observations } = signals.drain(5, runningUnit);
     expect(observations[0]).toMatchObject({ unit: { job: 10 } });
   });
 
-  deepTest('give no escape codes, and few observations in a flood', () => {
+  deepTest('yield few observations, without escape codes, during a flood', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     for (let count = 0; count < 20_000; count++) {
       signals.take(
-        job('JobRemoved', count, 'chainfire.service', `\u001b]0;owned\u0007${count}${'x'.repeat(500)}`),
+        jobSignal('JobRemoved', count, 'chainfire.service', `\u001b]0;owned\u0007${count}${'x'.repeat(500)}`),
       );
       signals.take(
-        properties(CHAINFIRE, [
+        propertiesChanged(CHAINFIRE_PATH, [
           ['StatusText', ['s', `\u001b[31m${count}`]],
           [`Other${count}`, ['u', 1]],
         ]),
       );
     }
-    const { observations } = signals.drain(5, running);
+    const { observations } = signals.drain(5, runningUnit);
     expect(observations).toHaveLength(9);
     expect(JSON.stringify(observations)).not.toMatch(/u001b|u0007/);
     expect(JSON.stringify(observations).length).toBeLessThan(3000);
@@ -256,8 +265,8 @@ describe('unit signals', () => {
       fc.tuple(fc.constant('(so)'), fc.constant(['a', '/'])),
       fc.tuple(fc.constant('v'), fc.constant(['b', true])),
     );
-    const place = {
-      path: CHAINFIRE,
+    const header = {
+      path: CHAINFIRE_PATH,
       interface: 'org.freedesktop.DBus.Properties',
       member: 'PropertiesChanged',
     };
@@ -265,14 +274,14 @@ describe('unit signals', () => {
       fc.property(fc.array(value, { minLength: 1, maxLength: 4 }), (values) => {
         signals.take(
           signal(
-            place,
+            header,
             values.map(([type]) => type).join(''),
             values.map(([, each]) => each),
           ),
         );
-        const { observations } = signals.drain(5, running);
+        const { observations } = signals.drain(5, runningUnit);
         for (const observation of observations) {
-          expect(observation).toMatchObject({ unit: running('chainfire.service') });
+          expect(observation).toMatchObject({ unit: runningUnit('chainfire.service') });
         }
       }),
     );
@@ -280,7 +289,7 @@ describe('unit signals', () => {
 });
 
 describe('a reload of the unit files', () => {
-  const reloading = (isBegun: boolean): Message =>
+  const reloading = (isStarting: boolean): Message =>
     signal(
       {
         path: '/org/freedesktop/systemd1',
@@ -288,12 +297,12 @@ describe('a reload of the unit files', () => {
         member: 'Reloading',
       },
       'b',
-      [isBegun],
+      [isStarting],
     );
 
   it('has ended when systemd reports its end, and not when it begins', () => {
     expect(isReloaded(reloading(true))).toBe(false);
     expect(isReloaded(reloading(false))).toBe(true);
-    expect(isReloaded(job('JobNew', 9, 'iam.service'))).toBe(false);
+    expect(isReloaded(jobSignal('JobNew', 9, 'iam.service'))).toBe(false);
   });
 });

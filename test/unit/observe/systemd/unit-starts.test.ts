@@ -1,4 +1,6 @@
-/** Counts starts in the journal of a real systemd 252. */
+/**
+ * Tests the counting of recent unit starts, which count towards the start limit, in a real journal of systemd 252.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -18,15 +20,15 @@ it('counts each start once, except those before the last reset-failed and those 
   expect(counts(starts)).toEqual({ 'fiberlb.service': 1, 'iam.service': 1, 'novanet.service': 0 });
 });
 
-it('gives the times by our clock', () => {
+it('converts the start times of a unit to the local clock', () => {
   const line = stdout.split('\n').find((text) => text.includes('Started iam.service')) ?? '';
-  const { __MONOTONIC_TIMESTAMP: us } = JSON.parse(line) as Readonly<Record<string, string>>;
-  const readings = [{ atMs: 5_000_000, monotonicMs: Number(us) / 1000 + 1000 }];
+  const { __MONOTONIC_TIMESTAMP: monotonicUs } = JSON.parse(line) as Readonly<Record<string, string>>;
+  const readings = [{ atMs: 5_000_000, monotonicMs: Number(monotonicUs) / 1000 + 1000 }];
   const starts = parseStarts(parseRecords(stdout), ['iam.service'], readings);
   expect(starts.get('iam.service')).toEqual([4_999_000]);
 });
 
-it('knows nothing where the journal cannot be read', async () => {
+it('returns no sudo log if the journal cannot be read', async () => {
   const connection = {
     node: 'node02',
     state: () => ({ state: 'up' }),

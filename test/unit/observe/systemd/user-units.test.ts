@@ -1,3 +1,4 @@
+/** Tests how the state and the log of systemd user units are read. Their names have the prefix `user/`. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { unitNotes } from '../../../../src/model/load-faults.ts';
@@ -5,58 +6,61 @@ import { unitSet } from '../../../../src/model/topology/service-units.ts';
 import { parseJournalLine, unitOfRawLine } from '../../../../src/observe/journal/journal-line.ts';
 import { parseUserUnits } from '../../../../src/observe/systemd/user-units.ts';
 
-const said = readFileSync(
+const runningUnitOutput = readFileSync(
   new URL('../../../fixtures/systemd/show-notify-running.out', import.meta.url),
   'utf8',
 );
-const answer = (...lines: readonly string[]): string => `${[...lines, 'plasmatop:end'].join('\n')}\n`;
+const commandOutput = (...lines: readonly string[]): string => `${[...lines, 'plasmatop:end'].join('\n')}\n`;
 
-describe('the units of the account that logs in', () => {
+describe('the user units of the ssh account', () => {
   const units = ['user/sync.service', 'user/cast.service'];
 
-  it('are each asked for by themselves, so that one that cannot be shown hides no other', () => {
-    const lines = ['plasmatop:lingers', 'plasmatop:unit', 'plasmatop:unit', said.trimEnd()];
-    expect(parseUserUnits(answer(...lines), units)).toMatchObject([
+  it('are parsed separately, so that an unreadable unit does not hide the others', () => {
+    const lines = ['plasmatop:lingers', 'plasmatop:unit', 'plasmatop:unit', runningUnitOutput.trimEnd()];
+    expect(parseUserUnits(commandOutput(...lines), units)).toMatchObject([
       { unit: 'user/sync.service', load: 'unreadable' },
       { unit: 'user/cast.service', load: 'loaded', active: 'active', account: { lingers: true } },
     ]);
   });
 
-  it('say that nothing is known of them where a forced command refuses the question', () => {
+  it('get a note if systemctl --user prints nothing, as under a forced ssh command', () => {
     const [sync] = parseUserUnits('', units);
     expect(sync && unitNotes(sync)[0]?.advice).toMatch(/^systemctl --user gives no answer/u);
   });
 
-  it('are known to end with the last login, unless the account lingers', () => {
-    const [, cast] = parseUserUnits(answer('plasmatop:unit', 'plasmatop:unit', said.trimEnd()), units);
+  it('get a note that they stop at logout if the account does not linger', () => {
+    const [, cast] = parseUserUnits(
+      commandOutput('plasmatop:unit', 'plasmatop:unit', runningUnitOutput.trimEnd()),
+      units,
+    );
     expect(cast && unitNotes(cast)).toMatchObject([{ how: 'until-logout' }]);
   });
 
-  it('cannot run where systemd does not run for the account', () => {
+  it('are marked "no-manager" if the account has no systemd user instance', () => {
     const lines = ['plasmatop:runtime /run/user/1000', 'plasmatop:none', 'plasmatop:unit', 'plasmatop:unit'];
-    expect(parseUserUnits(answer(...lines), units)).toMatchObject([
+    expect(parseUserUnits(commandOutput(...lines), units)).toMatchObject([
       { load: 'no-manager', account: { lingers: false, runtimeDir: '/run/user/1000' } },
       { load: 'no-manager' },
     ]);
   });
 
-  it('take no directory from a node that could be more than one word of a command', () => {
-    const [sync] = parseUserUnits(answer('plasmatop:runtime /run/user/1 x', 'plasmatop:none'), units);
+  it('ignore a reported runtime directory that contains a space', () => {
+    const [sync] = parseUserUnits(commandOutput('plasmatop:runtime /run/user/1 x', 'plasmatop:none'), units);
     expect(sync?.account).toEqual({ lingers: false });
   });
 });
 
-describe('the log of a unit of the account', () => {
+describe('the log of a user unit', () => {
   const watched = unitSet(['user/sync.service', 'db.service']);
   const line = (fields: Readonly<Record<string, string>>): string =>
     JSON.stringify({ MESSAGE: 'hello', __REALTIME_TIMESTAMP: '1798108753171661', _UID: '1000', ...fields });
-  const inside = { _SYSTEMD_UNIT: 'user@1000.service' };
+  const userManagerFields = { _SYSTEMD_UNIT: 'user@1000.service' };
 
   it.each([
-    ['its own processes', { ...inside, _SYSTEMD_USER_UNIT: 'sync.service' }, 'unit'],
+    ['its own processes', { ...userManagerFields, _SYSTEMD_USER_UNIT: 'sync.service' }, 'unit'],
     [
-      'systemd about it',
-      { ...inside, _SYSTEMD_USER_UNIT: 'init.scope', USER_UNIT: 'sync.service' },
+      'the user manager about the unit',
+      { ...userManagerFields, _SYSTEMD_USER_UNIT: 'init.scope', USER_UNIT: 'sync.service' },
       'systemd',
     ],
   ])('has the lines of %s', (_, fields, from) => {
@@ -66,10 +70,10 @@ describe('the log of a unit of the account', () => {
   });
 
   it.each([
-    { ...inside, _SYSTEMD_USER_UNIT: 'db.service' },
-    { ...inside, _SYSTEMD_USER_UNIT: 'other.service', USER_UNIT: 'sync.service' },
+    { ...userManagerFields, _SYSTEMD_USER_UNIT: 'db.service' },
+    { ...userManagerFields, _SYSTEMD_USER_UNIT: 'other.service', USER_UNIT: 'sync.service' },
     { _SYSTEMD_UNIT: 'sync.service' },
-  ])('has no line of another one: %j', (fields) => {
+  ])('excludes lines of other units: %j', (fields) => {
     expect(parseJournalLine(line(fields), watched)).toBeUndefined();
   });
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests the invariants of the default key table. A chord is one key press, and a scope is a view or an input mode.
+ */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { keysDocument } from '../../../../scripts/generate-keys-doc.ts';
@@ -19,22 +23,31 @@ describe('the key table', () => {
     expect(chords.filter((chord, index) => chords.indexOf(chord) !== index)).toEqual([]);
   });
 
-  it.each(Object.keys(VIEWS))('has at most 32 keys in %s, with those that work everywhere', (view) => {
-    const live = BINDINGS.filter((one) => one.scopes.some((scope) => scope === view || scope === 'view'));
-    expect(live.filter(({ chords }) => chords.length > 0).length).toBeLessThanOrEqual(32);
-  });
+  it.each(Object.keys(VIEWS))(
+    'has at most 32 bound commands in the view %s, including global ones',
+    (view) => {
+      const live = BINDINGS.filter((binding) =>
+        binding.scopes.some((scope) => scope === view || scope === 'view'),
+      );
+      expect(live.filter(({ chords }) => chords.length > 0).length).toBeLessThanOrEqual(32);
+    },
+  );
 
   it('gives a key the same command in all views', () => {
-    const rows = BINDINGS.filter((one) => one.scopes.some((scope) => scope === 'view' || scope in VIEWS));
-    for (const { chords, command } of rows) {
-      const others = rows.filter((one) => one.command !== command).flatMap((one) => one.chords);
-      expect(chords.filter((chord) => others.includes(chord))).toEqual([]);
+    const viewBindings = BINDINGS.filter((binding) =>
+      binding.scopes.some((scope) => scope === 'view' || scope in VIEWS),
+    );
+    for (const { chords, command } of viewBindings) {
+      const otherChords = viewBindings
+        .filter((binding) => binding.command !== command)
+        .flatMap((binding) => binding.chords);
+      expect(chords.filter((chord) => otherChords.includes(chord))).toEqual([]);
     }
   });
 
-  it('uses no key that terminals or tmux take', () => {
-    const used = new Set(BINDINGS.flatMap((binding) => binding.chords));
-    expect(FORBIDDEN_CHORDS.filter((chord) => used.has(chord))).toEqual([]);
+  it('uses no key that terminals or tmux intercept', () => {
+    const usedChords = new Set(BINDINGS.flatMap((binding) => binding.chords));
+    expect(FORBIDDEN_CHORDS.filter((chord) => usedChords.has(chord))).toEqual([]);
   });
 
   it('has Ctrl-C in views, filters and confirmations', () => {
@@ -43,25 +56,25 @@ describe('the key table', () => {
     }
   });
 
-  it.each(['confirm', 'confirm-typed'] as const)('has only Ctrl-Y as a yes in %s', (scope) => {
+  it.each(['confirm', 'confirm-typed'] as const)('confirms only with Ctrl-Y in the scope %s', (scope) => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['l', 'l']);
     press(store, ['r']);
     store.dispatch({ kind: 'quiet' });
-    const agree = BINDINGS.filter(
+    const confirmBindings = BINDINGS.filter(
       ({ scopes: live, command, enabled }) =>
         live.includes(scope) && command === 'confirm' && enabled?.(store.getState()) === true,
     );
-    expect(agree.flatMap(({ chords }) => chords)).toEqual(['ctrl-y']);
+    expect(confirmBindings.flatMap(({ chords }) => chords)).toEqual(['ctrl-y']);
   });
 
   it('marks restart, confirm and shell as risky', () => {
-    const reaching = BINDINGS.filter(({ command }) =>
+    const riskyBindings = BINDINGS.filter(({ command }) =>
       ['act', 'restart', 'confirm', 'shell'].includes(command),
     );
-    expect(reaching.every((binding) => binding.risk)).toBe(true);
-    expect(reaching.length).toBeGreaterThan(0);
+    expect(riskyBindings.every((binding) => binding.risk)).toBe(true);
+    expect(riskyBindings.length).toBeGreaterThan(0);
   });
 
   it('matches docs/keys.md', () => {

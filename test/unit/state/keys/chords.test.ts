@@ -1,3 +1,5 @@
+/** Tests how a chord, the name of one key press, is converted to typed text and to a display label. */
+
 import { describe, expect, it } from 'vitest';
 import { chordLabel, textOf } from '../../../../src/state/keys/chords.ts';
 

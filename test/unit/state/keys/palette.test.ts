@@ -1,3 +1,5 @@
+/** Tests the command palette, which `:` opens: its entries, its fuzzy search, and what Enter runs. */
+
 import { describe, expect, it } from 'vitest';
 import { bindingLabel, liveBindings } from '../../../../src/state/keys/bindings.ts';
 import { paletteHits, paletteIndex } from '../../../../src/state/keys/palette.ts';
@@ -9,62 +11,63 @@ import { watchBoot } from '../../../helpers/boot-cluster.ts';
 import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
 
-const opened = (situation: Situation, keys: readonly string[] = [], mode = {}) => {
+/** Presses these keys in a sample store, and then opens the palette. */
+const openPalette = (situation: Situation, keys: readonly string[] = [], mode = {}) => {
   const store = sampleStore(situation, mode);
   const effects = withPlanner(store);
   for (const key of keys) press(store, [key]);
   press(store, [':']);
   return { store, effects };
 };
-const type = (store: AppStore, text: string): void => press(store, [...text]);
-const words = ({ getState }: AppStore): readonly string[] =>
+const typeText = (store: AppStore, text: string): void => press(store, [...text]);
+const entryTexts = ({ getState }: AppStore): readonly string[] =>
   paletteHits(getState()).map(({ item }) => item.text);
-const entry = (store: AppStore, name: string) =>
+const findEntry = (store: AppStore, name: string) =>
   paletteHits(store.getState()).find(({ item }) => item.text === name)?.item;
 const isOpen = (store: AppStore): boolean => store.getState().ui.palette !== undefined;
 
 /** The keys that select chainfire on node02. */
-const ON_NODE02 = ['l', 'j', 'j'];
+const SELECT_NODE02 = ['l', 'j', 'j'];
 
 describe('the command palette', () => {
   it.each([
     ['top', 'units (top)'],
     ['ssh', 'shell on node02 (ssh)'],
     ['reboot', 'reboot node02'],
-  ])('finds for the habit "%s" the entry "%s", and no stop', (typed, first) => {
-    const { store } = opened('healthy', ON_NODE02);
-    type(store, typed);
-    expect(words(store)[0]).toBe(first);
-    expect(words(store).filter((text) => text.startsWith('stop'))).toEqual([]);
+  ])('for the query "%s" lists "%s" first, and no stop command', (query, firstEntry) => {
+    const { store } = openPalette('healthy', SELECT_NODE02);
+    typeText(store, query);
+    expect(entryTexts(store)[0]).toBe(firstEntry);
+    expect(entryTexts(store).filter((text) => text.startsWith('stop'))).toEqual([]);
   });
 
   it('lists each command with its target and its key', () => {
-    const { store } = opened('healthy', ON_NODE02);
-    expect(entry(store, 'restart chainfire on node02')?.chord).toBe('r');
-    expect(entry(store, 'logs of chainfire on node02')?.chord).toBe('L');
-    expect(entry(store, 'what if chainfire on node02 stops')).toMatchObject({ chord: undefined });
-    expect(entry(store, 'shell on node02 (ssh)')).toMatchObject({ chord: undefined });
-    expect(words(store)).toContain('flashdns');
-    expect(words(store)).toContain('flaredb-cluster-join on node03');
+    const { store } = openPalette('healthy', SELECT_NODE02);
+    expect(findEntry(store, 'restart chainfire on node02')?.chord).toBe('r');
+    expect(findEntry(store, 'logs of chainfire on node02')?.chord).toBe('L');
+    expect(findEntry(store, 'what if chainfire on node02 stops')).toMatchObject({ chord: undefined });
+    expect(findEntry(store, 'shell on node02 (ssh)')).toMatchObject({ chord: undefined });
+    expect(entryTexts(store)).toContain('flashdns');
+    expect(entryTexts(store)).toContain('flaredb-cluster-join on node03');
   });
 
-  it('lists what is off last', () => {
-    const areOn = paletteHits(opened('healthy').store.getState()).map(
+  it('lists unavailable commands last', () => {
+    const availability = paletteHits(openPalette('healthy').store.getState()).map(
       ({ item }) => item.available() === true,
     );
-    expect(areOn.indexOf(false)).toBe(areOn.lastIndexOf(true) + 1);
+    expect(availability.indexOf(false)).toBe(availability.lastIndexOf(true) + 1);
   });
 
-  it.each([[ON_NODE02], [['2']], [['L']]])(
-    'finds each command without a key by its hint, after %j',
+  it.each([[SELECT_NODE02], [['2']], [['L']]])(
+    'finds each command that has no key when its displayed hint is typed, after the keys %j',
     (keys) => {
-      const { store } = opened('healthy', keys);
+      const { store } = openPalette('healthy', keys);
       press(store, ['esc']);
       const state = store.getState();
       const keyless = liveBindings(state).filter(({ chords }) => chords.length === 0);
       expect(keyless.length).toBeGreaterThan(5);
       for (const binding of keyless) {
-        type(store, bindingLabel(state, binding) ?? '');
+        typeText(store, bindingLabel(state, binding) ?? '');
         expect(paletteHits(store.getState())[0]?.item.choice).toEqual({
           kind: 'command',
           command: binding.command,
@@ -74,8 +77,10 @@ describe('the command palette', () => {
     },
   );
 
-  it('leaves out the keys that move', () => {
-    const commands = paletteHits(opened('healthy', ['4']).store.getState()).map(({ item }) => item.choice);
+  it('leaves out cursor movement commands', () => {
+    const commands = paletteHits(openPalette('healthy', ['4']).store.getState()).map(
+      ({ item }) => item.choice,
+    );
     expect(commands).toContainEqual({ kind: 'command', command: 'pause' });
     expect(commands).not.toContainEqual({ kind: 'command', command: 'page-down' });
   });
@@ -84,52 +89,52 @@ describe('the command palette', () => {
     'lists %s only if its keys are unbound',
     (command) => {
       const choices = (mode = {}) =>
-        paletteHits(opened('healthy', [], mode).store.getState()).map(({ item }) => item.choice);
+        paletteHits(openPalette('healthy', [], mode).store.getState()).map(({ item }) => item.choice);
       expect(choices()).not.toContainEqual({ kind: 'command', command });
       expect(choices({ keys: new Map([[command, []]]) })).toContainEqual({ kind: 'command', command });
     },
   );
 
   it('names the number of nodes or marked rows that a command is for', () => {
-    const { store } = opened('healthy', ['j']);
-    expect(words(store)).toContain('restart flaredb on 3 nodes');
+    const { store } = openPalette('healthy', ['j']);
+    expect(entryTexts(store)).toContain('restart flaredb on 3 nodes');
     press(store, ['esc']);
     press(store, [' ', ':']);
-    expect(words(store)).toContain('restart 3 marked');
+    expect(entryTexts(store)).toContain('restart 3 marked');
   });
 
   it('refuses an impossible command with the same reason as its key', () => {
-    const { store } = opened('healthy', ON_NODE02);
-    type(store, 'start chain n2');
-    const start = entry(store, 'start chainfire on node02');
+    const { store } = openPalette('healthy', SELECT_NODE02);
+    typeText(store, 'start chain n2');
+    const start = findEntry(store, 'start chainfire on node02');
     expect(start?.available()).toBe('it is not down');
     press(store, ['ctrl-u']);
-    type(store, 'rerun');
+    typeText(store, 'rerun');
     press(store, ['enter']);
     expect(isOpen(store)).toBe(true);
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
     // The notice disappears with the next letter.
-    type(store, ' ');
+    typeText(store, ' ');
     expect(store.getState().ui.notice).toBeUndefined();
   });
 
   it('opens the same confirmation as the key', () => {
-    const byKey = sampleStore('healthy');
-    withPlanner(byKey);
-    for (const key of [...ON_NODE02, 'r']) press(byKey, [key]);
-    const { store } = opened('healthy', ON_NODE02);
-    type(store, 'rest chain n2');
-    expect(words(store)[0]).toBe('restart chainfire on node02');
+    const keyDrivenStore = sampleStore('healthy');
+    withPlanner(keyDrivenStore);
+    for (const key of [...SELECT_NODE02, 'r']) press(keyDrivenStore, [key]);
+    const { store } = openPalette('healthy', SELECT_NODE02);
+    typeText(store, 'rest chain n2');
+    expect(entryTexts(store)[0]).toBe('restart chainfire on node02');
     press(store, ['enter']);
     expect(isOpen(store)).toBe(false);
-    expect(askedPlan(store)).toEqual(askedPlan(byKey));
-    expect(store.getState().ui.stack).toEqual(byKey.getState().ui.stack);
+    expect(askedPlan(store)).toEqual(askedPlan(keyDrivenStore));
+    expect(store.getState().ui.stack).toEqual(keyDrivenStore.getState().ui.stack);
   });
 
   it('plans an action for a row that is not selected, and keeps the selection', () => {
-    const { store, effects } = opened('quorum-lost', ['G']);
+    const { store, effects } = openPalette('quorum-lost', ['G']);
     const row = selectedRow(store.getState());
-    type(store, 'rest chain n2');
+    typeText(store, 'rest chain n2');
     press(store, ['enter']);
     expect(askedPlan(store).target).toEqual({ kind: 'instance', service: 'chainfire', node: 'node02' });
     press(store, ['esc']);
@@ -139,13 +144,13 @@ describe('the command palette', () => {
   });
 
   it('opens the logs of a row that is not selected, and Esc goes back', () => {
-    const { store } = opened('quorum-lost', ['2']);
-    type(store, 'logs iam n3');
+    const { store } = openPalette('quorum-lost', ['2']);
+    typeText(store, 'logs iam n3');
     press(store, ['enter']);
     expect(store.getState().logs?.subject.title).toBe('iam on node03');
     expect(store.getState().ui.stack.map(({ view }) => view)).toEqual(['tree', 'nodes', 'logs']);
     press(store, [':']);
-    type(store, 'logs iam n1');
+    typeText(store, 'logs iam n1');
     press(store, ['enter']);
     expect(store.getState().logs?.subject.title).toBe('iam on node01');
     expect(store.getState().ui.stack.map(({ view }) => view)).toEqual(['tree', 'nodes', 'logs']);
@@ -154,9 +159,9 @@ describe('the command palette', () => {
   });
 
   it('refuses actions and shells in read-only mode, on any row', () => {
-    const { store, effects } = opened('quorum-lost', [], { readOnly: true });
+    const { store, effects } = openPalette('quorum-lost', [], { readOnly: true });
     for (const query of ['restart chain n2', 'restart iam n1', 'shell n1', 'bring up n1', 'stop iam n2']) {
-      type(store, query);
+      typeText(store, query);
       press(store, ['enter']);
       expect(store.getState().ui.notice?.text).toBe('read-only: nothing can be changed from here');
       expect(isOpen(store)).toBe(true);
@@ -174,8 +179,8 @@ describe('the command palette', () => {
     ['impact', 'impact', undefined],
   ])('jumps to the entry found for %s', (query, view, row) => {
     // A filter that hides the row must not prevent the jump.
-    const { store } = opened('starting', ['/', 'zebra', 'enter']);
-    type(store, query);
+    const { store } = openPalette('starting', ['/', 'zebra', 'enter']);
+    typeText(store, query);
     press(store, ['enter']);
     expect(topFrame(store.getState().ui).view).toBe(view);
     expect(selectedRow(store.getState())).toBe(row);
@@ -186,16 +191,16 @@ describe('the command palette', () => {
     const { store, watch } = watchBoot({ scenario: 'steady' });
     watch(2000);
     press(store, [':']);
-    type(store, 'flaredb-cluster-join n2');
+    typeText(store, 'flaredb-cluster-join n2');
     press(store, ['enter']);
     expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node02');
   });
 
   it('moves with the arrow keys, and selects the first entry again after every letter', () => {
-    const { store } = opened('healthy');
+    const { store } = openPalette('healthy');
     press(store, ['down', 'ctrl-n', 'up', 'down']);
     expect(paletteIndex(store.getState())).toBe(2);
-    type(store, 'i');
+    typeText(store, 'i');
     expect(paletteIndex(store.getState())).toBe(0);
     for (let times = 0; times < paletteHits(store.getState()).length; times += 1) press(store, ['down']);
     expect(paletteIndex(store.getState())).toBe(paletteHits(store.getState()).length - 1);
@@ -204,11 +209,11 @@ describe('the command palette', () => {
   });
 
   it('keeps its entries in the same order while time passes', () => {
-    const { store } = opened('quorum-lost', ON_NODE02);
-    type(store, 'node');
-    const before = words(store);
+    const { store } = openPalette('quorum-lost', SELECT_NODE02);
+    typeText(store, 'node');
+    const before = entryTexts(store);
     store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 1000 });
-    expect(words(store)).toEqual(before);
+    expect(entryTexts(store)).toEqual(before);
   });
 
   it('shows the configured key of a command, and finds commands without a key', () => {
@@ -216,20 +221,20 @@ describe('the command palette', () => {
       ['restart', ['F']],
       ['pause', []],
     ]);
-    const { store } = opened('healthy', ON_NODE02, { keys });
-    expect(entry(store, 'restart chainfire on node02')?.chord).toBe('F');
-    expect(entry(store, 'pause')?.chord).toBeUndefined();
-    type(store, 'rest iam n1');
-    expect(entry(store, 'restart iam on node01')?.chord).toBe('F');
+    const { store } = openPalette('healthy', SELECT_NODE02, { keys });
+    expect(findEntry(store, 'restart chainfire on node02')?.chord).toBe('F');
+    expect(findEntry(store, 'pause')?.chord).toBeUndefined();
+    typeText(store, 'rest iam n1');
+    expect(findEntry(store, 'restart iam on node01')?.chord).toBe('F');
     press(store, ['ctrl-u']);
-    type(store, 'pause');
+    typeText(store, 'pause');
     press(store, ['enter']);
     expect(store.getState().pausedData).toBeDefined();
   });
 
-  it('says so when nothing is found', () => {
-    const { store } = opened('healthy');
-    type(store, 'zebra');
+  it('shows a notice and stays open when nothing matches', () => {
+    const { store } = openPalette('healthy');
+    typeText(store, 'zebra');
     press(store, ['enter']);
     expect(store.getState().ui.notice?.text).toMatch(/^Nothing matches/);
     expect(isOpen(store)).toBe(true);
@@ -243,7 +248,7 @@ describe('fast or pasted input', () => {
     expect(store.getState().ui.stack.map(({ view }) => view)).toEqual(['tree', 'impact', 'help']);
   });
 
-  it('only asks for an action, and drops the keys that came with it', () => {
+  it('opens the confirmation of an action, but discards the keys that follow in the same read', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, [...':restart iam n2', 'enter', 'ctrl-y', 'q']);
@@ -252,7 +257,7 @@ describe('fast or pasted input', () => {
   });
 
   it('is reduced to one line of at most 80 visible characters', () => {
-    const { store } = opened('healthy');
+    const { store } = openPalette('healthy');
     paste(store, 'quit\u202e\u200b\u001b]52;c;x\u0007\r\ny\n');
     expect(store.getState().ui.palette?.text).toBe('quit]52;c;x');
     expect(isOpen(store)).toBe(true);

@@ -1,7 +1,8 @@
 /**
- * Sends any keys, pastes and events in any order. No key acts without a confirmation, and Esc leads back to the home
- * view.
+ * Property tests that send random keys, pastes and events to the reducer. No action runs without a confirmation, and
+ * Esc always leads back to the home view.
  */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
@@ -18,7 +19,7 @@ import { cases, enough } from '../../../helpers/cases.ts';
 import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 const SITUATIONS = ['healthy', 'quorum-lost', 'node-lost', 'dns-lost', 'starting'] as const;
-const states = new Map<Situation, AppState>(
+const sampleStates = new Map<Situation, AppState>(
   SITUATIONS.map((situation) => [situation, sampleStore(situation).getState()]),
 );
 
@@ -79,11 +80,10 @@ const input: fc.Arbitrary<Input> = fc.oneof(
   },
   { weight: 1, arbitrary: events.map((event): Input => ({ kind: 'event', event })) },
 );
-/**
- * An operator who acts: selects a row, chooses an action, types what is asked for and confirms. Steps may be left out.
- */
+/** Keys that arrive in one read. */
 const chunk = (...chords: readonly Chord[]): Input => ({ kind: 'chunk', chords });
-const deed: fc.Arbitrary<readonly Input[]> = fc
+/** The inputs of an action: select a row, choose a verb, fill in the dialog and confirm. Steps may be left out. */
+const actionInputs: fc.Arbitrary<readonly Input[]> = fc
   .tuple(
     fc.constantFrom(chunk('esc', 'esc', '1', 'g', 'l', 'l'), chunk('2', 'l', 'l'), chunk('N'), chunk(' ')),
     fc.constantFrom('r', 'x', 's', 'R', 'u', 'c', 'S', 'enter').map((verb) => chunk(verb)),
@@ -92,68 +92,71 @@ const deed: fc.Arbitrary<readonly Input[]> = fc
     fc.constant<Input>({ kind: 'event', event: { kind: 'quiet' } }),
     fc.constantFrom('ctrl-y', 'ctrl-y', 'y', 'enter').map((yes) => chunk(yes)),
   )
-  .chain((whole) => fc.subarray(whole, { minLength: 2 }));
+  .chain((allSteps) => fc.subarray(allSteps, { minLength: 2 }));
 const inputs = fc
-  .array(fc.oneof({ weight: 4, arbitrary: input.map((one) => [one]) }, { weight: 3, arbitrary: deed }), {
-    maxLength: 30,
-  })
-  .map((list) => list.flat());
+  .array(
+    fc.oneof({ weight: 4, arbitrary: input.map((one) => [one]) }, { weight: 3, arbitrary: actionInputs }),
+    {
+      maxLength: 30,
+    },
+  )
+  .map((inputList) => inputList.flat());
 const situation = fc.constantFrom(...SITUATIONS);
 
 /** An effect, the dialog that was open before its input, that input, and the dialog that the key closed. */
-type Done = {
+type EffectRecord = {
   readonly effect: Effect;
-  readonly asked: Dialog | undefined;
-  readonly by: Input;
-  readonly closed: Dialog | undefined;
+  readonly dialogBefore: Dialog | undefined;
+  readonly trigger: Input;
+  readonly closedDialog: Dialog | undefined;
 };
 
 /** A console without a cluster. It plans actions, and what it runs in the foreground ends at once. */
-const consoleOf = (from: Situation, mode: Partial<Mode>) => {
-  const first = states.get(from);
-  if (first === undefined) throw new Error(from);
-  let state: AppState = { ...first, mode: { ...first.mode, keys: KEYS, ...mode } };
-  const done: Done[] = [];
-  let asked: Dialog | undefined;
-  let by: Input = { kind: 'response' };
-  const answer = (effect: Effect): void => {
+const createConsole = (initialSituation: Situation, mode: Partial<Mode>) => {
+  const initialState = sampleStates.get(initialSituation);
+  if (initialState === undefined) throw new Error(initialSituation);
+  let state: AppState = { ...initialState, mode: { ...initialState.mode, keys: KEYS, ...mode } };
+  const effectLog: EffectRecord[] = [];
+  let dialogBefore: Dialog | undefined;
+  let trigger: Input = { kind: 'response' };
+  const handleEffect = (effect: Effect): void => {
     const { topology, inventory, cluster, facts, options } = state;
-    const known = { topology, inventory, cluster, facts, options, sudo: true };
+    const planInput = { topology, inventory, cluster, facts, options, sudo: true };
     if (effect.kind === 'plan') {
-      dispatch({ kind: 'planned', plan: planRequest({ ...effect.request, ...known }) });
+      dispatch({ kind: 'planned', plan: planRequest({ ...effect.request, ...planInput }) });
     } else if (['shell', 'page', 'suspend', 'log-in'].includes(effect.kind)) dispatch({ kind: 'returned' });
   };
   const dispatch = (event: AppEvent): void => {
-    const { dialog: closed } = state.ui;
+    const { dialog: closedDialog } = state.ui;
     const outcome = reduce(state, event);
     state = outcome.state;
     for (const effect of outcome.effects) {
-      done.push({ effect, asked, by, closed });
-      answer(effect);
+      effectLog.push({ effect, dialogBefore, trigger, closedDialog });
+      handleEffect(effect);
     }
   };
   const target = { getState: () => state, dispatch };
-  const answered = (): void => {
+  const fillInDialog = (): void => {
     const { dialog } = state.ui;
     if (dialog === undefined) return;
     const isReason = dialog.why?.given === false;
-    const typed = isReason ? 'a reason' : planOf(dialog)?.confirmationText;
-    if (typed !== undefined) paste(target, typed);
+    const requiredText = isReason ? 'a reason' : planOf(dialog)?.confirmationText;
+    if (requiredText !== undefined) paste(target, requiredText);
     if (isReason) press(target, ['enter']);
   };
-  const give = (one: Input): void => {
-    asked = state.ui.dialog;
-    by = one;
+  const sendInput = (one: Input): void => {
+    dialogBefore = state.ui.dialog;
+    trigger = one;
     if (one.kind === 'chunk') press(target, one.chords);
     else if (one.kind === 'pasted') paste(target, one.text);
-    else if (one.kind === 'response') answered();
+    else if (one.kind === 'response') fillInDialog();
     else dispatch(one.event);
   };
-  return { give, done, target };
+  return { sendInput, effectLog, target };
 };
 
 /** Text that contains the keys of actions, names of services and answers, and any other printable text. */
-const printed = fc.oneof(
+const printableText = fc.oneof(
   {
     weight: 3,
     arbitrary: fc.constantFrom(
@@ -188,63 +191,78 @@ const printed = fc.oneof(
   { weight: 2, arbitrary: fc.constant('\r') },
 );
 /** Text as it arrives over a connection: cut anywhere, with pauses between the parts. */
-const typed = fc.array(
+const fragmentedText = fc.array(
   fc.record({
-    text: printed,
+    text: printableText,
     cuts: fc.array(fc.nat(40), { maxLength: 4 }),
     gapMs: fc.constantFrom(0, 90, 450, 2500),
   }),
   { minLength: 1, maxLength: 6 },
 );
 
-const ACTING: readonly Effect['kind'][] = ['run-plan', 'control-rollout', 'shell'];
+const NODE_CHANGING_EFFECTS: readonly Effect['kind'][] = ['run-plan', 'control-rollout', 'shell'];
 
-describe('any keys, in any order', () => {
+/** Splits a text at `cuts` into the reads in which it arrives. */
+const splitIntoReads = ({ text, cuts, gapMs }: { text: string; cuts: readonly number[]; gapMs: number }) => {
+  const offsets = [...new Set([0, ...cuts.map((cut) => cut % text.length), text.length])];
+  offsets.sort((one, other) => one - other);
+  return offsets.slice(1).map((end, index) => ({ text: text.slice(offsets[index], end), gapMs }));
+};
+
+/** Asserts that a shell or a plan was started only by completing its dialog. Other effects are ignored. */
+const expectConfirmed = (
+  { effect, dialogBefore, trigger, closedDialog }: EffectRecord,
+  needsReason: boolean,
+): void => {
+  if (effect.kind === 'shell') {
+    expect(dialogBefore).toMatchObject({ kind: 'shell', node: effect.node });
+  } else if (effect.kind === 'run-plan') {
+    if (dialogBefore?.kind !== 'confirm') throw new Error('no confirmation was open');
+    expect(effect.plan).toBe(dialogBefore.plan);
+    expect(effect.plan.refusals).toEqual([]);
+    if (dialogBefore.plan.confirmationText !== undefined)
+      expect(closedDialog).toMatchObject({ typed: dialogBefore.plan.confirmationText });
+  } else return;
+  // Only Ctrl-Y as a single key confirms, and no text contains it.
+  expect(trigger).toEqual({ kind: 'chunk', chords: ['ctrl-y'] });
+  if (needsReason) expect(effect.reason?.trim()).toBeTruthy();
+};
+
+describe('random key sequences', () => {
   it('plan and run nothing in read-only mode', () => {
     fc.assert(
-      fc.property(situation, inputs, fc.boolean(), (from, list, needsReason) => {
-        const { give, done } = consoleOf(from, { readOnly: true, needsReason });
-        for (const one of list) give(one);
-        const kinds = done.map(({ effect }) => effect.kind);
-        expect(kinds.filter((kind) => ACTING.includes(kind) || kind.startsWith('plan'))).toEqual([]);
+      fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
+        const { sendInput, effectLog } = createConsole(initialSituation, { readOnly: true, needsReason });
+        for (const one of inputList) sendInput(one);
+        const kinds = effectLog.map(({ effect }) => effect.kind);
+        expect(
+          kinds.filter((kind) => NODE_CHANGING_EFFECTS.includes(kind) || kind.startsWith('plan')),
+        ).toEqual([]);
       }),
       { numRuns: cases(150) },
     );
   });
 
-  it('run only what a dialog asked about before, and only after everything that it requires was typed', () => {
-    let ran = 0;
+  it('run only the action shown in a dialog, after its required text was typed and Ctrl-Y was pressed', () => {
+    let runCount = 0;
     fc.assert(
-      fc.property(situation, inputs, fc.boolean(), (from, list, needsReason) => {
-        const { give, done } = consoleOf(from, { needsReason });
-        for (const one of list) give(one);
-        for (const { effect, asked, by, closed } of done) {
-          if (effect.kind === 'shell') {
-            expect(asked).toMatchObject({ kind: 'shell', node: effect.node });
-          } else if (effect.kind === 'run-plan') {
-            ran += 1;
-            if (asked?.kind !== 'confirm') throw new Error('nothing was asked');
-            expect(effect.plan).toBe(asked.plan);
-            expect(effect.plan.refusals).toEqual([]);
-            if (asked.plan.confirmationText !== undefined)
-              expect(closed).toMatchObject({ typed: asked.plan.confirmationText });
-          } else continue;
-          // Only Ctrl-Y as a single key confirms, and no text contains it.
-          expect(by).toEqual({ kind: 'chunk', chords: ['ctrl-y'] });
-          if (needsReason) expect(effect.reason?.trim()).toBeTruthy();
-        }
+      fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
+        const { sendInput, effectLog } = createConsole(initialSituation, { needsReason });
+        for (const one of inputList) sendInput(one);
+        for (const record of effectLog) expectConfirmed(record, needsReason);
+        runCount += effectLog.filter(({ effect }) => effect.kind === 'run-plan').length;
       }),
       { numRuns: cases(500) },
     );
     // With fewer actions, the test would prove nothing.
-    expect(ran).toBeGreaterThan(enough(10));
+    expect(runCount).toBeGreaterThan(enough(10));
   });
 
   it('never prevent Esc alone from leading back to the home view', () => {
     fc.assert(
-      fc.property(situation, inputs, fc.boolean(), (from, list, needsReason) => {
-        const { give, target } = consoleOf(from, { needsReason });
-        for (const one of list) give(one);
+      fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
+        const { sendInput, target } = createConsole(initialSituation, { needsReason });
+        for (const one of inputList) sendInput(one);
         const depth = target.getState().ui.stack.length;
         // Esc closes a dialog, an input and each page. At home it clears notices of ended actions, marks, and what
         // hides rows.
@@ -263,14 +281,14 @@ describe('any keys, in any order', () => {
     );
   });
 
-  it('send nothing to a node if they are ordinary text, however it arrives', () => {
+  it('send nothing to a node if they consist of printable text, however it is split and timed', () => {
     const plan = planRequest({
       verb: 'restart',
       name: 'chainfire on 1 node',
       batch: 1,
       sudo: true,
       targets: [{ kind: 'instance', service: 'chainfire', node: 'node01' }],
-      ...(states.get('healthy') ?? sampleStore('healthy').getState()),
+      ...(sampleStates.get('healthy') ?? sampleStore('healthy').getState()),
     });
     const rollout = {
       id: '1',
@@ -281,38 +299,41 @@ describe('any keys, in any order', () => {
       message: '',
       steps: [],
     } as const;
-    let asked = 0;
+    let openDialogCount = 0;
     fc.assert(
-      fc.property(situation, fc.boolean(), fc.boolean(), typed, (from, needsReason, isSudden, parts) => {
-        const { done, target } = consoleOf(from, { needsReason });
-        target.dispatch({ kind: 'rollout', rollout });
-        if (isSudden) target.dispatch({ kind: 'returned', isSudden });
-        const decoder = createDecoder();
-        let nowMs = 0;
-        for (const { text, cuts, gapMs } of parts) {
-          const places = [...new Set([0, ...cuts.map((cut) => cut % text.length), text.length])];
-          places.sort((one, other) => one - other);
-          for (const [index, end] of places.slice(1).entries()) {
+      fc.property(
+        situation,
+        fc.boolean(),
+        fc.boolean(),
+        fragmentedText,
+        (initialSituation, needsReason, isSudden, parts) => {
+          const { effectLog, target } = createConsole(initialSituation, { needsReason });
+          target.dispatch({ kind: 'rollout', rollout });
+          if (isSudden) target.dispatch({ kind: 'returned', isSudden });
+          const decoder = createDecoder();
+          let nowMs = 0;
+          for (const { text, gapMs } of parts.flatMap(splitIntoReads)) {
             nowMs += gapMs;
-            const { keys } = decoder.read(text.slice(places[index], end), nowMs);
+            const { keys } = decoder.read(text, nowMs);
             press(
               target,
               keys.filter((key) => typeof key === 'string'),
             );
-            if (target.getState().ui.dialog !== undefined) asked += 1;
+            if (target.getState().ui.dialog !== undefined) openDialogCount += 1;
             if (gapMs >= (pendingQuietWait(target.getState())?.ms ?? 0)) target.dispatch({ kind: 'quiet' });
           }
-        }
-        // Pausing a rollout needs no confirmation and sends nothing to a node.
-        const sent = done.filter(
-          ({ effect }) =>
-            ACTING.includes(effect.kind) && !(effect.kind === 'control-rollout' && effect.how === 'pause'),
-        );
-        expect(sent).toEqual([]);
-      }),
+          // Pausing a rollout needs no confirmation and sends nothing to a node.
+          const sentEffects = effectLog.filter(
+            ({ effect }) =>
+              NODE_CHANGING_EFFECTS.includes(effect.kind) &&
+              !(effect.kind === 'control-rollout' && effect.how === 'pause'),
+          );
+          expect(sentEffects).toEqual([]);
+        },
+      ),
       { numRuns: cases(1000) },
     );
     // With fewer unwanted dialogs, the test would prove nothing.
-    expect(asked).toBeGreaterThan(enough(300));
+    expect(openDialogCount).toBeGreaterThan(enough(300));
   });
 });

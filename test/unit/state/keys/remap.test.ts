@@ -1,4 +1,5 @@
-/** Configured keys: where they act, where they are shown, and which are refused. */
+/** Tests key bindings from the configuration: how they take effect, how hints show them, and which are rejected. */
+
 import { describe, expect, it } from 'vitest';
 import {
   availability,
@@ -13,13 +14,13 @@ import { press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
-const keys = (entries: Readonly<Record<string, readonly string[]>>) => new Map(Object.entries(entries));
-const faults = (entries: Readonly<Record<string, readonly string[]>>): readonly string[] =>
-  keyFaults(BINDINGS, keys(entries)).map(({ command, message }) => `${command}: ${message}`);
+const keyMap = (entries: Readonly<Record<string, readonly string[]>>) => new Map(Object.entries(entries));
+const validationErrors = (entries: Readonly<Record<string, readonly string[]>>): readonly string[] =>
+  keyFaults(BINDINGS, keyMap(entries)).map(({ command, message }) => `${command}: ${message}`);
 
 describe('a command with a configured key', () => {
   it('runs on that key in every view that had the old one, and no longer on the old one', () => {
-    const store = sampleStore('healthy', { keys: keys({ act: ['Z', 'ctrl-r'] }) });
+    const store = sampleStore('healthy', { keys: keyMap({ act: ['Z', 'ctrl-r'] }) });
     withPlanner(store);
     press(store, ['l', 'l', 'r']);
     expect(store.getState().ui.dialog).toBeUndefined();
@@ -33,7 +34,7 @@ describe('a command with a configured key', () => {
 
   it('is shown with that key in texts', () => {
     const { mode } = sampleStore('healthy', {
-      keys: keys({ restart: ['Z'], start: [], unfold: ['right'] }),
+      keys: keyMap({ restart: ['Z'], start: [], unfold: ['right'] }),
     }).getState();
     expect(keyLabel({ mode }, 'restart')).toBe('Z');
     expect(keyLabel({ mode }, 'start')).toBe(':start');
@@ -43,32 +44,34 @@ describe('a command with a configured key', () => {
   });
 
   it('is shown with that key in refusals', () => {
-    const state = sampleStore('healthy', { keys: keys({ unfold: ['tab'] }) }).getState();
+    const state = sampleStore('healthy', { keys: keyMap({ unfold: ['tab'] }) }).getState();
     const [binding] = bindingsOf(state);
     if (binding === undefined) throw new Error('an empty table');
-    const refusing = { ...binding, enabled: () => 'this has 3 nodes: {unfold} shows them' };
-    expect(availability(state, refusing)).toBe('this has 3 nodes: tab shows them');
+    const disabledBinding = { ...binding, enabled: () => 'this has 3 nodes: {unfold} shows them' };
+    expect(availability(state, disabledBinding)).toBe('this has 3 nodes: tab shows them');
   });
 
-  it('may have no key, and hints then lead to the palette, if that has one', () => {
-    const state = sampleStore('healthy', { keys: keys({ logs: [] }) }).getState();
+  it('may be unbound, in which case hints show its palette command unless the palette is unbound too', () => {
+    const state = sampleStore('healthy', { keys: keyMap({ logs: [] }) }).getState();
     expect(resolve(state, 'L')).toEqual({ kind: 'none' });
     expect(keyLabel(state, 'logs')).toBe(':logs');
-    expect(keyLabel({ mode: { ...state.mode, keys: keys({ palette: [] }) } }, 'stop')).toBeUndefined();
+    expect(keyLabel({ mode: { ...state.mode, keys: keyMap({ palette: [] }) } }, 'stop')).toBeUndefined();
   });
 
   it('may get a key if it has none by default', () => {
     const chordsOf = (entries: Readonly<Record<string, readonly string[]>>) =>
-      withKeys(BINDINGS, keys(entries)).find(({ command }) => command === 'copy')?.chords;
+      withKeys(BINDINGS, keyMap(entries)).find(({ command }) => command === 'copy')?.chords;
     expect(chordsOf({ shell: ['Z'] })).toEqual([]);
     expect(chordsOf({ copy: ['Z'] })).toEqual(['Z']);
     expect(chordsOf({ copy: [] })).toEqual([]);
   });
 
-  it('is never an answer, an edit of text, or Ctrl-C, whose keys are fixed', () => {
+  it('does not change the fixed keys for confirming, cancelling, editing text and Ctrl-C', () => {
     const fixed = BINDINGS.filter(isFixed);
-    const all = keys(Object.fromEntries(BINDINGS.map(({ command }) => [command, ['ctrl-x']])));
-    expect(withKeys(BINDINGS, all).filter(isFixed)).toEqual(fixed);
+    const everyCommandRemapped = keyMap(
+      Object.fromEntries(BINDINGS.map(({ command }) => [command, ['ctrl-x']])),
+    );
+    expect(withKeys(BINDINGS, everyCommandRemapped).filter(isFixed)).toEqual(fixed);
     expect(remappable(BINDINGS)).not.toContain('confirm');
     expect(remappable(BINDINGS)).not.toContain('cancel');
     expect(fixed.flatMap(({ chords }) => chords)).toContain('ctrl-c');
@@ -77,39 +80,43 @@ describe('a command with a configured key', () => {
 
 describe('the check of configured keys', () => {
   it('accepts the default keys', () => {
-    const written = Object.fromEntries(
+    const defaultKeys = Object.fromEntries(
       BINDINGS.filter((one) => !isFixed(one)).map((one) => [one.command, one.chords]),
     );
-    expect(faults(written)).toEqual([]);
-    expect(faults({})).toEqual([]);
+    expect(validationErrors(defaultKeys)).toEqual([]);
+    expect(validationErrors({})).toEqual([]);
   });
 
   it('refuses a key of another command in the same view', () => {
-    expect(faults({ 'next-problem': ['k'] })).toEqual([
+    expect(validationErrors({ 'next-problem': ['k'] })).toEqual([
       'next-problem: k is the key of move-up, too, in logs, tree, nodes, units, first-boot',
     ]);
-    expect(faults({ pause: ['j'] })).toEqual(['pause: j is the key of move-down, too, in every view']);
+    expect(validationErrors({ pause: ['j'] })).toEqual([
+      'pause: j is the key of move-down, too, in every view',
+    ]);
   });
 
-  it('refuses a key that replaces another command, or is replaced, in a single view', () => {
-    expect(faults({ pause: ['v'] })).toEqual(['pause: v is the key of logs-level, too, in logs']);
-    expect(faults({ 'tree-mode': ['p'] })).toEqual(['tree-mode: p is the key of pause, too, in tree']);
+  it('refuses a conflict between a global key and the key of a single view', () => {
+    expect(validationErrors({ pause: ['v'] })).toEqual(['pause: v is the key of logs-level, too, in logs']);
+    expect(validationErrors({ 'tree-mode': ['p'] })).toEqual([
+      'tree-mode: p is the key of pause, too, in tree',
+    ]);
   });
 
   it('accepts keys of other views, and keys that other commands have given up', () => {
-    expect(faults({ 'what-if': ['w'] })).toEqual([]);
-    expect(faults({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
-    expect(faults({ stop: [], 'next-problem': ['x'] })).toEqual([]);
+    expect(validationErrors({ 'what-if': ['w'] })).toEqual([]);
+    expect(validationErrors({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
+    expect(validationErrors({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });
 
   it('accepts a free key for another command, but not for two', () => {
-    expect(faults({ 'next-problem': ['f2'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
-    expect(faults({ copy: ['f2'], pause: ['f2'] })).toHaveLength(1);
+    expect(validationErrors({ 'next-problem': ['f2'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
+    expect(validationErrors({ copy: ['f2'], pause: ['f2'] })).toHaveLength(1);
   });
 
-  it('refuses the key that answers yes for a command that acts', () => {
+  it('refuses Ctrl-Y, the confirmation key, for a command that opens a confirmation', () => {
     for (const command of ['restart', 'stop', 'open', 'shell']) {
-      expect(faults({ [command]: ['ctrl-y'] }), command).toEqual([
+      expect(validationErrors({ [command]: ['ctrl-y'] }), command).toEqual([
         `${command}: Ctrl-Y answers the confirmation that ${command} asks: pressed twice, it would run`,
       ]);
     }
@@ -148,8 +155,8 @@ describe('a key in the configuration', () => {
     '\u0007',
     'none',
   ])('is refused with a remedy: %j', (text) => {
-    const read = readChord(text);
-    expect(read.ok).toBe(false);
-    expect('remedy' in read && read.remedy).toBeTruthy();
+    const result = readChord(text);
+    expect(result.ok).toBe(false);
+    expect('remedy' in result && result.remedy).toBeTruthy();
   });
 });

@@ -1,3 +1,8 @@
+/**
+ * Tests how key presses resolve to commands in views, filters and confirmations. The keys `l l r` select the first
+ * instance and request its restart. The `quiet` event signals a pause in typing.
+ */
+
 import { describe, expect, it } from 'vitest';
 import { rolloutOfOne } from '../../../../src/model/actions/rollouts.ts';
 import { canConfirm } from '../../../../src/state/dialog.ts';
@@ -9,7 +14,8 @@ import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 import { sayYes } from '../../../helpers/say-yes.ts';
 
-const ran = (effects: readonly Effect[]): boolean => effects.some((effect) => effect.kind === 'run-plan');
+const hasRunPlan = (effects: readonly Effect[]): boolean =>
+  effects.some((effect) => effect.kind === 'run-plan');
 
 describe('resolve', () => {
   it('gives a key its meaning in the current view', () => {
@@ -73,7 +79,8 @@ describe('resolve', () => {
 });
 
 describe('the confirmation', () => {
-  const asked = (situation: 'healthy' | 'node-lost') => {
+  /** Opens the confirmation for a restart of chainfire on node01. */
+  const openConfirmation = (situation: 'healthy' | 'node-lost') => {
     const store = sampleStore(situation);
     const effects = withPlanner(store);
     press(store, ['g', 'l', 'l']);
@@ -86,73 +93,76 @@ describe('the confirmation', () => {
     return { store, effects };
   };
 
-  it.each(['enter', 'esc', 'n', 'q'])('takes %s as no', (chord) => {
-    const { store, effects } = asked('healthy');
+  it.each(['enter', 'esc', 'n', 'q'])('is cancelled by %s', (chord) => {
+    const { store, effects } = openConfirmation('healthy');
     press(store, [chord]);
     expect(store.getState().ui.dialog).toBeUndefined();
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
   });
 
-  it('does not blame the operator for an early yes while the nodes are being checked', () => {
-    const { dialog } = asked('healthy').store.getState().ui;
+  it('explains that the nodes are still being checked when it cannot be confirmed yet', () => {
+    const { dialog } = openConfirmation('healthy').store.getState().ui;
     expect(canConfirm({ dialog: dialog && { ...dialog, awaitsNodes: true } })).toContain(
       'still being checked',
     );
   });
 
   it('runs the action on Ctrl-Y, but only after a pause in typing', () => {
-    const { store, effects } = asked('healthy');
+    const { store, effects } = openConfirmation('healthy');
     press(store, ['ctrl-y']);
     expect(store.getState().ui.notice?.text).toContain('too early');
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
     store.dispatch({ kind: 'quiet' });
     press(store, ['ctrl-y']);
     expect(store.getState().ui.dialog).toBeUndefined();
-    expect(ran(effects)).toBe(true);
+    expect(hasRunPlan(effects)).toBe(true);
   });
 
   it('ignores a Ctrl-Y that arrives together with other keys', () => {
-    const { store, effects } = asked('healthy');
+    const { store, effects } = openConfirmation('healthy');
     store.dispatch({ kind: 'quiet' });
     press(store, ['down', 'ctrl-y']);
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
     expect(store.getState().ui.notice?.text).toContain('other keys arrived with Ctrl-Y');
   });
 
-  it('stays open after y, and says that Press Ctrl-Y to confirm', () => {
-    const { store, effects } = asked('healthy');
+  it('stays open after y, with the notice "Press Ctrl-Y to confirm"', () => {
+    const { store, effects } = openConfirmation('healthy');
     store.dispatch({ kind: 'quiet' });
     press(store, ['y']);
     expect(store.getState().ui.notice?.text).toContain('Press Ctrl-Y to confirm');
     expect(store.getState().ui.dialog).toBeDefined();
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
   });
 
-  it.each(['j', 'r', '?', '1', ' ', 'left', 'ctrl-l'])('takes %j, which is no answer, as no', (chord) => {
-    const { store, effects } = asked('healthy');
-    press(store, [chord]);
-    expect(store.getState().ui).toMatchObject({
-      dialog: undefined,
-      notice: { text: expect.stringContaining('Nothing was run') },
-    });
-    expect(ran(effects)).toBe(false);
-  });
+  it.each(['j', 'r', '?', '1', ' ', 'left', 'ctrl-l'])(
+    'is cancelled with a notice by the unrelated key %j',
+    (chord) => {
+      const { store, effects } = openConfirmation('healthy');
+      press(store, [chord]);
+      expect(store.getState().ui).toMatchObject({
+        dialog: undefined,
+        notice: { text: expect.stringContaining('Nothing was run') },
+      });
+      expect(hasRunPlan(effects)).toBe(false);
+    },
+  );
 
   it('stays open while it is scrolled', () => {
-    const { store } = asked('healthy');
+    const { store } = openConfirmation('healthy');
     for (const chord of ['down', 'pagedown', 'up', 'pageup']) press(store, [chord]);
     expect(store.getState().ui.dialog).toMatchObject({ page: 0 });
   });
 
   it('requires a new pause in typing after it was closed and opened again', () => {
-    const { store, effects } = asked('healthy');
+    const { store, effects } = openConfirmation('healthy');
     store.dispatch({ kind: 'quiet' });
     const { dialog } = store.getState().ui;
     if (dialog?.kind !== 'confirm') throw new Error('no dialog');
     press(store, ['esc']);
     press(store, ['r']);
     press(store, ['ctrl-y']);
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
   });
 
   it('cannot be answered by keys that arrive together with the key that opens it', () => {
@@ -160,31 +170,31 @@ describe('the confirmation', () => {
     const effects = withPlanner(store);
     press(store, ['l', 'l', 'r', 'ctrl-y', 'ctrl-y']);
     expect(store.getState().ui.dialog).toBeDefined();
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
   });
 
   it('requires the name of the service if the action would break the quorum', () => {
-    const { store, effects } = asked('node-lost');
+    const { store, effects } = openConfirmation('node-lost');
     sayYes(store);
     press(store, ['y']);
     press(store, ['enter']);
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
     expect(store.getState().ui.notice?.text).toContain('type chainfire');
     press(store, ['ctrl-u']);
     press(store, [...'chainfire', 'enter']);
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
     sayYes(store);
-    expect(ran(effects)).toBe(true);
+    expect(hasRunPlan(effects)).toBe(true);
   });
 
   it.each([['alt-j'], ['esc', 'enter'], ['esc', ' ']])(
     'is closed by Esc even if another key follows at once: %j %j',
     (...chords) => {
-      const { store, effects } = asked('node-lost');
+      const { store, effects } = openConfirmation('node-lost');
       press(store, [...'chainfire']);
       press(store, chords);
       expect(store.getState().ui.dialog).toBeUndefined();
-      expect(ran(effects)).toBe(false);
+      expect(hasRunPlan(effects)).toBe(false);
     },
   );
 
@@ -200,20 +210,20 @@ describe('the confirmation', () => {
       plan: rolloutOfOne({ ...plan, refusals: ['node01 does not answer'] }),
     });
     press(store, ['y']);
-    expect(ran(effects)).toBe(false);
+    expect(hasRunPlan(effects)).toBe(false);
     expect(store.getState().ui.notice?.text).toContain('node01 does not answer');
   });
 
   it('keeps its plan while time passes', () => {
-    const { store } = asked('healthy');
+    const { store } = openConfirmation('healthy');
     const plan = askedPlan(store);
     store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 600_000 });
     expect(askedPlan(store)).toBe(plan);
   });
 });
 
-describe('a second no', () => {
-  const declined = (chord: string) => {
+describe('a repeated cancel key after a confirmation has closed', () => {
+  const cancelConfirmationWith = (chord: string) => {
     const store = sampleStore('degraded-dns');
     withPlanner(store);
     press(store, ['g', 'l', 'l']);
@@ -223,9 +233,9 @@ describe('a second no', () => {
     return { store, row };
   };
 
-  it.each(['n', 'enter', 'q'])('after %s has no other meaning until a pause in typing', (chord) => {
-    const { store, row } = declined(chord);
-    for (const again of [chord, 'n', 'n']) press(store, [again]);
+  it.each(['n', 'enter', 'q'])('is ignored until a pause in typing (%s)', (chord) => {
+    const { store, row } = cancelConfirmationWith(chord);
+    for (const repeatedChord of [chord, 'n', 'n']) press(store, [repeatedChord]);
     expect(selectedRow(store.getState())).toBe(row);
     expect(store.getState().ui.stack).toHaveLength(1);
     expect(store.getState().ui.notice?.text).toContain('The confirmation is closed');
@@ -238,7 +248,7 @@ describe('a second no', () => {
   });
 
   it('does not block other keys, and has its usual meaning again after one of them', () => {
-    const { store, row } = declined('n');
+    const { store, row } = cancelConfirmationWith('n');
     press(store, ['j']);
     press(store, ['k']);
     expect(selectedRow(store.getState())).toBe(row);
@@ -248,7 +258,7 @@ describe('a second no', () => {
 });
 
 describe('Esc and a key right after it', () => {
-  it('are two keys: the text after Esc is complete and runs no action', () => {
+  it('are handled separately: Esc closes the dialog, and the following text goes to the filter', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, ['l', 'l']);
@@ -261,7 +271,7 @@ describe('Esc and a key right after it', () => {
     expect(effects.map(({ kind }) => kind)).toEqual(['plan']);
   });
 
-  it('are one key if a command is bound to it', () => {
+  it('are handled as one Alt chord if a command is bound to that chord', () => {
     const keys = new Map([['view-nodes', ['alt-/']]]);
     const store = sampleStore('healthy', { keys });
     press(store, ['alt-/']);
@@ -269,7 +279,7 @@ describe('Esc and a key right after it', () => {
   });
 });
 
-describe('keys that were meant for another program', () => {
+describe('keys typed just after a foreground program has ended unexpectedly', () => {
   it('are ignored until a pause in typing', () => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'returned', isSudden: true });

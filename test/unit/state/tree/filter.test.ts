@@ -1,3 +1,5 @@
+/** Tests the text filter of the tree and of the nodes view, including `@tag` terms. */
+
 import { describe, expect, it } from 'vitest';
 import { nodeRowsOf, treeRowsOf } from '../../../../src/state/rows.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
@@ -5,7 +7,7 @@ import { filterOf } from '../../../../src/state/tree/filter.ts';
 import { sampleInventory, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 describe('a filter', () => {
-  it('needs every word, in any case, and matches a tag by its beginning', () => {
+  it('requires every word to match, ignores case, and matches a tag by prefix', () => {
     expect(filterOf('  ')).toBeUndefined();
     expect(filterOf('chain DOWN')?.('chainfire node01 down')).toBe(true);
     expect(filterOf('chain down')?.('chainfire node01 ok')).toBe(false);
@@ -18,10 +20,12 @@ describe('a filter', () => {
 
   it('shows the nodes that run a service, healthy or not', () => {
     const { topology, options, mode } = sampleStore('healthy').getState();
-    const plain = sampleInventory(3);
+    const baseInventory = sampleInventory(3);
     const inventory = {
-      ...plain,
-      nodes: plain.nodes.map((node) => (node.name === 'node02' ? node : { ...node, services: ['iam'] })),
+      ...baseInventory,
+      nodes: baseInventory.nodes.map((node) =>
+        node.name === 'node02' ? node : { ...node, services: ['iam'] },
+      ),
     };
     const store = createAppStore({ topology, inventory, options, mode, nowMs: 0, timeZone: 0 });
     store.dispatch({ kind: 'command', command: 'filter' });
@@ -29,7 +33,7 @@ describe('a filter', () => {
     expect(nodeRowsOf(store.getState()).map(({ id }) => id)).toEqual(['node:node02']);
   });
 
-  it('finds an instance by the name that the console gives it', () => {
+  it('finds an instance by its service@node name', () => {
     const store = sampleStore('quorum-lost');
     store.dispatch({ kind: 'command', command: 'filter' });
     store.dispatch({ kind: 'text', text: 'chainfire@node02' });
@@ -40,10 +44,12 @@ describe('a filter', () => {
 
   it('shows the instances and the nodes with a tag', () => {
     const { topology, options, mode } = sampleStore('healthy').getState();
-    const plain = sampleInventory(3);
+    const baseInventory = sampleInventory(3);
     const inventory = {
-      ...plain,
-      nodes: plain.nodes.map((node) => (node.name === 'node02' ? { ...node, tags: ['storage'] } : node)),
+      ...baseInventory,
+      nodes: baseInventory.nodes.map((node) =>
+        node.name === 'node02' ? { ...node, tags: ['storage'] } : node,
+      ),
     };
     const store = createAppStore({ topology, inventory, options, mode, nowMs: 0, timeZone: 0 });
     store.dispatch({ kind: 'command', command: 'filter' });

@@ -1,8 +1,11 @@
+/** Tests the rows of the service tree in both layouts, its filter, and the jump to the next problem. */
+
 import { describe, expect, test } from 'vitest';
 import { nextProblem, type TreeInput, type TreeRow, treeRows } from '../../../../src/state/tree/rows.ts';
 import { fail, judged, looked, rounds, sick, unit, type World, worldOf } from '../../diagnose/world.ts';
 
 const healthy = rounds(worldOf(3), 3);
+/** Chainfire has lost its quorum, which blocks flaredb. Independently, flashdns is down on node02. */
 const broken = rounds(healthy, 2, (target, atMs) => {
   if (target.service === 'chainfire') {
     return target.node === 'node01' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
@@ -11,13 +14,13 @@ const broken = rounds(healthy, 2, (target, atMs) => {
   return target.instance === 'flashdns@node02' ? fail(atMs, 'refused') : undefined;
 });
 
-const rowsOf = (world: World, asked: Partial<TreeInput> = {}): readonly TreeRow[] =>
+const rowsOf = (world: World, overrides: Partial<TreeInput> = {}): readonly TreeRow[] =>
   treeRows({
     cluster: judged(world),
     mode: 'levels',
     unfolded: new Set(),
     filter: '',
-    ...asked,
+    ...overrides,
   });
 const ids = (rows: readonly TreeRow[]): string[] => rows.map((row) => row.id);
 const services = [
@@ -32,8 +35,8 @@ const services = [
   'k8shost',
 ];
 
-/** The tree as an operator would draw it. */
-const drawn = (rows: readonly TreeRow[]): string[] =>
+/** Formats the rows as text with tree guides. */
+const treeLines = (rows: readonly TreeRow[]): string[] =>
   rows.map((row) => {
     const guides = { first: '┬─', only: '──', tee: '├─', corner: '└─', line: '│ ', blank: '  ' };
     const name = row.id.replace(/^[a-z]+:/u, '');
@@ -64,14 +67,14 @@ describe('the tree by levels', () => {
 
   test('shows the instances of an unfolded service below it, in inventory order', () => {
     const rows = rowsOf(healthy, { unfolded: new Set(['service:iam']) });
-    const at = ids(rows).indexOf('service:iam');
-    expect(rows[at]).toMatchObject({ foldable: true, folded: false, depth: 1 });
-    expect(ids(rows).slice(at + 1, at + 4)).toEqual([
+    const index = ids(rows).indexOf('service:iam');
+    expect(rows[index]).toMatchObject({ foldable: true, folded: false, depth: 1 });
+    expect(ids(rows).slice(index + 1, index + 4)).toEqual([
       'instance:iam@node01',
       'instance:iam@node02',
       'instance:iam@node03',
     ]);
-    expect(rows[at + 1]).toMatchObject({ depth: 2, foldable: false });
+    expect(rows[index + 1]).toMatchObject({ depth: 2, foldable: false });
   });
 
   test('does not reorder services that break, and adds only their broken instances', () => {
@@ -82,7 +85,7 @@ describe('the tree by levels', () => {
 });
 
 describe('the tree filter', () => {
-  test('needs every word to match the title, verdict or reason, in any case', () => {
+  test('requires every word to match the title, verdict or reason, ignoring case', () => {
     expect(ids(rowsOf(broken, { filter: 'FLARE' }))).toEqual(['level:1', 'service:flaredb']);
     expect(ids(rowsOf(broken, { filter: 'blocked chainfire' }))).toEqual(['level:1', 'service:flaredb']);
     expect(rowsOf(broken, { filter: 'blocked nonsense' })).toEqual([]);
@@ -98,7 +101,7 @@ describe('the tree filter', () => {
 
 describe('the tree by dependencies', () => {
   test('shows each service once, under its strongest dependency', () => {
-    expect(drawn(rowsOf(healthy, { mode: 'dependencies' }))).toEqual([
+    expect(treeLines(rowsOf(healthy, { mode: 'dependencies' }))).toEqual([
       'chainfire',
       '├─flaredb (requires)',
       '│ └─iam (requires)',
@@ -116,7 +119,7 @@ describe('the tree by dependencies', () => {
       mode: 'dependencies',
       unfolded: new Set(['service:iam', 'service:k8shost']),
     });
-    expect(drawn(rows).slice(2, 11)).toEqual([
+    expect(treeLines(rows).slice(2, 11)).toEqual([
       '│ └─iam (requires)',
       '│   │ iam@node01',
       '│   │ iam@node02',
@@ -130,8 +133,8 @@ describe('the tree by dependencies', () => {
   });
 
   test('moves a service up if its parent is hidden, and then names no dependency type', () => {
-    expect(drawn(rowsOf(healthy, { mode: 'dependencies', filter: 'chainfire' }))).toEqual(['chainfire']);
-    expect(drawn(rowsOf(healthy, { mode: 'dependencies', filter: 'flaredb' }))).toEqual(['flaredb']);
+    expect(treeLines(rowsOf(healthy, { mode: 'dependencies', filter: 'chainfire' }))).toEqual(['chainfire']);
+    expect(treeLines(rowsOf(healthy, { mode: 'dependencies', filter: 'flaredb' }))).toEqual(['flaredb']);
   });
 });
 
@@ -149,29 +152,35 @@ describe('nextProblem', () => {
   });
 
   test('goes to symptoms and unknown rows only if there is nothing else, and never to starting ones', () => {
-    const echoes = rows.filter((row) => row.id === 'service:flaredb' || row.id === 'service:iam');
-    expect(nextProblem(echoes, 'service:iam')).toBe('service:flaredb');
+    const symptomRows = rows.filter((row) => row.id === 'service:flaredb' || row.id === 'service:iam');
+    expect(nextProblem(symptomRows, 'service:iam')).toBe('service:flaredb');
     expect(nextProblem(rowsOf(worldOf(3)), 'service:iam')).toBe('service:plasmavmc');
-    const silent = rounds(healthy, 2, (target, atMs) =>
+    const refusingWorld = rounds(healthy, 2, (target, atMs) =>
       target.instance === 'iam@node02' || target.instance === 'k8shost@node02'
         ? fail(atMs, 'refused')
         : undefined,
     );
-    const begun = (elapsedMs: number) => ({
+    const startingFor = (elapsedMs: number) => ({
       active: 'activating',
       sub: 'start',
       inactiveExitMs: 1_000_000 - elapsedMs,
     });
-    const coming = looked(silent, 'node02', [unit('iam', begun(2000)), unit('k8shost', begun(2000))]);
-    expect(judged(coming).services.get('iam')?.verdict).toBe('starting');
-    expect(nextProblem(rowsOf(coming), 'level:1')).toBeUndefined();
-    const late = looked(silent, 'node02', [unit('iam', begun(2000)), unit('k8shost', begun(90_000))]);
-    expect(nextProblem(rowsOf(late), 'level:1')).toBe('service:k8shost');
+    const startingWorld = looked(refusingWorld, 'node02', [
+      unit('iam', startingFor(2000)),
+      unit('k8shost', startingFor(2000)),
+    ]);
+    expect(judged(startingWorld).services.get('iam')?.verdict).toBe('starting');
+    expect(nextProblem(rowsOf(startingWorld), 'level:1')).toBeUndefined();
+    const lateWorld = looked(refusingWorld, 'node02', [
+      unit('iam', startingFor(2000)),
+      unit('k8shost', startingFor(90_000)),
+    ]);
+    expect(nextProblem(rowsOf(lateWorld), 'level:1')).toBe('service:k8shost');
   });
 
   test('returns to the same row if it is the only problem, and finds none in a healthy tree', () => {
-    const alone = rows.filter((row) => row.id === 'service:flashdns' || row.id === 'service:iam');
-    expect(nextProblem(alone, 'service:flashdns')).toBe('service:flashdns');
+    const singleProblemRows = rows.filter((row) => row.id === 'service:flashdns' || row.id === 'service:iam');
+    expect(nextProblem(singleProblemRows, 'service:flashdns')).toBe('service:flashdns');
     expect(nextProblem(rowsOf(healthy), 'service:iam')).toBeUndefined();
   });
 });

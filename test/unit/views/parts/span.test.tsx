@@ -1,3 +1,8 @@
+/**
+ * Tests `Span`, which writes its escape codes itself, against `Label`, which Ink styles. A tone is a named text
+ * style.
+ */
+
 import { styledCharsFromTokens, tokenize } from '@alcalzone/ansi-tokenize';
 import type { ReactNode } from 'react';
 import { expect, it } from 'vitest';
@@ -9,11 +14,11 @@ import { sampleStore } from '../../../helpers/sample-cluster.ts';
 const state = sampleStore('healthy').getState();
 
 it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
-  'paints each tone as Ink does, in %s',
+  'Span gives each tone the same styles as Ink does, in the colour mode %s',
   (color) => {
     const plain = createTheme({ ascii: false, color });
     for (const theme of [plain, plain.onBar('cursor')]) {
-      const looks = (node: ReactNode) =>
+      const styleCodesOf = (node: ReactNode) =>
         styledCharsFromTokens(tokenize(textOf(node, state, { theme }))).map(({ styles }) =>
           styles.map(({ code }) => code).sort(),
         );
@@ -23,8 +28,8 @@ it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
           <Span tone={tone} text="x" />
         </Spans>
       ));
-      expect(looks(spans)).toEqual(
-        looks(
+      expect(styleCodesOf(spans)).toEqual(
+        styleCodesOf(
           tones.map((tone) => (
             <Label key={tone} tone={tone}>
               x
@@ -37,11 +42,15 @@ it.each(['truecolor', '256', '16', 'mono', 'none'] as const)(
 );
 
 it.each(['truecolor', '16', 'mono'] as const)(
-  'shows no tone on the blanks around its text, in %s',
+  'Span leaves its padding unstyled, in the colour mode %s',
   (color) => {
     const plain = createTheme({ ascii: false, color });
     for (const theme of [plain, plain.onBar('cursor')]) {
-      const onBlanks = (tone: Tone) => {
+      /**
+       * Returns the styles that are visible on spaces: underline, inverse and background, whose end codes are 24, 27
+       * and 49.
+       */
+      const paddingStyles = (tone: Tone) => {
         const line = (
           <Spans>
             <Span tone={tone} width={2} align="right" gap={1} text="x" />.
@@ -57,12 +66,12 @@ it.each(['truecolor', '16', 'mono'] as const)(
           );
       };
       for (const tone of Object.keys(theme.styles) as Tone[])
-        expect(onBlanks(tone), tone).toEqual(onBlanks('plain'));
+        expect(paddingStyles(tone), tone).toEqual(paddingStyles('plain'));
     }
   },
 );
 
-it('cuts and pads by columns', () => {
+it('Span truncates and pads text by terminal columns, including wide characters', () => {
   const line = (
     <Spans>
       <Span width={4} gap={1} text="データベース" />

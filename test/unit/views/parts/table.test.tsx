@@ -1,3 +1,5 @@
+/** Tests the alignment and wrapping of the plain text table. */
+
 import { renderToString } from 'ink';
 import { describe, expect, it } from 'vitest';
 import { Table } from '../../../../src/views/parts/table.tsx';

@@ -10,6 +10,7 @@ import { reportBlocks } from '../../../../src/views/report/report.ts';
 import { at, HEALTHY, incidentOf, QUORUM, refusing, restart } from '../../history/incident/story.ts';
 
 const changes = [{ kind: 'file', path: '/etc/chainfire.toml', atMs: at(10) }] as const;
+/** novanet fails on node01 for 20 s. Then chainfire loses its quorum for 60 s, until mara restarts a member. */
 const outage = withOperatorActions(
   incidentOf(
     HEALTHY,
@@ -20,13 +21,13 @@ const outage = withOperatorActions(
   [restart('chainfire@node02', 94, { reason: 'no | <b>votes</b>' })],
 );
 
-const blocks = (incident: Incident = outage, zone: TimeZone = 0): readonly Block[] =>
+const blocksOf = (incident: Incident = outage, zone: TimeZone = 0): readonly Block[] =>
   reportBlocks('Report', [{ incident, evidence: [], screens: [] }], zone);
-const textOf = (incident: Incident, zone?: TimeZone): string => toMarkdown(blocks(incident, zone));
+const markdownOf = (incident: Incident, zone?: TimeZone): string => toMarkdown(blocksOf(incident, zone));
 
 describe('an incident report', () => {
   it('has all sections for an outage', () => {
-    expect(textOf(outage)).toMatchInlineSnapshot(`
+    expect(markdownOf(outage)).toMatchInlineSnapshot(`
       "# Report
 
       plasmatop wrote this first draft from its recording. Check it, and answer the open questions. All times are in UTC.
@@ -124,7 +125,7 @@ describe('an incident report', () => {
 
   it('gives lower bounds if the start, a part or the end was not recorded', () => {
     const down = refusing(20, ...QUORUM);
-    const text = textOf(incidentOf(down, { seconds: 600, isUnrecorded: true }, down));
+    const text = markdownOf(incidentOf(down, { seconds: 600, isUnrecorded: true }, down));
     expect(text).toContain('The fault began before the recording.');
     expect(text).toMatch(/Nothing was recorded until [\d:]+\./u);
     expect(text).toMatch(/lasted at least .* had not ended at/u);
@@ -133,7 +134,7 @@ describe('an incident report', () => {
 
   it('lists a recurring headline once, and omits a transient one', () => {
     const episode = [refusing(20, 'iam@node01'), HEALTHY];
-    const text = textOf(
+    const text = markdownOf(
       incidentOf(HEALTHY, ...episode, ...episode, ...episode, refusing(4, 'novanet@node01'), HEALTHY),
     );
     expect(text.match(/^\| [\d:]+ \| IAM is down.*$/gmu)).toEqual([
@@ -144,7 +145,7 @@ describe('an incident report', () => {
 
   it('does not claim that the instances of an unreachable node failed', () => {
     const textWith = (hidesInstances: boolean): string =>
-      textOf({
+      markdownOf({
         ...outage,
         faults: outage.faults.map((fault) => ({ ...fault, hidesInstances, affected: ['iam@node01'] })),
       });
@@ -155,23 +156,23 @@ describe('an incident report', () => {
   it('names the rollout that preceded the fault, and does not count its steps as a response', () => {
     const rollout = restart('chainfire on 2 nodes', 38, { targets: QUORUM });
     const steps = QUORUM.map((target, index) => restart(target, 38 + 8 * index, { partOf: rollout.id }));
-    const text = textOf(withOperatorActions(outage, [rollout, ...steps]));
+    const text = markdownOf(withOperatorActions(outage, [rollout, ...steps]));
     expect(text.match(/(?<=just before: ).*/gu)).toEqual(['restart chainfire on 2 nodes, by mara.']);
     expect(text).toContain('| First known action | none |');
   });
 
   it('distinguishes the two hours that have the same local times at the end of summer time', () => {
-    const between = (from: string, to: string): string => {
+    const reportForPeriod = (from: string, to: string): string => {
       const period = { fromMs: Date.parse(from), toMs: Date.parse(to) };
-      return textOf({ ...outage, ...period, faults: [], changes: [] }, 'Europe/Berlin');
+      return markdownOf({ ...outage, ...period, faults: [], changes: [] }, 'Europe/Berlin');
     };
-    expect(between('2026-10-25T00:30Z', '2026-10-25T01:30Z')).toContain(
+    expect(reportForPeriod('2026-10-25T00:30Z', '2026-10-25T01:30Z')).toContain(
       'from 02:30:00 UTC+2 to 02:30:00 UTC+1.',
     );
-    expect(between('2026-10-25T01:10Z', '2026-10-25T01:20Z')).toContain(
+    expect(reportForPeriod('2026-10-25T01:10Z', '2026-10-25T01:20Z')).toContain(
       'from 02:10:00 UTC+1 to 02:20:00 UTC+1.',
     );
-    expect(between('2026-10-25T03:10Z', '2026-10-25T03:20Z')).toContain('from 04:10:00 to 04:20:00.');
+    expect(reportForPeriod('2026-10-25T03:10Z', '2026-10-25T03:20Z')).toContain('from 04:10:00 to 04:20:00.');
   });
 
   it('lists the failures in the journals and the starts that ended them, and names unreadable journals', () => {
@@ -197,21 +198,21 @@ describe('an incident report', () => {
     expect(text).toMatch(/^## Times without a recording\n\n.*The journal of node03 could not be read/mu);
   });
 
-  it('shows what others wrote as text, in Markdown and in HTML', () => {
-    expect(toMarkdown(blocks())).toContain('no \\| \\<b\\>votes\\</b\\>');
-    const html = toHtml('A & B', blocks());
+  it('escapes markup from operators in Markdown and in HTML', () => {
+    expect(toMarkdown(blocksOf())).toContain('no \\| \\<b\\>votes\\</b\\>');
+    const html = toHtml('A & B', blocksOf());
     expect(html).toContain('no | &lt;b&gt;votes&lt;/b&gt;');
     expect(html).toContain('<title>A &amp; B</title>');
     expect(html).not.toMatch(/<script|<b>/u);
   });
 
-  it('has the heading of each cell in a wide table, for narrow screens', () => {
-    const html = toHtml('', blocks());
+  it('labels each cell of a wide HTML table with its heading, for narrow screens', () => {
+    const html = toHtml('', blocksOf());
     expect(html).toMatch(/<table class="wide">(?:(?!<\/table>).)*<td data-head="who">mara<\/td>/su);
     expect(html).toContain('<table><thead>\n<tr><th>time</th>');
   });
 
-  it('has the screen as a drawing in its colours, with a text for who cannot see it', () => {
+  it('embeds a screenshot as coloured SVG with an aria-label in HTML, and as text in Markdown', () => {
     const lines = [[{ text: '✖ <down>', columns: 8, fill: PALETTES['colour-blind'].hues.down[0] }], []];
     const screen: Block = {
       kind: 'screen',

@@ -1,3 +1,4 @@
+/** Tests how a byte stream is split into D-Bus messages, and that invalid headers are refused. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -19,19 +20,19 @@ const signal = (text: string, serial: number): Buffer =>
   });
 
 /** Cuts bytes at the given places, which may be in any order. */
-const cutAt = (bytes: Buffer, places: readonly number[]): Buffer[] => {
-  const sorted = [...new Set(places.map((place) => place % (bytes.length + 1)))].sort((a, b) => a - b);
+const splitAt = (bytes: Buffer, offsets: readonly number[]): Buffer[] => {
+  const sorted = [...new Set(offsets.map((offset) => offset % (bytes.length + 1)))].sort((a, b) => a - b);
   return [0, ...sorted].map((from, index) => bytes.subarray(from, sorted[index] ?? bytes.length));
 };
 
 describe('the reader of D-Bus frames', () => {
   it('returns the same messages however the bytes are split', () => {
     fc.assert(
-      fc.property(fc.array(fc.string(), { minLength: 1 }), fc.array(fc.nat()), (texts, places) => {
+      fc.property(fc.array(fc.string(), { minLength: 1 }), fc.array(fc.nat()), (texts, offsets) => {
         const messages = texts.map((text, index) => signal(text, index + 1));
         const frames = new Frames();
-        const got = cutAt(Buffer.concat(messages), places).flatMap((chunk) => frames.feed(chunk));
-        expect(got.map((message) => message.toString('hex'))).toEqual(
+        const received = splitAt(Buffer.concat(messages), offsets).flatMap((chunk) => frames.feed(chunk));
+        expect(received.map((message) => message.toString('hex'))).toEqual(
           messages.map((message) => message.toString('hex')),
         );
       }),
@@ -48,12 +49,12 @@ describe('the reader of D-Bus frames', () => {
   });
 
   it.each([
-    ['an order of bytes that does not exist', 0, 0x78],
-    ['a type that is invalid', 1, 0],
+    ['an invalid byte order', 0, 0x78],
+    ['an invalid message type', 1, 0],
     ['another version of the protocol', 3, 2],
-  ])('refuses %s', (_, at, value) => {
+  ])('refuses %s', (_, offset, value) => {
     const message = Buffer.from(signal('x', 1));
-    message[at] = value;
+    message[offset] = value;
     expect(() => new Frames().feed(message)).toThrow(DbusError);
   });
 

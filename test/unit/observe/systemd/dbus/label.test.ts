@@ -1,3 +1,4 @@
+/** Tests how unit names are escaped for use in D-Bus object paths. */
 import { expect, it } from 'vitest';
 import { busLabel } from '../../../../../src/observe/systemd/dbus/message.ts';
 
@@ -8,6 +9,6 @@ it.each([
   ['3proxy_a.service', '_33proxy_5fa_2eservice'],
   ['système.service', 'syst_c3_a8me_2eservice'],
   ['', '_'],
-])('the bus label of %s is %s', (name, label) => {
+])('escapes the unit name "%s" as %s in a D-Bus object path', (name, label) => {
   expect(busLabel(name)).toBe(label);
 });

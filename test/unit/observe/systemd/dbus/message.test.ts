@@ -1,3 +1,7 @@
+/**
+ * Tests the encoding and decoding of D-Bus messages, including malformed ones. In the 16-byte fixed header, the body
+ * length is at offset 4, the serial at 8, and the length of the header fields at 12.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -10,8 +14,8 @@ import { cases } from '../../../../helpers/cases.ts';
 import { recordedFrames } from '../bus-recording.ts';
 
 /** A message with this body and this signature, even if they do not match. */
-const forged = (signature: string, body: Buffer): Buffer => {
-  const honest = encodeMessage({
+const forgeMessage = (signature: string, body: Buffer): Buffer => {
+  const validMessage = encodeMessage({
     type: 4,
     serial: 1,
     path: '/x',
@@ -21,13 +25,13 @@ const forged = (signature: string, body: Buffer): Buffer => {
     body: [''],
   });
   // The header's last field is the signature: one character is replaced by a text of any length.
-  const at = honest.lastIndexOf(Buffer.from('\u0001g\u0000\u0001s\u0000', 'latin1'));
+  const offset = validMessage.lastIndexOf(Buffer.from('\u0001g\u0000\u0001s\u0000', 'latin1'));
   const fields = Buffer.concat([
-    honest.subarray(16, at + 3),
+    validMessage.subarray(16, offset + 3),
     Buffer.from([signature.length]),
     Buffer.from(`${signature}\0`, 'latin1'),
   ]);
-  const header = Buffer.from(honest.subarray(0, 16));
+  const header = Buffer.from(validMessage.subarray(0, 16));
   header.writeUInt32LE(body.length, 4);
   header.writeUInt32LE(fields.length, 12);
   const padding = Buffer.alloc((8 - ((16 + fields.length) % 8)) % 8);
@@ -41,7 +45,7 @@ const uint32 = (...values: readonly number[]): Buffer => {
 };
 
 /** Reads the whole body. True if that works, false if it is refused with a DbusError; any other error is thrown. */
-const reads = (bytes: Buffer): boolean => {
+const isDecodable = (bytes: Buffer): boolean => {
   try {
     decodeMessage(bytes).body();
     return true;
@@ -59,50 +63,58 @@ describe('D-Bus messages', () => {
       fc.property(
         fc.record({ serial: fc.integer({ min: 1, max: 2 ** 32 - 1 }), member: word, sender: word }),
         fc.tuple(text, fc.nat(), fc.boolean(), fc.maxSafeNat(), fc.array(text), fc.uint8Array()),
-        ({ serial, member, sender }, [s, u, b, t, list, bytes]) => {
+        ({ serial, member, sender }, [stringValue, uint32Value, booleanValue, uint64Value, list, bytes]) => {
           const message = decodeMessage(
             encodeMessage({
               ...{ type: MESSAGE_TYPE.reply, serial, member, sender, replySerial: 3 },
               signature: 'sa{sv}utbasay',
-              body: [s, [['Key', ['(uo)', [u, '/a']]]], u, t, b, list, Buffer.from(bytes)],
+              body: [
+                stringValue,
+                [['Key', ['(uo)', [uint32Value, '/a']]]],
+                uint32Value,
+                uint64Value,
+                booleanValue,
+                list,
+                Buffer.from(bytes),
+              ],
             }),
           );
           expect(message).toMatchObject({ type: MESSAGE_TYPE.reply, serial, member, sender, replySerial: 3 });
           const [first, dict, ...rest] = message.body();
-          expect(first).toBe(s);
-          expect(dict).toEqual([['Key', [expect.anything(), [[u, '/a']]]]]);
-          expect(rest).toEqual([u, t, b, list, Buffer.from(bytes)]);
+          expect(first).toBe(stringValue);
+          expect(dict).toEqual([['Key', [expect.anything(), [[uint32Value, '/a']]]]]);
+          expect(rest).toEqual([uint32Value, uint64Value, booleanValue, list, Buffer.from(bytes)]);
           // The body can be read twice.
-          expect(message.body()[0]).toBe(s);
+          expect(message.body()[0]).toBe(stringValue);
         },
       ),
     );
   });
 
   it('are read in either byte order', () => {
-    const little = forged('u', uint32(1));
-    const big = Buffer.from(little);
-    big[0] = 0x42;
-    for (const at of [4, 8, 12]) big.writeUInt32BE(little.readUInt32LE(at), at);
+    const littleEndian = forgeMessage('u', uint32(1));
+    const bigEndian = Buffer.from(littleEndian);
+    bigEndian[0] = 0x42;
+    for (const offset of [4, 8, 12]) bigEndian.writeUInt32BE(littleEndian.readUInt32LE(offset), offset);
     // path, interface and member: the length of each text is in the four bytes before it.
     for (const [name, length] of [
       ['/x', 2],
       ['a.b', 3],
       ['C', 1],
     ] as const) {
-      big.writeUInt32BE(length, little.indexOf(`${name}\0`) - 4);
+      bigEndian.writeUInt32BE(length, littleEndian.indexOf(`${name}\0`) - 4);
     }
-    big.writeUInt32BE(1, big.length - 4);
-    expect(decodeMessage(big)).toMatchObject({ path: '/x', interface: 'a.b', member: 'C' });
-    expect(decodeMessage(big).body()).toEqual([1]);
+    bigEndian.writeUInt32BE(1, bigEndian.length - 4);
+    expect(decodeMessage(bigEndian)).toMatchObject({ path: '/x', interface: 'a.b', member: 'C' });
+    expect(decodeMessage(bigEndian).body()).toEqual([1]);
   });
 
   it.each([
     ['an array of structs without members', 'a()', uint32(8, 0, 0, 0)],
     ['an array of dicts without members', 'a{}', uint32(8, 0, 0, 0)],
-    ['an array of structs by their other name', 'ar', uint32(8, 0, 0, 0)],
+    ['an array of the reserved struct type "r"', 'ar', uint32(8, 0, 0, 0)],
     [
-      'the same within a variant',
+      'an array of empty structs within a variant',
       'v',
       Buffer.from('\u0003a()\u0000\u0000\u0000\u0000\u0008\0\0\0\0\0\0\0\0\0\0\0', 'latin1'),
     ],
@@ -116,26 +128,26 @@ describe('D-Bus messages', () => {
     ['bytes that run off the end', 'ay', uint32(4_000_000_000, 1)],
     ['a type that does not exist', '!', uint32(1)],
     ['a struct that is never closed', '(u', uint32(1)],
-    ['structs within each other without end', `${'('.repeat(120)}u${')'.repeat(120)}`, uint32(1)],
-    ['more values than anybody sends', 'ay(u)', uint32(1, 1)],
+    ['120 nested structs', `${'('.repeat(120)}u${')'.repeat(120)}`, uint32(1)],
+    ['a body that is shorter than its signature', 'ay(u)', uint32(1, 1)],
   ])('with %s are refused at once', (_, signature, body) => {
-    expect(reads(forged(signature, body))).toBe(false);
+    expect(isDecodable(forgeMessage(signature, body))).toBe(false);
   });
 
   it('with too many nested variants are refused', () => {
-    expect(reads(forged('v', Buffer.from('\u0001v\0'.repeat(100_000), 'latin1')))).toBe(false);
+    expect(isDecodable(forgeMessage('v', Buffer.from('\u0001v\0'.repeat(100_000), 'latin1')))).toBe(false);
   });
 
   it('with a great many values are refused before they fill the memory', () => {
     const depth = 30;
     const signature = `a${'('.repeat(depth)}y${')'.repeat(depth)}`;
     const body = Buffer.concat([uint32(900_000, 0), Buffer.alloc(900_000)]);
-    expect(reads(forged(signature, body))).toBe(false);
+    expect(isDecodable(forgeMessage(signature, body))).toBe(false);
   });
 
   it('are read even if their text is not valid UTF-8', () => {
     const body = Buffer.concat([uint32(2), Buffer.from([0xff, 0xfe, 0])]);
-    expect(decodeMessage(forged('s', body)).body()).toEqual(['\ufffd\ufffd']);
+    expect(decodeMessage(forgeMessage('s', body)).body()).toEqual(['\ufffd\ufffd']);
   });
 
   it('of a real systemd, with any bytes changed or cut off, are read or refused', () => {
@@ -145,11 +157,11 @@ describe('D-Bus messages', () => {
         fc.nat({ max: frames.length - 1 }),
         fc.array(fc.tuple(fc.nat(), fc.nat({ max: 255 })), { maxLength: 8 }),
         fc.nat(),
-        (index, changes, cut) => {
+        (index, changes, truncateAt) => {
           const bytes = Buffer.from(frames[index] ?? Buffer.alloc(16));
-          for (const [at, value] of changes) bytes[at % bytes.length] = value;
-          reads(bytes);
-          reads(bytes.subarray(0, cut % bytes.length));
+          for (const [offset, value] of changes) bytes[offset % bytes.length] = value;
+          isDecodable(bytes);
+          isDecodable(bytes.subarray(0, truncateAt % bytes.length));
         },
       ),
       { numRuns: cases(2000) },
@@ -160,7 +172,7 @@ describe('D-Bus messages', () => {
     const signature = fc.string({ unit: fc.constantFrom(...'(){}ybnqiuxtdsogavr'), maxLength: 40 });
     fc.assert(
       fc.property(signature, fc.uint8Array({ maxLength: 300 }), (types, body) => {
-        reads(forged(types, Buffer.from(body)));
+        isDecodable(forgeMessage(types, Buffer.from(body)));
       }),
       { numRuns: cases(3000) },
     );

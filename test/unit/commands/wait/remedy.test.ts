@@ -1,0 +1,27 @@
+import { expect, it } from 'vitest';
+import { remedyFor } from '../../../../src/commands/wait/remedy.ts';
+import type { Config } from '../../../../src/config/types.ts';
+import { unit, worldOf } from '../../diagnose/world.ts';
+
+const { topology, inventory } = worldOf(1);
+const config = { topology, inventory, ssh: { sudo: true } } as Config;
+const USER_UNIT = 'user/sync.service';
+
+it.each([
+  ['not-started', 'iam.service', 'sudo -n systemctl start multi-user.target'],
+  ['not-started', USER_UNIT, 'systemctl --user start sync.service'],
+  [
+    'failed',
+    USER_UNIT,
+    "'systemctl --user reset-failed sync.service; systemctl --user restart sync.service'",
+  ],
+] as const)('addresses the right systemd for the %s unit %s', (kind, name, command) => {
+  expect(remedyFor({ node: 'web', unit: name, kind }, config, undefined)).toBe(`ssh web -- ${command}`);
+});
+
+it('sets XDG_RUNTIME_DIR for a user unit if the login does not', () => {
+  const units = [unit(USER_UNIT, { account: { lingers: true, runtimeDir: '/run/user/1000' } })];
+  expect(remedyFor({ node: 'web', unit: USER_UNIT, kind: 'broken' }, config, { units })).toMatch(
+    /env .*XDG_RUNTIME_DIR=\/run\/user\/1000.* systemctl --user status sync\.service/u,
+  );
+});
