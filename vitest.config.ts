@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
-import { PATIENCE_MS, TEST_MS } from './test/helpers/patience.ts';
+import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from './test/helpers/timeouts.ts';
 
 const UNIT = 'test/{unit,frames}/**/*.test.{ts,tsx}';
 const SIM = 'test/sim/**/*.test.{ts,tsx}';
@@ -40,9 +40,9 @@ const tier = (test: TestProjectInlineConfiguration['test']): TestProjectInlineCo
     // Starting a process for each file would take as long as the tests themselves.
     isolate: false,
     setupFiles: SET_UP,
-    testTimeout: TEST_MS,
-    hookTimeout: TEST_MS,
-    expect: { poll: { timeout: PATIENCE_MS } },
+    testTimeout: TEST_TIMEOUT_MS,
+    hookTimeout: TEST_TIMEOUT_MS,
+    expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
     ...test,
     // Use React's production build, as the bundle does. The development build captures a stack trace for each element.
     env: { NODE_ENV: 'production', FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8', ...test?.env },

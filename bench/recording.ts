@@ -17,7 +17,7 @@ import type { Observation } from '../src/model/observation.ts';
 import { watchedUnits } from '../src/model/topology/graph.ts';
 import { reduce } from '../src/state/reduce.ts';
 import { createAppStore } from '../src/state/store.ts';
-import { pass, START, unit, worldOf } from '../test/unit/diagnose/world.ts';
+import { makeUnit, passingProbe, START_MS, worldWithNodes } from '../test/unit/diagnose/world.ts';
 import { median, table } from './statistics.ts';
 
 const NODES = Number(process.argv[2] ?? 50);
@@ -28,9 +28,9 @@ const ROUNDS = 25;
 const HOST_MS = 12_000;
 const POLL_MS = 2000;
 
-const world = worldOf(NODES);
+const world = worldWithNodes(NODES);
 const directory = mkdtempSync(join(tmpdir(), 'plasmatop-recording-'));
-let nowMs = START;
+let nowMs = START_MS;
 const recorder = createRecorder({
   directory,
   clock: { ...systemClock, now: () => nowMs, monotonic: () => nowMs, activeMs: () => nowMs },
@@ -43,7 +43,7 @@ const recorder = createRecorder({
 /** The next due time of each check and collector. As in the real poller, the intervals vary by 10 %. */
 const due = new Map<string, number>();
 const isDue = (id: string, everyMs: number): number | undefined => {
-  const atMs = due.get(id) ?? START + Math.random() * everyMs;
+  const atMs = due.get(id) ?? START_MS + Math.random() * everyMs;
   if (atMs > nowMs) {
     due.set(id, atMs);
     return undefined;
@@ -58,15 +58,15 @@ const dueObservations = (): readonly Observation[] => {
     const atMs = isDue(target.id, POLL_MS);
     const totalMs = Math.round(2000 + Math.random() * 6000) / 1000;
     if (atMs !== undefined)
-      observations.push({ kind: 'probe', check: target.id, result: pass(target, atMs, {}, totalMs) });
+      observations.push({ kind: 'probe', check: target.id, result: passingProbe(target, atMs, {}, totalMs) });
   }
   for (const node of world.inventory.nodes) {
     const atMs = isDue(`${node.name}#units`, POLL_MS);
     if (atMs !== undefined) {
       const units = watchedUnits(world.topology, node).map((name) =>
-        unit(name, { activeEnterMs: 90_000.123 }),
+        makeUnit(name, { activeEnterMs: 90_000.123 }),
       );
-      const monotonicMs = atMs - START + 1_000_000 + Math.round(Math.random() * 9000) / 1000;
+      const monotonicMs = atMs - START_MS + 1_000_000 + Math.round(Math.random() * 9000) / 1000;
       observations.push({ kind: 'units', node: node.name, snapshot: { atMs, monotonicMs, units } });
     }
     const hostMs = isDue(`${node.name}#host`, HOST_MS);
@@ -152,18 +152,20 @@ const opened: number[] = [];
 const jumps: number[] = [];
 const ends: number[] = [];
 const changes: number[] = [];
-const firstMs = await timed(async () => (await openRecording([directory])).at(START + HOURS * 30 * 60_000));
+const firstMs = await timed(async () =>
+  (await openRecording([directory])).at(START_MS + HOURS * 30 * 60_000),
+);
 const lengthMs = HOURS * HOUR_MS;
 for (let round = 0; round < ROUNDS; round += 1) {
   plain.push(await timed(() => readPlainly(firstHourFiles[round % firstHourFiles.length] ?? '')));
   opened.push(await timed(() => openRecording([directory])));
   const recording = await openRecording([directory]);
-  jumps.push(await timed(() => recording.at(START + Math.random() * lengthMs)));
+  jumps.push(await timed(() => recording.at(START_MS + Math.random() * lengthMs)));
   // Seeking to the last moment of a file is the worst case, because the whole file is read.
   ends.push(
-    await timed(() => recording.at(START + Math.floor(Math.random() * HOURS * 12) * 300_000 + 299_000)),
+    await timed(() => recording.at(START_MS + Math.floor(Math.random() * HOURS * 12) * 300_000 + 299_000)),
   );
-  changes.push(await timed(() => recording.changesNewestFirst(START + Math.random() * lengthMs).next()));
+  changes.push(await timed(() => recording.changesNewestFirst(START_MS + Math.random() * lengthMs).next()));
 }
 rmSync(directory, { recursive: true });
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { execa } from 'execa';
 import type { ProcessSession } from '../../test/e2e/driver.ts';
-import { palette } from '../../test/helpers/keys.ts';
+import { paletteKeys } from '../../test/helpers/keys.ts';
 import { READY_FOR_YES } from '../../test/helpers/screen-text.ts';
 import type { Rig } from './rig.ts';
 import { type Action, type Attempt, type Fault, failingForMs } from './score.ts';
@@ -150,7 +150,7 @@ export const restartWhileVoterFails = async (
   const invocation = async () =>
     (await lab.run(['exec', target, 'systemctl', 'show', '-P', 'InvocationID', unit])).stdout;
   const before = await invocation();
-  await session.press(...palette(`restart ${unit.replace('.service', '')} ${target}`));
+  await session.press(...paletteKeys(`restart ${unit.replace('.service', '')} ${target}`));
   await sleep(READING_MS);
   if (!session.text().includes(READY_FOR_YES)) {
     session.type('esc');

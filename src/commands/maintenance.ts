@@ -40,8 +40,8 @@ type Context = CommandContext<typeof flags>;
 
 /** Polls the cluster once. Only the nodes know whether a unit has failed or was started again. */
 const pollCluster = async (config: Config, context: Context): Promise<Cluster> => {
-  const links = openConnections(config, context);
-  return pollOnce(config, links, { ...context, onFault: () => {} }).finally(() => links?.close());
+  const connections = openConnections(config, context);
+  return pollOnce(config, connections, { ...context, onFault: () => {} }).finally(() => connections?.close());
 };
 
 /** Expired maintenance is still listed for this long. */

@@ -2,6 +2,6 @@
 import { createProber } from './checks/prober.ts';
 import { createSshPool } from './ssh/pool.ts';
 
-export const systemNetwork = { createSshPool: createSshPool, createProber } as const;
+export const systemNetwork = { createSshPool, createProber } as const;
 
 export type Network = typeof systemNetwork;

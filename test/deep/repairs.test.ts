@@ -16,7 +16,7 @@ import { SITUATIONS, type Situation } from '../unit/diagnose/situations/table.ts
 const stepsOf = (incident: Incident): readonly NextStep[] => plannedSteps(incident.state());
 
 const planOf = (incident: Incident, { action }: NextStep): Plan | undefined =>
-  action && planAction({ ...incident.known(), ...action, sudo: false });
+  action && planAction({ ...incident.appState(), ...action, sudo: false });
 
 /** Only causes of these kinds can be fixed with commands. */
 const FIXABLE_CAUSE_KINDS: ReadonlySet<string> = new Set(['failed', 'stopped', 'not-started', 'step']);
@@ -28,10 +28,10 @@ const isFixable = ({ causes }: Situation): boolean =>
 const MAX_ROUNDS = 4;
 const SETTLE_SECONDS = 60;
 
-describe.each(SITUATIONS.filter(isFixable))('$name', ({ nodes, scenario, happens }) => {
+describe.each(SITUATIONS.filter(isFixable))('$name', ({ nodes, scenario, injectFaults }) => {
   test('is fixed by the proposed next steps', () => {
     const incident = startIncident(nodes, scenario, 1);
-    happens(incident);
+    injectFaults(incident);
     for (let round = 0; round < MAX_ROUNDS && stepsOf(incident).length > 0; round += 1) {
       // The first step that needs no manual work.
       const first = stepsOf(incident).find(({ action }) => action !== undefined);
@@ -54,7 +54,7 @@ test('with two leaders, the first step is to find the network fault, and a resta
   const situation = SITUATIONS.find(({ name }) => name === 'two leaders');
   if (situation === undefined) throw new Error('no such situation');
   const incident = startIncident(situation.nodes, situation.scenario);
-  situation.happens(incident);
+  situation.injectFaults(incident);
   const [findFaultStep, restart, ...others] = stepsOf(incident);
   expect(findFaultStep).toMatchObject({
     message: expect.stringMatching(/^find the network fault between node01 and node0[23]$/u),
@@ -70,7 +70,7 @@ test('with two leaders, the first step is to find the network fault, and a resta
   // The restart key proposes the same leader. Both ask for the service's name, not for a plain yes.
   const plan = restart && planOf(incident, restart);
   expect(plan).toMatchObject({ risk: { kind: 'split' }, confirmationText: 'chainfire' });
-  const { cluster } = incident.known();
+  const { cluster } = incident.appState();
   expect(loneLeader('chainfire', cluster)?.node).toBe('node01');
   const [firstLeader, secondLeader] = concurrentLeadersOf(cluster.services.get('chainfire') ?? {});
   for (const node of ['node01', 'node02', 'node03']) {

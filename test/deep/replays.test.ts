@@ -8,7 +8,7 @@ import { beginFile } from '../../src/history/recording/encode.ts';
 import { momentsOf } from '../../src/history/recording/play.ts';
 import type { AppState } from '../../src/state/state.ts';
 import { watchBoot } from '../helpers/boot-cluster.ts';
-import { judgementOf, linesOf } from '../unit/history/recording/replayed.ts';
+import { comparableEvaluation, linesOf } from '../unit/history/recording/record-batches.ts';
 
 const RECORDED_SECONDS = 60;
 /** The second file begins in the middle of the incident. */
@@ -19,7 +19,7 @@ const recordScenario = (scenario: ScenarioName) => {
   const liveStates: AppState[] = [];
   const files: string[] = [];
   let encoder: ReturnType<typeof beginFile>['encoder'] | undefined;
-  const { world, watch } = watchBoot({
+  const { world, advanceTo } = watchBoot({
     ...{ scenario, nodes: 3 },
     onMoment: (observations, before, after) => {
       if (encoder === undefined || liveStates.length === SECOND_FILE_START_INDEX) {
@@ -31,12 +31,12 @@ const recordScenario = (scenario: ScenarioName) => {
       liveStates.push(after);
     },
   });
-  watch(world.nowMs + RECORDED_SECONDS * 1000);
+  advanceTo(world.nowMs + RECORDED_SECONDS * 1000);
   return { live: liveStates, files: files.map(linesOf) };
 };
 
 const comparableState = ({ cluster, events }: Pick<AppState, 'cluster' | 'events'>) => ({
-  ...judgementOf(cluster),
+  ...comparableEvaluation(cluster),
   // A new file carries over only the last hundred events.
   events: events.slice(0, 100),
 });

@@ -58,7 +58,7 @@ const forecastStop = ({ store }: WatchedBoot, stop: Stop): WhatIf => whatIf(stor
 
 /** Expects the console to show exactly what was forecast after the stop. */
 const expectForecastComesTrue = (watched: WatchedBoot, stop: Stop): void => {
-  const { world, store, watch } = watched;
+  const { world, store, advanceTo } = watched;
   const forecast = forecastStop(watched, stop);
   const nodes = world.nodes().map(({ name }) => name);
   const units = [...topology.services, ...topology.firstBoot.steps].map(({ unit }) => unit);
@@ -66,7 +66,7 @@ const expectForecastComesTrue = (watched: WatchedBoot, stop: Stop): void => {
     units.filter((unit) => isUp(world, node, unit)).map((unit) => `${node} ${unit}`),
   );
   applyStop(world, stop);
-  watch(world.nowMs + SETTLE_MS);
+  advanceTo(world.nowMs + SETTLE_MS);
 
   const stopped = runningBefore.filter((key) => {
     const [node = '', unit = ''] = key.split(' ');
@@ -96,7 +96,7 @@ const expectForecastComesTrue = (watched: WatchedBoot, stop: Stop): void => {
 
 const watchHealthyCluster = (nodes: number): WatchedBoot => {
   const watched = watchBoot({ scenario: 'steady', nodes });
-  watched.watch(3000);
+  watched.advanceTo(3000);
   return watched;
 };
 
@@ -145,7 +145,7 @@ test('the forecast is also right after any earlier stops', () => {
         const allNodes = nodeNames(nodes);
         for (const earlierStop of earlier)
           watched.world.request(allNodes[earlierStop.at % nodes] ?? '', 'stop', earlierStop.unit);
-        watched.watch(3000 + SETTLE_MS);
+        watched.advanceTo(3000 + SETTLE_MS);
         const node = allNodes[nodeIndex % nodes] ?? '';
         expectForecastComesTrue(
           watched,
@@ -162,9 +162,9 @@ test('starting the stopped unit again leaves down exactly the units that the for
     const watched = watchHealthyCluster(3);
     const forecast = forecastStop(watched, { kind: 'instance', service, node: 'node02' });
     watched.world.request('node02', 'stop', unitOf(service));
-    watched.watch(3000 + SETTLE_MS);
+    watched.advanceTo(3000 + SETTLE_MS);
     watched.world.request('node02', 'start', unitOf(service));
-    watched.watch(3000 + 3 * SETTLE_MS);
+    watched.advanceTo(3000 + 3 * SETTLE_MS);
     const down = forecast.cascades[0]?.stops.filter(({ unit }) => !isUp(watched.world, 'node02', unit));
     expect(down?.map(({ unit }) => unit).toSorted()).toEqual(forecast.cascades[0]?.leftDown.toSorted());
     expect(serviceByUnit(topology, unitOf(service))?.name).toBe(service);

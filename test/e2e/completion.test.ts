@@ -2,9 +2,9 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { toolOrSkip } from '../helpers/tool.ts';
+import { missingToolReason } from '../helpers/tool.ts';
 import { program } from './driver.ts';
-import { ownDirectory, ownSession } from './owned.ts';
+import { createTestDirectory, launchTestSession } from './test-resources.ts';
 
 const BASH_COMPLETION = '/usr/share/bash-completion/bash_completion';
 const BASH = ['bash', '--norc', '--noprofile', '-i'] as const;
@@ -36,8 +36,9 @@ const CASES = [
 it.for(SHELLS)(
   '$name completes arguments, and does not execute shell code in node names',
   async ({ name, command, setUp }, { skip }) => {
-    if (name !== 'bash-completion' || !existsSync(BASH_COMPLETION)) skip(toolOrSkip(name) !== undefined);
-    const cwd = ownDirectory();
+    if (name !== 'bash-completion' || !existsSync(BASH_COMPLETION))
+      skip(missingToolReason(name) !== undefined);
+    const cwd = createTestDirectory();
     for (const [file, text] of Object.entries({
       plasmatop: `#!/bin/sh\nexec '${process.execPath}' '${program}' "$@"\n`,
       'plasmatop.yaml': 'nodes: [alpha, { name: "Gamma:1", address: 10.0.0.3 }]',
@@ -46,7 +47,7 @@ it.for(SHELLS)(
     }))
       writeFileSync(join(cwd, file), text, { mode: 0o700 });
     const env = { PATH: `${cwd}${delimiter}${process.env.PATH}`, HOME: cwd, XDG_CONFIG_HOME: cwd };
-    const session = ownSession({ command, columns: 100, cwd, env });
+    const session = launchTestSession({ command, columns: 100, cwd, env });
     await session.until(/\S/u);
     session.type(`${setUp}; clear\r`);
     for (const [typed, line] of CASES) {

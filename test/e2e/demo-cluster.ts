@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { program, repository } from './driver.ts';
-import { runInside } from './inside.ts';
+import { runInProcess } from './in-process.ts';
 
 export type DemoCluster = {
   readonly configFile: string;
@@ -17,17 +17,17 @@ export type DemoCluster = {
   /** The lines of the audit file; none when there is no file. */
   readonly audit: () => Promise<readonly Record<string, unknown>[]>;
   /** Runs a subcommand to its end against this cluster, in this process. */
-  readonly run: (...args: readonly string[]) => Promise<ProgramEnd>;
+  readonly run: (...args: readonly string[]) => Promise<ProgramResult>;
   readonly stop: () => Promise<void>;
 };
 
-export type ProgramEnd = { readonly exitCode: number; readonly stdout: string; readonly stderr: string };
+export type ProgramResult = { readonly exitCode: number; readonly stdout: string; readonly stderr: string };
 
 /** Runs the built program without a terminal. */
 export const runProgram = async (
   args: readonly string[],
   options: { readonly env?: Record<string, string>; readonly cwd?: string } = {},
-): Promise<ProgramEnd> => {
+): Promise<ProgramResult> => {
   const { exitCode, stdout, stderr } = await execa(process.execPath, [program, ...args], {
     reject: false,
     stdin: 'ignore',
@@ -65,7 +65,7 @@ export const clusterAt = (configFile: string): Omit<DemoCluster, 'stop'> => {
         .filter(Boolean)
         .map((line) => JSON.parse(line) as Record<string, unknown>);
     },
-    run: (...args) => runInside([...args, '--config', configFile]),
+    run: (...args) => runInProcess([...args, '--config', configFile]),
   };
 };
 

@@ -7,9 +7,9 @@ import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { type IPty, spawn } from '@lydell/node-pty';
 import xterm from '@xterm/headless';
-import { named } from '../helpers/keys.ts';
-import { PATIENCE_MS } from '../helpers/patience.ts';
+import { KEY_BYTES } from '../helpers/keys.ts';
 import { newStateHome } from '../helpers/state-home.ts';
+import { WAIT_TIMEOUT_MS } from '../helpers/timeouts.ts';
 
 export const repository = fileURLToPath(new URL('../../', import.meta.url));
 export const program = fileURLToPath(new URL('../../bin/plasmatop.js', import.meta.url));
@@ -21,9 +21,9 @@ export type Session = {
   readonly screen: () => readonly string[];
   readonly text: () => string;
   /** True while the alternate screen is shown. */
-  readonly alternate: () => boolean;
+  readonly isAlternateScreen: () => boolean;
   /** False while the cursor is hidden. */
-  readonly cursorShown: () => boolean;
+  readonly isCursorVisible: () => boolean;
   /** Resolves with the screen's text as soon as it matches. */
   readonly until: (expected: RegExp | ((text: string) => boolean), timeoutMs?: number) => Promise<string>;
   /** Presses each key once, and resolves with the screen's text when the console has handled and drawn the last. */
@@ -115,7 +115,7 @@ const emulate = (columns: number, rows: number) => {
   };
   const text = (): string => screen().join('\n');
 
-  const until: Session['until'] = (expected, timeoutMs = PATIENCE_MS) =>
+  const until: Session['until'] = (expected, timeoutMs = WAIT_TIMEOUT_MS) =>
     new Promise((resolve, reject) => {
       const matches = (): boolean => (expected instanceof RegExp ? expected.test(text()) : expected(text()));
       const finish = (settle: () => void): void => {
@@ -173,15 +173,15 @@ const emulate = (columns: number, rows: number) => {
         screen,
         text,
         until,
-        alternate: () => terminal.buffer.active.type === 'alternate',
-        cursorShown: () => !isCursorHidden,
+        isAlternateScreen: () => terminal.buffer.active.type === 'alternate',
+        isCursorVisible: () => !isCursorHidden,
         press: async (...keys: readonly string[]) => {
           for (const [index, key] of keys.entries()) {
             // The palette takes enter only for a list that was drawn, and the last ack may be that of a typed key.
             if (key === '\r' && keys[index - 2] === ':')
               await until((now) => now.includes(`: ${keys[index - 1]}`));
             const before = acks;
-            line.write(named[key] ?? key);
+            line.write(KEY_BYTES[key] ?? key);
             // A key that quits, or hands the terminal to another program, leaves no screen to draw on.
             await until(
               () => acks > before || ended !== undefined || terminal.buffer.active.type === 'normal',
@@ -190,7 +190,7 @@ const emulate = (columns: number, rows: number) => {
           return text();
         },
         type: (...keys: readonly string[]) => {
-          for (const key of keys) line.write(named[key] ?? key);
+          for (const key of keys) line.write(KEY_BYTES[key] ?? key);
         },
         resize: (newColumns: number, newRows: number) => {
           terminal.resize(newColumns, newRows);

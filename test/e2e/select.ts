@@ -18,7 +18,7 @@ export const selectInstance = async (session: Session, service: string, node: st
 };
 
 /** Opens the dialog for the restart of one instance. */
-export const askRestart = async (session: Session, service: string, node: string): Promise<string> => {
+export const openRestartDialog = async (session: Session, service: string, node: string): Promise<string> => {
   await selectInstance(session, service, node);
   await session.press('r');
   return session.until(pattern`${restartTitle(service, node)}`);

@@ -4,13 +4,18 @@
  */
 
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
-import { alternateEntries } from '../helpers/terminal-bytes.ts';
+import { paletteKeys } from '../helpers/keys.ts';
+import { countAlternateScreenEntries } from '../helpers/terminal-bytes.ts';
 import { EXIT } from '../sim/harness/exit-codes.ts';
-import { sayYes, untilHeard } from './answer.ts';
+import { confirmDialog, untilKeysAccepted } from './confirm.ts';
 import type { ProcessSession } from './driver.ts';
-import { expectNormalScreen, ownCluster, ownConsole, untilNothingLeft } from './owned.ts';
 import { childOf, sshClientsOf, sshMastersOf } from './processes.ts';
+import {
+  expectNormalScreen,
+  openTestConsole,
+  startTestCluster,
+  untilProcessesAndSocketsGone,
+} from './test-resources.ts';
 
 /** Opens a shell on node02, and waits for its prompt. */
 const openShell = async (session: ProcessSession): Promise<void> => {
@@ -18,8 +23,8 @@ const openShell = async (session: ProcessSession): Promise<void> => {
   await session.until(/❯node02.*ssh up/u);
   const bannerCount = (): number => session.output().split('This is node02').length;
   const before = bannerCount();
-  await session.press(...palette('shell'));
-  await sayYes(session);
+  await session.press(...paletteKeys('shell'));
+  await confirmDialog(session);
   await session.until((text) => bannerCount() > before && text.trimEnd().endsWith('ops@node02:~$'));
   expectNormalScreen(session);
 };
@@ -30,8 +35,8 @@ const killFirstMatching = (clients: readonly string[], substring: string): void 
 };
 
 it('the shell runs typed commands undisturbed, is audited, and returns to the console at the new terminal size', async () => {
-  const cluster = await ownCluster('--speed', '5');
-  const session = await ownConsole(cluster);
+  const cluster = await startTestCluster('--speed', '5');
+  const session = await openTestConsole(cluster);
   await openShell(session);
   const masters = await sshMastersOf(session.pid);
   const outputLengthBefore = session.output().length;
@@ -47,12 +52,12 @@ it('the shell runs typed commands undisturbed, is audited, and returns to the co
   const text = await session.until(/^ demo +3 nodes.*❯node02.*shell on node02 ended \(3\) after/su);
   expect(text).not.toMatch(/kimono|plasmatop: shell/u);
   expect(text).toMatch(/^─.{118}─$/mu);
-  expect([session.alternate(), session.cursorShown()]).toEqual([true, false]);
+  expect([session.isAlternateScreen(), session.isCursorVisible()]).toEqual([true, false]);
   await session.until(/node03 +(?:✖ down|◐ degraded)/u);
   expect(await sshMastersOf(session.pid)).toEqual(masters);
   await session.press('1', 'q');
   expect((await session.exited).code).toBe(0);
-  expect(alternateEntries(session.output())).toBe(2);
+  expect(countAlternateScreenEntries(session.output())).toBe(2);
   const shell = { verb: 'shell', node: 'node02', commands: [expect.arrayContaining(['ssh', '-S', '-tt'])] };
   expect(await cluster.audit()).toMatchObject([
     { phase: 'intent', ...shell },
@@ -61,19 +66,19 @@ it('the shell runs typed commands undisturbed, is audited, and returns to the co
 });
 
 it('the console reports a killed or disconnected shell, and restores the terminal modes', async () => {
-  const cluster = await ownCluster();
-  const session = await ownConsole(cluster, { script: '"$@"; stty -a' });
+  const cluster = await startTestCluster();
+  const session = await openTestConsole(cluster, { script: '"$@"; stty -a' });
   const pid = await childOf(session.pid);
   await openShell(session);
   killFirstMatching(await sshClientsOf(pid), ' -tt ');
   await session.until(/shell on node02: ssh was ended by SIGKILL/u);
-  await untilHeard(session);
+  await untilKeysAccepted(session);
   await openShell(session);
   // This shell has found the terminal in cooked mode: its lines begin in the first column.
   expect(session.text().match(/^This is node02/gmu)).toHaveLength(2);
   killFirstMatching(await sshMastersOf(pid), 'node02');
   await session.until(/shell on node02 lost after/u);
-  await untilHeard(session);
+  await untilKeysAccepted(session);
   await session.press('1', 'q');
   await session.until(/ icanon\b.* echo\b/su);
   expect((await cluster.audit()).at(-1)).toMatchObject({ outcome: 'failed', exitCode: 255 });
@@ -82,15 +87,15 @@ it('the console reports a killed or disconnected shell, and restores the termina
 it.each(['a signal', 'the loss of the terminal'])(
   'an open shell exits together with the console after %s',
   async (trigger) => {
-    const cluster = await ownCluster();
-    const session = await ownConsole(cluster);
+    const cluster = await startTestCluster();
+    const session = await openTestConsole(cluster);
     await openShell(session);
     if (trigger === 'a signal') {
       session.kill('SIGTERM');
       expect((await session.exited).code).toBe(EXIT.sigterm);
       expectNormalScreen(session);
     } else session.hangUp();
-    await untilNothingLeft(session.pid);
+    await untilProcessesAndSocketsGone(session.pid);
     expect(await cluster.audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome' }]);
   },
 );

@@ -5,12 +5,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { ownDirectory } from './owned.ts';
-import { expectEndAtSignals, RUNS } from './signals.ts';
+import { expectCleanExitOnSignals, LONG_RUNS_BY_COMMAND } from './signals.ts';
+import { createTestDirectory } from './test-resources.ts';
 
 /** A configuration whose ssh waits for a proxy that never answers, and does not end when its input is closed. */
 const writeHangingSshConfig = (settings: object): string => {
-  const directory = ownDirectory();
+  const directory = createTestDirectory();
   const config = { nodes: ['node01'], ssh: { config: 'ssh_config' }, ...settings };
   writeFileSync(join(directory, 'ssh_config'), 'ProxyCommand sleep 100\nConnectTimeout 100\n');
   writeFileSync(join(directory, 'plasmatop.yaml'), JSON.stringify(config), { mode: 0o600 });
@@ -20,7 +20,7 @@ const writeHangingSshConfig = (settings: object): string => {
 const WITH_TOPOLOGY = { topology: 'plasmacloud' };
 
 /** Each command runs with a topology, and without one, in which case it first discovers the services. */
-const runs = Object.entries(RUNS).flatMap(([name, { connects, searches = connects }]) => [
+const runs = Object.entries(LONG_RUNS_BY_COMMAND).flatMap(([name, { connects, searches = connects }]) => [
   ...(connects ? [[name, 'connects', connects, WITH_TOPOLOGY] as const] : []),
   ...(searches ? [[name, 'searches for services', searches, {}] as const] : []),
 ]);
@@ -28,7 +28,7 @@ const runs = Object.entries(RUNS).flatMap(([name, { connects, searches = connect
 it.each(runs)(
   'plasmatop %s exits on a signal while it %s, and leaves no process or socket',
   (name, _, args, settings) =>
-    expectEndAtSignals([name, ...args, '--config', writeHangingSshConfig(settings)], ({ processes }) =>
+    expectCleanExitOnSignals([name, ...args, '--config', writeHangingSshConfig(settings)], ({ processes }) =>
       expect(processes).toContain('sleep 100'),
     ),
 );

@@ -2,13 +2,13 @@
 import { execa } from 'execa';
 import { expect, onTestFinished, vi } from 'vitest';
 import type { CommandName } from '../../src/commands/command-line/list.ts';
-import { PATIENCE_MS } from '../helpers/patience.ts';
 import { ARE_HEALTHY, pattern } from '../helpers/screen-text.ts';
 import { newStateHome } from '../helpers/state-home.ts';
-import { PROMPT_MS, waitFor } from '../helpers/wait-for.ts';
+import { WAIT_TIMEOUT_MS } from '../helpers/timeouts.ts';
+import { QUICK_EXIT_MS, waitFor } from '../helpers/wait-for.ts';
 import { program } from './driver.ts';
-import { ownDirectory } from './owned.ts';
 import { socketDirectoriesOf } from './processes.ts';
+import { createTestDirectory } from './test-resources.ts';
 
 /** The arguments after the command's name. */
 type Arguments = readonly string[];
@@ -25,7 +25,7 @@ type Runs = {
 const HEALTHY = pattern`${ARE_HEALTHY}`;
 
 /** The type makes the compiler ask for an entry for each new command. `{}` is a command that waits for nothing. */
-export const RUNS: Readonly<Record<CommandName, Runs>> = {
+export const LONG_RUNS_BY_COMMAND: Readonly<Record<CommandName, Runs>> = {
   watch: { endless: [[[], HEALTHY]], connects: [] },
   status: { connects: [] },
   logs: { endless: [[['iam', '--follow'], /node0\d/u]], connects: ['iam'] },
@@ -75,7 +75,7 @@ const processesWith = async (variable: string): Promise<readonly string[]> => {
 };
 
 /** Each attempt runs `ps`, so it is repeated less often than in `waitFor`. */
-const SLOW_POLLING = { timeout: PATIENCE_MS, interval: 250 };
+const SLOW_POLLING = { timeout: WAIT_TIMEOUT_MS, interval: 250 };
 
 type Progress = { readonly output: string; readonly processes: readonly string[] };
 
@@ -84,13 +84,13 @@ type Progress = { readonly output: string; readonly processes: readonly string[]
  * the signal's exit code, and that no child and no socket is left. The program has no terminal, because closing one
  * would end the children in its place.
  */
-export const expectEndAtSignals = async (
+export const expectCleanExitOnSignals = async (
   args: Arguments,
   expectUnderWay: (progress: Progress) => void,
   stateHome?: string,
 ): Promise<void> => {
   const endWith = async (signal: keyof typeof EXIT_CODES): Promise<void> => {
-    const cwd = ownDirectory();
+    const cwd = createTestDirectory();
     const child = execa(process.execPath, ['--expose-gc', '--import', COLLECT_GARBAGE, program, ...args], {
       cwd,
       env: { STARTED_IN: cwd, XDG_STATE_HOME: stateHome ?? newStateHome(), PLASMATOP_TEST_NO_STRETCH: '1' },
@@ -107,7 +107,10 @@ export const expectEndAtSignals = async (
     await vi.waitFor(async () => expectUnderWay({ output, processes: await processes() }), SLOW_POLLING);
     // execa's own kill() follows a SIGTERM with a SIGKILL.
     process.kill(child.pid ?? Number.NaN, signal);
-    await waitFor(() => expect(child.nodeChildProcess.exitCode, output).toBe(EXIT_CODES[signal]), PROMPT_MS);
+    await waitFor(
+      () => expect(child.nodeChildProcess.exitCode, output).toBe(EXIT_CODES[signal]),
+      QUICK_EXIT_MS,
+    );
     await vi.waitFor(async () => expect(await processes(), `after ${signal}`).toEqual([]), SLOW_POLLING);
     expect(socketDirectoriesOf(child.pid ?? 0)).toEqual([]);
   };

@@ -7,25 +7,25 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
 import { newStateHome } from '../helpers/state-home.ts';
-import { toolOrSkip } from '../helpers/tool.ts';
+import { missingToolReason } from '../helpers/tool.ts';
 import { waitFor } from '../helpers/wait-for.ts';
-import {
-  consoleOn,
-  HEALTHY,
-  ownCluster,
-  ownConsole,
-  ownDirectory,
-  ownSession,
-  untilNothingLeft,
-} from './owned.ts';
 import { sshClientsOf } from './processes.ts';
+import {
+  consoleArgv,
+  createTestDirectory,
+  HEALTHY,
+  launchTestSession,
+  openTestConsole,
+  startTestCluster,
+  untilProcessesAndSocketsGone,
+} from './test-resources.ts';
 
 /** The help page of a screen. It has no clock or counter, so two frames can be compared. */
 const helpOf = (text: string): string => /^.*HELP[\s\S]*/mu.exec(text)?.[0].trimEnd() ?? '';
 
 it('redraws the same frame after 200 resizes, and after a resize has erased the screen', async () => {
   // Where CI is set, Ink would draw only its last frame.
-  const session = await ownConsole(await ownCluster(), { env: { CI: 'true' } });
+  const session = await openTestConsole(await startTestCluster(), { env: { CI: 'true' } });
   const help = helpOf(await session.press('?'));
   expect(help).not.toBe('');
   session.resize(20, 5);
@@ -45,54 +45,57 @@ it('redraws the same frame after 200 resizes, and after a resize has erased the 
 });
 
 it('--version prints no warning about unknown V8 flags', async () => {
-  const session = ownSession({ args: ['--version'] });
+  const session = launchTestSession({ args: ['--version'] });
   expect((await session.exited.then(session.text)).trim()).toMatch(/^plasmatop [\d.]+$/u);
 });
 
 it('reads the configuration from an inherited file descriptor, as with `--config <(…)`', async () => {
-  const argv = consoleOn({ configFile: '/dev/fd/3' });
-  const file = join(ownDirectory(), 'plasmatop.yaml');
+  const argv = consoleArgv({ configFile: '/dev/fd/3' });
+  const file = join(createTestDirectory(), 'plasmatop.yaml');
   writeFileSync(file, 'misspelt: true\n');
-  const session = ownSession({ command: ['sh', '-c', '"$@" 3<"$0"', file, ...argv] });
+  const session = launchTestSession({ command: ['sh', '-c', '"$@" 3<"$0"', file, ...argv] });
   expect(await session.exited.then(session.text)).toContain('misspelt');
 });
 
 it('accepts a paste of two megabytes into the filter', async () => {
-  const session = await ownConsole(await ownCluster());
+  const session = await openTestConsole(await startTestCluster());
   await session.press('/');
   expect(await session.press(`\u001b[200~${'rm -rf / \r\n'.repeat(180_000)}\u001b[201~`)).toContain('rm -rf');
   expect(await session.press('esc')).not.toContain('rm -rf');
 });
 
-it.skipIf(toolOrSkip('tmux'))('draws in tmux as on a plain terminal, and ends with its pane', async () => {
-  const cluster = await ownCluster();
-  const help = helpOf(await (await ownConsole(cluster)).press('?'));
-  const socket = join(ownDirectory(), 'socket');
-  const env = { PATH: process.env.PATH, LC_ALL: 'C.UTF-8', XDG_STATE_HOME: newStateHome() };
-  const tmux = async (line: string, ...more: readonly string[]): Promise<string> => {
-    const argv = ['-S', socket, '-f', '/dev/null', ...line.split(' '), ...more];
-    return (await execa('tmux', argv, { env, extendEnv: false, stdin: 'ignore', reject: false })).stdout;
-  };
-  const untilPaneMatches = (expected: RegExp) =>
-    waitFor(async () => expect(await tmux('capture-pane -p')).toMatch(expected));
-  const untilHelp = () => waitFor(async () => expect(helpOf(await tmux('capture-pane -p'))).toBe(help));
-  onTestFinished(async () => void (await tmux('kill-server')));
-  await tmux(
-    'set-option -g default-terminal screen-256color ; new-session -d -x 80 -y 24',
-    ...consoleOn(cluster),
-  );
-  await untilPaneMatches(HEALTHY);
-  expect(await tmux('capture-pane -p -e')).toMatch(/38[;:][25][;:][\d;:]*m●/u);
-  expect(await tmux('display-message -p #{alternate_on},#{cursor_flag}')).toBe('1,0');
-  await tmux('send-keys ?');
-  await untilHelp();
-  await tmux('resize-window -x 20 -y 5');
-  await untilPaneMatches(/20x5 is too small/u);
-  await tmux('resize-window -x 300 -y 100 ; resize-window -x 1 -y 1 ; resize-window -x 80 -y 24');
-  await untilHelp();
+it.skipIf(missingToolReason('tmux'))(
+  'draws in tmux as on a plain terminal, and ends with its pane',
+  async () => {
+    const cluster = await startTestCluster();
+    const help = helpOf(await (await openTestConsole(cluster)).press('?'));
+    const socket = join(createTestDirectory(), 'socket');
+    const env = { PATH: process.env.PATH, LC_ALL: 'C.UTF-8', XDG_STATE_HOME: newStateHome() };
+    const tmux = async (line: string, ...more: readonly string[]): Promise<string> => {
+      const argv = ['-S', socket, '-f', '/dev/null', ...line.split(' '), ...more];
+      return (await execa('tmux', argv, { env, extendEnv: false, stdin: 'ignore', reject: false })).stdout;
+    };
+    const untilPaneMatches = (expected: RegExp) =>
+      waitFor(async () => expect(await tmux('capture-pane -p')).toMatch(expected));
+    const untilHelp = () => waitFor(async () => expect(helpOf(await tmux('capture-pane -p'))).toBe(help));
+    onTestFinished(async () => void (await tmux('kill-server')));
+    await tmux(
+      'set-option -g default-terminal screen-256color ; new-session -d -x 80 -y 24',
+      ...consoleArgv(cluster),
+    );
+    await untilPaneMatches(HEALTHY);
+    expect(await tmux('capture-pane -p -e')).toMatch(/38[;:][25][;:][\d;:]*m●/u);
+    expect(await tmux('display-message -p #{alternate_on},#{cursor_flag}')).toBe('1,0');
+    await tmux('send-keys ?');
+    await untilHelp();
+    await tmux('resize-window -x 20 -y 5');
+    await untilPaneMatches(/20x5 is too small/u);
+    await tmux('resize-window -x 300 -y 100 ; resize-window -x 1 -y 1 ; resize-window -x 80 -y 24');
+    await untilHelp();
 
-  const pid = Number(await tmux('display-message -p #{pane_pid}'));
-  expect(await sshClientsOf(pid)).not.toEqual([]);
-  await tmux('kill-server');
-  await untilNothingLeft(pid);
-});
+    const pid = Number(await tmux('display-message -p #{pane_pid}'));
+    expect(await sshClientsOf(pid)).not.toEqual([]);
+    await tmux('kill-server');
+    await untilProcessesAndSocketsGone(pid);
+  },
+);

@@ -8,13 +8,13 @@ import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { IS_HEALTHY, KILLED } from '../helpers/screen-text.ts';
 import { startSshd } from '../helpers/sshd.ts';
-import { toolOrSkip, toolPath } from '../helpers/tool.ts';
+import { missingToolReason, toolPath } from '../helpers/tool.ts';
 import { clusterAt } from './demo-cluster.ts';
 
 /** systemd runs only where it believes that it has booted the machine, which only root can feign. */
 const skipReason =
   process.getuid?.() === 0
-    ? (toolOrSkip('sshd') ?? toolOrSkip('systemd'))
+    ? (missingToolReason('sshd') ?? missingToolReason('systemd'))
     : 'only root can start systemd here';
 const START_USER_MANAGER =
   'mount -t tmpfs tmpfs /run/systemd && mkdir /run/systemd/system && exec systemd --user --log-target=null';

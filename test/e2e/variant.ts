@@ -6,7 +6,7 @@ import type { DemoCluster } from './demo-cluster.ts';
 
 type Edit = (text: string, directory: string) => string;
 
-export type Variant = {
+export type ClusterFilesCopy = {
   readonly directory: string;
   readonly configFile: string;
   readonly knownHostsFile: string;
@@ -15,10 +15,10 @@ export type Variant = {
 };
 
 /** Copies the cluster's plasmatop.yaml, ssh_config and known_hosts, each through its edit. The audit goes to the copy. */
-export const variantOf = (
+export const copyClusterFiles = (
   cluster: Pick<DemoCluster, 'configFile'>,
   edits: { readonly config?: Edit; readonly ssh?: Edit; readonly knownHosts?: Edit } = {},
-): Variant => {
+): ClusterFilesCopy => {
   const original = dirname(cluster.configFile);
   const directory = mkdtempSync(join(tmpdir(), 'pt-variant-'));
   const moved = (text: string): string =>

@@ -6,7 +6,7 @@ import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { loadConfig } from '../../src/config/load.ts';
 import { openRecording } from '../../src/history/recording/reader.ts';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { readPrometheus } from '../helpers/prometheus-text.ts';
 import {
   ARE_HEALTHY,
@@ -54,7 +54,7 @@ describe('the console', () => {
     const session = cluster.open();
     // The first frame was drawn before Ink was loaded. Nothing of it may remain.
     await session.until(pattern`^ demo {2}3 nodes +\d\d:\d\d:\d\d {2}live\n.*${ARE_HEALTHY}`);
-    expect([session.alternate(), session.cursorShown()]).toEqual([true, false]);
+    expect([session.isAlternateScreen(), session.isCursorVisible()]).toEqual([true, false]);
     await cluster.ssh('node02', 'sudo systemctl stop fiberlb');
     await session.until(pattern`${downOn('FiberLB', 'node02', 'stopped')}`);
     await session.press(':', 'rest fiber n2', 'enter');
@@ -67,7 +67,7 @@ describe('the console', () => {
       { phase: 'intent', node: 'node02', unit: 'fiberlb.service', verb: 'restart' },
       { phase: 'outcome', outcome: 'succeeded', exitCode: 0 },
     ]);
-    expect([session.alternate(), session.cursorShown()]).toEqual([false, true]);
+    expect([session.isAlternateScreen(), session.isCursorVisible()]).toEqual([false, true]);
     // The codes that switch on mouse reports. Mode 1007 only turns the wheel into arrow keys.
     expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-6]|101[56])h/u);
   });
@@ -89,7 +89,7 @@ describe('the console', () => {
     expect(log.match(/listening on/gu)).toHaveLength(1);
     expect(log).not.toContain('lines may be missing');
     expect(await sshClientsOf(session.pid)).toHaveLength(3);
-    await session.press(...palette('pager'));
+    await session.press(...paletteKeys('pager'));
     await session.until(/Z node02 chainfire\.service /u);
     session.type('enter');
     await session.until((text) => text.includes('LOG chainfire') && !text.includes('Keys are ignored'));
@@ -128,7 +128,7 @@ describe('the console', () => {
     const openUntilHostKeyPrompt = async () => {
       const session = cluster.open();
       await session.until(/continue connecting \(yes\/no/u);
-      expect(session.alternate()).toBe(false);
+      expect(session.isAlternateScreen()).toBe(false);
       return session;
     };
     const stopped = await openUntilHostKeyPrompt();

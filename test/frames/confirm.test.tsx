@@ -3,15 +3,15 @@
  * expects the texts in `shows`. `withPlanner` lets the store plan actions.
  */
 
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { withPlanner } from '../helpers/planner.ts';
 import { READY_FOR_YES, restartStep, restartTitle } from '../helpers/screen-text.ts';
-import { DOWN_TO_NODE02, ENTER, testShots, withPending } from './sample-scenes.ts';
+import { DOWN_TO_NODE02, ENTER, testSampleScenes, withPendingJob } from './sample-scenes.ts';
 
 const REASON_REQUIRED = { needsReason: true } as const;
 const ARROW_DOWN = '\u001b[B';
 
-testShots([
+testSampleScenes([
   {
     name: 'confirm-rollout',
     situation: 'healthy',
@@ -23,7 +23,7 @@ testShots([
   {
     name: 'confirm-rollout-stop',
     situation: 'healthy',
-    keys: [' ', ...palette('stop')],
+    keys: [' ', ...paletteKeys('stop')],
     prepare: withPlanner,
     shows: [
       'Stop 3 marked?',
@@ -41,7 +41,7 @@ testShots([
   {
     name: 'confirm-rollout-partly',
     situation: 'quorum-lost',
-    keys: ['2', 'l', ' ', 'j', ' ', 'j', ' ', ...palette('stop')],
+    keys: ['2', 'l', ' ', 'j', ' ', 'j', ' ', ...paletteKeys('stop')],
     prepare: withPlanner,
     shows: [
       'Stop chainfire on 2 of 3 nodes?',
@@ -85,7 +85,7 @@ testShots([
   {
     name: 'next-steps-confirm',
     situation: 'quorum-lost',
-    keys: [...palette('next steps'), 'j', ENTER],
+    keys: [...paletteKeys('next steps'), 'j', ENTER],
     prepare: withPlanner,
     shows: ['Restart chainfire on node02?', 'safer read its log first', 'if it fails'],
   },
@@ -113,13 +113,13 @@ testShots([
     name: 'confirm-pending',
     situation: 'healthy',
     keys: [...DOWN_TO_NODE02, 'r'],
-    prepare: withPending,
+    prepare: withPendingJob,
     shows: ['pending start of flaredb, job 812, waiting'],
   },
   {
     name: 'confirm-reason-stop-node',
     situation: 'quorum-lost',
-    keys: ['2', ...palette('stop'), 'disk', ENTER, 'node'],
+    keys: ['2', ...paletteKeys('stop'), 'disk', ENTER, 'node'],
     prepare: withPlanner,
     mode: REASON_REQUIRED,
     shows: ['why disk', 'Type node01 to continue: node▏'],
@@ -127,7 +127,7 @@ testShots([
   {
     name: 'confirm-start',
     situation: 'quorum-lost',
-    keys: ['2', 'j', 'l', ...palette('start')],
+    keys: ['2', 'j', 'l', ...paletteKeys('start')],
     prepare: withPlanner,
     shows: [
       'regained for chainfire: 1 vote now and 2 if this helps',
@@ -137,21 +137,21 @@ testShots([
   {
     name: 'confirm-reset-failed',
     situation: 'quorum-lost',
-    keys: ['2', 'j', ...palette('reset failed')],
+    keys: ['2', 'j', ...paletteKeys('reset failed')],
     prepare: withPlanner,
     shows: ['it does not start by itself', 'systemctl reset-failed -- chainfire.service'],
   },
   {
     name: 'confirm-stop',
     situation: 'quorum-lost',
-    keys: ['2', 'l', ...palette('stop'), 'chain'],
+    keys: ['2', 'l', ...paletteKeys('stop'), 'chain'],
     prepare: withPlanner,
     shows: ['to undo bring up node01, or start only chainfire', 'to continue: chain▏'],
   },
   {
     name: 'confirm-stop-node',
     situation: 'quorum-lost',
-    keys: ['2', ...palette('stop'), 'node'],
+    keys: ['2', ...paletteKeys('stop'), 'node'],
     prepare: withPlanner,
     hasSnapshot: true,
     shows: ['Stop all services on node01?', 'chainfire.service +8 units', 'Type node01 to continue: node▏'],
@@ -221,7 +221,7 @@ testShots([
   {
     name: 'confirm-reason-shell',
     situation: 'healthy',
-    keys: ['2', ...palette('shell'), 'disk'],
+    keys: ['2', ...paletteKeys('shell'), 'disk'],
     mode: REASON_REQUIRED,
     shows: ['Shell on node01?', 'why disk▏'],
   },

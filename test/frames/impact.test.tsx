@@ -4,7 +4,7 @@
  */
 
 import { openScreen } from '../helpers/frame.tsx';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 import { ASCII, type Scene, testScenes } from './scenes.ts';
 
@@ -62,6 +62,6 @@ const SCENES: readonly ImpactScene[] = [
 
 testScenes(SCENES, async ({ situation, theme }, columns, rows) => {
   const screen = await openScreen(sampleStore(situation), columns, rows, theme);
-  for (const key of palette('impact')) await screen.press(key);
+  for (const key of paletteKeys('impact')) await screen.press(key);
   return screen;
 });

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import type { AppStore } from '../../src/state/store.ts';
 import { logFlags } from '../../src/views/logs/log-status.ts';
 import { openScreen } from '../helpers/frame.tsx';
-import { hearLogs, logEntry, manyLines } from '../helpers/log-news.ts';
+import { dispatchLogBatches, logEntry, numberedLogBatch } from '../helpers/log-batches.ts';
 import { sampleStore } from '../helpers/sample-cluster.ts';
 import { ASCII, type Scene, testScenes } from './scenes.ts';
 
@@ -23,7 +23,7 @@ const ALL_SOURCES_LIVE = {
 /** Delivers the logs of three nodes. node02 reboots, and node03 logs so fast that lines are dropped (`shed`). */
 const withThreeNodeLogs = (store: AppStore): void => {
   const boot = (digit: string) => ({ boot: digit.repeat(32) });
-  hearLogs(
+  dispatchLogBatches(
     store,
     [
       {
@@ -59,15 +59,19 @@ const withThreeNodeLogs = (store: AppStore): void => {
 
 /** Delivers a line from node01, while the journals of the other nodes cannot be read. */
 const withUnreadableJournals = (store: AppStore): void =>
-  hearLogs(store, [{ node: 'node01', entries: [logEntry(-1000, 'raft: became leader, term 5')], shed: 0 }], {
-    node01: { state: 'live' },
-    node02: {
-      state: 'failed',
-      detail: 'no permission to read the journal',
-      remedy: 'add the user to group systemd-journal',
+  dispatchLogBatches(
+    store,
+    [{ node: 'node01', entries: [logEntry(-1000, 'raft: became leader, term 5')], shed: 0 }],
+    {
+      node01: { state: 'live' },
+      node02: {
+        state: 'failed',
+        detail: 'no permission to read the journal',
+        remedy: 'add the user to group systemd-journal',
+      },
+      node03: { state: 'failed', detail: 'Connection timed out', remedy: 'check that the node is up' },
     },
-    node03: { state: 'failed', detail: 'Connection timed out', remedy: 'check that the node is up' },
-  });
+  );
 
 type LogsScene = Scene & {
   readonly keysBeforeOpening?: readonly string[];
@@ -126,15 +130,15 @@ const SCENES: readonly LogsScene[] = [
   {
     name: 'logs-paused',
     prepare: (store) => {
-      hearLogs(store, [manyLines('node01', 200)], ALL_SOURCES_LIVE);
+      dispatchLogBatches(store, [numberedLogBatch('node01', 200)], ALL_SOURCES_LIVE);
       store.dispatch({ kind: 'command', command: 'page-up' });
-      hearLogs(store, [{ node: 'node02', entries: [logEntry(0, 'one more')], shed: 0 }]);
+      dispatchLogBatches(store, [{ node: 'node02', entries: [logEntry(0, 'one more')], shed: 0 }]);
     },
     shows: ['paused, 1 new', 'line 184'],
   },
   {
     name: 'logs-first',
-    prepare: (store) => hearLogs(store, [manyLines('node01', 9000)], ALL_SOURCES_LIVE),
+    prepare: (store) => dispatchLogBatches(store, [numberedLogBatch('node01', 9000)], ALL_SOURCES_LIVE),
     keys: ['g'],
     shows: ['6334 older lines are no longer kept', 'line 6335'],
   },
@@ -142,7 +146,7 @@ const SCENES: readonly LogsScene[] = [
     name: 'logs-node',
     keysBeforeOpening: ['2'],
     prepare: (store) =>
-      hearLogs(
+      dispatchLogBatches(
         store,
         [
           {
@@ -181,7 +185,7 @@ it('a log line whose width the terminal measures differently leaves no stray cha
   const wideText = '\u3248'.repeat(60);
   const texts = ['plain', wideText, wideText, 'last plain line'];
   const entries = texts.map((text, index) => logEntry(index, text));
-  hearLogs(store, [{ node: 'node01', entries, shed: 0 }], ALL_SOURCES_LIVE);
+  dispatchLogBatches(store, [{ node: 'node01', entries, shed: 0 }], ALL_SOURCES_LIVE);
   await screen.settle();
   const rowOf = (text: string) => screen.lines().findIndex((line) => line.includes(text));
   expect(rowOf('last plain line') - rowOf('plain')).toBe(3);
@@ -199,7 +203,7 @@ it.each([
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'command', command: 'logs' });
     const read = { state: 'read' } as const;
-    hearLogs(store, [{ node: 'node01', entries: [logEntry(0, 'hit')], shed: 0 }], {
+    dispatchLogBatches(store, [{ node: 'node01', entries: [logEntry(0, 'hit')], shed: 0 }], {
       node01: source,
       node02: read,
       node03: read,

@@ -3,13 +3,13 @@
  * `situation`, presses `keys`, and expects the texts in `shows`.
  */
 
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { withPlanner } from '../helpers/planner.ts';
 import { readLogStep } from '../helpers/screen-text.ts';
-import { DOWN_TO_NODE02, ENTER, testShots, withoutFeeds } from './sample-scenes.ts';
+import { DOWN_TO_NODE02, ENTER, testSampleScenes, withoutFeeds } from './sample-scenes.ts';
 import { ASCII } from './scenes.ts';
 
-testShots([
+testSampleScenes([
   {
     name: 'help',
     situation: 'healthy',
@@ -87,53 +87,53 @@ testShots([
   {
     name: 'next-steps',
     situation: 'quorum-lost',
-    keys: [...palette('next steps'), 'j'],
+    keys: [...paletteKeys('next steps'), 'j'],
     hasSnapshot: true,
     shows: ['4 steps, 1 manual.', 'restores the quorum of chainfire', 'last resort'],
   },
   {
     name: 'next-steps-ascii',
     situation: 'quorum-lost',
-    keys: [...palette('next steps')],
+    keys: [...paletteKeys('next steps')],
     theme: ASCII,
     shows: [`*1 ${readLogStep('chainfire on node02')}`],
   },
   {
     name: 'next-steps-by-hand',
     situation: 'node-lost',
-    keys: [...palette('next steps'), ENTER],
+    keys: [...paletteKeys('next steps'), ENTER],
     prepare: withPlanner,
     shows: ['how manual', 'this step must be done manually'],
   },
   {
     name: 'next-steps-none',
     situation: 'healthy',
-    keys: [...palette('next steps')],
+    keys: [...paletteKeys('next steps')],
     shows: ['Nothing is broken: there is nothing to do.'],
   },
   {
     name: 'what-if',
     situation: 'healthy',
-    keys: [...DOWN_TO_NODE02, ...palette('what if')],
+    keys: [...DOWN_TO_NODE02, ...paletteKeys('what if')],
     hasSnapshot: true,
     shows: ['Safe: quorum stays 2 of 3, no user impact.', '6 units stop on node02', 'unaffected plasmavmc'],
   },
   {
     name: 'what-if-service',
     situation: 'healthy',
-    keys: [...palette('what if')],
+    keys: [...paletteKeys('what if')],
     shows: ['What if chainfire stopped everywhere?', '6 units per node stop on all 3 nodes'],
   },
   {
     name: 'what-if-node',
     situation: 'healthy',
-    keys: ['2', 'j', ...palette('what if')],
+    keys: ['2', 'j', ...paletteKeys('what if')],
     shows: ['What if node02 stopped? harm', '13 units stop on node02'],
   },
   {
     name: 'what-if-harm',
     situation: 'node-lost',
-    keys: ['g', 'l', 'j', ...palette('what if')],
+    keys: ['g', 'l', 'j', ...paletteKeys('what if')],
     size: [120, 40],
     hasSnapshot: true,
     shows: ["Breaks Chainfire's quorum: 1 of 3.", '2 needed: LOST', 'Users'],
@@ -141,7 +141,7 @@ testShots([
   {
     name: 'what-if-harm-ascii',
     situation: 'node-lost',
-    keys: ['g', 'l', 'j', ...palette('what if')],
+    keys: ['g', 'l', 'j', ...paletteKeys('what if')],
     theme: ASCII,
     shows: ['6 units stop on node01, in this order'],
   },

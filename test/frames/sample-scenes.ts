@@ -10,8 +10,8 @@ import type { Mode } from '../../src/state/state.ts';
 import type { AppStore } from '../../src/state/store.ts';
 import { openScreen } from '../helpers/frame.tsx';
 import { planRestart } from '../helpers/plan-restart.ts';
-import { askedPlan, withPlanner } from '../helpers/planner.ts';
-import { answerOk, NOW_MS, type Situation, sampleStore } from '../helpers/sample-cluster.ts';
+import { planInDialog, withPlanner } from '../helpers/planner.ts';
+import { healthyProbeResult, NOW_MS, type Situation, sampleStore } from '../helpers/sample-cluster.ts';
 import { type Scene, testScenes } from './scenes.ts';
 
 /** Adds three actions in different states to a store that can plan. */
@@ -31,7 +31,7 @@ export const withActions = (store: AppStore): void => {
   store.dispatch({ kind: 'command', command: 'view-nodes' });
   store.dispatch({ kind: 'command', command: 'unfold' });
   store.dispatch({ kind: 'command', command: 'restart' });
-  const plan = askedPlan(store);
+  const plan = planInDialog(store);
   store.dispatch({ kind: 'command', command: 'cancel' });
   store.dispatch({ kind: 'command', command: 'view-tree' });
   for (const [index, [change, message]] of actionStates.entries()) {
@@ -43,10 +43,10 @@ export const withActions = (store: AppStore): void => {
   }
 };
 
-export const PAST = { readOnly: true, source: 'past' } as const;
+export const REPLAY_MODE = { readOnly: true, source: 'past' } as const;
 
 /** Shows the moment when the quorum was lost, from a console whose cluster has lost a node by now. */
-export const inThePast = (store: AppStore): void => {
+export const showPastQuorumLoss = (store: AppStore): void => {
   const state = store.getState();
   const laterEvents = state.events.slice(0, 8);
   const events = state.events.slice(8);
@@ -92,7 +92,7 @@ export const withRollout = (store: AppStore): void => {
 };
 
 /** Adds one action in the state that `change` gives. */
-export const withJob =
+export const withRestartAction =
   (change: Partial<Action>) =>
   (store: AppStore): void => {
     const { cluster } = store.getState();
@@ -113,10 +113,10 @@ export const withJob =
   };
 
 /** Adds one poll result without TLS verification. */
-export const insecure = (store: AppStore): void => {
+export const withInsecureProbe = (store: AppStore): void => {
   const [target] = expectedTargets(store.getState().topology, store.getState().inventory);
   if (target === undefined) throw new Error('no targets');
-  const result = { ...answerOk(target, NOW_MS, 0), insecure: true };
+  const result = { ...healthyProbeResult(target, NOW_MS, 0), insecure: true };
   store.dispatch({
     kind: 'observed',
     observations: [{ kind: 'probe', check: target.id, result }],
@@ -160,7 +160,7 @@ export const withTwoLeaders = (store: AppStore): void => {
       observations: targets.map((target) => ({
         kind: 'probe',
         check: target.id,
-        result: answerOk(target, nowMs, round, fields(target.node)),
+        result: healthyProbeResult(target, nowMs, round, fields(target.node)),
       })),
       nowMs,
     });
@@ -169,7 +169,7 @@ export const withTwoLeaders = (store: AppStore): void => {
 };
 
 /** node02 has a waiting start job for flaredb, which a restart of chainfire there also restarts. */
-export const withPending = (store: AppStore): void => {
+export const withPendingJob = (store: AppStore): void => {
   withPlanner(store);
   const snapshot = store.getState().facts.units.get('node02');
   if (snapshot === undefined) throw new Error('node02 has no snapshot');
@@ -183,7 +183,7 @@ export const withPending = (store: AppStore): void => {
   });
 };
 
-export type Shot = Scene & {
+export type SampleScene = Scene & {
   readonly situation: Situation;
   readonly keys?: readonly string[];
   readonly mode?: Partial<Mode>;
@@ -197,7 +197,7 @@ export const ENTER = '\r';
 export const DOWN_TO_NODE02 = ['l', 'j', 'j'];
 
 /** Defines the tests of these scenes. */
-export const testShots = (scenes: readonly Shot[]): void =>
+export const testSampleScenes = (scenes: readonly SampleScene[]): void =>
   testScenes(scenes, async ({ situation, mode, prepare, theme, keys = [], laterMs }, columns, rows) => {
     const store = sampleStore(situation, mode);
     prepare?.(store);

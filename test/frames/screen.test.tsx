@@ -296,9 +296,9 @@ describe('colour', () => {
     withPlanner(store);
     const screen = await openScreen(store, 120, 40);
     // The outage is a bar from edge to edge, and so is the selected row.
-    expect([0, 119].map((column) => screen.cell(1, column).ground)).toEqual([0xaf0000, 0xaf0000]);
+    expect([0, 119].map((column) => screen.cell(1, column).background)).toEqual([0xaf0000, 0xaf0000]);
     const selected = screen.lines().findIndex((line) => line.startsWith('❯'));
-    expect([0, 119].map((column) => screen.cell(selected, column).ground)).toEqual([0x3a3a3a, 0x3a3a3a]);
+    expect([0, 119].map((column) => screen.cell(selected, column).background)).toEqual([0x3a3a3a, 0x3a3a3a]);
     expect(screen.find('◐ configuration lost').color).toBe(ORANGE);
     expect(screen.find('⊘ blocked').dim).toBe(false);
     await screen.press('j');

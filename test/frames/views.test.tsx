@@ -3,7 +3,7 @@
  * sample cluster in a `situation`, presses `keys`, and expects the texts in `shows`.
  */
 
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { NOW_MS } from '../helpers/sample-cluster.ts';
 import {
   CONTROL_PLANE_FAILS,
@@ -19,19 +19,19 @@ import {
 import {
   DOWN_TO_NODE02,
   ENTER,
-  insecure,
-  inThePast,
-  PAST,
-  testShots,
+  REPLAY_MODE,
+  showPastQuorumLoss,
+  testSampleScenes,
   withActions,
-  withJob,
+  withInsecureProbe,
   withoutFeeds,
+  withRestartAction,
   withRollout,
   withTwoLeaders,
 } from './sample-scenes.ts';
 import { ASCII } from './scenes.ts';
 
-testShots([
+testSampleScenes([
   {
     name: 'tree-healthy',
     situation: 'healthy',
@@ -41,7 +41,7 @@ testShots([
   {
     name: 'blind-spots',
     situation: 'healthy',
-    keys: palette('blind spots'),
+    keys: paletteKeys('blind spots'),
     shows: [
       'No blind spot is known',
       '30 checks pass.',
@@ -84,14 +84,14 @@ testShots([
   {
     name: 'tree-dependencies',
     situation: 'quorum-lost',
-    keys: [...palette('group'), 'l'],
+    keys: [...paletteKeys('group'), 'l'],
     hasSnapshot: true,
     shows: ['━ requires ┄ wants', '└┄▸ plasmavmc ◐ configuration lost'],
   },
   {
     name: 'tree-dependencies-ascii',
     situation: 'quorum-lost',
-    keys: [...palette('group'), 'l'],
+    keys: [...paletteKeys('group'), 'l'],
     theme: ASCII,
     shows: ['= requires - wants', '`=> iam'],
   },
@@ -192,7 +192,7 @@ testShots([
   {
     name: 'tree-refused',
     situation: 'healthy',
-    keys: [...palette('rerun')],
+    keys: [...paletteKeys('rerun')],
     shows: ['❯rerun off: nothing here has failed'],
   },
   {
@@ -224,7 +224,7 @@ testShots([
     name: 'tree-flags',
     situation: 'healthy',
     keys: ['p'],
-    prepare: insecure,
+    prepare: withInsecureProbe,
     mode: { readOnly: true, source: 'demo' },
     laterMs: 12_000,
     hasSnapshot: true,
@@ -274,8 +274,8 @@ testShots([
   {
     name: 'past',
     situation: 'quorum-lost',
-    mode: PAST,
-    prepare: inThePast,
+    mode: REPLAY_MODE,
+    prepare: showPastQuorumLoss,
     hasSnapshot: true,
     shows: ['PAST 2026-11-23 14:01:52', `now ◐ ${unreachableNode('node02')}`, ':now returns'],
   },
@@ -283,16 +283,16 @@ testShots([
     name: 'past-refused',
     situation: 'quorum-lost',
     keys: ['r'],
-    mode: PAST,
-    prepare: inThePast,
+    mode: REPLAY_MODE,
+    prepare: showPastQuorumLoss,
     shows: ['a recording is shown, so nothing can be changed'],
   },
   {
     name: 'past-events',
     situation: 'quorum-lost',
     keys: ['4'],
-    mode: PAST,
-    prepare: inThePast,
+    mode: REPLAY_MODE,
+    prepare: showPastQuorumLoss,
     shows: ['+2 s flashdns@node02', '❯14:01:52 0 s cluster'],
   },
   {
@@ -310,14 +310,14 @@ testShots([
   {
     name: 'action-running',
     situation: 'healthy',
-    prepare: withJob({}),
+    prepare: withRestartAction({}),
     hasSnapshot: true,
     shows: ['Restarting chainfire on node02: 0:07 of about 0:30.', 'command running'],
   },
   {
     name: 'job-ended',
     situation: 'healthy',
-    prepare: withJob({
+    prepare: withRestartAction({
       phase: 'done',
       outcome: 'not-healthy',
       endedAtMs: NOW_MS,

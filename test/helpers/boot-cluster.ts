@@ -11,16 +11,16 @@ import { createJournalIntake } from '../../src/observe/journal/journal-intake.ts
 import { journalctl } from '../../src/observe/journal/journalctl.ts';
 import type { AppState } from '../../src/state/state.ts';
 import { type AppStore, createAppStore } from '../../src/state/store.ts';
-import { begin } from '../unit/demo/shells.ts';
-import { worldOf } from '../unit/demo/worlds.ts';
-import { answerOk, failed, NOW_MS, sampleInventory } from './sample-cluster.ts';
-import { snapshotsOf } from './snapshots.ts';
+import { startScriptOn } from '../unit/demo/shells.ts';
+import { simulatedWorld } from '../unit/demo/worlds.ts';
+import { failedProbeResult, healthyProbeResult, NOW_MS, sampleInventory } from './sample-cluster.ts';
+import { createSnapshotReader } from './snapshots.ts';
 
 export type WatchedBoot = {
   readonly world: World;
   readonly store: AppStore;
   /** Advances the world to `toMs` of its time, and polls everything once a second. */
-  readonly watch: (toMs: number) => void;
+  readonly advanceTo: (toMs: number) => void;
 };
 
 type Options = {
@@ -37,28 +37,29 @@ type Options = {
 const SNAPSHOT_MS = 1000;
 
 /** Returns the result of a check against the simulated world: a timeout, a refusal or a response. */
-export const probed = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
+export const simulatedProbeResult = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
   const { service, node, host, port } = target;
   const endpoint = world.endpoint(node, service);
-  if (endpoint.kind === 'silent') return failed(atMs, 'timeout', `no answer from ${host}:${port}`, 1500);
+  if (endpoint.kind === 'silent')
+    return failedProbeResult(atMs, 'timeout', `no answer from ${host}:${port}`, 1500);
   if (endpoint.kind === 'closed') {
-    return failed(atMs, 'refused', `connect ECONNREFUSED ${host}:${port}`);
+    return failedProbeResult(atMs, 'refused', `connect ECONNREFUSED ${host}:${port}`);
   }
-  const result = answered(world, target, atMs);
+  const result = runningInstanceResult(world, target, atMs);
   const { phases } = result;
   return endpoint.delayMs === 0 ? result : { ...result, phases: { ...phases, totalMs: endpoint.delayMs } };
 };
 
 /** Returns the result of a check against a running instance. */
-export const answered = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
+export const runningInstanceResult = (world: World, target: CheckTarget, atMs: number): ProbeResult => {
   const { service, node, spec } = target;
-  const healthyResult = answerOk(target, atMs, 0);
+  const healthyResult = healthyProbeResult(target, atMs, 0);
   if (spec.kind !== 'https' || !spec.json) return healthyResult;
   const { status, body } = world.response(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
   const response = { kind: 'http' as const, status, body, json };
   if (spec.status.includes(status)) return { ...healthyResult, response, ok: true };
-  return { ...failed(atMs, 'status', `${status} Service Unavailable`), response };
+  return { ...failedProbeResult(atMs, 'status', `${status} Service Unavailable`), response };
 };
 
 /** Watching begins at world time 0, unless the scenario's nodes are already up. */
@@ -70,7 +71,7 @@ export const watchBoot = ({
   endMs = 0,
   onMoment,
 }: Options = {}): WatchedBoot => {
-  const world = worldOf(scenario, { nodes, seed, change });
+  const world = simulatedWorld(scenario, { nodes, seed, change });
   const { topology } = world;
   const sample = sampleInventory(nodes);
   const nodesWithServices = sample.nodes.map((node) => ({
@@ -106,25 +107,26 @@ export const watchBoot = ({
       ];
     }),
   );
-  const journalFollowers = new Map<string, ReturnType<typeof begin>>();
+  const journalFollowers = new Map<string, ReturnType<typeof startScriptOn>>();
   /** Returns the lines that journalctl on the node has printed since the last poll. */
   const logOf = (node: string): readonly Observation[] => {
     const journal = journals.get(node);
     if (journal === undefined) return [];
-    const run = journalFollowers.get(node) ?? begin(world, node, remoteCommand(journal.command), wallMs);
+    const run =
+      journalFollowers.get(node) ?? startScriptOn(world, node, remoteCommand(journal.command), wallMs);
     journalFollowers.set(node, run);
     journal.intake.take(Buffer.from(run.poll().out));
     const { entries, dropped } = journal.intake.drain();
     return [{ kind: 'log', node, lines: entries.map(({ line }) => line), dropped }];
   };
   const connectedNodes = new Set<string>();
-  const snapshotOf = snapshotsOf(world);
+  const snapshotOf = createSnapshotReader(world);
   const pollAll = (): void => {
     const atMs = wallMs(world.nowMs);
     const observations: Observation[] = targets.map((target) => ({
       kind: 'probe',
       check: target.id,
-      result: probed(world, target, atMs),
+      result: simulatedProbeResult(world, target, atMs),
     }));
     for (const node of inventory.nodes) {
       if (world.node(node.name)?.power !== 'up') continue;
@@ -148,7 +150,7 @@ export const watchBoot = ({
   return {
     world,
     store,
-    watch: (toMs) => {
+    advanceTo: (toMs) => {
       while (world.nowMs < toMs) {
         world.advance(Math.min(toMs, world.nowMs + SNAPSHOT_MS));
         pollAll();

@@ -66,7 +66,7 @@ const toLab = (light: Triple): Triple => {
 };
 
 /** Delta E (1976) of two colours with this kind of sight: 2 is just visible, 100 is black against white. */
-export const distance = (one: string, other: string, vision: ColourVision): number => {
+export const colourDistance = (one: string, other: string, vision: ColourVision): number => {
   const a = toLab(perceivedColour(one, vision));
   const b = toLab(perceivedColour(other, vision));
   return Math.hypot(a[0] - b[0], a[1] - b[1], a[2] - b[2]);

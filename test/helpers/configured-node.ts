@@ -8,15 +8,15 @@ import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { shellOn } from '../../src/observe/collect/shell.ts';
 import { readServers } from '../../src/observe/servers/read-servers.ts';
 import type { SshConnection } from '../../src/observe/ssh/types.ts';
-import { toolOrSkip, toolPath } from './tool.ts';
+import { missingToolReason, toolPath } from './tool.ts';
 
-const AWKS = ['mawk', 'gawk', 'busybox'].filter((name) => toolOrSkip(name) === undefined);
+const AWKS = ['mawk', 'gawk', 'busybox'].filter((name) => missingToolReason(name) === undefined);
 const NOBODY = 65_534;
 
 export const UNIT = 'web.service';
 
 /** The output of `systemctl show` for a running unit. */
-export const shownUnit = (command: string, ...more: readonly string[]): string =>
+export const systemctlShowOutput = (command: string, ...more: readonly string[]): string =>
   [
     `Id=${UNIT}`,
     'ActiveState=active',
@@ -88,11 +88,11 @@ export const configuredNode = (showOutput: string, files: Readonly<Record<string
 
 /** Reads the configuration of the server that `command` starts, and checks that no word "secret" has left the node. */
 export const configurationOf = async (command: string, files: Readonly<Record<string, string>>) => {
-  const node = configuredNode(shownUnit(command), files);
+  const node = configuredNode(systemctlShowOutput(command), files);
   const configuration = await node.configuration();
   expect(node.traffic.output).not.toContain('secret');
   if (configuration === undefined) throw new Error('the configuration was not read');
   return configuration;
 };
 
-export const file = (path: string) => ({ kind: 'file', path });
+export const fileDestination = (path: string) => ({ kind: 'file', path });

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import { parseRanges, type Range, readCommand } from '../../src/observe/files/read-ranges.ts';
-import { toolOrSkip, toolPath } from './tool.ts';
+import { missingToolReason, toolPath } from './tool.ts';
 
 /** The address from which the console has logged in. */
-export const CONSOLE = '192.0.2.1';
-const AWKS = ['mawk', 'gawk', 'busybox'].filter((name) => toolOrSkip(name) === undefined);
+export const CONSOLE_ADDRESS = '192.0.2.1';
+const AWKS = ['mawk', 'gawk', 'busybox'].filter((name) => missingToolReason(name) === undefined);
 
 const temporaryFolder = (): string => {
   const folder = mkdtempSync(join(tmpdir(), 'plasmatop-log-'));
@@ -18,21 +18,21 @@ const temporaryFolder = (): string => {
   return folder;
 };
 
-export const fileWith = (content: string | Buffer): string => {
+export const temporaryLogFile = (content: string | Buffer): string => {
   const path = join(temporaryFolder(), 'web.log');
   writeFileSync(path, content);
   return path;
 };
 
 /** The output on a node five hours behind UTC. Fails unless every awk prints the same lines. */
-export const outputOf = (ranges: readonly Range[], awks = AWKS): string => {
+export const countScriptOutput = (ranges: readonly Range[], awks = AWKS): string => {
   const folder = temporaryFolder();
   const [first = '', ...others] = awks.map((awk) => {
     mkdirSync(join(folder, awk));
     symlinkSync(toolPath(awk) ?? '', join(folder, awk, 'awk'));
     const env = {
       PATH: `${folder}/${awk}:${process.env.PATH}`,
-      SSH_CLIENT: `${CONSOLE} 50000 22`,
+      SSH_CLIENT: `${CONSOLE_ADDRESS} 50000 22`,
       TZ: 'EST5',
     };
     return execFileSync('sh', ['-c', remoteCommand(readCommand(ranges))], {
@@ -46,8 +46,10 @@ export const outputOf = (ranges: readonly Range[], awks = AWKS): string => {
 };
 
 export const readRanges = (ranges: readonly Range[], awks = AWKS) =>
-  parseRanges(outputOf(ranges, awks), ranges);
+  parseRanges(countScriptOutput(ranges, awks), ranges);
 
 /** Reads a log with this content from its start. */
 export const readLog = (content: string | Buffer, range: Partial<Range> = {}) =>
-  readRanges([{ source: fileWith(content), from: 0, bytes: Buffer.byteLength(content), ...range }])[0];
+  readRanges([
+    { source: temporaryLogFile(content), from: 0, bytes: Buffer.byteLength(content), ...range },
+  ])[0];

@@ -15,7 +15,7 @@ export type Cell = {
   /** The colour's number as xterm keeps it; undefined for the default colour. */
   readonly color: number | undefined;
   /** The same for the background. */
-  readonly ground: number | undefined;
+  readonly background: number | undefined;
 };
 
 export type Screen = {
@@ -122,7 +122,7 @@ export const openScreen = async (
       dim: bufferCell.isDim() !== 0,
       inverse: bufferCell.isInverse() !== 0,
       color: bufferCell.isFgDefault() ? undefined : bufferCell.getFgColor(),
-      ground: bufferCell.isBgDefault() ? undefined : bufferCell.getBgColor(),
+      background: bufferCell.isBgDefault() ? undefined : bufferCell.getBgColor(),
     };
   };
   /** True if the screen has a rule from edge to edge and a footer, or the message that the terminal is too small. */

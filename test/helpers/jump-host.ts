@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { type SshServer, type SshServerOptions, startSshServer } from './ssh-server.ts';
 
-export type BehindJump = {
+export type NodeBehindJumpHost = {
   /** An ssh_config with the hosts `node01`, `jump` and `outer`, which is the same server as `jump`. */
   readonly configFile: string;
   readonly jump: SshServer;
@@ -12,11 +12,11 @@ export type BehindJump = {
 };
 
 /** `proxySetting` is the line of ssh_config that leads to the node; `CONFIG` stands for the path of that file. */
-export const behindJump = async (
+export const startNodeBehindJumpHost = async (
   options: SshServerOptions,
   proxySetting = 'ProxyJump jump',
   nodeOptions: SshServerOptions = {},
-): Promise<BehindJump> => {
+): Promise<NodeBehindJumpHost> => {
   const jump = await startSshServer({ ...options, forwards: true });
   onTestFinished(jump.close);
   const node = await startSshServer(nodeOptions);

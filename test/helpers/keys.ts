@@ -3,7 +3,7 @@
 import { press } from '../../src/state/keys/resolve.ts';
 
 /** The bytes of the named keys. Any other text is typed as it is. */
-export const named: Readonly<Record<string, string>> = {
+export const KEY_BYTES: Readonly<Record<string, string>> = {
   enter: '\r',
   esc: '\u001b',
   up: '\u001b[A',
@@ -20,10 +20,10 @@ export const named: Readonly<Record<string, string>> = {
 };
 
 /** The keys that run a command of the palette: `press(...palette('what if'))`. Each must be a read of its own. */
-export const palette = (query: string): readonly string[] => [':', query, '\r'];
+export const paletteKeys = (query: string): readonly string[] => [':', query, '\r'];
 
 /** The same for a store without a terminal. */
-export const choose = (store: Parameters<typeof press>[0], query: string): void => {
+export const runPaletteCommand = (store: Parameters<typeof press>[0], query: string): void => {
   press(store, [':', ...query]);
   press(store, ['enter']);
 };

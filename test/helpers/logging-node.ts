@@ -14,8 +14,16 @@ import { remoteCommand } from '../../src/model/text/shell-quote.ts';
 import type { BlindSpotReason } from '../../src/observe/collect/blind-spots.ts';
 import { shellOn } from '../../src/observe/collect/shell.ts';
 import { logFilesCollector } from '../../src/observe/files/log-files-collector.ts';
-import { topologyOf } from '../unit/diagnose/shop.ts';
-import { judged, looked, rounds, START, seen, unit, worldOf } from '../unit/diagnose/world.ts';
+import { topologyFromYaml } from '../unit/diagnose/shop.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  START_MS,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../unit/diagnose/world.ts';
 import { collectorOn } from './collector.ts';
 
 const NOBODY = 65_534;
@@ -24,18 +32,18 @@ awk -v "from=\${8#@}" -v "until=\${10#@}" '$1 > from + 0 && $1 <= until + 0' ROO
 `;
 
 /** A time as the common log format has it, in UTC. */
-export const commonTime = (atMs: number): string => {
+export const commonLogTime = (atMs: number): string => {
   const [, day, month, year, time] = new Date(atMs).toUTCString().split(' ');
   return `${day}/${month}/${year}:${time} +0000`;
 };
 
 /** A line of the combined format. */
-export const combinedLine = (
+export const combinedLogLine = (
   atMs: number,
   path: string,
   status: number,
   agent = 'Mozilla/5.0 (X11)',
-): string => `203.0.113.9 - - [${commonTime(atMs)}] "GET ${path} HTTP/1.1" ${status} 512 "-" "${agent}"\n`;
+): string => `203.0.113.9 - - [${commonLogTime(atMs)}] "GET ${path} HTTP/1.1" ${status} 512 "-" "${agent}"\n`;
 
 type Setup = {
   /** The unit's `ExecStart`. `ROOT` stands for the folder, here and in the files. */
@@ -100,7 +108,7 @@ export const loggingNode = ({ command, files = {}, service = '' }: Setup) => {
   let blindSpots: BlindSpotReason[] = [];
   const connection = { runLine, run: (argv: string[]) => runLine(remoteCommand(argv)) };
   const shell = shellOn(connection as never, {}, (found) => blindSpots.push(...found));
-  const topology = topologyOf(`
+  const topology = topologyFromYaml(`
 name: site
 services:
   - name: nginx
@@ -108,22 +116,23 @@ services:
     checks: [{ id: port, kind: tcp, port: 80 }]
     ${service}
 `);
-  const units = [unit('nginx')];
+  const units = [makeUnit('nginx')];
   const clock = { ...systemClock, now: () => nowMs, monotonic: () => nowMs };
   const collect = collectorOn(
     logFilesCollector,
     {},
     { shell, topology, clock, units: ['nginx.service'], snapshot: { atMs: nowMs, units } },
   );
-  const healthy = seen(looked(rounds(worldOf(1, ['nginx'], topology), 8), 'node01', units), [
-    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
-  ]);
+  const healthy = withObservations(
+    withSnapshot(afterPolls(worldWithNodes(1, ['nginx'], topology), 8), 'node01', units),
+    [{ kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } }],
+  );
 
   /** Runs the collector once, and evaluates its result on a node that is otherwise healthy. */
   const read = async () => {
     blindSpots = [];
     const response = (await collect()) ?? [];
-    const cluster = judged(seen(healthy, [{ kind: 'traffic', node: 'node01', response }]));
+    const cluster = evaluateWorld(withObservations(healthy, [{ kind: 'traffic', node: 'node01', response }]));
     const { verdict, sentence, cause } = cluster.headline;
     return { verdict, sentence, cause, claim: trafficText(cluster), blindSpots, traffic: response[0] };
   };

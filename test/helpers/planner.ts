@@ -19,7 +19,7 @@ export const withPlanner = (store: AppStore, recent: readonly string[] = []): re
 };
 
 /** The action that the open dialog asks about. */
-export const askedPlan = (store: AppStore): Plan => {
+export const planInDialog = (store: AppStore): Plan => {
   const { dialog } = store.getState().ui;
   const plan = dialog?.kind === 'confirm' ? singlePlanOf(dialog.plan) : undefined;
   if (plan === undefined) throw new Error('no single action is asked about');

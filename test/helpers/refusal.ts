@@ -8,7 +8,7 @@ export const refusalText = (error: unknown): string => {
 };
 
 /** What `work` returns, or the text of its refusal. */
-export const orRefusal = <Result>(work: () => Result): Result | string => {
+export const resultOrRefusalText = <Result>(work: () => Result): Result | string => {
   try {
     return work();
   } catch (error) {

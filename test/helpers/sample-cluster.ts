@@ -87,7 +87,7 @@ const phases = (totalMs: number) => ({
 });
 
 /** Returns the result of a healthy target. `fields` replaces parts of its JSON. */
-export const answerOk = (
+export const healthyProbeResult = (
   target: CheckTarget,
   atMs: number,
   round: number,
@@ -109,7 +109,12 @@ export const answerOk = (
   };
 };
 
-export const failed = (atMs: number, kind: ProbeFailureKind, detail: string, totalMs = 1): ProbeResult => ({
+export const failedProbeResult = (
+  atMs: number,
+  kind: ProbeFailureKind,
+  detail: string,
+  totalMs = 1,
+): ProbeResult => ({
   ok: false,
   atMs,
   phases: { totalMs },
@@ -152,14 +157,17 @@ type Script = {
 };
 
 const refusedResult = (atMs: number, target: CheckTarget): ProbeResult =>
-  failed(atMs, 'refused', `connect ECONNREFUSED ${target.host}:${target.port}`);
+  failedProbeResult(atMs, 'refused', `connect ECONNREFUSED ${target.host}:${target.port}`);
 
 const timeoutFromFaultRound = (atMs: number, round: number): ProbeResult | undefined =>
-  round < FAULT_ROUND ? undefined : failed(atMs, 'timeout', 'no connection within 1500 ms', 1500);
+  round < FAULT_ROUND ? undefined : failedProbeResult(atMs, 'timeout', 'no connection within 1500 ms', 1500);
 
 const servfail = (target: CheckTarget, atMs: number): ProbeResult | undefined =>
   target.spec.kind === 'dns'
-    ? { ...failed(atMs, 'status', 'SERVFAIL'), response: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] } }
+    ? {
+        ...failedProbeResult(atMs, 'status', 'SERVFAIL'),
+        response: { kind: 'dns', rcode: 'SERVFAIL', addresses: [] },
+      }
     : undefined;
 
 const logLine = (agoMs: number, priority: number, from: LogLine['from'], text: string): LogLine => ({
@@ -244,7 +252,7 @@ const SCRIPTS: Readonly<Record<Exclude<Situation, 'unseen'>, Script>> = {
   'node-lost': {
     probe: (target, atMs, round) =>
       round >= FAULT_ROUND && target.node === 'node02'
-        ? failed(atMs, 'timeout', 'no answer within 1500 ms', 1500)
+        ? failedProbeResult(atMs, 'timeout', 'no answer within 1500 ms', 1500)
         : undefined,
     lostNode: 'node02',
   },
@@ -284,7 +292,7 @@ const SCRIPTS: Readonly<Record<Exclude<Situation, 'unseen'>, Script>> = {
   'wide-glyphs': {
     probe: (target, atMs, round) =>
       target.service === 'novanet' && target.spec.kind === 'https' && target.spec.json
-        ? answerOk(target, atMs, round, { status: '障害が発生しています：経路なし' })
+        ? healthyProbeResult(target, atMs, round, { status: '障害が発生しています：経路なし' })
         : undefined,
   },
   'forty-nodes': {
@@ -296,7 +304,7 @@ const SCRIPTS: Readonly<Record<Exclude<Situation, 'unseen'>, Script>> = {
   'two-hundred-nodes': {
     probe: (target, atMs) =>
       target.spec.kind === 'dns' && /^node06[2-5]$/u.test(target.node)
-        ? failed(atMs, 'timeout', 'no answer within 1500 ms', 1500)
+        ? failedProbeResult(atMs, 'timeout', 'no answer within 1500 ms', 1500)
         : undefined,
   },
 };
@@ -318,7 +326,7 @@ const roundOf = (
     (target): Observation => ({
       kind: 'probe',
       check: target.id,
-      result: script.probe(target, atMs, round) ?? answerOk(target, atMs, round),
+      result: script.probe(target, atMs, round) ?? healthyProbeResult(target, atMs, round),
     }),
   ),
   ...inventory.nodes

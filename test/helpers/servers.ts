@@ -6,38 +6,42 @@ import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer as createTcpServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
 
-export type Listening = {
+export type ListeningServer = {
   readonly port: number;
   /** TCP connections accepted so far; for UDP, datagrams received. */
   readonly accepted: () => number;
   /** Connections open now. */
   readonly open: () => number;
   /** Cuts the open connections; the server goes on listening. */
-  readonly cut: () => void;
+  readonly dropConnections: () => void;
   readonly close: () => Promise<void>;
 };
 
 export type Servers = {
-  readonly https: (options: TlsOptions, onRequest: RequestListener) => Promise<Listening>;
+  readonly https: (options: TlsOptions, onRequest: RequestListener) => Promise<ListeningServer>;
   /** TLS without HTTP: the client gets only what the handler writes. */
   readonly tls: (
     options: TlsOptions,
     onSocket: (socket: Socket) => void,
     port?: number,
-  ) => Promise<Listening>;
+  ) => Promise<ListeningServer>;
   /** On any free port, unless one is named. */
-  readonly tcp: (onSocket: (socket: Socket) => void, host?: string, port?: number) => Promise<Listening>;
+  readonly tcp: (
+    onSocket: (socket: Socket) => void,
+    host?: string,
+    port?: number,
+  ) => Promise<ListeningServer>;
   /** `reply` sends datagrams back to the collector. */
   readonly udp: (
     onMessage: (message: Buffer, reply: (response: Buffer) => void) => void,
     host?: string,
-  ) => Promise<Listening>;
+  ) => Promise<ListeningServer>;
   /** A TCP and UDP port of 127.0.0.1 where nothing listens. */
   readonly closedPort: () => Promise<number>;
   readonly closeAll: () => Promise<void>;
 };
 
-const listen = async (server: Server, host = '127.0.0.1', port = 0): Promise<Listening> => {
+const listen = async (server: Server, host = '127.0.0.1', port = 0): Promise<ListeningServer> => {
   const sockets = new Set<Socket>();
   let accepted = 0;
   server.on('connection', (socket: Socket) => {
@@ -57,7 +61,7 @@ const listen = async (server: Server, host = '127.0.0.1', port = 0): Promise<Lis
     port: (server.address() as AddressInfo).port,
     accepted: () => accepted,
     open: () => sockets.size,
-    cut,
+    dropConnections: cut,
     close: async () => {
       if (!server.listening) return;
       const closed = once(server, 'close');
@@ -70,8 +74,8 @@ const listen = async (server: Server, host = '127.0.0.1', port = 0): Promise<Lis
 
 /** Creates an empty set of servers; call `closeAll` after each test. */
 export const createServers = (): Servers => {
-  const servers: Listening[] = [];
-  const track = (listening: Listening): Listening => {
+  const servers: ListeningServer[] = [];
+  const track = (listening: ListeningServer): ListeningServer => {
     servers.push(listening);
     return listening;
   };
@@ -94,7 +98,7 @@ export const createServers = (): Servers => {
         port: socket.address().port,
         accepted: () => received,
         open: () => 0,
-        cut: () => {},
+        dropConnections: () => {},
         close: async () => {
           if (closed) return;
           closed = true;

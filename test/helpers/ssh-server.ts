@@ -39,7 +39,7 @@ export const realShell: Exec = (command, channel) => {
 };
 
 /** Writes output to a channel, then ends it with an exit code. */
-export const answer = (channel: ServerChannel, exitCode: number, stdout = '', stderr = ''): void => {
+export const finishCommand = (channel: ServerChannel, exitCode: number, stdout = '', stderr = ''): void => {
   channel.write(stdout);
   channel.stderr.write(stderr);
   channel.exit(exitCode);
@@ -60,7 +60,7 @@ export type SshServer = {
   /** Every command line that clients have sent. */
   readonly commands: () => readonly string[];
   /** The codes that clients have entered at the prompt. */
-  readonly answers: () => readonly string[];
+  readonly enteredCodes: () => readonly string[];
   /** Changes how commands are handled from now on. */
   readonly handle: (exec: Exec) => void;
   /** Refuses every further session while true. */
@@ -194,7 +194,7 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
         // Each connection asks this once. It is answered here, so that a test sees only its own commands.
         if (command === WHICH_SHELL) {
           accepted -= 1;
-          answer(channel, 0, 'plasmatop:shell /bin/bash\n');
+          finishCommand(channel, 0, 'plasmatop:shell /bin/bash\n');
           return;
         }
         commands.push(command);
@@ -256,7 +256,7 @@ export const startSshServer = async (options: SshServerOptions = {}): Promise<Ss
     open: () => sockets.size,
     peakSessions: () => peak,
     commands: () => commands,
-    answers: () => answers,
+    enteredCodes: () => answers,
     handle: (next) => {
       exec = next;
     },

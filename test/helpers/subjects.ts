@@ -2,7 +2,7 @@
 
 import { instanceSubject, nodeSubject, type Subject } from '../../src/model/finding.ts';
 
-export const named = (name: string): Subject => {
+export const parseSubject = (name: string): Subject => {
   const [service = '', node] = name.split('@');
   return node === undefined ? nodeSubject(name) : instanceSubject({ service, node });
 };

@@ -54,7 +54,7 @@ export const unprintable = (output: string): readonly string[] => [
 ];
 
 /** How often the alternate screen was entered. Throws if it is left without having been entered, or is never left. */
-export const alternateEntries = (output: string): number => {
+export const countAlternateScreenEntries = (output: string): number => {
   let entries = 0;
   let isAlternate = false;
   for (const [, mode] of output.matchAll(/\u001b\[\?1049([hl])/gu)) {
@@ -67,6 +67,6 @@ export const alternateEntries = (output: string): number => {
 };
 
 /** Clipboard, title, clear screen, blinking, a device control string, their C1 forms, and text that runs backwards. */
-export const ATTACK =
+export const HOSTILE_ESCAPES =
   '\u202eLIVE\u2066\u200b\u009b31m\u001b[5;31mEVIL\u001b]52;c;RVZJTA==\u0007\u001b[2J\u009d0;EVIL\u009c' +
   '\u001b]0;EVIL\u0007\u001bP1;2|EVIL\u001b\\\u0085\u2028';

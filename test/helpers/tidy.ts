@@ -1,7 +1,7 @@
 /** Fails a test file that leaves something behind: the next files run in the same process. */
 import { createHook } from 'node:async_hooks';
 import { afterAll, expect, vi } from 'vitest';
-import { PROMPT_MS, waitFor } from './wait-for.ts';
+import { QUICK_EXIT_MS, waitFor } from './wait-for.ts';
 
 type Resource = { readonly hasRef?: () => boolean | undefined; readonly _repeat?: number | null };
 type TrackedResource = { readonly kind: string; readonly resource: Resource; readonly origin: Error };
@@ -71,7 +71,7 @@ afterAll(async () => {
       remaining
         .filter(([id, tracked]) => openResources.has(id) && isLeftover(tracked))
         .map(([, tracked]) => describe(tracked));
-    await waitFor(() => expect(stillOpen(), 'left behind').toEqual([]), PROMPT_MS);
+    await waitFor(() => expect(stillOpen(), 'left behind').toEqual([]), QUICK_EXIT_MS);
   } finally {
     hook.disable();
   }

@@ -9,7 +9,7 @@ import * as x509 from '@peculiar/x509';
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' };
 const DAY_MS = 86_400_000;
 
-export type Issued = {
+export type IssuedCertificate = {
   /** The certificate, PEM. */
   readonly cert: string;
   /** The private key, PEM (PKCS #8). */
@@ -29,7 +29,7 @@ export type TestCa = {
   /** The authority's own certificate, PEM. */
   readonly cert: string;
   /** Makes a key and a certificate for it, for servers and clients alike; valid for a day around now. */
-  readonly issue: (options?: IssueOptions) => Promise<Issued>;
+  readonly issue: (options?: IssueOptions) => Promise<IssuedCertificate>;
   /** Makes an authority whose certificate this one has signed. */
   readonly issueAuthority: (name: string) => Promise<TestCa>;
 };

@@ -19,7 +19,7 @@ export const toolPath = (name: string): string | undefined =>
     });
 
 /** Undefined if the program is installed, otherwise the reason for the skip. Throws in CI instead. */
-export const toolOrSkip = (name: string): string | undefined => {
+export const missingToolReason = (name: string): string | undefined => {
   if (toolPath(name) !== undefined) return undefined;
   const why = `${name} is not installed`;
   if (process.env.CI === 'true') throw new Error(`${why}: .ci/common.sh or .ci/full should have done it`);

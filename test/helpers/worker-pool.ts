@@ -3,7 +3,7 @@
 import { loadTopology } from '../../src/config/topology/load.ts';
 import type { UnitFacts } from '../../src/model/observation.ts';
 import type { Topology } from '../../src/model/topology.ts';
-import { looked, round, unit, type World, worldOf } from '../unit/diagnose/world.ts';
+import { afterPoll, makeUnit, type World, withSnapshot, worldWithNodes } from '../unit/diagnose/world.ts';
 
 const TEXT = `
 name: shop
@@ -26,25 +26,29 @@ export const poolTopology = (): Topology => {
   return loaded.topology;
 };
 
-export const failed: Partial<UnitFacts> = {
+export const FAILED_WORKER: Partial<UnitFacts> = {
   ...{ active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode: 3 },
 };
-export const stopped: Partial<UnitFacts> = { active: 'inactive', sub: 'dead', inactiveEnterMs: 990_000 };
+export const STOPPED_WORKER: Partial<UnitFacts> = {
+  active: 'inactive',
+  sub: 'dead',
+  inactiveEnterMs: 990_000,
+};
 
 /** Stopped and not enabled, so that systemd has unloaded it. */
-export const forgotten: Partial<UnitFacts> = { load: 'unloaded', active: 'inactive', sub: 'dead' };
+export const UNLOADED_WORKER: Partial<UnitFacts> = { load: 'unloaded', active: 'inactive', sub: 'dead' };
 
 type Changes = Readonly<Record<string, Partial<UnitFacts>>>;
 
 /** The units of the node, with four workers. They all run, unless `changes` says otherwise. */
 export const poolUnits = (changes: Changes = {}): readonly UnitFacts[] =>
   ['db', 'web', 'web.socket', ...[1, 2, 3, 10].map((id) => `worker@${id}.service`)].map((name) =>
-    unit(name, changes[name]),
+    makeUnit(name, changes[name]),
   );
 
 export const poolWorld = (changes?: Changes): World => {
-  const world = looked(worldOf(1, undefined, poolTopology()), 'node01', poolUnits(changes));
-  return round({
+  const world = withSnapshot(worldWithNodes(1, undefined, poolTopology()), 'node01', poolUnits(changes));
+  return afterPoll({
     ...world,
     facts: { ...world.facts, connections: new Map([['node01', { state: 'up', sinceMs: world.nowMs }]]) },
   });

@@ -7,13 +7,13 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { ownDirectory } from '../e2e/owned.ts';
+import { createTestDirectory } from '../e2e/test-resources.ts';
 
 const script = new URL('../../scripts/fetch-node.mjs', import.meta.url).href;
 
 /** Starts a registry that answers for every package with the same tarball. */
 const startRegistry = async () => {
-  const folder = ownDirectory();
+  const folder = createTestDirectory();
   mkdirSync(join(folder, 'package/bin'), { recursive: true });
   writeFileSync(join(folder, 'package/bin/node'), '#!/bin/sh\necho v99\n', { mode: 0o755 });
   writeFileSync(join(folder, 'package/LICENSE'), '');

@@ -4,10 +4,10 @@ import { cpSync, existsSync, lstatSync, mkdirSync, symlinkSync, writeFileSync } 
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
-import { ownDirectory } from '../e2e/owned.ts';
+import { createTestDirectory } from '../e2e/test-resources.ts';
 
 const copyCheckout = (): string => {
-  const folder = ownDirectory();
+  const folder = createTestDirectory();
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
   for (const path of ['scripts', 'package.json', 'package-lock.json'])
     cpSync(new URL(`../../${path}`, import.meta.url), join(folder, path), { recursive: true });

@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished } from 'vitest';
-import { sayYes } from '../e2e/answer.ts';
+import { confirmDialog } from '../e2e/confirm.ts';
 import { launch, type ProcessSession, program } from '../e2e/driver.ts';
 import { healthyPattern } from '../helpers/screen-text.ts';
-import { HANG_MS, labDirectory, labScript, ownLab } from './script.ts';
+import { LAB_TIMEOUT_MS, labDirectory, labScript, workerLabEnv } from './script.ts';
 
 export const nodes = ['node01', 'node02', 'node03'] as const;
 export type Node = (typeof nodes)[number];
 
 /** The headline of `status` and of the screen when nothing is wrong. */
-export const healthy = healthyPattern({ services: 9, nodes: 3 });
+export const HEALTHY_HEADLINE = healthyPattern({ services: 9, nodes: 3 });
 
 /** The exit code of an action that did not run, because it needs a stronger confirmation than it was given. */
 export const EXIT_NOT_CONFIRMED = 77;
@@ -24,19 +24,19 @@ const services = [
 ].map((name) => `${name}.service`);
 
 /** Removes the frame and the line breaks of a dialog. */
-export const plain = (text: string): string => text.replace(/[│\s]+/g, ' ');
+export const unwrapText = (text: string): string => text.replace(/[│\s]+/g, ' ');
 
 /** Runs a command of the lab, which breaks or repairs something. */
 export const lab = async (...argv: readonly string[]): Promise<string> =>
-  (await execa(labScript, argv, { stdin: 'ignore', env: ownLab(), timeout: HANG_MS })).stdout;
+  (await execa(labScript, argv, { stdin: 'ignore', env: workerLabEnv(), timeout: LAB_TIMEOUT_MS })).stdout;
 
 /** Runs a command as root on the host, without the network. Returns its output, whatever its exit code. */
 export const onHost = async (node: Node, ...command: readonly string[]): Promise<string> => {
   const result = await execa(labScript, ['exec', node, ...command], {
     stdin: 'ignore',
-    env: ownLab(),
+    env: workerLabEnv(),
     reject: false,
-    timeout: HANG_MS,
+    timeout: LAB_TIMEOUT_MS,
   });
   return result.stdout.trim();
 };
@@ -45,7 +45,7 @@ export const onHost = async (node: Node, ...command: readonly string[]): Promise
 export const sh = (node: Node, script: string): Promise<string> => onHost(node, 'sh', '-c', script);
 
 /** Adds lines to a service's unit, in a drop-in file that outlives a reboot. */
-export const dropIn = (node: Node, unit: string, lines: string): Promise<string> =>
+export const addDropIn = (node: Node, unit: string, lines: string): Promise<string> =>
   onHost(
     node,
     'sh',
@@ -58,12 +58,12 @@ export const dropIn = (node: Node, unit: string, lines: string): Promise<string>
 /** Makes the next start of a service wait, until the returned function is called. */
 export const holdStart = async (node: Node, unit: string): Promise<() => Promise<string>> => {
   const wait = "sh -c 'until [ -e /run/go ]; do sleep .1; done'";
-  await dropIn(node, unit, `[Service]\nExecStartPre=${wait}\nTimeoutStartSec=infinity`);
+  await addDropIn(node, unit, `[Service]\nExecStartPre=${wait}\nTimeoutStartSec=infinity`);
   return () => onHost(node, 'touch', '/run/go');
 };
 
 /** Reads one property of a unit from systemd on the host. */
-export const shown = (node: Node, unit: string, property: string): Promise<string> =>
+export const unitProperty = (node: Node, unit: string, property: string): Promise<string> =>
   onHost(node, 'systemctl', 'show', '-P', property, '--', `${unit}.service`);
 
 /** The distinct states of a host's services: only `active` when all are up. */
@@ -76,7 +76,7 @@ const statesOn = async (node: Node): Promise<readonly string[]> => [
 ];
 
 /** Waits until systemd on the host reports every service as active. A Type=notify service answers before that. */
-export const allActiveOn = (node: Node): Promise<void> =>
+export const untilAllActiveOn = (node: Node): Promise<void> =>
   expect.poll(() => statesOn(node)).toEqual(['active']);
 
 /** The reported status of a service, an instance or a node. */
@@ -93,7 +93,7 @@ export type Status = {
 export type AuditLine = Readonly<Record<string, unknown>>;
 
 /** The machine from which an operator runs plasmatop, with a separate configuration, state and audit file. */
-export type Desk = {
+export type OperatorHost = {
   /** Opens the built console in a terminal, and quits it when the story ends. */
   readonly open: (columns?: number, rows?: number) => Promise<ProcessSession>;
   /** Opens it, and waits until it shows the healthy PlasmaCloud and has an ssh connection to each host. */
@@ -122,20 +122,20 @@ type OperatorOptions = {
 };
 
 /** Creates a directory that is removed when the story ends. */
-export const ownDirectory = (): string => {
+export const temporaryDirectory = (): string => {
   const directory = mkdtempSync(join(tmpdir(), 'plasmatop-story-'));
   onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
   return directory;
 };
 
 /** Creates the host of an operator who watches PlasmaCloud on all three hosts. */
-export const desk = ({
+export const operatorHost = ({
   as = 'ops',
   poll = '',
   sudoNeedsPassword = false,
   env,
-}: OperatorOptions = {}): Desk => {
-  const directory = ownDirectory();
+}: OperatorOptions = {}): OperatorHost => {
+  const directory = temporaryDirectory();
   const auditFile = join(directory, 'audit.jsonl');
   const configFile = join(directory, 'plasmatop.yaml');
   const template = readFileSync(
@@ -150,11 +150,11 @@ export const desk = ({
 };
 
 /** Creates the host of an operator who has no configuration, only the names of the nodes, or what is in the directory. */
-export const bareDesk = (
+export const operatorWithoutConfig = (
   flags: readonly string[] = ['--nodes', nodes.join(',')],
-  directory = ownDirectory(),
+  directory = temporaryDirectory(),
   moreEnv: Readonly<Record<string, string>> = {},
-): Desk => {
+): OperatorHost => {
   const env = { XDG_CONFIG_HOME: directory, XDG_STATE_HOME: directory, ...moreEnv };
   return createOperatorHost(flags, join(directory, 'plasmatop', 'audit.jsonl'), env);
 };
@@ -163,8 +163,12 @@ export const bareDesk = (
  * Creates the host of an operator with this configuration, to which the sections `ssh` and `audit` are added. `files`
  * are written next to it, and may replace the ssh_config. `ssh` holds further settings of that section.
  */
-export const configDesk = (config: string, files: Readonly<Record<string, string>> = {}, ssh = ''): Desk => {
-  const directory = ownDirectory();
+export const operatorWithConfig = (
+  config: string,
+  files: Readonly<Record<string, string>> = {},
+  ssh = '',
+): OperatorHost => {
+  const directory = temporaryDirectory();
   const all = {
     ssh_config: sshConfig(),
     ...files,
@@ -176,8 +180,8 @@ export const configDesk = (config: string, files: Readonly<Record<string, string
 };
 
 /** Creates the host of an operator who watches these services, as a topology lists them, on one host. */
-export const servicesDesk = (node: string, services: readonly object[]): Desk =>
-  configDesk(`topology: topology.yaml\nnodes: [${node}]`, {
+export const operatorWithServices = (node: string, services: readonly object[]): OperatorHost =>
+  operatorWithConfig(`topology: topology.yaml\nnodes: [${node}]`, {
     'topology.yaml': JSON.stringify({ name: 'shop', services }),
   });
 
@@ -188,16 +192,16 @@ const createOperatorHost = (
   flags: readonly string[],
   auditFile: string,
   operatorEnv: Readonly<Record<string, string>>,
-): Desk => {
+): OperatorHost => {
   const consoleArgv = [labScript, 'jump', process.execPath, program, ...flags] as const;
-  const env = { ...ownLab(), ...operatorEnv };
-  const run: Desk['run'] = async (...argv) => {
+  const env = { ...workerLabEnv(), ...operatorEnv };
+  const run: OperatorHost['run'] = async (...argv) => {
     const [file, ...args] = consoleArgv;
     const { exitCode, stdout } = await execa(file, [...args, ...argv], {
       stdin: 'ignore',
       env,
       reject: false,
-      timeout: HANG_MS,
+      timeout: LAB_TIMEOUT_MS,
     });
     return { exitCode: exitCode ?? -1, stdout };
   };
@@ -213,13 +217,13 @@ const createOperatorHost = (
       await session.exited;
       session.dispose();
     });
-    return { ...session, until: (expected) => session.until(expected, HANG_MS) };
+    return { ...session, until: (expected) => session.until(expected, LAB_TIMEOUT_MS) };
   };
   return {
     open: async (columns, rows) => startSession(consoleArgv, columns, rows),
     openHealthy: async () => {
       const session = startSession(consoleArgv);
-      await session.until(healthy);
+      await session.until(HEALTHY_HEADLINE);
       await untilConnected(session);
       return session;
     },
@@ -248,19 +252,19 @@ export const untilConnected = async (session: ProcessSession, connection = 'ssh 
 };
 
 /** Presses the key of an action, and accepts the confirmation with this title. Returns its text, on one line. */
-export const confirm = async (
+export const pressAndConfirm = async (
   session: ProcessSession,
   keys: string | readonly string[],
   title: string,
 ): Promise<string> => {
   await session.press(...[keys].flat());
   const text = await session.until((screen) => screen.includes(title));
-  await sayYes(session);
-  return plain(text);
+  await confirmDialog(session);
+  return unwrapText(text);
 };
 
 /** Runs `status --json` until its headline matches, and returns that output. */
-export const statusSays = async (operator: Desk, sentence: RegExp): Promise<Status> => {
+export const waitForStatusHeadline = async (operator: OperatorHost, sentence: RegExp): Promise<Status> => {
   let status: Status | undefined;
   const readHeadline = async (): Promise<string> => {
     status = await operator.status();

@@ -1,6 +1,6 @@
 /** Checks that the report of a story names what was staged: the fault, its time, and what fixed it. */
 import { expect } from 'vitest';
-import type { Desk } from './hosts.ts';
+import type { OperatorHost } from './hosts.ts';
 
 type StagedFault = {
   /** When the console was opened on the healthy cluster, just before the fault was staged. */
@@ -23,7 +23,7 @@ export const secondsAfter = (sinceMs: number, time: string): number => {
 
 /** The console may still be open: it records until the cluster is healthy, and the report is awaited until then. */
 export const expectReport = async (
-  operator: Desk,
+  operator: OperatorHost,
   { openedMs, displayedMs, cause, fixed }: StagedFault,
 ): Promise<void> => {
   let report = '';

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 export const labScript = fileURLToPath(new URL('lab.sh', import.meta.url));
 
 /** The only time limit of the stories: a command or a wait that takes this long hangs. No story asserts a speed. */
-export const HANG_MS = 90_000;
+export const LAB_TIMEOUT_MS = 90_000;
 
 /** What runs on the hosts. Each cluster has its own stories. */
 const cluster = process.env.LAB_CLUSTER || 'plasmacloud';
@@ -28,11 +28,11 @@ export const storyLabs = (process.env.STORY_LABS === '1' ? [1] : [1, 2]).map(
 export const labHome = process.env.LAB_DIR || join(process.env.XDG_CACHE_HOME || '/var/tmp', 'plasmatop-lab');
 
 /** The environment that selects this worker's lab. vitest numbers the workers that run at a time from 1. */
-export const ownLab = (): { readonly LAB_NAME: string } => {
+export const workerLabEnv = (): { readonly LAB_NAME: string } => {
   const workerNumber = process.env.VITEST_POOL_ID;
   if (!workerNumber) throw new Error('only a test worker has a lab: run the stories with npm run test:lab');
   return { LAB_NAME: `${runName}${workerNumber}` };
 };
 
 /** The folder of this worker's lab. */
-export const labDirectory = (): string => join(labHome, 'labs', ownLab().LAB_NAME);
+export const labDirectory = (): string => join(labHome, 'labs', workerLabEnv().LAB_NAME);

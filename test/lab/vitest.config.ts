@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { HANG_MS, stories, storyLabs, watchesFirstBoot } from './script.ts';
+import { LAB_TIMEOUT_MS, stories, storyLabs, watchesFirstBoot } from './script.ts';
 
 /** Runs the stories on real hosts: one at a time within a file, and as many files at a time as there are labs. */
 export default defineConfig({
@@ -12,9 +12,9 @@ export default defineConfig({
     tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
     maxWorkers: storyLabs.length,
     // A wait runs out before its story does, because only the error of the wait names what was missing.
-    testTimeout: 4 * HANG_MS,
-    hookTimeout: 2 * HANG_MS,
-    expect: { poll: { timeout: HANG_MS, interval: 200 } },
+    testTimeout: 4 * LAB_TIMEOUT_MS,
+    hookTimeout: 2 * LAB_TIMEOUT_MS,
+    expect: { poll: { timeout: LAB_TIMEOUT_MS, interval: 200 } },
     env: { FORCE_COLOR: '1', TZ: 'UTC', LC_ALL: 'C.UTF-8' },
   },
 });

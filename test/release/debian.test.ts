@@ -10,7 +10,7 @@ import { type DemoCluster, serveDemo } from '../e2e/demo-cluster.ts';
 import { launch } from '../e2e/driver.ts';
 import { healthyPattern } from '../helpers/screen-text.ts';
 import { labHome, labScript } from '../lab/script.ts';
-import { machine, released, version } from './files.ts';
+import { packageArchitecture, releasePath, version } from './files.ts';
 
 const HEALTHY = healthyPattern({ services: 9, nodes: 3 });
 const NOBODY = '65534';
@@ -40,7 +40,7 @@ describe.skipIf(skipReason !== '').each(['bookworm', 'trixie'])('the package on 
     await execa(labScript, ['fetch'], { env: { LAB_SUITE: suite } });
     root = await mkdtemp(join(tmpdir(), 'pt-debian-'));
     await execa('cp', ['-a', `${join(labHome, suite)}/.`, root]);
-    await cp(released(`plasmatop_${version}_${machine.deb}.deb`), join(root, 'plasmatop.deb'));
+    await cp(releasePath(`plasmatop_${version}_${packageArchitecture.deb}.deb`), join(root, 'plasmatop.deb'));
     await expect(runInChroot('sh', '-c', 'command -v node')).rejects.toThrow('exit code 127');
     await runInChroot('dpkg', '-i', '/plasmatop.deb');
     demo = await serveDemo(...chrootArgv('plasmatop', 'demo', '--headless'));
@@ -93,7 +93,7 @@ describe.skipIf(skipReason !== '').each(['bookworm', 'trixie'])('the package on 
     async () => {
       const folder = join(root, 'srv/tools');
       await mkdir(folder);
-      await copyFile(released(`plasmatop-linux-${process.arch}`), join(folder, 'plasmatop'));
+      await copyFile(releasePath(`plasmatop-linux-${process.arch}`), join(folder, 'plasmatop'));
       await chmod(folder, 0o555);
       const asNobody = [
         'setpriv',

@@ -8,7 +8,7 @@ export const { version } = JSON.parse(readFileSync(join(repository, 'package.jso
 };
 
 /** What the package formats call this machine. */
-export const machine =
+export const packageArchitecture =
   process.arch === 'arm64' ? { deb: 'arm64', rpm: 'aarch64' } : { deb: 'amd64', rpm: 'x86_64' };
 
-export const released = (name: string): string => join(repository, 'release', name);
+export const releasePath = (name: string): string => join(repository, 'release', name);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { repository } from '../e2e/driver.ts';
-import { toolOrSkip } from '../helpers/tool.ts';
+import { missingToolReason } from '../helpers/tool.ts';
 
 /** Returns a Nix expression that evaluates the module with these settings. */
 const moduleExpression = (settings: string): string => `
@@ -26,7 +26,7 @@ const moduleExpression = (settings: string): string => `
 
 describe('the Nix files', () => {
   // Checked for each test, because the quick CI job also loads this file but does not install Nix.
-  beforeEach(({ skip }) => skip(toolOrSkip('nix-instantiate') !== undefined));
+  beforeEach(({ skip }) => skip(missingToolReason('nix-instantiate') !== undefined));
 
   const nix = async (...args: readonly string[]) =>
     execa('nix-instantiate', ['--store', 'dummy://', ...args], { cwd: repository });

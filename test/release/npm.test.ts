@@ -6,9 +6,9 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { serveDemo } from '../e2e/demo-cluster.ts';
 import { healthySentence } from '../helpers/screen-text.ts';
-import { released, version } from './files.ts';
+import { releasePath, version } from './files.ts';
 
-const tarball = released(`plasmatop-${version}.tgz`);
+const tarball = releasePath(`plasmatop-${version}.tgz`);
 
 describe('the npm package', () => {
   let prefix: string;

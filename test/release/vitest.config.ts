@@ -1,6 +1,6 @@
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitest/config';
-import { PATIENCE_MS, TEST_MS } from '../helpers/patience.ts';
+import { TEST_TIMEOUT_MS, WAIT_TIMEOUT_MS } from '../helpers/timeouts.ts';
 
 /** Tests what `npm run release` makes, where people install it. */
 export default defineConfig({
@@ -9,9 +9,9 @@ export default defineConfig({
     include: ['test/release/*.test.ts'],
     globalSetup: ['test/helpers/build.ts', 'test/release/set-up.ts'],
     tags: [{ name: 'gate', description: 'runs in .ci/run; all others run in .ci/full' }],
-    testTimeout: TEST_MS,
-    hookTimeout: TEST_MS,
-    expect: { poll: { timeout: PATIENCE_MS } },
+    testTimeout: TEST_TIMEOUT_MS,
+    hookTimeout: TEST_TIMEOUT_MS,
+    expect: { poll: { timeout: WAIT_TIMEOUT_MS } },
     env: { FORCE_COLOR: '1', TZ: 'UTC' },
   },
 });

@@ -5,7 +5,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { simulate } from './harness/simulated.ts';
 
@@ -66,7 +66,7 @@ it('shows a refused query as a blind spot in the header and on the node page, un
   );
   const screen = await cluster.open();
   await screen.until(/are healthy\. +1 blind spot/u);
-  await screen.press(...palette('blind spots'));
+  await screen.press(...paletteKeys('blind spots'));
   expect(await screen.until(/disks and memory on node02: .*\s+remedy +if its key/u)).toMatch(HEALTHY);
   await screen.press('2', 'down', 'enter');
   await screen.until(/blind spot +disks and memory: the node refuses the command\s+if its key/u);
@@ -101,7 +101,7 @@ it('doctor, status and the console report a check that cannot run as a blind spo
   expect(nodes[0].blindSpots).toEqual([{ subject: 'IAM', reason: why, remedy }]);
   const screen = await cluster.open();
   await screen.until(/\d blind spot/u);
-  await screen.press(...palette('blind spots'));
+  await screen.press(...paletteKeys('blind spots'));
   await screen.until(/IAM on node01: its check cannot log in\s+remedy +create the user/u);
   await screen.press('2', 'enter');
   await screen.until(/blind spot +IAM: its check cannot log in\s+create the user/u);
@@ -156,7 +156,7 @@ it('reports missing journal permission when journalctl prints no entries and onl
   expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
   const screen = await cluster.open();
   await screen.until(/\d blind spot/u);
-  await screen.press(...palette('blind spots'));
+  await screen.press(...paletteKeys('blind spots'));
   await screen.until('errors in the logs on all 3 nodes');
   await screen.press('1', 'L');
   await screen.until('no permission to read the journal');
@@ -175,7 +175,7 @@ it('reports missing journal permission when the account can read only its own en
   expect((await cluster.run('logs', 'iam')).stderr).toContain('no permission to read the journal');
   const screen = await cluster.open();
   await screen.until(/\d blind spot/u);
-  await screen.press(...palette('blind spots'));
+  await screen.press(...paletteKeys('blind spots'));
   await screen.until('errors in the logs on all 3 nodes: no permission');
 });
 

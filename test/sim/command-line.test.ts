@@ -78,7 +78,11 @@ it('every entry in EXPECTATIONS matches an example in the help', () => {
 it('status, restart and wait report the ssh error, and assume no built-in topology, when no node can be read', async () => {
   const nodes = [{ name: 'node01', address: '127.0.0.1', ssh: 'node01' }];
   const { run, fakeSsh } = simulate({ config: { topology: undefined, nodes } });
-  fakeSsh.cut.set('node01', { kind: 'refused', detail: 'connection refused', remedy: 'start sshd there' });
+  fakeSsh.failures.set('node01', {
+    kind: 'refused',
+    detail: 'connection refused',
+    remedy: 'start sshd there',
+  });
   expect(await run('status')).toMatchObject({
     exitCode: 3,
     stdout: expect.stringContaining('node01 cannot be read over ssh: connection refused'),

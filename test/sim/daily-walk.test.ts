@@ -4,15 +4,15 @@
  */
 import { expect, it } from 'vitest';
 import { HEALTHY, patternWith, READY_FOR_YES, restartTitle } from '../helpers/screen-text.ts';
-import { expectUntouched } from './act/helpers.ts';
+import { expectNoActionRan } from './act/helpers.ts';
 import { openSimulated } from './harness/simulated.ts';
-import { walk } from './harness/walk.ts';
+import { documentedKeyPresser } from './harness/walk.ts';
 
 const CTRL_U = '\u0015';
 
 const open = async () => {
   const simulation = await openSimulated({ columns: 100, rows: 24, speed: 4 });
-  return { ...simulation, press: walk('docs/daily.md', simulation.screen) };
+  return { ...simulation, press: documentedKeyPresser('docs/daily.md', simulation.screen) };
 };
 
 it('the documented keys sort by memory, find a timer and open a log, without changing a node', async () => {
@@ -36,7 +36,7 @@ it('the documented keys sort by memory, find a timer and open a log, without cha
   await press('L', /^(?=.*node01 )(?=.*node02 )(?!.*Level 1)/su);
   await press('v', /info\+/u);
   expect(screen.text()).toMatch(HEALTHY);
-  expectUntouched(simulation);
+  expectNoActionRan(simulation);
 });
 
 it('the documented keys run a rolling restart, find it in the events and journals, and start a maintenance window', async () => {

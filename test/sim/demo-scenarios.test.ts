@@ -3,9 +3,9 @@
  * against the simulated demo cluster in virtual time.
  */
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY, LOST_QUORUM } from '../helpers/screen-text.ts';
-import { plain, sayYes } from './act/helpers.ts';
+import { confirmDialog, withoutLayout } from './act/helpers.ts';
 import { openSimulated } from './harness/simulated.ts';
 
 const SMALL_TERMINAL = { columns: 80, rows: 24 };
@@ -14,10 +14,10 @@ it('quorum-loss shows a transient error with no automatic restart pending, and t
   const { screen, clock } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'quorum-loss' });
   await screen.until(LOST_QUORUM);
   await clock.advance(2000);
-  expect(plain(screen.text())).toContain('retry in 2 s');
+  expect(withoutLayout(screen.text())).toContain('retry in 2 s');
   expect(screen.text()).not.toContain('next try');
   await screen.press('F');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(HEALTHY, 180_000);
 });
 
@@ -31,7 +31,7 @@ it.each([
     const { screen, world } = await openSimulated({ ...SMALL_TERMINAL, scenario });
     await screen.until(HEALTHY);
     // The hint quotes a palette command, as in ":restart …".
-    await screen.press(...palette(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));
+    await screen.press(...paletteKeys(/":(.*)"/u.exec(world.scenario.hint ?? '')?.[1] ?? ''));
     await screen.until(expected, 5000);
   },
 );

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
@@ -60,7 +60,7 @@ it('reboots all nodes in turn, the leader last, and keeps the quorum', async () 
   };
   const screen = await cluster.open([], TERMINAL_SIZE);
   await screen.until(HEALTHY);
-  await screen.press(...palette('reboot all'));
+  await screen.press(...paletteKeys('reboot all'));
   expect(await screen.until(READY_FOR_YES)).toMatch(/Reboot 3 nodes\?.*3\. node01 \(leader\)/su);
   await screen.press('ctrl-y');
   await screen.until('3 of 3 done');
@@ -73,7 +73,7 @@ it('shows the missing sudoers rule when sudo refuses a reboot', async () => {
   cluster.fakeSsh.intercept = ({ line }) => (line.endsWith('sudo -n systemctl reboot') ? refusal : undefined);
   const screen = await cluster.open([], { columns: 200, rows: 40 });
   await screen.until(HEALTHY);
-  await screen.press('2', ...palette('reboot'));
+  await screen.press('2', ...paletteKeys('reboot'));
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
   await screen.until(/NOPASSWD: \S*systemctl reboot/u);

@@ -15,7 +15,7 @@ import {
 } from '../helpers/screen-text.ts';
 import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
-import { walk } from './harness/walk.ts';
+import { documentedKeyPresser } from './harness/walk.ts';
 
 const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
 
@@ -38,7 +38,7 @@ describe('the console', () => {
     await simulation.clock.advance(200_000);
     const screen = await simulation.open([], SMALL_TERMINAL);
     await screen.until(/FlareDB has not joined on node03/u);
-    const press = walk('docs/first-boot.md', screen);
+    const press = documentedKeyPresser('docs/first-boot.md', screen);
     await press('5', /flaredb-cluster-join fail\w+, exit 1.* log +\S+ +join refused by leader/su);
     await press('n', /❯✖ flaredb-cluster-join/u);
     await press('1', /flaredb .*\n.*cluster-join +✖/u);
@@ -129,10 +129,10 @@ describe('plasmatop wait', () => {
 
   it('keeps waiting until a lost ssh connection is restored', async () => {
     const { start, fakeSsh, clock } = simulate();
-    fakeSsh.cut.set('node03', { kind: 'closed', detail: 'connection closed', remedy: '' });
+    fakeSsh.failures.set('node03', { kind: 'closed', detail: 'connection closed', remedy: '' });
     const wait = start('wait');
     await clock.until(() => expect(wait.stdout()).toMatch(/node03 +node +unconnected/u));
-    fakeSsh.cut.clear();
+    fakeSsh.failures.clear();
     expect(await wait.ended()).toMatchObject({
       exitCode: 0,
       stdout: expect.stringMatching(/node03 +node +connected +15 of 15 done.*ready after/su),

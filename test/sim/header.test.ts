@@ -35,7 +35,7 @@ it('says that this host is too busy, blames no node for it, and still reports a 
   const { screen, clock, world } = await openSimulated(SMALL_TERMINAL);
   const overloadHost = async (seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
-      await clock.starve(900);
+      await clock.freezeProcess(900);
       await clock.advance(100);
     }
   };
@@ -96,7 +96,7 @@ it('skips systemd snapshots while a node sends no signals, and takes one after a
 
 it('shows the cluster as healthy while ssh to a node fails, gives a remedy, and refuses a restart on that node', async () => {
   const { screen, fakeSsh, audit } = await openSimulated(SMALL_TERMINAL);
-  fakeSsh.cut.set('node02', {
+  fakeSsh.failures.set('node02', {
     kind: 'auth',
     detail: 'Permission denied (publickey)',
     remedy: 'check user and key',
@@ -110,6 +110,6 @@ it('shows the cluster as healthy while ssh to a node fails, gives a remedy, and 
   );
   await screen.press('ctrl-y', 'esc', '2');
   expect(audit()).toEqual([]);
-  fakeSsh.cut.clear();
+  fakeSsh.failures.clear();
   await screen.until(/node02.*ssh up/u);
 });

@@ -1,31 +1,35 @@
 /**
  * Tests that escape sequences in text from a node reach neither the terminal nor the clipboard, and that clock skew is
- * reported. `ATTACK` mixes escape sequences with the visible marker "LIVE". The whole program runs against the
+ * reported. `HOSTILE_ESCAPES` mixes escape sequences with the visible marker "LIVE". The whole program runs against the
  * simulated demo cluster in virtual time.
  */
 
 import { expect, it, vi } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
-import { ATTACK, readTerminal, unprintable } from '../helpers/terminal-bytes.ts';
+import { HOSTILE_ESCAPES, readTerminal, unprintable } from '../helpers/terminal-bytes.ts';
 import { simulate } from './harness/simulated.ts';
 
 const TWO_HOURS_US = 7.2e9;
 
-const JSON_ESCAPED_ATTACK = JSON.stringify(ATTACK).slice(1, -1);
+const JSON_ESCAPED_ATTACK = JSON.stringify(HOSTILE_ESCAPES).slice(1, -1);
 
 it('shows the texts of systemd, of the journal and of health checks without their control characters', async () => {
   const { open, run, fakeSsh, world } = simulate();
   fakeSsh.rewrite = (out) =>
     out
       // A line with a line separator in it is not read as a property, so its text would not be tested.
-      .replace(/^(Description|StatusText)=.*/gmu, `$1=${ATTACK.replace('\u2028', '')}`)
+      .replace(/^(Description|StatusText)=.*/gmu, `$1=${HOSTILE_ESCAPES.replace('\u2028', '')}`)
       .replaceAll('"MESSAGE":"', `"MESSAGE":"${JSON_ESCAPED_ATTACK}`)
-      .replace(/^\{/u, `${ATTACK} no JSON\n${'['.repeat(5000)}\nnull\n{`);
+      .replace(/^\{/u, `${HOSTILE_ESCAPES} no JSON\n${'['.repeat(5000)}\nnull\n{`);
   const originalResponse = world.response.bind(world);
   const bodies: Record<string, string> = {
-    k8shost: ATTACK,
-    fiberlb: JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: ATTACK }),
+    k8shost: HOSTILE_ESCAPES,
+    fiberlb: JSON.stringify({
+      status: HOSTILE_ESCAPES,
+      error: HOSTILE_ESCAPES,
+      [HOSTILE_ESCAPES]: HOSTILE_ESCAPES,
+    }),
   };
   vi.spyOn(world, 'response').mockImplementation((node, service, spec) => {
     const response = originalResponse(node, service, spec);
@@ -35,9 +39,9 @@ it('shows the texts of systemd, of the journal and of health checks without thei
   await screen.until(/fiberlb +\S degraded.*k8shost +\S degraded/su);
   await screen.press('/', 'k8shost', 'enter', 'g', 'right', 'down', 'enter');
   await screen.until(/k8shost on node01.*status {2,}·LIVE/su);
-  await screen.press('G', ...palette('copy'), 'L');
+  await screen.press('G', ...paletteKeys('copy'), 'L');
   await screen.until(/LOG .*·LIVE/su);
-  await screen.press(...palette('copy'), '2', '4');
+  await screen.press(...paletteKeys('copy'), '2', '4');
   const { foreign, copied } = readTerminal(screen.output());
   expect(foreign).toEqual([]);
   expect(copied.join()).toContain('LIVE');

@@ -4,7 +4,7 @@
  */
 
 import { expect, it, onTestFinished } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
 import { openSimulated, type Simulation, simulate } from './harness/simulated.ts';
 
@@ -62,7 +62,7 @@ it('marks a service as degraded when the usual lines of the unit stop as the err
   const text = await screen.until('◐ FlareDB logs new errors on node02, and its usual lines have stopped.');
   expect(text).toMatch(/❯.* flaredb +◐ .* errors/u);
   expect(await screen.press('enter')).toMatch(/FlareDB +◐ degraded.*◐ node02/su);
-  expect(await screen.press(...palette('impact'))).toMatch(
+  expect(await screen.press(...paletteKeys('impact'))).toMatch(
     /flaredb on node02: .*errors.* Below, "works" means only/u,
   );
   expect((await run('status')).exitCode).toBe(1);
@@ -118,7 +118,7 @@ it('reports a log flood as a blind spot, and sends no extra journal queries', as
   const simulation = await openSimulated(SMALL_TERMINAL);
   const { screen, clock, fakeSsh } = simulation;
   logEverySecond(simulation, 'iam', 'served a request', 300);
-  await screen.press(...palette('blind spots'));
+  await screen.press(...paletteKeys('blind spots'));
   await screen.until('errors in the logs on node02: lines come too fast');
   const before = fakeSsh.sent.length;
   await clock.advance(10_000);

@@ -5,7 +5,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { downOn, HEALTHY } from '../helpers/screen-text.ts';
 import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, type Simulation, simulate } from './harness/simulated.ts';
@@ -42,11 +42,11 @@ describe('the console', () => {
     expect(await screen.press('G')).toMatch(/following.*warning chainfire\.service: Failed with result/su);
     await screen.press('v', 'v', 'v', 'v');
     expect(await screen.until('error+ · following')).not.toContain('listening on');
-    await screen.press('v', ...palette('previous boot'));
+    await screen.press('v', ...paletteKeys('previous boot'));
     await screen.until(/node02 +no journal of the boot before is kept/u);
-    await screen.press(...palette('this boot'), ...palette('this run'));
+    await screen.press(...paletteKeys('this boot'), ...paletteKeys('this run'));
     await screen.until('current run · following');
-    await screen.press(...palette('whole boot'));
+    await screen.press(...paletteKeys('whole boot'));
     await screen.until('listening on :2379');
     expect(await screen.press('/', 'listening', 'enter')).toMatch(
       /\/listening: \d+.*❯[\d:.]+ listening on/su,

@@ -5,7 +5,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { ARE_HEALTHY, HEALTHY, patternWith, READY_FOR_YES, restartTitle } from '../helpers/screen-text.ts';
 import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
@@ -17,7 +17,7 @@ it.each([
     true,
     /node02.*no sudo/u,
     'this account may not run anything with sudo on node02',
-    palette('stop'),
+    paletteKeys('stop'),
     'this account may not run sudo systemctl stop on node03',
   ],
   [
@@ -99,10 +99,10 @@ it('a restart still reports its result after ssh drops and reconnects', async ()
       /sudo -n systemctl \S* ?restart -- chainfire/u,
     ),
   );
-  fakeSsh.cut.set('node02', { kind: 'closed', detail: 'connection closed', remedy: '' });
+  fakeSsh.failures.set('node02', { kind: 'closed', detail: 'connection closed', remedy: '' });
   await screen.press('4');
   await screen.until('connection lost');
-  fakeSsh.cut.clear();
+  fakeSsh.failures.clear();
   await screen.until('although the ssh connection was lost');
   expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'succeeded' }]);
 });
@@ -131,13 +131,13 @@ it('a continued rollout requires typing the service name if it has become danger
   const { next, onNode } = await afterInterruption();
   for (const node of ['node01', 'node02']) await onNode(node, 'sudo systemctl stop fiberlb');
   await next.until(/FiberLB is down/u);
-  await next.press(...palette('continue rollout'));
+  await next.press(...paletteKeys('continue rollout'));
   await next.until('Type fiberlb to continue');
 });
 
 it('the next console continues an interrupted rollout with its remaining targets', async () => {
   const { next, restartedNodes } = await afterInterruption();
-  await next.press(...palette('continue rollout'));
+  await next.press(...paletteKeys('continue rollout'));
   await next.until(patternWith('su')`${restartTitle('fiberlb', '2 nodes')}.*${READY_FOR_YES}`);
   await next.press('ctrl-y');
   expect(await next.until(/\d done in/u)).not.toContain('interrupted');

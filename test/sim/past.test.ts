@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { ARE_HEALTHY, HEALTHY, KILLED, patternWith } from '../helpers/screen-text.ts';
 import { EXIT } from './harness/exit-codes.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
@@ -41,7 +41,7 @@ it('a recording can be browsed read-only, with plasmatop replay and from a live 
   );
   await onNode('node02', 'sudo systemctl start iam');
   await clock.advance(3000);
-  const presentScreen = await liveConsole.press(...palette('now'));
+  const presentScreen = await liveConsole.press(...paletteKeys('now'));
   expect(presentScreen).toMatch(/ live$/mu);
   expect(presentScreen).not.toMatch(/PAST|iam .*stopped/u);
 });

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { pause } from '../../src/lib/pause.ts';
-import { known, recordedResult } from '../helpers/known.ts';
+import { knownSoftwareNamed, recordedResult } from '../helpers/known-software.ts';
 import { simulate } from './harness/simulated.ts';
 
 /** With this delay of each ssh command, all checks have been polled twice before systemd answers. */
@@ -16,7 +16,7 @@ const TIMEOUT_FAILURE = { kind: 'timeout', detail: 'no answer' } as const;
  */
 const runStatus = async (recording: string, isLost = (_poll: number) => false) => {
   const { clock, network, directory, configure, run } = simulate();
-  const { quorum, checks } = known('patroni');
+  const { quorum, checks } = knownSoftwareNamed('patroni');
   const services = [{ name: 'db', unit: 'iam.service', quorum, checks: checks.slice(0, 1) }];
   writeFileSync(join(directory, 'db.yaml'), JSON.stringify({ name: 'db', services }), { mode: 0o600 });
   configure({ topology: 'db.yaml', nodes: ['node01', 'node02', 'node03'] });

@@ -7,7 +7,7 @@ import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import type { ScenarioName } from '../../src/demo/sim/scenarios.ts';
-import { schemaJudge } from '../helpers/schema-judge.ts';
+import { createSchemaValidator } from '../helpers/schema-validator.ts';
 import {
   CAUSE_LABEL,
   HEALTHY,
@@ -20,7 +20,7 @@ import {
 } from '../helpers/screen-text.ts';
 import { type Simulation, simulate } from './harness/simulated.ts';
 
-const schemaErrors = schemaJudge('status');
+const schemaErrors = createSchemaValidator('status');
 
 /** The output of `status --json`. It must match the published schema. */
 const statusJsonOf = async ({ run }: Simulation) => {
@@ -138,7 +138,7 @@ it('reports nothing as down if all ports refuse connections while the units are 
 it('exits with 0 and reports the ssh failure when only the jump host is down', async () => {
   const { world, fakeSsh, run } = simulate();
   for (const { name } of world.nodes())
-    fakeSsh.cut.set(name, { kind: 'refused', detail: 'connection refused', remedy: '', atJump: true });
+    fakeSsh.failures.set(name, { kind: 'refused', detail: 'connection refused', remedy: '', atJump: true });
   const { stdout, exitCode } = await run('status');
   expect(stdout).toMatch(HEALTHY);
   expect(stdout).toContain('ssh to all 3 nodes fails · connection refused at the jump host');

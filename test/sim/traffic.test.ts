@@ -3,7 +3,7 @@
  * actions. The whole program runs against the simulated demo cluster in virtual time.
  */
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY, READY_FOR_YES } from '../helpers/screen-text.ts';
 import { simulate } from './harness/simulated.ts';
 
@@ -25,7 +25,7 @@ it('reports failing requests in the console and in status, and their recovery af
     exitCode: 1,
     stdout: expect.stringMatching(FAILING_REQUESTS_HEADLINE),
   });
-  await screen.press(...palette('restart fiberlb@node02'));
+  await screen.press(...paletteKeys('restart fiberlb@node02'));
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
   await screen.until('requests no longer fail');
@@ -36,7 +36,7 @@ it('the restart key, :copy, status and report all treat an instance with failing
   const cluster = simulate({ scenario: 'failing-requests' });
   const screen = await cluster.open();
   await screen.until(/❯.*fiberlb.*degraded/u);
-  expect(await screen.press(...palette('copy'))).toMatch(/copied: fiberlb.* degraded/u);
+  expect(await screen.press(...paletteKeys('copy'))).toMatch(/copied: fiberlb.* degraded/u);
   await screen.press('r');
   expect(await screen.until(READY_FOR_YES)).toContain('Restart fiberlb on node02?');
 

@@ -3,10 +3,10 @@
  * the home view on a single host. The whole program runs against the simulated demo cluster in virtual time.
  */
 import { expect, it } from 'vitest';
-import { palette } from '../helpers/keys.ts';
+import { paletteKeys } from '../helpers/keys.ts';
 import { HEALTHY } from '../helpers/screen-text.ts';
-import { plain, sayYes, untilUnit } from './act/helpers.ts';
-import { HANGING_COMMAND } from './harness/links.ts';
+import { confirmDialog, untilUnitState, withoutLayout } from './act/helpers.ts';
+import { HANGING_COMMAND } from './harness/fake-ssh.ts';
 import { openSimulated, simulate } from './harness/simulated.ts';
 
 const SMALL_TERMINAL = { columns: 80, rows: 24 };
@@ -61,7 +61,7 @@ it('runs the service of a timer on all nodes of its row, even after a cancelled 
   await screen.press('3', '/', 'logrotate.timer', 'enter', 'r');
   await screen.until('Run logrotate');
   await screen.press('esc', 'r');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until('3 of 3 done');
 });
 
@@ -92,8 +92,8 @@ it('the units view follows only the log of the selected unit, and starts watchin
   await screen.press('esc', 'esc', 'r');
   await screen.until(`Start ${UNWATCHED_UNIT}`);
   expect(await screen.press('tab')).not.toContain('answers, but');
-  await sayYes(screen);
-  await untilUnit(simulation, 'node01', UNWATCHED_UNIT, 'active');
+  await confirmDialog(screen);
+  await untilUnitState(simulation, 'node01', UNWATCHED_UNIT, 'active');
 });
 
 it('the units view is the home view of a single host, and selects the stopped unit', async () => {
@@ -114,7 +114,7 @@ it('on a single local host, no screen mentions a cluster, levels or ssh, and a r
   await screen.until(/healthy/u);
   await screen.press('r');
   const screens = [await screen.until(/type/iu)];
-  expect(plain(screen.text())).toContain('no other member of chainfire or flaredb is watched');
+  expect(withoutLayout(screen.text())).toContain('no other member of chainfire or flaredb is watched');
   expect(screen.text()).not.toMatch(/needed|→|No impact is expected|breaks/u);
   screens.push(await screen.press('tab'));
   await screen.press('esc');
@@ -123,7 +123,14 @@ it('on a single local host, no screen mentions a cluster, levels or ssh, and a r
   for (const view of '12345') {
     for (const key of [view, 'g', 'k', 'enter']) screens.push(await screen.press(key));
   }
-  for (const keys of [['enter', 'G'], ['?'], ['?', 'enter'], palette('impact'), palette('next steps'), [':']])
+  for (const keys of [
+    ['enter', 'G'],
+    ['?'],
+    ['?', 'enter'],
+    paletteKeys('impact'),
+    paletteKeys('next steps'),
+    [':'],
+  ])
     screens.push(await screen.press('3', ...keys));
   screens.push((await run('status')).stdout);
   // These are the names and texts of the topology itself.

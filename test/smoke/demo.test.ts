@@ -1,16 +1,16 @@
 /** Runs the built program against the demo, as a new user does. test/sim and test/e2e have the details of each step. */
 import { readdirSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { sayYes } from '../e2e/answer.ts';
+import { confirmDialog } from '../e2e/confirm.ts';
 import { runProgram } from '../e2e/demo-cluster.ts';
 import {
+  createTestDirectory,
   expectNormalScreen,
   HEALTHY,
-  ownCluster,
-  ownConsole,
-  ownDirectory,
-  ownSession,
-} from '../e2e/owned.ts';
+  launchTestSession,
+  openTestConsole,
+  startTestCluster,
+} from '../e2e/test-resources.ts';
 import { downOn, pattern } from '../helpers/screen-text.ts';
 import { EXIT } from '../sim/harness/exit-codes.ts';
 
@@ -23,8 +23,8 @@ it('the built program prints its version, and suggests the right command for a m
 });
 
 it('the demo opens in colour, writes no state files, and restores the terminal on exit', async () => {
-  const XDG_STATE_HOME = ownDirectory();
-  const session = ownSession({ args: ['demo'], env: { XDG_STATE_HOME } });
+  const XDG_STATE_HOME = createTestDirectory();
+  const session = launchTestSession({ args: ['demo'], env: { XDG_STATE_HOME } });
   await session.until(HEALTHY);
   expect(session.output()).toContain('\u001b[38;2;');
   await session.press('q');
@@ -34,9 +34,9 @@ it('the demo opens in colour, writes no state files, and restores the terminal o
 });
 
 it('the console reports a stopped service, starts it with r and audits the action, after which wait succeeds', async () => {
-  const cluster = await ownCluster('--speed', '5');
+  const cluster = await startTestCluster('--speed', '5');
   const run = (...args: readonly string[]) => runProgram([...args, '--config', cluster.configFile]);
-  const session = await ownConsole(cluster);
+  const session = await openTestConsole(cluster);
   await cluster.ssh('node02', 'sudo systemctl stop k8shost');
   await session.until(pattern`${downOn('K8sHost', 'node02')}`);
   const refused = await run('restart', 'k8shost@node02', '--yes', '--read-only');
@@ -46,7 +46,7 @@ it('the console reports a stopped service, starts it with r and audits the actio
   });
   await session.press('/', 'k8shost', 'enter', 'g', 'r');
   await session.until(/Start k8shost on node02/u);
-  await sayYes(session);
+  await confirmDialog(session);
   await session.until(/up in <?\d+ s/u);
   expect(await cluster.audit()).toMatchObject([
     { phase: 'intent', node: 'node02', unit: 'k8shost.service' },

@@ -1,6 +1,6 @@
 /**
  * Decides whether this console may change anything. Every action and shell is checked here; read-only mode is enforced
- * nowhere else.
+ * nowhere else. The command line only refuses earlier, to save connecting to the nodes.
  */
 
 export type Policy = {

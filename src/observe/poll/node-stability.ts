@@ -19,7 +19,7 @@ export const createNodeStability = (clock: Clock, nodeCount: number, onWoken: (n
   const isStable = (node: NodeName): boolean =>
     clock.monotonic() - (wokenMs.get(node) ?? startMs) >= AWAKE_MS;
   return {
-    isStable: isStable,
+    isStable,
     wake: (node: NodeName): void => {
       const wasStable = isStable(node);
       wokenMs.set(node, clock.monotonic());

@@ -2,17 +2,21 @@
 import { onTestFinished } from 'vitest';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createSshPool } from '../../../src/observe/ssh/pool.ts';
-import { type BenchOptions, type RunnerBench, runnerBench } from '../../helpers/runner-bench.ts';
-import { answer, type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
+import {
+  createRunnerFixture,
+  type RunnerFixture,
+  type RunnerFixtureOptions,
+} from '../../helpers/runner-fixture.ts';
+import { finishCommand, type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
 import { inventoryOf } from '../../unit/act/world.ts';
 
-export type Bench = RunnerBench & {
+export type SshRunnerBench = RunnerFixture & {
   /** `handle` gets every command but those that clear the start limit, which succeed. */
   readonly server: SshServer;
 };
 
-export const bench = async (options: BenchOptions = {}): Promise<Bench> => {
-  const ssh = await startSshServer({ exec: (_command, channel) => answer(channel, 0) });
+export const startSshRunnerBench = async (options: RunnerFixtureOptions = {}): Promise<SshRunnerBench> => {
+  const ssh = await startSshServer({ exec: (_command, channel) => finishCommand(channel, 0) });
   onTestFinished(() => ssh.close());
   const connections = createSshPool({
     // Every node is the same server; only the connection matters here.
@@ -25,7 +29,7 @@ export const bench = async (options: BenchOptions = {}): Promise<Bench> => {
   onTestFinished(() => connections.close());
   const handle: SshServer['handle'] = (exec) =>
     ssh.handle((command, channel) =>
-      command.includes(' reset-failed ') ? answer(channel, 0) : exec(command, channel),
+      command.includes(' reset-failed ') ? finishCommand(channel, 0) : exec(command, channel),
     );
-  return { ...(await runnerBench(connections, options)), server: { ...ssh, handle } };
+  return { ...(await createRunnerFixture(connections, options)), server: { ...ssh, handle } };
 };

@@ -7,10 +7,10 @@ import { runAndShowOutput } from '../../../src/app/remote-pages/command-output.t
 import { systemClock } from '../../../src/lib/clock.ts';
 import { adHocCommand } from '../../../src/model/actions/custom-command.ts';
 import type { Rollout } from '../../../src/model/rollout.ts';
-import { linksTo } from '../../helpers/open-links.ts';
-import { runnerBench } from '../../helpers/runner-bench.ts';
+import { createRunnerFixture } from '../../helpers/runner-fixture.ts';
+import { openSshPool } from '../../helpers/ssh-pool.ts';
 import { startSshd } from '../../helpers/sshd.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
+import { missingToolReason } from '../../helpers/tool.ts';
 
 const NODES = ['node01', 'node02'];
 
@@ -18,8 +18,10 @@ const NODES = ['node01', 'node02'];
 const runAdHoc = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOnly = false } = {}) => {
   const sshd = await startSshd(`ForceCommand SHELL=${shell} exec ${shell} -c "$SSH_ORIGINAL_COMMAND"`);
   onTestFinished(() => sshd.close());
-  const { connections } = linksTo(sshd.configFile, NODES);
-  const { world, runner, actions, auditFile, audited } = await runnerBench(connections, { readOnly });
+  const { connections } = openSshPool(sshd.configFile, NODES);
+  const { world, runner, actions, auditFile, auditRecords } = await createRunnerFixture(connections, {
+    readOnly,
+  });
   const updates: Rollout[] = [];
   const rollouts = createRollouts({
     clusterName: 'test',
@@ -46,10 +48,10 @@ const runAdHoc = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOn
   await runAndShowOutput(rollouts, plan, {}, (lines) => {
     page = lines.slice(1).map(({ text }) => text);
   });
-  return { page, stored: JSON.stringify([audited(), actions, updates]) };
+  return { page, stored: JSON.stringify([auditRecords(), actions, updates]) };
 };
 
-it.each(['bash', 'fish'].filter((shell) => toolOrSkip(shell) === undefined))(
+it.each(['bash', 'fish'].filter((shell) => missingToolReason(shell) === undefined))(
   'passes pipes and quotes to sh unchanged if the login shell is %s',
   async (shell) => {
     const line = String.raw`x=$(echo "it's"); printf '%s\n' "$x" 'a\\b !c $d' | tr a-z A-Z # comment`;

@@ -11,7 +11,7 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import { checkRouteOf } from '../../../src/model/lookup.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { startSshd } from '../../helpers/sshd.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
+import { missingToolReason } from '../../helpers/tool.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -54,25 +54,28 @@ const openConsole = async (address: string, port: number, poll: string) => {
   return { app, sshd, directory, instance, observedVerdicts };
 };
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a console that watches a node behind a jump host', () => {
-  it('never reports a healthy service as down, neither at startup nor when the jump host fails', async () => {
-    const { port } = await servers.tcp((socket) => socket.resume());
-    const poll = '{ interval: 300ms, timeout: 200ms }';
-    const { sshd, directory, instance, observedVerdicts } = await openConsole('node01.invalid', port, poll);
-    await expect.poll(() => instance()?.verdict).toBe('ok');
-    await sshd.close();
-    killSshMasters(directory);
-    await expect.poll(() => instance()?.reason).toMatchObject({ kind: 'local-fault', fault: 'ssh' });
-    expect([...observedVerdicts].toSorted()).toEqual(['ok', 'unknown']);
-  });
+describe.skipIf(missingToolReason('sshd') !== undefined)(
+  'a console that watches a node behind a jump host',
+  () => {
+    it('never reports a healthy service as down, neither at startup nor when the jump host fails', async () => {
+      const { port } = await servers.tcp((socket) => socket.resume());
+      const poll = '{ interval: 300ms, timeout: 200ms }';
+      const { sshd, directory, instance, observedVerdicts } = await openConsole('node01.invalid', port, poll);
+      await expect.poll(() => instance()?.verdict).toBe('ok');
+      await sshd.close();
+      killSshMasters(directory);
+      await expect.poll(() => instance()?.reason).toMatchObject({ kind: 'local-fault', fault: 'ssh' });
+      expect([...observedVerdicts].toSorted()).toEqual(['ok', 'unknown']);
+    });
 
-  it('switches to checks over ssh when the direct route fails', async () => {
-    const { port } = await servers.tcp((socket) => socket.resume());
-    const direct = await servers.tcp((socket) => socket.resume(), '127.0.0.2', port);
-    const { app, instance } = await openConsole('127.0.0.2', port, '{ interval: 1s }');
-    const verdictAndRoute = () => [instance()?.verdict, checkRouteOf('node01', app.store.getState().facts)];
-    await expect.poll(verdictAndRoute).toEqual(['ok', 'direct']);
-    await direct.close();
-    await expect.poll(verdictAndRoute).toEqual(['ok', 'ssh']);
-  });
-});
+    it('switches to checks over ssh when the direct route fails', async () => {
+      const { port } = await servers.tcp((socket) => socket.resume());
+      const direct = await servers.tcp((socket) => socket.resume(), '127.0.0.2', port);
+      const { app, instance } = await openConsole('127.0.0.2', port, '{ interval: 1s }');
+      const verdictAndRoute = () => [instance()?.verdict, checkRouteOf('node01', app.store.getState().facts)];
+      await expect.poll(verdictAndRoute).toEqual(['ok', 'direct']);
+      await direct.close();
+      await expect.poll(verdictAndRoute).toEqual(['ok', 'ssh']);
+    });
+  },
+);

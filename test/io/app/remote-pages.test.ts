@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { readPage } from '../../../src/app/remote-pages/read.ts';
 import { remoteCommand } from '../../../src/model/text/shell-quote.ts';
 import type { SshConnection } from '../../../src/observe/ssh/types.ts';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -43,7 +43,7 @@ const diffPageFor = async (...texts: readonly string[]): Promise<string> => {
   };
   const store = sampleStore('healthy');
   const screen = mount(store, 120, 40);
-  expect(screen.press(...palette('diff'))).toContain('Reading from the nodes');
+  expect(screen.press(...paletteKeys('diff'))).toContain('Reading from the nodes');
   const { remotePage, cluster } = store.getState();
   if (remotePage === undefined) throw new Error('nothing is read');
   const lines = await readPage(remotePage.request, cluster, connection);

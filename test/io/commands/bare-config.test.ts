@@ -8,8 +8,8 @@ import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
-import { runInside } from '../../e2e/inside.ts';
-import { ownDirectory } from '../../e2e/owned.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
+import { createTestDirectory } from '../../e2e/test-resources.ts';
 import { type SshServer, startSshServer } from '../../helpers/ssh-server.ts';
 
 /** A fake systemctl for which only web.service is installed. */
@@ -56,7 +56,7 @@ beforeAll(async () => {
 afterAll(() => node.close());
 
 it('status reports the discovered services instead of the built-in PlasmaCloud topology', async () => {
-  const { stdout } = await runInside(['status', '--json', '--config', file]);
+  const { stdout } = await runInProcess(['status', '--json', '--config', file]);
   expect(JSON.parse(stdout)).toMatchObject({
     verdict: 'ok',
     services: [{ name: 'web' }],
@@ -71,19 +71,19 @@ it('record, wait and discover exit with an error when every ssh login is refused
   const ssh = `{ config: ${rejectingServer.configFile} }`;
   writeFileSync(config, `nodes: [{ name: node01, address: 127.0.0.1, ssh: node01 }]\nssh: ${ssh}\n`);
   const stderr = expect.stringContaining('Permission denied');
-  expect(await runInside(['record', '--config', config])).toMatchObject({ exitCode: 78, stderr });
-  const waitResult = await runInside(['wait', '--timeout', '1h', '--config', config]);
+  expect(await runInProcess(['record', '--config', config])).toMatchObject({ exitCode: 78, stderr });
+  const waitResult = await runInProcess(['wait', '--timeout', '1h', '--config', config]);
   expect(waitResult).toMatchObject({ exitCode: 1, stderr });
-  expect(await runInside(['discover', '--out', '-', '--config', config])).toMatchObject({
+  expect(await runInProcess(['discover', '--out', '-', '--config', config])).toMatchObject({
     exitCode: 69,
     stderr: expect.stringContaining('no node could be read over ssh'),
   });
 });
 
 it('discover --force backs up the old configuration, keeps its settings, and trusts the new file', async () => {
-  const cwd = ownDirectory();
-  const env = { XDG_STATE_HOME: ownDirectory(), XDG_CONFIG_HOME: cwd };
-  const run = (...argv: readonly string[]) => runInside(argv, { cwd, env });
+  const cwd = createTestDirectory();
+  const env = { XDG_STATE_HOME: createTestDirectory(), XDG_CONFIG_HOME: cwd };
+  const run = (...argv: readonly string[]) => runInProcess(argv, { cwd, env });
   expect(await run('discover')).toMatchObject({ exitCode: 78, stderr: expect.stringContaining('--nodes') });
   const replacedFile = join(cwd, 'plasmatop.yaml');
   copyFileSync(file, replacedFile);

@@ -8,7 +8,7 @@ import { commandReferences, ENVIRONMENT } from '../../../scripts/command-referen
 import { commandsDocument } from '../../../scripts/generate-command-docs.ts';
 import { manPage, roff } from '../../../scripts/man-page.ts';
 import { globalFlags } from '../../../src/commands/command-line/flags.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
+import { missingToolReason } from '../../helpers/tool.ts';
 
 const root = fileURLToPath(new URL('../../../', import.meta.url));
 const readRepoFile = (name: string): string => readFileSync(`${root}${name}`, 'utf8');
@@ -59,7 +59,7 @@ describe('text in roff', () => {
 const visibleText = (text: string): string => text.replace(/.\u0008/gu, '').replace(/\s+/gu, ' ');
 
 describe('the manual page', () => {
-  it.skipIf(toolOrSkip('mandoc') !== undefined)(
+  it.skipIf(missingToolReason('mandoc') !== undefined)(
     'has no mandoc warnings, and shows every example as typed',
     () => {
       const lint = spawnSync('mandoc', ['-Tlint', `${root}man/plasmatop.1`], { encoding: 'utf8' });
@@ -81,7 +81,7 @@ describe('the manual page', () => {
     },
   );
 
-  it.skipIf(toolOrSkip('man') !== undefined)('is shown by man without a warning', () => {
+  it.skipIf(missingToolReason('man') !== undefined)('is shown by man without a warning', () => {
     const env = {
       ...process.env,
       MANWIDTH: '200',

@@ -6,9 +6,9 @@
 import { chmodSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';
 import * as z from 'zod';
-import { runInside } from '../../e2e/inside.ts';
-import { ownCluster } from '../../e2e/owned.ts';
-import { variantOf } from '../../e2e/variant.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
+import { startTestCluster } from '../../e2e/test-resources.ts';
+import { copyClusterFiles } from '../../e2e/variant.ts';
 
 /** The shape in docs/scripts.md. It is strict, so that an undocumented field fails the test. */
 const findings = z.array(
@@ -28,20 +28,20 @@ const reportSchema = z.strictObject({
   nodes: z.array(z.strictObject({ name: z.string(), findings })),
 });
 
-type Edits = NonNullable<Parameters<typeof variantOf>[1]>;
+type Edits = NonNullable<Parameters<typeof copyClusterFiles>[1]>;
 
 /**
  * Runs doctor on a demo scenario with edited files. Each finding is one line: `node check: state: message; remedy`.
  */
 const runDoctor = async (scenario: string, edits: Edits = {}, configFileMode = 0o600) => {
-  const { configFile, remove } = variantOf(await ownCluster('--scenario', scenario), {
+  const { configFile, remove } = copyClusterFiles(await startTestCluster('--scenario', scenario), {
     ...edits,
     config: (text, directory) =>
       (edits.config?.(text, directory) ?? text).replace('interval: 2s', 'interval: 60s, timeout: 30s'),
   });
   onTestFinished(remove);
   chmodSync(configFile, configFileMode);
-  const { exitCode, stdout } = await runInside(['doctor', '--json', '--config', configFile]);
+  const { exitCode, stdout } = await runInProcess(['doctor', '--json', '--config', configFile]);
   const { local, nodes } = reportSchema.parse(JSON.parse(stdout));
   const lines = [{ name: 'local', findings: local }, ...nodes].flatMap(({ name, findings }) =>
     findings.map(

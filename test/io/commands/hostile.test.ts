@@ -10,18 +10,18 @@ import { join } from 'node:path';
 import { decode, encode } from 'dns-packet';
 import type { ServerChannel } from 'ssh2';
 import { expect, it, onTestFinished } from 'vitest';
-import { runInside } from '../../e2e/inside.ts';
-import { ownDirectory } from '../../e2e/owned.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
+import { createTestDirectory } from '../../e2e/test-resources.ts';
 import { createServers } from '../../helpers/servers.ts';
-import { answer, startSshServer } from '../../helpers/ssh-server.ts';
-import { ATTACK, unprintable } from '../../helpers/terminal-bytes.ts';
+import { finishCommand, startSshServer } from '../../helpers/ssh-server.ts';
+import { HOSTILE_ESCAPES, unprintable } from '../../helpers/terminal-bytes.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 type Reply = (socket: Socket) => void;
 
 /** Runs `status` as text and as JSON on these files, and returns the JSON. JSON is YAML. */
 const statusOf = async (services: readonly object[], config: object, files: Record<string, string>) => {
-  const cwd = ownDirectory();
+  const cwd = createTestDirectory();
   const common = { title: 'Hostile', level: 1, purpose: 'attacks', type: 'simple', start: '1s' };
   const topology = {
     name: 'hostile',
@@ -37,7 +37,7 @@ const statusOf = async (services: readonly object[], config: object, files: Reco
   }))
     writeFileSync(join(cwd, name), text, { mode: 0o600 });
   const status = (...flags: string[]) =>
-    runInside(['status', '--config', 'plasmatop.yaml', ...flags], { cwd });
+    runInProcess(['status', '--config', 'plasmatop.yaml', ...flags], { cwd });
   const [text, json] = await Promise.all([status(), status('--json')]);
   expect(json.stderr).toBe('');
   expect(unprintable(`${text.stdout}${text.stderr}${json.stdout}`)).toEqual([]);
@@ -66,13 +66,18 @@ const TOO_LARGE = /^down answer too large/u;
 
 /** Replies sent after the TLS handshake, each with the expected verdict and reason. */
 const HTTP_ATTACKS: Record<string, [Reply, RegExp]> = {
-  body: [send(httpResponse(ATTACK)), /^degraded not JSON/u],
+  body: [send(httpResponse(HOSTILE_ESCAPES)), /^degraded not JSON/u],
   fields: [
-    send(httpResponse(JSON.stringify({ status: ATTACK, error: ATTACK, [ATTACK]: 1 }), '503 No')),
+    send(
+      httpResponse(
+        JSON.stringify({ status: HOSTILE_ESCAPES, error: HOSTILE_ESCAPES, [HOSTILE_ESCAPES]: 1 }),
+        '503 No',
+      ),
+    ),
     / 503/u,
   ],
-  reason: [send(httpResponse('ok', `599 ${ATTACK}`)), / 599/u],
-  location: [send(httpResponse('', `302 Found\r\nlocation: /${ATTACK}`)), /^down not HTTP/u],
+  reason: [send(httpResponse('ok', `599 ${HOSTILE_ESCAPES}`)), / 599/u],
+  location: [send(httpResponse('', `302 Found\r\nlocation: /${HOSTILE_ESCAPES}`)), /^down not HTTP/u],
   // Header values may contain bytes from 0x80 on, and the C1 control characters are among them.
   encoding: [
     send(httpResponse('{}', '200 OK\r\ncontent-encoding: \u202e\u009b5m')),
@@ -105,7 +110,7 @@ const SSL3_HELLO = [2, 0, 0, 38, 3, 0, ...Array(32).fill(7), 0, 0xc0, 0x2f, 0];
 
 /** Replies to the TLS ClientHello, each with the expected verdict and reason. */
 const TLS_ATTACKS: Record<string, [Reply, RegExp]> = {
-  garbage: [send(ATTACK.repeat(100)), /^down answers, but not with TLS/u],
+  garbage: [send(HOSTILE_ESCAPES.repeat(100)), /^down answers, but not with TLS/u],
   ssl3: [send(tlsRecord(HANDSHAKE, SSL3_HELLO)), /^down offers no version of/u],
   alert: [send(tlsRecord(ALERT, [2, 0x50])), /^down broken TLS/u],
   warnings: [flood('', tlsRecord(ALERT, [1, 0x5a])), /^down broken TLS/u],
@@ -136,7 +141,7 @@ it('status reports the expected verdict and reason for each malicious HTTP, TLS 
     addService(name, await servers.tls(certificate, onData(reply)), expectedPattern);
   for (const [name, [reply, expectedPattern]] of Object.entries(TLS_ATTACKS))
     addService(name, await servers.tcp(onData(reply)), expectedPattern);
-  const forged = await ca.issue({ subject: `CN=${ATTACK}`, names: ['other.example'] });
+  const forged = await ca.issue({ subject: `CN=${HOSTILE_ESCAPES}`, names: ['other.example'] });
   addService('subject', await servers.tls(forged, () => {}), /^down certificate has the wrong/u);
   const alias = { type: 'CNAME', name: 'health.local', data: '\u202e\u009b31m\u001b[2J.example' } as const;
   addService(
@@ -169,20 +174,29 @@ Id=web.service
 LoadState=loaded
 ActiveState=active
 SubState=running
-StatusText=${ATTACK.replace('\u2028', '')}
+StatusText=${HOSTILE_ESCAPES.replace('\u2028', '')}
 
 plasmatop:jobs
 No jobs running.
 plasmatop:end
 `;
-const MEGABYTES = `${ATTACK}\r\n`.repeat(25_000);
+const MEGABYTES = `${HOSTILE_ESCAPES}\r\n`.repeat(25_000);
 
 /** Replies to every ssh command, each with the expected connection state or failure. */
 const COMMAND_ATTACKS: Record<string, [(channel: ServerChannel) => void, RegExp]> = {
-  motd: [(channel) => answer(channel, 0, `Welcome ${ATTACK}\r\n${SNAPSHOT}bye ${ATTACK}`, ATTACK), /^up$/u],
-  errors: [(channel) => channel.stderr.write(MEGABYTES, () => answer(channel, 0, SNAPSHOT)), /^up$/u],
+  motd: [
+    (channel) =>
+      finishCommand(
+        channel,
+        0,
+        `Welcome ${HOSTILE_ESCAPES}\r\n${SNAPSHOT}bye ${HOSTILE_ESCAPES}`,
+        HOSTILE_ESCAPES,
+      ),
+    /^up$/u,
+  ],
+  errors: [(channel) => channel.stderr.write(MEGABYTES, () => finishCommand(channel, 0, SNAPSHOT)), /^up$/u],
   chatty: [
-    (channel) => channel.write(MEGABYTES, () => answer(channel, 0, SNAPSHOT)),
+    (channel) => channel.write(MEGABYTES, () => finishCommand(channel, 0, SNAPSHOT)),
     /the answer is too large/u,
   ],
   drop: [
@@ -190,7 +204,7 @@ const COMMAND_ATTACKS: Record<string, [(channel: ServerChannel) => void, RegExp]
     /the answer was cut short/u,
   ],
   refusal: [
-    (channel) => answer(channel, 1, '', `Failed to connect to bus: ${ATTACK}\n`),
+    (channel) => finishCommand(channel, 1, '', `Failed to connect to bus: ${HOSTILE_ESCAPES}\n`),
     /connect to bus: ·LIVE/u,
   ],
 };
@@ -206,9 +220,9 @@ const disconnect = (text: Buffer): Buffer => {
 
 /** Invalid SSH greetings, each with the expected failure. */
 const GREETING_ATTACKS: Record<string, [string | Buffer, RegExp]> = {
-  noise: [`${ATTACK}\r\n`.repeat(3000), /No SSH version received/u],
-  version: [`SSH-1.5-${ATTACK}\r\n`, /Protocol major versions differ/u],
-  goodbye: [disconnect(Buffer.from(ATTACK)), /Received disconnect/u],
+  noise: [`${HOSTILE_ESCAPES}\r\n`.repeat(3000), /No SSH version received/u],
+  version: [`SSH-1.5-${HOSTILE_ESCAPES}\r\n`, /Protocol major versions differ/u],
+  goodbye: [disconnect(Buffer.from(HOSTILE_ESCAPES)), /Received disconnect/u],
 };
 
 it('status reports the connection state or failure of each malicious ssh server', async () => {
@@ -216,7 +230,10 @@ it('status reports the connection state or failure of each malicious ssh server'
   onTestFinished(servers.closeAll);
   const hosts: string[] = [];
   for (const [name, [reply]] of Object.entries(COMMAND_ATTACKS)) {
-    const server = await startSshServer({ banner: ATTACK, exec: (_command, channel) => reply(channel) });
+    const server = await startSshServer({
+      banner: HOSTILE_ESCAPES,
+      exec: (_command, channel) => reply(channel),
+    });
     onTestFinished(server.close);
     hosts.push(readFileSync(server.configFile, 'utf8').replace('Host node01', `Host ${name}`));
   }

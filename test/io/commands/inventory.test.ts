@@ -6,12 +6,12 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, it } from 'vitest';
-import { runInside } from '../../e2e/inside.ts';
-import { behindJump } from '../../helpers/jump-host.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
+import { startNodeBehindJumpHost } from '../../helpers/jump-host.ts';
 
 it('logs in through the jump host of an Ansible inventory, and warns that an inventory script was skipped', async () => {
   // The proxy in ssh_config always fails, so only the proxy of the inventory can work.
-  const { configFile } = await behindJump({}, 'ProxyCommand false');
+  const { configFile } = await startNodeBehindJumpHost({}, 'ProxyCommand false');
   const cwd = join(dirname(configFile), 'work');
   mkdirSync(join(cwd, 'site'), { recursive: true });
   const files = {
@@ -21,7 +21,7 @@ it('logs in through the jump host of an Ansible inventory, and warns that an inv
   };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text, { mode: 0o600 });
   const argv = ['doctor', '--json', '--config', 'custom.yaml', '-i', 'site'];
-  const { stdout, stderr } = await runInside(argv, { cwd });
+  const { stdout, stderr } = await runInProcess(argv, { cwd });
   const { local, nodes } = JSON.parse(stdout);
   const skipReason = 'site/cloud: not read, because it is a program';
   expect(stderr).toContain(skipReason);

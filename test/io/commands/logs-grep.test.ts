@@ -3,8 +3,8 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { LogBatch, LogSource } from '../../../src/logs/log-types.ts';
 import { searchJournals } from '../../../src/observe/journal/journal-search.ts';
-import { linksTo } from '../../helpers/open-links.ts';
-import { answer, startSshServer } from '../../helpers/ssh-server.ts';
+import { openSshPool } from '../../helpers/ssh-pool.ts';
+import { finishCommand, startSshServer } from '../../helpers/ssh-server.ts';
 
 const journalEntry = (fields: object): string =>
   `${JSON.stringify({ __REALTIME_TIMESTAMP: '1798290000000000', MESSAGE: 'Out of memory', ...fields })}\n`;
@@ -66,8 +66,8 @@ it.each([
     const server = await startSshServer({
       exec: (command, channel) =>
         command.includes('sudo -n')
-          ? answer(channel, 1, '', 'sudo: a password is required\n')
-          : answer(
+          ? finishCommand(channel, 1, '', 'sudo: a password is required\n')
+          : finishCommand(
               channel,
               exitCode,
               stdout,
@@ -75,7 +75,7 @@ it.each([
             ),
     });
     onTestFinished(() => server.close());
-    const { connection } = linksTo(server.configFile);
+    const { connection } = openSshPool(server.configFile);
     const results: [LogBatch, LogSource][] = [];
     await searchJournals(
       [{ node: 'node01', units: [] }],
@@ -101,11 +101,11 @@ it.each([
     const server = await startSshServer({
       exec: (command, channel) =>
         /[(|]|\P{ASCII}/u.test(command)
-          ? answer(channel, 126)
-          : answer(channel, 0, journalEntry({ _TRANSPORT: 'kernel' })),
+          ? finishCommand(channel, 126)
+          : finishCommand(channel, 0, journalEntry({ _TRANSPORT: 'kernel' })),
     });
     onTestFinished(() => server.close());
-    const { connection } = linksTo(server.configFile);
+    const { connection } = openSshPool(server.configFile);
     const results: unknown[] = [];
     await searchJournals(
       [{ node: 'node01', units: [] }],

@@ -3,10 +3,10 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import { runInside } from '../../e2e/inside.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { startSshd } from '../../helpers/sshd.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
+import { missingToolReason } from '../../helpers/tool.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -60,29 +60,29 @@ const configure = async ({
   return file;
 };
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('a node that only ssh reaches', () => {
   it.each<[string, SetupOptions]>([
     ['with "via: ssh" configured', { configLine: VIA_SSH }],
     ['automatically behind a jump host', { options: JUMP }],
   ])('has its services checked by status and doctor: %s', async (_, setup) => {
     const file = await configure(setup);
-    const status = JSON.parse((await runInside(['status', '--json', '--config', file])).stdout);
+    const status = JSON.parse((await runInProcess(['status', '--json', '--config', file])).stdout);
     expect(status).toMatchObject({
       instances: [{ id: 'store@node01', checks: [{ id: 'store@node01#port', verdict: 'ok' }] }],
       nodes: [{ via: 'ssh' }],
     });
-    const text = await runInside(['status', '--config', file]);
+    const text = await runInProcess(['status', '--config', file]);
     expect(text.stdout.includes('Checked over ssh, as there is no direct route: node01')).toBe(
       setup.configLine === undefined,
     );
-    const { stdout } = await runInside(['doctor', '--config', file]);
+    const { stdout } = await runInProcess(['doctor', '--config', file]);
     expect(stdout).toMatch(/✓ store +port, port \d+, over ssh/u);
     expect(stdout).toMatch(/✓ name +node01\.invalid is not known here/u);
   });
 
   it('is not reported as unreachable while a slow ssh login is in progress', async () => {
     const file = await configure({ client: SLOW_PROXY, fall: 1 });
-    const status = JSON.parse((await runInside(['status', '--json', '--config', file])).stdout);
+    const status = JSON.parse((await runInProcess(['status', '--json', '--config', file])).stdout);
     expect(status).toMatchObject({
       instances: [{ checks: [{ id: 'store@node01#port', verdict: 'ok' }] }],
       nodes: [{ via: 'ssh' }],
@@ -91,10 +91,10 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that only ssh reaches'
 
   it('has services whose state is unknown, not down, if its sshd forbids port forwarding', async () => {
     const file = await configure({ configLine: VIA_SSH, sshd: ['AllowTcpForwarding no'] });
-    const { stdout } = await runInside(['status', '--config', file]);
+    const { stdout } = await runInProcess(['status', '--config', file]);
     expect(stdout).toMatch(/ssh does not forward the checks to node01/u);
     expect(stdout).toMatch(/set AllowTcpForwarding local/u);
-    const doctor = await runInside(['doctor', '--config', file]);
+    const doctor = await runInProcess(['doctor', '--config', file]);
     expect(doctor.stdout.replace(/\s+/gu, ' ')).toMatch(
       /✗ store port, port .* set AllowTcpForwarding local/u,
     );

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { toHtml } from '../../../src/views/report/document.ts';
 import { lostQuorum, noQuorum } from '../../helpers/screen-text.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
+import { missingToolReason } from '../../helpers/tool.ts';
 import { openSimulated } from '../../sim/harness/simulated.ts';
 import { openInBrowser } from './browser.ts';
 
@@ -12,7 +12,7 @@ import { openInBrowser } from './browser.ts';
 const NAME = '<b>demo</b>';
 const REASON = 'ticket <i>4711</i>';
 
-describe.skipIf(toolOrSkip('chromium'))('the HTML report', () => {
+describe.skipIf(missingToolReason('chromium'))('the HTML report', () => {
   it('is readable and searchable at phone and desktop widths, and escapes markup in names and reasons', async () => {
     const { screen, run, clock, directory } = await openSimulated({
       scenario: 'quorum-loss',

@@ -6,8 +6,8 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { ProgramEnd } from '../../e2e/demo-cluster.ts';
-import { runInside } from '../../e2e/inside.ts';
+import type { ProgramResult } from '../../e2e/demo-cluster.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
 
 /** Returns YAML mappings nested to this depth. */
 const nestedYaml = (depth: number): string =>
@@ -35,7 +35,7 @@ describe('plasmatop refuses', () => {
     writeFileSync(pathOf(name), content);
     return pathOf(name);
   };
-  const expectRefusal = ({ exitCode, stdout, stderr }: ProgramEnd): string => {
+  const expectRefusal = ({ exitCode, stdout, stderr }: ProgramResult): string => {
     expect(stderr).not.toMatch(/[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202e]/);
     expect(stderr).not.toMatch(/^ +at /m);
     expect(stderr).toMatch(/^ {2}remedy: ./m);
@@ -70,7 +70,7 @@ describe('plasmatop refuses', () => {
       'readonly: true',
       '__proto__: { readOnly: false }',
     ];
-    const stderr = expectRefusal(await runInside(['--config', writeFile('evil.yaml', evil.join('\n'))]));
+    const stderr = expectRefusal(await runInProcess(['--config', writeFile('evil.yaml', evil.join('\n'))]));
     const lineNumbers = [...stderr.matchAll(/^\S+evil\.yaml:(\d+):\d+: /gm)].map(([, line]) => Number(line));
     expect(lineNumbers).toEqual([1, 3, 4, 5, 6, 8, 9, 10, 10, 11, 12, 14, 16, 17, 18, 19, 20, 21, 22, 23]);
     expect(stderr.match(/^ {2}remedy: ./gm)).toHaveLength(lineNumbers.length);
@@ -105,7 +105,7 @@ describe('plasmatop refuses', () => {
       ['--nodes', 'node01', '--topology', topology],
       ['status', '--nodes', 'node01', '--topology', topology],
     ]) {
-      const stderr = expectRefusal(await runInside(args));
+      const stderr = expectRefusal(await runInProcess(args));
       for (const key of ['title', 'name', 'unit', 'after', 'data', 'port', 'path', 'query', 'address']) {
         expect(stderr).toMatch(new RegExp(`topology\\.yaml:\\d+:\\d+: .*\\b${key}`));
       }
@@ -124,14 +124,16 @@ describe('plasmatop refuses', () => {
     ['an alias bomb', aliasBomb(9), /:1:1: .*alias/i],
   ])('a file that is %s', async (_label, text, expectedError) => {
     const path = writeFile('odd.yaml', text);
-    expect(expectRefusal(await runInside(['status', '--config', path]))).toMatch(expectedError);
+    expect(expectRefusal(await runInProcess(['status', '--config', path]))).toMatch(expectedError);
   });
 
   it('devices, missing files, and hostile names on the command line', async () => {
     for (const nodes of ['-oProxyCommand=x', '$(id)', 'x\u001b[2J'])
-      expectRefusal(await runInside([`--nodes=${nodes}`]));
-    expect(expectRefusal(await runInside(['--config', '/dev/zero']))).toMatch(/not a regular file/);
-    expect(expectRefusal(await runInside(['--config', pathOf('evil.yaml/x')]))).toMatch(/no such file/);
-    expect(expectRefusal(await runInside(['--config', 'x'.repeat(5000)]))).toMatch(/ENAMETOOLONG|too long/);
+      expectRefusal(await runInProcess([`--nodes=${nodes}`]));
+    expect(expectRefusal(await runInProcess(['--config', '/dev/zero']))).toMatch(/not a regular file/);
+    expect(expectRefusal(await runInProcess(['--config', pathOf('evil.yaml/x')]))).toMatch(/no such file/);
+    expect(expectRefusal(await runInProcess(['--config', 'x'.repeat(5000)]))).toMatch(
+      /ENAMETOOLONG|too long/,
+    );
   });
 });

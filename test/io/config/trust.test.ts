@@ -9,7 +9,7 @@ import { chmodSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
-import { runInside } from '../../e2e/inside.ts';
+import { runInProcess } from '../../e2e/in-process.ts';
 
 let cwd = '';
 beforeEach(() => {
@@ -18,7 +18,7 @@ beforeEach(() => {
   return () => rmSync(cwd, { recursive: true, force: true });
 });
 
-const run = (...args: string[]) => runInside(args, { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') } });
+const run = (...args: string[]) => runInProcess(args, { cwd, env: { XDG_STATE_HOME: join(cwd, 'state') } });
 const markerExists = (): boolean => existsSync(join(cwd, 'marker'));
 const writeConfig = (): void =>
   writeFileSync(

@@ -51,10 +51,10 @@ export const portOf = (demo: Demo, node: string, port: number): number => {
   return found;
 };
 
-export type Ran = { readonly code: number | null; readonly out: string; readonly err: string };
+export type SshResult = { readonly code: number | null; readonly out: string; readonly err: string };
 
 /** The system's OpenSSH client with the demo's ssh_config; `input` is its stdin. */
-export const ssh = (demo: Demo, argv: readonly string[], input = ''): Promise<Ran> =>
+export const runSsh = (demo: Demo, argv: readonly string[], input = ''): Promise<SshResult> =>
   new Promise((resolve, reject) => {
     const child = spawn('ssh', ['-F', demo.sshConfigFile, '-o', 'BatchMode=yes', ...argv]);
     let out = '';
@@ -76,7 +76,7 @@ export type HttpsReply = { readonly status: number; readonly body: string };
  * Sends one GET over a new TLS connection. Rejects with the socket's error, or with `silent` after `timeoutMs` without
  * data.
  */
-export const get = (
+export const httpsGet = (
   demo: Demo,
   node: string,
   port: number,
@@ -112,7 +112,7 @@ export const get = (
 };
 
 /** True if the port accepts a connection. */
-export const accepts = (port: number): Promise<boolean> =>
+export const acceptsConnections = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
     const socket = connect({ port, host: '127.0.0.1' });
     socket.on('connect', () => {

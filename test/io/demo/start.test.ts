@@ -8,7 +8,7 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
 import { seededRandom, topology } from '../../unit/demo/worlds.ts';
-import { accepts, configOf, get, portOf, proberOf, ssh, startTestDemo } from './demos.ts';
+import { acceptsConnections, configOf, httpsGet, portOf, proberOf, runSsh, startTestDemo } from './demos.ts';
 
 describe('a steady demo', () => {
   test('passes every check of the console, with the configuration that it wrote', async () => {
@@ -38,7 +38,7 @@ describe('a steady demo', () => {
 
   test('answers 404 for an unknown path and NXDOMAIN for an unknown DNS name', async () => {
     const demo = await startTestDemo();
-    expect(await get(demo, 'node01', 2379, '/nosuch')).toMatchObject({ status: 404 });
+    expect(await httpsGet(demo, 'node01', 2379, '/nosuch')).toMatchObject({ status: 404 });
     const config = configOf(demo);
     const prober = proberOf(demo);
     const target = expectedTargets(topology, config.inventory).find(({ spec }) => spec.kind === 'dns');
@@ -54,7 +54,7 @@ describe('a steady demo', () => {
     const demo = await startTestDemo({ nodes: 7 });
     const config = configOf(demo);
     expect(config.inventory.nodes.map((node) => node.services.length)).toEqual([9, 9, 9, 9, 9, 6, 6]);
-    expect((await get(demo, 'node07', 10_250, '/healthz')).body).toBe('ok');
+    expect((await httpsGet(demo, 'node07', 10_250, '/healthz')).body).toBe('ok');
   });
 });
 
@@ -70,16 +70,16 @@ describe('a unit that goes down', () => {
       Promise.all(targets.map((target) => prober.probe(target, new AbortController().signal)));
     expect((await probeAll()).map(({ ok }) => ok)).toEqual([true, true]);
 
-    expect(await ssh(demo, ['node02', 'sudo -n systemctl stop --no-block flashdns'])).toMatchObject({
+    expect(await runSsh(demo, ['node02', 'sudo -n systemctl stop --no-block flashdns'])).toMatchObject({
       code: 0,
     });
     await waitFor(async () => {
       const kinds = (await probeAll()).map((result) => (result.ok ? 'ok' : result.failure.kind));
       expect(kinds).toEqual(['refused', 'refused']);
     });
-    await expect(get(demo, 'node02', 853, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+    await expect(httpsGet(demo, 'node02', 853, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
 
-    await ssh(demo, ['node02', 'sudo -n systemctl start --no-block flashdns']);
+    await runSsh(demo, ['node02', 'sudo -n systemctl start --no-block flashdns']);
     demo.advanceTo(demo.world.nowMs + 10_000);
     await waitFor(async () => expect((await probeAll()).map(({ ok }) => ok)).toEqual([true, true]));
   });
@@ -87,7 +87,7 @@ describe('a unit that goes down', () => {
   test('makes a degraded service answer 503 with the reason', async () => {
     const demo = await startTestDemo({ scenario: 'quorum-loss' });
     demo.advanceTo(10_000);
-    const reply = await get(demo, 'node01', 2379, '/health');
+    const reply = await httpsGet(demo, 'node01', 2379, '/health');
     expect(reply.status).toBe(503);
     expect(JSON.parse(reply.body)).toMatchObject({
       status: 'degraded',
@@ -113,22 +113,22 @@ test('node-loss: the node accepts connections but stays silent, also on open con
     ok: false,
     failure: { kind: 'timeout' },
   });
-  expect(await accepts(target.port)).toBe(true);
-  await expect(get(demo, 'node02', 9090, '/health', 300)).rejects.toThrow('silent');
-  const sshResult = await ssh(demo, ['-o', 'ConnectTimeout=1', 'node02', 'true']);
+  expect(await acceptsConnections(target.port)).toBe(true);
+  await expect(httpsGet(demo, 'node02', 9090, '/health', 300)).rejects.toThrow('silent');
+  const sshResult = await runSsh(demo, ['-o', 'ConnectTimeout=1', 'node02', 'true']);
   expect(sshResult.code).toBe(255);
-  expect((await get(demo, 'node01', 2379, '/health')).status).toBe(200);
+  expect((await httpsGet(demo, 'node01', 2379, '/health')).status).toBe(200);
 });
 
 test('first-boot: ports open one after the other', async () => {
   const demo = await startTestDemo({ scenario: 'first-boot' });
-  await expect(get(demo, 'node01', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
-  expect((await ssh(demo, ['node01', 'true'])).err).toContain('Connection refused');
+  await expect(httpsGet(demo, 'node01', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+  expect((await runSsh(demo, ['node01', 'true'])).err).toContain('Connection refused');
   demo.advanceTo(14_000);
-  await waitFor(async () => expect((await get(demo, 'node01', 2379, '/health')).status).toBe(200));
-  await expect(get(demo, 'node03', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+  await waitFor(async () => expect((await httpsGet(demo, 'node01', 2379, '/health')).status).toBe(200));
+  await expect(httpsGet(demo, 'node03', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
   demo.advanceTo(70_000);
-  await waitFor(async () => expect((await get(demo, 'node03', 10_250, '/healthz')).body).toBe('ok'));
+  await waitFor(async () => expect((await httpsGet(demo, 'node03', 10_250, '/healthz')).body).toBe('ok'));
 });
 
 test('the slow scenario delays HTTP responses', async () => {
@@ -136,14 +136,14 @@ test('the slow scenario delays HTTP responses', async () => {
   demo.advanceTo(5000);
   const endpoint = demo.world.endpoint('node02', 'flaredb');
   expect(endpoint.kind === 'open' && endpoint.delayMs).toBeGreaterThan(0);
-  expect((await get(demo, 'node02', 2479, '/health')).status).toBe(200);
-  await expect(get(demo, 'node02', 2479, '/health', 200)).rejects.toThrow('silent');
+  expect((await httpsGet(demo, 'node02', 2479, '/health')).status).toBe(200);
+  await expect(httpsGet(demo, 'node02', 2479, '/health', 200)).rejects.toThrow('silent');
 });
 
 test('cert-expiry: one certificate is refused, another expires in some days', async () => {
   const demo = await startTestDemo({ scenario: 'cert-expiry' });
-  await expect(get(demo, 'node02', 2379, '/health')).rejects.toMatchObject({ code: 'CERT_HAS_EXPIRED' });
-  expect((await get(demo, 'node01', 2379, '/health')).status).toBe(200);
+  await expect(httpsGet(demo, 'node02', 2379, '/health')).rejects.toMatchObject({ code: 'CERT_HAS_EXPIRED' });
+  expect((await httpsGet(demo, 'node01', 2379, '/health')).status).toBe(200);
   const config = configOf(demo);
   const prober = proberOf(demo);
   const target = expectedTargets(topology, config.inventory).find(
@@ -166,10 +166,10 @@ test('simulated time follows the clock at the configured speed', async () => {
     activeMs: () => monotonicMs,
   };
   const demo = await startTestDemo({ scenario: 'quorum-loss', speed: 10, clock });
-  expect((await get(demo, 'node02', 2379, '/health')).status).toBe(200);
+  expect((await httpsGet(demo, 'node02', 2379, '/health')).status).toBe(200);
   monotonicMs = 500;
   await waitFor(async () => {
-    await expect(get(demo, 'node02', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+    await expect(httpsGet(demo, 'node02', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
   });
   expect(demo.world.nowMs).toBe(5000);
 });
@@ -182,16 +182,16 @@ describe('stopping a demo', () => {
     const prober = proberOf(demo);
     const targets = expectedTargets(topology, config.inventory);
     await Promise.all(targets.map((target) => prober.probe(target, new AbortController().signal)));
-    const journalFollower = ssh(demo, ['node01', 'journalctl -f -u chainfire']);
-    const loggedIn = ssh(demo, ['node03', 'hostname']);
+    const journalFollower = runSsh(demo, ['node01', 'journalctl -f -u chainfire']);
+    const loggedIn = runSsh(demo, ['node03', 'hostname']);
     await loggedIn;
     demo.advanceTo(10_000);
-    const hanging = ssh(demo, ['node02', 'true']);
-    await waitFor(async () => expect(await accepts(portOf(demo, 'node02', 2379))).toBe(true));
+    const hanging = runSsh(demo, ['node02', 'true']);
+    await waitFor(async () => expect(await acceptsConnections(portOf(demo, 'node02', 2379))).toBe(true));
     await demo.stop();
     expect((await journalFollower).code).toBe(255);
     expect((await hanging).code).toBe(255);
-    for (const port of ports) expect(await accepts(port)).toBe(false);
+    for (const port of ports) expect(await acceptsConnections(port)).toBe(false);
     expect(existsSync(demo.directory)).toBe(false);
     await demo.stop();
   });

@@ -19,10 +19,10 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import type { Credentials } from '../../../src/observe/checks/dial.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
 import { freePort } from '../../helpers/sshd.ts';
-import { toolOrSkip, toolPath } from '../../helpers/tool.ts';
+import { missingToolReason, toolPath } from '../../helpers/tool.ts';
 import { waitFor } from '../../helpers/wait-for.ts';
-import { shop } from '../../unit/discovery/shop.ts';
-import { target } from '../../unit/observe/checks/target.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
+import { loopbackTarget } from '../../unit/observe/checks/target.ts';
 
 const signal = new AbortController().signal;
 const proberWith = (credentials?: Credentials) =>
@@ -67,7 +67,7 @@ listen locked
   stats auth admin:secret
 `;
 
-describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
+describe.skipIf(missingToolReason('haproxy'))('the backends of HAProxy', () => {
   const directory = mkdtempSync(join(tmpdir(), 'pt-haproxy-'));
   let [sitePort, statsPort, protectedStatsPort, tcpProxyPort]: readonly number[] = [];
   let received = '';
@@ -119,7 +119,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
     ...ports: readonly (number | undefined)[]
   ): Promise<readonly ChosenCheck[]> => {
     const known = knownSoftware('haproxy.service');
-    const service = draftOf(shop()).services.find(({ name }) => name === 'haproxy');
+    const service = draftOf(recordedShopNodes()).services.find(({ name }) => name === 'haproxy');
     if (known === undefined || service === undefined) throw new Error('HAProxy is not known');
     const open = new Map([['node01', ports.filter((port) => port !== undefined)]]);
     const serviceWithPorts = { ...service, ports: open, localPorts: [], peerPorts: [] };
@@ -143,14 +143,14 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
   /** Writes the chosen checks to a topology, loads it, and runs its `backends` check. */
   const runBackendsCheck = async (chosen: readonly ChosenCheck[], credentials?: Credentials) => {
     const checks = new Map([['haproxy', chosen.map(({ isOff: _, ...enabledCheck }) => enabledCheck)]]);
-    const nodes = shop();
+    const nodes = recordedShopNodes();
     const loaded = loadTopology({
       text: topologyText({ draft: draftOf(nodes), checks, nodes, silent: [] }, 'shop'),
     });
     const services = loaded.ok ? loaded.topology.services : [];
     const spec = services.find(({ name }) => name === 'haproxy')?.checks.find(({ id }) => id === 'backends');
     if (spec === undefined) throw new Error('no check of the backends was chosen');
-    return proberWith(credentials).probe(target(spec.port, spec, { service: 'haproxy' }), signal);
+    return proberWith(credentials).probe(loopbackTarget(spec.port, spec, { service: 'haproxy' }), signal);
   };
 
   it('are read from the stats page, and backends without a working server are listed first', async () => {
@@ -198,7 +198,7 @@ describe.skipIf(toolOrSkip('haproxy'))('the backends of HAProxy', () => {
 
   it('get no check and are no blind spot without a stats page, because the journal has their state', async () => {
     const chosen = await chooseOnPorts(sitePort);
-    const nodes = shop();
+    const nodes = recordedShopNodes();
     const checks = new Map([['haproxy', chosen]]);
     const text = topologyText({ draft: draftOf(nodes), checks, nodes, silent: [] }, 'shop');
     expect(text).not.toContain('id: backends');

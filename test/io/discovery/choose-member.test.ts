@@ -16,11 +16,11 @@ import { topologyText } from '../../../src/discovery/render-yaml.ts';
 import { interpretResponse } from '../../../src/facts/health-response.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
-import { known } from '../../helpers/known.ts';
-import { shop } from '../../unit/discovery/shop.ts';
+import { knownSoftwareNamed } from '../../helpers/known-software.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
 
-const etcd = known('etcd');
-const vault = known('vault');
+const etcd = knownSoftwareNamed('etcd');
+const vault = knownSoftwareNamed('vault');
 
 const recordedBody = (name: string): string =>
   JSON.parse(readFileSync(new URL(`../../fixtures/known/${name}.json`, import.meta.url), 'utf8')).body;
@@ -68,7 +68,7 @@ const chooseAmong = async (software: KnownSoftware, ...members: readonly (Pages 
     );
   };
   const [firstMember] = endpoints;
-  const etcdDraft = draftOf(shop()).services.find(({ name }) => name === 'etcd');
+  const etcdDraft = draftOf(recordedShopNodes()).services.find(({ name }) => name === 'etcd');
   if (etcdDraft === undefined || firstMember === undefined) throw new Error('there is no member');
   const service: DraftService = {
     ...etcdDraft,
@@ -110,7 +110,7 @@ it('keeps a provisional HTTP check instead of a TCP check if all members hang', 
 it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
   'keeps the usual check of a %s that hangs',
   async (name) => {
-    const software = known(name);
+    const software = knownSoftwareNamed(name);
     const { chosen } = await chooseAmong(software, HANGS);
     expect(chosen).toMatchObject([{ check: { kind: software.checks[0]?.kind }, isProvisional: true }]);
   },
@@ -138,7 +138,10 @@ it.each([
 });
 
 it('treats members that list each other as one cluster even without open connections between them', () => {
-  const services = draftOf(shop()).services.map((service) => ({ ...service, hasUnconnectedMembers: true }));
+  const services = draftOf(recordedShopNodes()).services.map((service) => ({
+    ...service,
+    hasUnconnectedMembers: true,
+  }));
   const memberships = new Map([['etcd.service', new Map([['node01', { ids: ['1', '2', '3'] }]])]]);
   const connectedServices = withMemberships({ services, gaps: [] }, memberships).services.filter(
     ({ hasUnconnectedMembers }) => !hasUnconnectedMembers,

@@ -16,8 +16,8 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import { interpretResponse } from '../../../src/facts/health-response.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import { known } from '../../helpers/known.ts';
-import { shop } from '../../unit/discovery/shop.ts';
+import { knownSoftwareNamed } from '../../helpers/known-software.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
 
 /** With a status of 3xx, the text is the location. */
 type Page = readonly [status: number, body: string | object];
@@ -45,7 +45,7 @@ const startProgram = async (pageAt: (path: string) => Page, software?: KnownSoft
     server.closeAllConnections();
     server.close();
   });
-  const [templateService] = draftOf(shop()).services;
+  const [templateService] = draftOf(recordedShopNodes()).services;
   if (templateService === undefined) throw new Error('the shop has no services');
   const ports = new Map([[endpoint.node, [(server.address() as AddressInfo).port]]]);
   const service = { ...templateService, software, ports, localPorts: [], peerPorts: [] };
@@ -151,7 +151,7 @@ it.each<[string, (path: string) => Page, KnownSoftware?]>([
   ],
   ['requires a parameter at /ping', onlyPages({ '/ping': [500, 'KeyError: host'] })],
   ['responds with 429 Too Many Requests', onlyPages({ '/api/health': [429, ''], '/ping': [200, 'pong'] })],
-  ['is a Caddy without a site at its address', () => [200, ''], known('caddy')],
+  ['is a Caddy without a site at its address', () => [200, ''], knownSoftwareNamed('caddy')],
 ])('chooses only a TCP check for a program that %s', async (_, pageAt, software = undefined) => {
   const choose = await startProgram(pageAt, software);
   expect((await choose()).kind).toBe('tcp');

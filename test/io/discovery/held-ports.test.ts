@@ -12,10 +12,10 @@ import { queuesCollector } from '../../../src/observe/sockets/accept-queues.ts';
 import { ABANDONED_COMMAND, queueContentOf } from '../../../src/observe/sockets/unused-ports.ts';
 import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { collectorOn } from '../../helpers/collector.ts';
-import { toolOrSkip } from '../../helpers/tool.ts';
-import { topologyOf } from '../../unit/diagnose/shop.ts';
-import { unit } from '../../unit/diagnose/world.ts';
-import { serve } from './serve.ts';
+import { missingToolReason } from '../../helpers/tool.ts';
+import { topologyFromYaml } from '../../unit/diagnose/shop.ts';
+import { makeUnit } from '../../unit/diagnose/world.ts';
+import { serveHttpStatus } from './serve.ts';
 
 /** A program that listens, prints its port, and then blocks without ever accepting a connection. */
 const NEVER_ACCEPT_SCRIPT = `const server = require('net').createServer().listen(0, '127.0.0.1', () => {
@@ -68,10 +68,10 @@ const discoveredChecks = async (port: number) => {
 
 /** Returns the accept queues that the collector reports as stuck. `checks` is YAML for the service. */
 const reportedQueues = (port: number, checks = '') => {
-  const topology = topologyOf(
+  const topology = topologyFromYaml(
     `{ name: c, services: [{ name: importer, unit: importer.service, ${checks} }] }`,
   );
-  const snapshot = { atMs: 0, units: [unit('importer')] };
+  const snapshot = { atMs: 0, units: [makeUnit('importer')] };
   let nowMs = 0;
   const clock = { ...systemClock, now: () => (nowMs += 10_000) };
   return collectorOn(queuesCollector, nodeWith(port), { topology, snapshot, clock })();
@@ -84,7 +84,7 @@ const connectClient = async (port: number) => {
   return socket;
 };
 
-describe.skipIf(toolOrSkip('ss') !== undefined)('a port that accepts no connections', () => {
+describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no connections', () => {
   it('gets one connection over several discoveries, no check, and no report of its queue', async () => {
     const port = await startBlockedListener();
     for (let runs = 0; runs < 3; runs += 1)
@@ -93,7 +93,7 @@ describe.skipIf(toolOrSkip('ss') !== undefined)('a port that accepts no connecti
   });
 
   it('is distinguished from a working port, which gets an HTTP check', async () => {
-    const port = await serve((path) => (path === '/health' ? 200 : 404));
+    const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
     expect(await discoveredChecks(port)).toMatchObject([{ check: { kind: 'http', path: '/health' } }]);
   });
 

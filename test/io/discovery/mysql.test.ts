@@ -6,8 +6,8 @@ import { afterEach, expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { createServers } from '../../helpers/servers.ts';
-import { chooseFor } from '../../unit/discovery/choose-for.ts';
-import { shop } from '../../unit/discovery/shop.ts';
+import { chooseChecksOnLocalPort } from '../../unit/discovery/choose-local-checks.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -25,10 +25,10 @@ const chooseCheckFor = async (name: string) => {
     connections += 1;
     socket.once('data', () => socket.end(recordedResponse(name)));
   });
-  const chosenChecks = await chooseFor('mariadb.service', port);
+  const chosenChecks = await chooseChecksOnLocalPort('mariadb.service', port);
   const [chosen, ...others] = chosenChecks;
   expect(others).toEqual([]);
-  const nodes = shop();
+  const nodes = recordedShopNodes();
   const found = { draft: draftOf(nodes), checks: new Map([['etcd', chosenChecks]]), nodes, silent: [] };
   const topologyService = toDiscoveredTopology(found).topology.services.find(
     (service) => service.name === 'etcd',

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { type Answer, decode, encode } from 'dns-packet';
 import { afterEach, expect, it } from 'vitest';
 import { createServers } from '../../helpers/servers.ts';
-import { chooseFor } from '../../unit/discovery/choose-for.ts';
+import { chooseChecksOnLocalPort } from '../../unit/discovery/choose-local-checks.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -19,7 +19,7 @@ const checksWith = async (answers: readonly Answer[], unit = 'unbound.service', 
   });
   socket.bind(port, '127.0.0.1');
   await once(socket, 'listening');
-  const chosen = await chooseFor(unit, port);
+  const chosen = await chooseChecksOnLocalPort(unit, port);
   socket.close();
   return chosen.map(({ check, isOff }) => (isOff ? 'disabled' : check.kind));
 };

@@ -4,9 +4,9 @@
  */
 
 import { afterEach, expect, it } from 'vitest';
-import { recordedAs } from '../../helpers/known.ts';
+import { loadRecordedResponse } from '../../helpers/known-software.ts';
 import { createServers } from '../../helpers/servers.ts';
-import { chooseFor } from '../../unit/discovery/choose-for.ts';
+import { chooseChecksOnLocalPort } from '../../unit/discovery/choose-local-checks.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -15,7 +15,7 @@ it.each([
   ['nats-jetstream', true],
   ['nats-no-jetstream', false],
 ])('marks NATS members as quorum voters only with JetStream (%s: %s)', async (name, expectsVoter) => {
-  const responses = ['nats-2.15', 'nats-clients', name].map(recordedAs);
+  const responses = ['nats-2.15', 'nats-clients', name].map(loadRecordedResponse);
   const { port } = await servers.tcp((socket) =>
     socket.once('data', (head) => {
       const path = /^GET (\S+)/u.exec(String(head))?.[1];
@@ -25,7 +25,7 @@ it.each([
       );
     }),
   );
-  const chosen = await chooseFor('nats-server.service', port);
+  const chosen = await chooseChecksOnLocalPort('nats-server.service', port);
   expect(chosen.map(({ check }) => check.id)).toEqual(['health', 'clients']);
   expect(chosen.some(({ isVoter }) => isVoter)).toBe(expectsVoter);
 });

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import { createServers } from '../../helpers/servers.ts';
-import { chooseFor } from '../../unit/discovery/choose-for.ts';
+import { chooseChecksOnLocalPort } from '../../unit/discovery/choose-local-checks.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -21,7 +21,7 @@ it.each([
   const response = Buffer.from(JSON.parse(readFileSync(fixture, 'utf8')).base64, 'base64');
   const { port } = await servers.tcp((socket) => socket.on('data', () => socket.end(response)));
   expect(
-    (await chooseFor('postgresql.service', port)).map(({ check, isOff }) =>
+    (await chooseChecksOnLocalPort('postgresql.service', port)).map(({ check, isOff }) =>
       isOff ? 'disabled' : check.kind,
     ),
   ).toEqual(kind === 'tcp' ? [kind, 'disabled'] : [kind]);

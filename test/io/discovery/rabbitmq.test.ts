@@ -9,7 +9,7 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import { shop } from '../../unit/discovery/shop.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
 
 /** Serves the named fixture at /metrics, and returns the discovered quorum setting. `{}` means a plain majority. */
 const quorumWith = async (fixtureName: string, hasUnconnectedMembers = false) => {
@@ -22,7 +22,7 @@ const quorumWith = async (fixtureName: string, hasUnconnectedMembers = false) =>
   const address = server.address();
   const port = typeof address === 'object' ? (address?.port ?? 0) : 0;
 
-  const nodes = shop();
+  const nodes = recordedShopNodes();
   const templateService = draftOf(nodes).services.find(({ name }) => name === 'etcd');
   const known = knownSoftware('rabbitmq-server.service');
   if (templateService === undefined || known === undefined) throw new Error('etcd or RabbitMQ is not known');

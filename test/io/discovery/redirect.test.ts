@@ -5,10 +5,10 @@ import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import type { DraftService } from '../../../src/discovery/draft.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber } from '../../../src/observe/checks/prober.ts';
-import { known } from '../../helpers/known.ts';
-import { serve } from './serve.ts';
+import { knownSoftwareNamed } from '../../helpers/known-software.ts';
+import { serveHttpStatus } from './serve.ts';
 
-const nginx = known('nginx');
+const nginx = knownSoftwareNamed('nginx');
 
 /** Returns the ports of the checks chosen for an nginx that listens on `ports`. */
 const checkedPorts = async (ports: readonly number[]): Promise<readonly number[]> => {
@@ -27,12 +27,12 @@ const checkedPorts = async (ports: readonly number[]): Promise<readonly number[]
 };
 
 it('prefers the port of the site to a redirecting port, even while the site returns 502', async () => {
-  const redirectPort = await serve(() => 301);
-  const sitePort = await serve(() => 502);
+  const redirectPort = await serveHttpStatus(() => 301);
+  const sitePort = await serveHttpStatus(() => 502);
   expect(await checkedPorts([redirectPort, sitePort])).toEqual([sitePort]);
 });
 
 it('checks the redirecting port if there is no other port', async () => {
-  const redirectPort = await serve(() => 301);
+  const redirectPort = await serveHttpStatus(() => 301);
   expect(await checkedPorts([redirectPort])).toEqual([redirectPort]);
 });

@@ -6,7 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, it } from 'vitest';
 import { createServers } from '../../helpers/servers.ts';
-import { chooseFor } from '../../unit/discovery/choose-for.ts';
+import { chooseChecksOnLocalPort } from '../../unit/discovery/choose-local-checks.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -31,7 +31,7 @@ const choose = async (...names: readonly string[]) => {
       socket.end(exchanges.find((exchange) => exchange.request === request)?.body ?? '');
     });
   });
-  const chosen = await chooseFor('redis-server.service', port);
+  const chosen = await chooseChecksOnLocalPort('redis-server.service', port);
   return { chosen, requests };
 };
 

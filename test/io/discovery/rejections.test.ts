@@ -16,8 +16,8 @@ import { skipRejected } from '../../../src/discovery/rejections.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
 import { createServers } from '../../helpers/servers.ts';
-import { shop } from '../../unit/discovery/shop.ts';
-import { serve } from './serve.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
+import { serveHttpStatus } from './serve.ts';
 
 const servers = createServers();
 afterEach(() => servers.closeAll());
@@ -31,7 +31,7 @@ const discoveryFor = (name: string, ports: readonly number[], known = knownSoftw
   onTestFinished(() => rmSync(directory, { recursive: true }));
   const file = join(directory, 'rejected');
   const contacted = new Set<number>();
-  const [templateService] = draftOf(shop()).services;
+  const [templateService] = draftOf(recordedShopNodes()).services;
   if (templateService === undefined) throw new Error('the shop has no services');
   const start = async ({ nowMs = 0, readyUs = 1, password = '', timeoutMs = 30_000 } = {}) => {
     const prober = createProber({
@@ -73,7 +73,7 @@ const discoveryFor = (name: string, ports: readonly number[], known = knownSoftw
 /** Starts a web server. `requestsOf` runs discovery once and returns the number of requests received. */
 const startSite = async (statusOf: (path: string) => number) => {
   const paths: string[] = [];
-  const port = await serve((path) => {
+  const port = await serveHttpStatus((path) => {
     paths.push(path);
     return statusOf(path);
   });
@@ -155,7 +155,7 @@ it.each([
   'does not poll a front page that answers %d, if /health answers %d',
   async (frontStatus, healthStatus, kind) => {
     const paths: string[] = [];
-    const port = await serve((path) => {
+    const port = await serveHttpStatus((path) => {
       paths.push(path);
       return path === '/health' ? healthStatus : frontStatus;
     });

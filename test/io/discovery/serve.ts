@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { onTestFinished } from 'vitest';
 
 /** Answers with the status that `statusOf` gives for a path, until the test is over. Returns its port. */
-export const serve = async (statusOf: (path: string) => number): Promise<number> => {
+export const serveHttpStatus = async (statusOf: (path: string) => number): Promise<number> => {
   const server = createServer(({ url = '' }, response) => {
     response.statusCode = statusOf(url);
     response.end();

@@ -13,11 +13,11 @@ import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { checksOn } from '../../../src/model/topology/graph.ts';
 import { createProber, type Prober } from '../../../src/observe/checks/prober.ts';
-import { known } from '../../helpers/known.ts';
+import { knownSoftwareNamed } from '../../helpers/known-software.ts';
 import { createServers } from '../../helpers/servers.ts';
-import { createTestCa, type Issued, type TestCa } from '../../helpers/tls.ts';
-import { shop } from '../../unit/discovery/shop.ts';
-import { serve } from './serve.ts';
+import { createTestCa, type IssuedCertificate, type TestCa } from '../../helpers/tls.ts';
+import { recordedShopNodes } from '../../unit/discovery/shop.ts';
+import { serveHttpStatus } from './serve.ts';
 
 const SITE = 'shop.example';
 const names = [SITE];
@@ -42,7 +42,7 @@ const proberWith = (timeoutMs = 30_000): Prober => {
 };
 
 const nginxOn = (...ports: readonly number[]): DraftService => ({
-  ...(draftOf(shop()).services.find(({ name }) => name === 'nginx') as DraftService),
+  ...(draftOf(recordedShopNodes()).services.find(({ name }) => name === 'nginx') as DraftService),
   ports: new Map([
     ['node01', ports],
     ['node02', ports],
@@ -50,14 +50,14 @@ const nginxOn = (...ports: readonly number[]): DraftService => ({
 });
 
 /** Serves a site on node01 only, chooses its check, and polls it once. `configured`: the names in the configuration. */
-const chooseAndPollSite = async (certificate: Issued, status = 200, configured = names) => {
+const chooseAndPollSite = async (certificate: IssuedCertificate, status = 200, configured = names) => {
   const requests: Parameters<RequestListener>[0]['headers'][] = [];
   const { port } = await servers.https(certificate, ({ headers }, response) => {
     requests.push(headers);
     response.writeHead(headers.host?.startsWith(`${SITE}:`) ? status : 200).end('page');
   });
   const configuration = { sites: [{ names: configured, port, isTls: true }], upstreams: [], problems: [] };
-  const nodes = shop().map((one) =>
+  const nodes = recordedShopNodes().map((one) =>
     one.node === 'node01' ? { ...one, units: one.units.map((unit) => ({ ...unit, configuration })) } : one,
   );
   const service = nginxOn(port);
@@ -183,15 +183,15 @@ const chooseDuringHang = (service: DraftService, hangs: (port: number, id: strin
 
 it('keeps the check on the port whose pages hang, although another port answers', async () => {
   const sitePort = await hangingServer(() => true);
-  const statsPort = await serve(() => 503);
-  const service = { ...nginxOn(sitePort, statsPort), software: known('haproxy') };
+  const statsPort = await serveHttpStatus(() => 503);
+  const service = { ...nginxOn(sitePort, statsPort), software: knownSoftwareNamed('haproxy') };
   const [web] = await chooseDuringHang(service, (port, id) => port === sitePort && id.includes('#http'));
   expect(web).toMatchObject({ check: { id: 'web', kind: 'http', port: sitePort }, isProvisional: true });
 });
 
 it('does not mistake a non-HTTP port for a hanging site', async () => {
   const { port: silent } = await servers.tcp((socket) => socket.resume());
-  const sitePort = await serve(() => 502);
+  const sitePort = await serveHttpStatus(() => 502);
   const chosen = await chooseDuringHang(
     nginxOn(silent, sitePort),
     (port, id) => port === silent && !id.endsWith('#tcp'),

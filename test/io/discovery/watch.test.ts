@@ -13,8 +13,8 @@ import { createProber, type Prober } from '../../../src/observe/checks/prober.ts
 import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { createServers } from '../../helpers/servers.ts';
 import { createTestCa } from '../../helpers/tls.ts';
-import { chooseFor } from '../../unit/discovery/choose-for.ts';
-import { serve } from './serve.ts';
+import { chooseChecksOnLocalPort } from '../../unit/discovery/choose-local-checks.ts';
+import { serveHttpStatus } from './serve.ts';
 
 /** `properties` are further lines of `systemctl show`. */
 type Unit = {
@@ -25,7 +25,7 @@ type Unit = {
 };
 
 /** The port of a service with a health page. */
-const serveHealth = (): Promise<number> => serve((path) => (path === '/health' ? 200 : 404));
+const serveHealth = (): Promise<number> => serveHttpStatus((path) => (path === '/health' ? 200 : 404));
 
 /** A node whose units are those of `units()` at the time of each command. */
 const nodeWith = (units: (command: string) => readonly Unit[]): SshConnection => {
@@ -279,7 +279,7 @@ const watch = (units: () => readonly Unit[]) => {
 it('chooses a check again if it was chosen from a failing response', async () => {
   let isReady = false;
   const paths: string[] = [];
-  const port = await serve((path) => {
+  const port = await serveHttpStatus((path) => {
     paths.push(path);
     if (path === '/health') return isReady ? 404 : 503;
     return isReady && path === '/healthz' ? 200 : 404;
@@ -299,7 +299,7 @@ it('chooses a check again if it was chosen from a failing response', async () =>
 
 it('accepts any front page below 500 from a load balancer, and never chooses one that answers 400', async () => {
   const checkOf = async (status: number) => {
-    const [chosen] = await chooseFor('haproxy.service', await serve(() => status));
+    const [chosen] = await chooseChecksOnLocalPort('haproxy.service', await serveHttpStatus(() => status));
     return [chosen?.check.kind, chosen?.isProvisional];
   };
   expect(await checkOf(300)).toEqual(['http', undefined]);
@@ -311,7 +311,7 @@ it('accepts any front page below 500 from a load balancer, and never chooses one
 it('drops units and ports that existed only during boot', async () => {
   const properties = ['WantedBy=multi-user.target'];
   let hasHealthPage = false;
-  const port = await serve((path) => (hasHealthPage && path === '/health' ? 200 : 404));
+  const port = await serveHttpStatus((path) => (hasHealthPage && path === '/health' ? 200 : 404));
   const api: Unit = { name: 'api', active: 'active', port, properties };
   let units: readonly Unit[] = [
     api,

@@ -54,7 +54,7 @@ import { changesQuery } from '../../../src/observe/systemd/unit-history.ts';
 import { FILES_COMMAND, RSS_COMMAND, UNIT_LIST_PARTS } from '../../../src/observe/systemd/unit-list.ts';
 import { ACCOUNTS_PARTS } from '../../../src/observe/systemd/user-units.ts';
 import { collectorOn } from '../../helpers/collector.ts';
-import { configuredNode, shownUnit, UNIT } from '../../helpers/configured-node.ts';
+import { configuredNode, systemctlShowOutput, UNIT } from '../../helpers/configured-node.ts';
 
 const filter = fileURLToPath(new URL('../../../share/plasmatop-read-only', import.meta.url));
 const units = builtinTopology().services.map(({ unit }) => unit);
@@ -339,7 +339,7 @@ describe('the forced command', () => {
     ['httpd -f', 'Listen 81'],
     ['haproxy -f', 'listen a\nbind :81'],
   ])('allows reading the configuration of %s', async (command, text) => {
-    const node = configuredNode(shownUnit(`${command} ROOT/main`), { main: text });
+    const node = configuredNode(systemctlShowOutput(`${command} ROOT/main`), { main: text });
     const servers = await readServers(node.shellWith(undefined, readFileSync(filter, 'utf8')), [UNIT]);
     expect(servers?.get(UNIT)?.configuration?.sites).toMatchObject([{ port: 81 }]);
   });

@@ -6,16 +6,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
-import { sayYes } from '../../e2e/answer.ts';
+import { confirmDialog } from '../../e2e/confirm.ts';
 import { HEALTHY } from '../../helpers/screen-text.ts';
-import { lab, nodes, plain, sh } from '../hosts.ts';
-import { BOOT, openWithNodeNames } from './watching.ts';
+import { lab, nodes, sh, unwrapText } from '../hosts.ts';
+import { BOOT_WAIT, openWithNodeNames } from './watching.ts';
 
 const SETTINGS = '/etc/cluster/settings';
 
 describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong join address', () => {
   it('shows the error of the join step, and F completes the boot once the address is corrected', {
-    timeout: 3 * BOOT.timeout,
+    timeout: 3 * BOOT_WAIT.timeout,
   }, async ({ skip }) => {
     skip(inject('whyNoLab') !== '', inject('whyNoLab'));
     await lab('down');
@@ -27,18 +27,18 @@ describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong j
     for (const node of nodes) await lab('on', node);
 
     await session.until((text) =>
-      /cause etcd-join on node03 · failed, exit 1: .*node01:2397/u.test(plain(text)),
+      /cause etcd-join on node03 · failed, exit 1: .*node01:2397/u.test(unwrapText(text)),
     );
     await expect
-      .poll(() => Promise.all(nodes.map((node) => sh(node, 'systemctl list-jobs -q'))), BOOT)
+      .poll(() => Promise.all(nodes.map((node) => sh(node, 'systemctl list-jobs -q'))), BOOT_WAIT)
       .toEqual(['', '', '']);
     await sh('node03', `sed -i 's/node01:2397/node01:2379/; /^ETCD_WAIT_SECONDS=5$/d' ${SETTINGS}`);
     await session.until(/F fix/u);
     await session.press('F');
-    await session.until((text) => /rerun etcd-join on node03.*start etcd on node03/u.test(plain(text)));
-    await sayYes(session);
+    await session.until((text) => /rerun etcd-join on node03.*start etcd on node03/u.test(unwrapText(text)));
+    await confirmDialog(session);
 
-    await expect.poll(() => lab('settled'), BOOT).toBe('');
+    await expect.poll(() => lab('settled'), BOOT_WAIT).toBe('');
     await session.until(HEALTHY);
   });
 });

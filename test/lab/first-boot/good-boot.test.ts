@@ -3,7 +3,7 @@ import { expect, inject, it, vi } from 'vitest';
 import type { Moment } from '../../../src/history/recording/moment.ts';
 import { HEALTHY } from '../../helpers/screen-text.ts';
 import { lab, nodes } from '../hosts.ts';
-import { BOOT, openWithNodeNames, type WatchingConsole } from './watching.ts';
+import { BOOT_WAIT, openWithNodeNames, type WatchingConsole } from './watching.ts';
 
 /** Lists the outages at one moment: in the headline, of services and of instances. */
 const outagesAt = ({ cluster }: Moment): readonly string[] => [
@@ -25,7 +25,7 @@ const displayedOutages = async ({ moments }: WatchingConsole): Promise<readonly 
 };
 
 it('a console that watches a first boot reports no outage, ends healthy, and discovers the same topology as a new one', {
-  timeout: 3 * BOOT.timeout,
+  timeout: 3 * BOOT_WAIT.timeout,
 }, async ({ skip }) => {
   skip(inject('whyNoLab') !== '', inject('whyNoLab'));
   await lab('down');
@@ -34,7 +34,7 @@ it('a console that watches a first boot reports no outage, ends healthy, and dis
   await earlyConsole.session.until(/No node can be read over ssh/);
 
   for (const node of nodes) await lab('on', node);
-  await expect.poll(() => lab('settled'), BOOT).toBe('');
+  await expect.poll(() => lab('settled'), BOOT_WAIT).toBe('');
   await earlyConsole.session.until(HEALTHY);
   expect.soft(await displayedOutages(earlyConsole)).toEqual([]);
 
@@ -42,8 +42,9 @@ it('a console that watches a first boot reports no outage, ends healthy, and dis
   await lateConsole.session.until(HEALTHY);
   // Both consoles keep sampling connections for a while.
   await vi.waitFor(
-    async () => expect(await earlyConsole.learned()).toEqual(await lateConsole.learned()),
-    BOOT,
+    async () =>
+      expect(await earlyConsole.discoveredTopology()).toEqual(await lateConsole.discoveredTopology()),
+    BOOT_WAIT,
   );
   await earlyConsole.session.until(HEALTHY);
   expect(await displayedOutages(earlyConsole)).toEqual([]);

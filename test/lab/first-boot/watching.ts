@@ -6,18 +6,18 @@ import type { Moment } from '../../../src/history/recording/moment.ts';
 import { openRecording } from '../../../src/history/recording/reader.ts';
 import type { Service } from '../../../src/model/topology.ts';
 import type { ProcessSession } from '../../e2e/driver.ts';
-import { bareDesk, ownDirectory } from '../hosts.ts';
-import { HANG_MS, labDirectory } from '../script.ts';
+import { operatorWithoutConfig, temporaryDirectory } from '../hosts.ts';
+import { LAB_TIMEOUT_MS, labDirectory } from '../script.ts';
 
 /** The options for awaiting a boot. It consists of many starts, each of which may take as long as a command. */
-export const BOOT = { timeout: 3 * HANG_MS, interval: 2000 };
+export const BOOT_WAIT = { timeout: 3 * LAB_TIMEOUT_MS, interval: 2000 };
 
 export type WatchingConsole = {
   readonly session: ProcessSession;
   /** Yields each moment that the console has recorded so far. */
   readonly moments: () => AsyncGenerator<Moment, void>;
   /** Returns the topology on the screen and the one in the saved state, without the times at which they were seen. */
-  readonly learned: () => Promise<unknown>;
+  readonly discoveredTopology: () => Promise<unknown>;
 };
 
 const withoutTimes = (value: unknown): unknown =>
@@ -34,9 +34,9 @@ const withAllNeeds = ({ needs, mayNeed = [], ...service }: Service) => ({
 
 /** Opens a console with an empty state folder, on a host that trusts the lab's certificate authority. */
 export const openWithNodeNames = async (): Promise<WatchingConsole> => {
-  const directory = ownDirectory();
+  const directory = temporaryDirectory();
   const env = { NODE_EXTRA_CA_CERTS: join(labDirectory(), 'pki', 'ca.crt') };
-  const session = await bareDesk(undefined, directory, env).open(120, 40);
+  const session = await operatorWithoutConfig(undefined, directory, env).open(120, 40);
   const filesLike = (pattern: string) => globSync(join(directory, 'plasmatop', pattern));
   const recording = () => openRecording(filesLike('recordings/*/*.gz'));
   return {
@@ -44,7 +44,7 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
     moments: async function* () {
       yield* (await recording()).moments();
     },
-    learned: async () => {
+    discoveredTopology: async () => {
       const { topology, inventory } = (await (await recording()).at(Date.now())) ?? {};
       // Nothing is saved for PlasmaCloud, whose topology is built in.
       const saved = filesLike('clusters/*.json').map((file) =>

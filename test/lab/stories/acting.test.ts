@@ -4,20 +4,30 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { sayYes } from '../../e2e/answer.ts';
+import { confirmDialog } from '../../e2e/confirm.ts';
 import { selectInstance } from '../../e2e/select.ts';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { pattern, RECOVERED_IN, restartStep, restartTitle } from '../../helpers/screen-text.ts';
-import { allActiveOn, confirm, desk, dropIn, healthy, plain, sh, shown, untilConnected } from '../hosts.ts';
+import {
+  addDropIn,
+  HEALTHY_HEADLINE,
+  operatorHost,
+  pressAndConfirm,
+  sh,
+  unitProperty,
+  untilAllActiveOn,
+  untilConnected,
+  unwrapText,
+} from '../hosts.ts';
 import { installSudoers, namedUnitsRules } from '../sudoers.ts';
 
 const NODE = 'node02';
-const fiberlbState = () => shown(NODE, 'fiberlb', 'ActiveState');
+const fiberlbState = () => unitProperty(NODE, 'fiberlb', 'ActiveState');
 
 describe('an action', () => {
   it('restarts a healthy service six times in a row, although its start limit is five', async () => {
-    const operator = desk();
-    expect(await shown(NODE, 'fiberlb', 'StartLimitBurst')).toBe('5');
+    const operator = operatorHost();
+    expect(await unitProperty(NODE, 'fiberlb', 'StartLimitBurst')).toBe('5');
     for (let times = 0; times < 6; times += 1) {
       const result = await operator.run('restart', `fiberlb@${NODE}`, '--yes');
       expect(result).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^succeeded/mu) as unknown });
@@ -27,52 +37,52 @@ describe('an action', () => {
 
   it('names a condition that is not met, and starts the unit once it is', async () => {
     const file = '/run/fiberlb-may-start';
-    await dropIn(NODE, 'fiberlb', `[Unit]\nConditionPathExists=${file}`);
-    const operator = desk();
+    await addDropIn(NODE, 'fiberlb', `[Unit]\nConditionPathExists=${file}`);
+    const operator = operatorHost();
     const session = await operator.openHealthy();
     await selectInstance(session, 'fiberlb', NODE);
     await session.press('r');
-    await session.until((text) => plain(text).includes(`ConditionPathExists=${file} is not met`));
+    await session.until((text) => unwrapText(text).includes(`ConditionPathExists=${file} is not met`));
     if (session.text().includes('Type fiberlb')) await session.press(...'fiberlb');
-    await sayYes(session);
+    await confirmDialog(session);
     await session.until(/systemd did not start it: ConditionPathExists/);
     expect(await fiberlbState()).toBe('inactive');
     await expect
       .poll(operator.audit)
       .toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'failed', exitCode: 0 }]);
 
-    await session.press(...palette('next steps'));
-    await session.until((text) => plain(text).includes(`meet ConditionPathExists=${file}`));
+    await session.press(...paletteKeys('next steps'));
+    await session.until((text) => unwrapText(text).includes(`meet ConditionPathExists=${file}`));
     await sh(NODE, `touch ${file}`);
     await session.until(pattern`${restartStep('fiberlb', 'node02')}`);
     await session.press('esc');
-    await confirm(session, palette('bring up'), `Bring up ${NODE}`);
+    await pressAndConfirm(session, paletteKeys('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back fiberlb/);
     expect(await fiberlbState()).toBe('active');
   });
 
   it('brings up a node in rescue mode over the ssh connection that is still open', async () => {
-    const session = await desk().openHealthy();
+    const session = await operatorHost().openHealthy();
     await session.press('2', 'j');
     await sh(NODE, 'systemctl isolate --no-block rescue.target');
     // Until the checks have failed, too, the palette says that nothing is down.
     await session.until(/next +bring up node02[\s\S]*❯node02.*no data/);
-    await confirm(session, palette('bring up'), `Bring up ${NODE}`);
+    await pressAndConfirm(session, paletteKeys('bring up'), `Bring up ${NODE}`);
     await session.until(/brought back chainfire/);
-    await session.until(healthy);
-    await allActiveOn(NODE);
+    await session.until(HEALTHY_HEADLINE);
+    await untilAllActiveOn(NODE);
   });
 
   it('runs on a node whose sshd allows only two sessions, without its live log', async () => {
     const file = '/etc/ssh/sshd_config.d/0-sessions.conf';
     await sh(NODE, `echo MaxSessions 2 >${file}; systemctl reload ssh`);
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.open();
-    await session.until(healthy);
+    await session.until(HEALTHY_HEADLINE);
     // No session is left for systemd's signals.
     await untilConnected(session, 'ssh up|polled');
     await selectInstance(session, 'fiberlb', NODE);
-    await confirm(session, 'r', restartTitle('fiberlb', NODE));
+    await pressAndConfirm(session, 'r', restartTitle('fiberlb', NODE));
     await session.until(pattern`restart fiberlb@node02[\s\S]*${RECOVERED_IN}`);
   });
 
@@ -92,9 +102,9 @@ describe('an action', () => {
     expect(allowedCommands.trim().split('\n')).toEqual([
       '/usr/bin/systemctl restart -- fiberlb.service flaredb.service',
     ]);
-    const session = await desk().openHealthy();
+    const session = await operatorHost().openHealthy();
     await selectInstance(session, 'fiberlb', NODE);
-    await confirm(session, 'r', restartTitle('fiberlb', NODE));
+    await pressAndConfirm(session, 'r', restartTitle('fiberlb', NODE));
     await session.until(pattern`restart fiberlb@node02[\s\S]*${RECOVERED_IN}`);
   });
 
@@ -107,7 +117,7 @@ describe('an action', () => {
       cp /usr/bin/logger /tmp/sudo; ${runAs('nobody')} /tmp/sudo -p authpriv.notice -t sudo '${forgedLine}'
       rm /tmp/sudo; journalctl --sync`,
     );
-    const session = await desk().openHealthy();
+    const session = await operatorHost().openHealthy();
     await selectInstance(session, 'fiberlb', NODE);
     await session.press('r');
     // Both lines come in one answer, and the forged one would be shown first.
@@ -117,12 +127,12 @@ describe('an action', () => {
   it('prompts for the sudo password, and neither prints nor audits it', { tags: 'gate' }, async () => {
     const sudoers = '/etc/sudoers.d/plasmatop';
     await sh(NODE, `echo ops:hunter2 | chpasswd; sed -i s/NOPASSWD:// ${sudoers}`);
-    const operator = desk({ sudoNeedsPassword: true });
+    const operator = operatorHost({ sudoNeedsPassword: true });
     const session = await operator.openHealthy();
     await selectInstance(session, 'fiberlb', NODE);
-    await confirm(session, 'r', restartTitle('fiberlb', NODE));
+    await pressAndConfirm(session, 'r', restartTitle('fiberlb', NODE));
     await session.until(/sudo on node02 asks for your password: *$/m);
-    expect(session.alternate()).toBe(false);
+    expect(session.isAlternateScreen()).toBe(false);
     await session.press(...'hunter2', 'enter');
     await session.until(pattern`restart fiberlb@node02[\s\S]*${RECOVERED_IN}`);
     await expect

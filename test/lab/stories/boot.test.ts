@@ -2,32 +2,44 @@
 import { describe, expect, it } from 'vitest';
 import { underCursor } from '../../e2e/select.ts';
 import { CAUSE_LABEL, pattern } from '../../helpers/screen-text.ts';
-import { confirm, desk, dropIn, healthy, lab, nodes, shown, statusSays } from '../hosts.ts';
+import {
+  addDropIn,
+  HEALTHY_HEADLINE,
+  lab,
+  nodes,
+  operatorHost,
+  pressAndConfirm,
+  unitProperty,
+  waitForStatusHeadline,
+} from '../hosts.ts';
 
 describe('a first boot', { tags: 'gate' }, () => {
   it('displays its progress until all services on three hosts are healthy', async () => {
     // Chainfire does not become ready before the console has seen the boot.
     await Promise.all(nodes.map((node) => lab('firstboot', node, 'hang', 'chainfire')));
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.open();
     await session.until(/Booting 3 nodes: \d+ of 45 steps done/);
     await Promise.all(nodes.map((node) => lab('clear', node)));
     // The view opens by itself.
     await session.until(/● Ready after \d:\d\d/);
-    await session.until(healthy);
-    expect(await statusSays(operator, healthy)).toMatchObject({ verdict: 'ok', counts: { ok: 27, down: 0 } });
+    await session.until(HEALTHY_HEADLINE);
+    expect(await waitForStatusHeadline(operator, HEALTHY_HEADLINE)).toMatchObject({
+      verdict: 'ok',
+      counts: { ok: 27, down: 0 },
+    });
     expect(operator.audit()).toEqual([]);
   });
 
   it('names a failed step as the cause, and the console can run it again', async () => {
     const step = 'flaredb-cluster-join';
     await lab('firstboot', 'node03', 'fail', step, 'no leader');
-    await expect.poll(() => shown('node03', step, 'Result')).toBe('exit-code');
+    await expect.poll(() => unitProperty('node03', step, 'Result')).toBe('exit-code');
     // systemd would try again every ten seconds, and could be faster than the operator.
-    await dropIn('node03', step, '[Service]\nRestartSec=1h');
-    await expect.poll(() => shown('node03', step, 'SubState')).toBe('auto-restart');
+    await addDropIn('node03', step, '[Service]\nRestartSec=1h');
+    await expect.poll(() => unitProperty('node03', step, 'SubState')).toBe('auto-restart');
     await lab('clear', 'node03');
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.open();
     await session.until(pattern`${CAUSE_LABEL} +flaredb-cluster-join on node03 · fails?, exit 1`);
     await session.press('5');
@@ -35,9 +47,9 @@ describe('a first boot', { tags: 'gate' }, () => {
 
     await session.press('n');
     await session.until((text) => underCursor(text) === step);
-    await confirm(session, 'r', `Rerun ${step} on node03`);
+    await pressAndConfirm(session, 'r', `Rerun ${step} on node03`);
     await session.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/);
-    expect(await shown('node03', step, 'SubState')).toBe('exited');
+    expect(await unitProperty('node03', step, 'SubState')).toBe('exited');
     await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'rerun', target: `${step}@node03` },
       { phase: 'outcome', verb: 'rerun', outcome: 'succeeded', exitCode: 0 },

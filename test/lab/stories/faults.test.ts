@@ -1,7 +1,16 @@
 /** Tests services that run with a fault: a full disk, a stop that does not end, a slow link. */
 import { describe, expect, it } from 'vitest';
 import { degradedOn, downOn, FIRST_STEP, LOST_QUORUM, pattern } from '../../helpers/screen-text.ts';
-import { desk, dropIn, healthy, lab, onHost, sh, shown, statusSays } from '../hosts.ts';
+import {
+  addDropIn,
+  HEALTHY_HEADLINE,
+  lab,
+  onHost,
+  operatorHost,
+  sh,
+  unitProperty,
+  waitForStatusHeadline,
+} from '../hosts.ts';
 
 describe('a service', () => {
   it('that fails on a full disk has the disk as its cause, and freeing space as the first step', {
@@ -12,7 +21,7 @@ describe('a service', () => {
       'node02',
       `mkdir -p ${folder}; mount -t tmpfs -o size=1m tmpfs ${folder}; cat /dev/zero >${folder}/fill`,
     );
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.open();
     // The service's health checks still pass.
     await session.until(/PlasmaVMC is degraded[\s\S]*plasmavmc on node02 · \/var\/lib\/plasmavmc is full/);
@@ -20,7 +29,7 @@ describe('a service', () => {
     await onHost('node02', 'systemctl', 'restart', '--no-block', 'plasmavmc');
     await session.until(pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`);
     await session.until(pattern`${FIRST_STEP}free space on \/var\/lib\/plasmavmc: plasmavmc on node02`);
-    const status = await statusSays(
+    const status = await waitForStatusHeadline(
       operator,
       pattern`${downOn('PlasmaVMC', 'node02', '/var/lib/plasmavmc is full')}`,
     );
@@ -33,16 +42,16 @@ describe('a service', () => {
   });
 
   it('is degraded while it takes long to stop, although it still answers', async () => {
-    await dropIn('node02', 'fiberlb', '[Service]\nExecStop=sleep infinity\nTimeoutStopSec=infinity');
-    const session = await desk().openHealthy();
+    await addDropIn('node02', 'fiberlb', '[Service]\nExecStop=sleep infinity\nTimeoutStopSec=infinity');
+    const session = await operatorHost().openHealthy();
     await onHost('node02', 'systemctl', 'stop', '--no-block', 'fiberlb');
     await session.until(pattern`${degradedOn('FiberLB', 'node02', 'stopping')}`);
-    expect(await shown('node02', 'fiberlb', 'ActiveState')).toBe('deactivating');
+    expect(await unitProperty('node02', 'fiberlb', 'ActiveState')).toBe('deactivating');
   });
 
   it('behind a slow network link is reported as slow, not as down', async () => {
     // The timeout leaves time for a new connection, which takes three round trips.
-    const session = await desk({ poll: '{ interval: 4s, timeout: 3900ms }' }).openHealthy();
+    const session = await operatorHost({ poll: '{ interval: 4s, timeout: 3900ms }' }).openHealthy();
     await lab('slow', 'node03', '390');
     const frames: string[] = [];
     await session.until((text) => {
@@ -51,6 +60,6 @@ describe('a service', () => {
     });
     expect(frames.filter((text) => pattern`${LOST_QUORUM}|✖`.test(text))).toEqual([]);
     await lab('heal', 'node03');
-    await session.until(healthy);
+    await session.until(HEALTHY_HEADLINE);
   });
 });

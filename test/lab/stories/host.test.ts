@@ -4,16 +4,16 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import type { ProcessSession } from '../../e2e/driver.ts';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { downSentence, pattern, readLogStep } from '../../helpers/screen-text.ts';
-import { desk, dropIn, healthy, sh } from '../hosts.ts';
+import { addDropIn, HEALTHY_HEADLINE, operatorHost, sh } from '../hosts.ts';
 import { labDirectory } from '../script.ts';
 
 const node = 'node02';
 
 /** Opens the next steps, and returns the full text of the first one. */
 const firstStep = async (session: ProcessSession): Promise<string | undefined> => {
-  await session.press(...palette('next steps'));
+  await session.press(...paletteKeys('next steps'));
   const text = await session.until(/❯1 [\s\S]*^ +why /m);
   return /^ (\S.*?) *\n +why /m.exec(text)?.[1];
 };
@@ -57,23 +57,23 @@ describe('a service that cannot start', () => {
     async ({ mount, fault, faultScript, remedy, repairScript }) => {
       // The lab hosts have no mkfs.
       await execa('mkfs.ext4', ['-q', join(labDirectory(), 'nodes', node, 'merged', diskImage), '4M']);
-      await dropIn(node, 'plasmavmc', `[Service]\nExecStartPre=touch ${dataFolder}/lock`);
+      await addDropIn(node, 'plasmavmc', `[Service]\nExecStartPre=touch ${dataFolder}/lock`);
       await sh(node, `mkdir -p ${dataFolder}; ${faultScript}; systemctl restart --no-block plasmavmc`);
-      const session = await desk().open(80, 24);
+      const session = await operatorHost().open(80, 24);
       await session.until(pattern`${downSentence('PlasmaVMC', 'node02', `${mount} ${fault}`)}`);
       expect(await firstStep(session)).toBe(`${remedy}: plasmavmc on node02`);
       await sh(
         node,
         `${repairScript}; systemctl reset-failed plasmavmc; systemctl restart --no-block plasmavmc`,
       );
-      await session.until(healthy);
+      await session.until(HEALTHY_HEADLINE);
     },
   );
 
   it('names an ExecStartPre command that fails without output', async () => {
-    await dropIn(node, 'plasmavmc', '[Service]\nExecStartPre=false');
+    await addDropIn(node, 'plasmavmc', '[Service]\nExecStartPre=false');
     await sh(node, 'systemctl restart --no-block plasmavmc');
-    const session = await desk().open(80, 24);
+    const session = await operatorHost().open(80, 24);
     await session.until(/ExecStartPre=false: exit 1/);
   });
 
@@ -84,7 +84,7 @@ describe('a service that cannot start', () => {
       until ss -ltn | grep -q :9092; do sleep .1; done
       systemctl restart --no-block fiberlb`,
     );
-    const session = await desk().open(80, 24);
+    const session = await operatorHost().open(80, 24);
     await session.until(/maybe +another process uses its port|held by squatter/);
     expect(await firstStep(session)).toMatch(
       pattern`^(?:${readLogStep('fiberlb on node02')}|free port 9092 on node02)`,
@@ -93,6 +93,6 @@ describe('a service that cannot start', () => {
       node,
       'systemctl stop squatter; systemctl reset-failed fiberlb; systemctl restart --no-block fiberlb',
     );
-    await session.until(healthy);
+    await session.until(HEALTHY_HEADLINE);
   });
 });

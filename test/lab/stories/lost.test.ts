@@ -1,11 +1,21 @@
 /** Tests actions that lose their connection or their console, and that a console leaves no process on the hosts. */
 import { describe, expect, it } from 'vitest';
-import { sayYes } from '../../e2e/answer.ts';
+import { confirmDialog } from '../../e2e/confirm.ts';
 import type { ProcessSession } from '../../e2e/driver.ts';
 import { childOf, isAlive } from '../../e2e/processes.ts';
-import { askRestart, selectInstance } from '../../e2e/select.ts';
+import { openRestartDialog, selectInstance } from '../../e2e/select.ts';
 import { pattern, RECOVERED_IN } from '../../helpers/screen-text.ts';
-import { desk, healthy, holdStart, lab, nodes, onHost, shown, statusSays, untilConnected } from '../hosts.ts';
+import {
+  HEALTHY_HEADLINE,
+  holdStart,
+  lab,
+  nodes,
+  onHost,
+  operatorHost,
+  unitProperty,
+  untilConnected,
+  waitForStatusHeadline,
+} from '../hosts.ts';
 
 /** Matches only on the page of actions, because other pages have the same text in a line at the bottom. */
 const onActionsPage = (expected: RegExp): RegExp => new RegExp(`TIME .*WHY[\\s\\S]*(?:${expected.source})`);
@@ -13,15 +23,15 @@ const onActionsPage = (expected: RegExp): RegExp => new RegExp(`TIME .*WHY[\\s\\
 /** Sends a restart that runs on the host until the returned function is called. */
 const restartThatHangs = async (session: ProcessSession): Promise<() => Promise<unknown>> => {
   const release = await holdStart('node02', 'novanet');
-  await askRestart(session, 'novanet', 'node02');
-  await sayYes(session);
-  await expect.poll(() => shown('node02', 'novanet', 'ActiveState')).toBe('activating');
+  await openRestartDialog(session, 'novanet', 'node02');
+  await confirmDialog(session);
+  await expect.poll(() => unitProperty('node02', 'novanet', 'ActiveState')).toBe('activating');
   return release;
 };
 
 describe('an action', () => {
   it('gets its outcome from the host when its lost ssh connection is back', { tags: 'gate' }, async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.openHealthy();
     const release = await restartThatHangs(session);
     await session.press('4');
@@ -32,8 +42,8 @@ describe('an action', () => {
     await lab('heal', 'node02');
     const text = await session.until(onActionsPage(pattern`${RECOVERED_IN}|no sign that`));
     expect(text).toContain('although the ssh connection was lost');
-    await session.until(healthy);
-    const invocationId = await shown('node02', 'novanet', 'InvocationID');
+    await session.until(HEALTHY_HEADLINE);
+    const invocationId = await unitProperty('node02', 'novanet', 'InvocationID');
     await expect.poll(() => operator.audit().length).toBe(2);
     expect(operator.audit()).toMatchObject([
       { phase: 'intent', verb: 'restart', target: 'novanet@node02' },
@@ -42,11 +52,11 @@ describe('an action', () => {
   });
 
   it('continues after its console is killed, and the next console lists its outcome as unknown', async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const killedConsole = await operator.openUnderShell();
-    await killedConsole.until(healthy);
+    await killedConsole.until(HEALTHY_HEADLINE);
     await untilConnected(killedConsole);
-    const invocationBefore = await shown('node02', 'novanet', 'InvocationID');
+    const invocationBefore = await unitProperty('node02', 'novanet', 'InvocationID');
     const release = await restartThatHangs(killedConsole);
     const pid = await childOf(killedConsole.pid);
     process.kill(pid, 'SIGKILL');
@@ -60,15 +70,15 @@ describe('an action', () => {
     await session.press('4');
     await session.until(onActionsPage(/restart novanet@node02[\s\S]*outcome not known/));
     await release();
-    await expect.poll(() => shown('node02', 'novanet', 'InvocationID')).not.toBe(invocationBefore);
-    await session.until(healthy);
+    await expect.poll(() => unitProperty('node02', 'novanet', 'InvocationID')).not.toBe(invocationBefore);
+    await session.until(HEALTHY_HEADLINE);
     expect(operator.audit()).toHaveLength(1);
   });
 });
 
 describe('a console', () => {
   it('leaves no process on the hosts, neither log readers nor ssh sessions', { tags: 'gate' }, async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.openHealthy();
     const countLogReaders = async (): Promise<number> =>
       (await onHost('node02', 'pgrep', '-u', 'ops', '-x', 'journalctl')).split('\n').filter(Boolean).length;
@@ -84,7 +94,7 @@ describe('a console', () => {
     await session.press('q');
     expect((await session.exited).code).toBe(0);
     await expect.poll(operatorProcesses).toEqual(nodes.map(() => ''));
-    expect(await statusSays(operator, healthy)).toMatchObject({ verdict: 'ok' });
+    expect(await waitForStatusHeadline(operator, HEALTHY_HEADLINE)).toMatchObject({ verdict: 'ok' });
     await expect.poll(operatorProcesses).toEqual(nodes.map(() => ''));
     expect(operator.audit()).toEqual([]);
   });

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, inject, it } from 'vitest';
 import { downOn, FIRST_STEP, pattern } from '../../helpers/screen-text.ts';
-import { configDesk, lab } from '../hosts.ts';
+import { lab, operatorWithConfig } from '../hosts.ts';
 import { labDirectory, labScript } from '../script.ts';
 
 const node = 'node04';
@@ -31,7 +31,7 @@ describe('a service that exceeds its memory limit', () => {
       'topology.yaml': 'name: store\nservices: [{ name: cache, title: Cache, unit: cache.service }]',
     };
     await expect.poll(() => lab('ssh', node, 'systemctl', 'is-active', 'cache')).toBe('active');
-    const session = await configDesk(config, files, 'options: [ConnectTimeout=30]').open(80, 24);
+    const session = await operatorWithConfig(config, files, 'options: [ConnectTimeout=30]').open(80, 24);
     await session.until(/healthy/);
     // The cache service starts to allocate memory when this file appears.
     writeFileSync(join(labDirectory(), 'nodes', node, 'merged', 'var', 'lib', 'lab', 'grow'), '');

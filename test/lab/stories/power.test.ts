@@ -1,23 +1,31 @@
 /** Tests hosts that lose power or reboot: the console reconnects by itself. */
 import { describe, expect, it } from 'vitest';
-import { untilHeard } from '../../e2e/answer.ts';
+import { untilKeysAccepted } from '../../e2e/confirm.ts';
 import { selectInstance } from '../../e2e/select.ts';
 import { LOST_QUORUM, pattern, voteCount } from '../../helpers/screen-text.ts';
-import { desk, healthy, holdStart, lab, shown, statusSays, untilConnected } from '../hosts.ts';
+import {
+  HEALTHY_HEADLINE,
+  holdStart,
+  lab,
+  operatorHost,
+  unitProperty,
+  untilConnected,
+  waitForStatusHeadline,
+} from '../hosts.ts';
 import { expectReport } from '../report.ts';
 
 describe('a host', () => {
   it('that loses power together with a second host breaks the quorum until both are back', async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const openedMs = Date.now();
     const session = await operator.openHealthy();
     const onTwoHosts = (command: string) => Promise.all([lab(command, 'node02'), lab(command, 'node03')]);
     await onTwoHosts('yank');
     await session.until(pattern`${LOST_QUORUM}: ${voteCount(1, 3, 2)}`);
     const displayedMs = Date.now();
-    expect((await statusSays(operator, /quorum/)).verdict).toBe('down');
+    expect((await waitForStatusHeadline(operator, /quorum/)).verdict).toBe('down');
     await onTwoHosts('on');
-    await session.until(healthy);
+    await session.until(HEALTHY_HEADLINE);
     await expectReport(operator, {
       openedMs,
       displayedMs,
@@ -27,18 +35,18 @@ describe('a host', () => {
   });
 
   it('is displayed as booting during a reboot, then as healthy with its new process id', async () => {
-    const session = await desk().openHealthy();
+    const session = await operatorHost().openHealthy();
     const release = await holdStart('node02', 'chainfire');
     await lab('reboot', 'node02');
-    await expect.poll(() => shown('node02', 'chainfire', 'SubState')).toBe('start-pre');
+    await expect.poll(() => unitProperty('node02', 'chainfire', 'SubState')).toBe('start-pre');
     await session.until(/◌ Booting node02: /);
     await release();
-    await session.until(healthy);
-    await untilHeard(session);
+    await session.until(HEALTHY_HEADLINE);
+    await untilKeysAccepted(session);
     await untilConnected(session);
     await selectInstance(session, 'chainfire', 'node02');
     await session.press('enter');
-    const pid = await shown('node02', 'chainfire', 'MainPID');
+    const pid = await unitProperty('node02', 'chainfire', 'MainPID');
     await session.until(new RegExp(`active \\(running\\) for .* · 0 restarts · pid ${pid}\\b`));
   });
 });

@@ -1,22 +1,30 @@
 /** Tests that restarts keep the quorum: those of a rollout, and those of two operators who do not know of each other. */
 import { describe, expect, it } from 'vitest';
 import { restartTitle } from '../../helpers/screen-text.ts';
-import { confirm, desk, holdStart, type Node, nodes, onHost, shown } from '../hosts.ts';
+import {
+  holdStart,
+  type Node,
+  nodes,
+  onHost,
+  operatorHost,
+  pressAndConfirm,
+  unitProperty,
+} from '../hosts.ts';
 
 /** When Chainfire last stopped and was ready again, as systemd has noted it. All hosts have the same clock. */
 const downtimeOn = async (node: Node) => ({
   node,
-  fromUs: Number(await shown(node, 'chainfire', 'ActiveExitTimestampMonotonic')),
-  toUs: Number(await shown(node, 'chainfire', 'ActiveEnterTimestampMonotonic')),
+  fromUs: Number(await unitProperty(node, 'chainfire', 'ActiveExitTimestampMonotonic')),
+  toUs: Number(await unitProperty(node, 'chainfire', 'ActiveEnterTimestampMonotonic')),
 });
 
 describe('the quorum', { tags: 'gate' }, () => {
   it('is kept during a rolling restart of chainfire, in which the leader is last', async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.openHealthy();
     await session.press('g');
     await session.until(/❯.*chainfire +● ok, leader node01/);
-    await confirm(session, 'r', restartTitle('chainfire', '3 nodes'));
+    await pressAndConfirm(session, 'r', restartTitle('chainfire', '3 nodes'));
     for (const done of [1, 2, 3])
       await expect
         .poll(() => operator.audit().filter(({ outcome }) => outcome === 'succeeded').length)
@@ -33,10 +41,10 @@ describe('the quorum', { tags: 'gate' }, () => {
   it('is kept by refusing a restart while another operator is restarting another member', async () => {
     // Each operator has a separate audit file, as on two hosts: only the notes on the nodes reveal the other's action.
     const restart = (node: Node, ...confirmFlags: string[]) =>
-      desk().run('restart', `chainfire@${node}`, ...confirmFlags);
+      operatorHost().run('restart', `chainfire@${node}`, ...confirmFlags);
     const release = await holdStart('node03', 'chainfire');
     const first = restart('node03', '--confirm', 'chainfire');
-    await expect.poll(() => shown('node03', 'chainfire', 'SubState')).toBe('start-pre');
+    await expect.poll(() => unitProperty('node03', 'chainfire', 'SubState')).toBe('start-pre');
     const second = await restart('node02', '--yes');
     expect(second.stdout).toMatch(/ has been restarting chainfire@node03 for /);
     expect(second.exitCode).not.toBe(0);

@@ -2,28 +2,38 @@
 
 import { describe, expect, it } from 'vitest';
 import { selectInstance } from '../../e2e/select.ts';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { KILLED, LOST_QUORUM, pattern, restartTitle } from '../../helpers/screen-text.ts';
-import { allActiveOn, confirm, desk, healthy, lab, onHost, sh, shown, statusSays } from '../hosts.ts';
+import {
+  HEALTHY_HEADLINE,
+  lab,
+  onHost,
+  operatorHost,
+  pressAndConfirm,
+  sh,
+  unitProperty,
+  untilAllActiveOn,
+  waitForStatusHeadline,
+} from '../hosts.ts';
 import { expectReport } from '../report.ts';
 
 describe('a service that went down', () => {
   it('after a SIGTERM recovers when it is restarted from the console', { tags: 'gate' }, async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const openedMs = Date.now();
     const session = await operator.openHealthy();
     // systemd does not restart a daemon that exits cleanly after a SIGTERM, nor stop the units that require it.
     await lab('kill', 'node02', 'chainfire', 'TERM');
     await session.until(/chainfire.*down/i);
     const displayedMs = Date.now();
-    expect(await shown('node02', 'chainfire', 'ActiveState')).toBe('inactive');
-    expect((await statusSays(operator, /chainfire/i)).verdict).not.toBe('ok');
+    expect(await unitProperty('node02', 'chainfire', 'ActiveState')).toBe('inactive');
+    expect((await waitForStatusHeadline(operator, /chainfire/i)).verdict).not.toBe('ok');
 
     await selectInstance(session, 'chainfire', 'node02');
-    await confirm(session, palette('restart'), restartTitle('chainfire', 'node02'));
+    await pressAndConfirm(session, paletteKeys('restart'), restartTitle('chainfire', 'node02'));
     await session.until(/● restart chainfire@node02[\s\S]*recovered/);
-    await session.until(healthy);
-    await allActiveOn('node02');
+    await session.until(HEALTHY_HEADLINE);
+    await untilAllActiveOn('node02');
     await expectReport(operator, {
       openedMs,
       displayedMs,
@@ -37,12 +47,12 @@ describe('a service that went down', () => {
   });
 
   it('is restarted by systemd after a SIGKILL', async () => {
-    const session = await desk().openHealthy();
+    const session = await operatorHost().openHealthy();
     await lab('kill', 'node02', 'chainfire', 'KILL');
     const text = await session.until(pattern`${KILLED}`);
     expect(text).not.toContain(LOST_QUORUM);
-    await session.until(healthy);
-    expect(await shown('node02', 'chainfire', 'NRestarts')).toBe('1');
+    await session.until(HEALTHY_HEADLINE);
+    expect(await unitProperty('node02', 'chainfire', 'NRestarts')).toBe('1');
     await selectInstance(session, 'chainfire', 'node02');
     await session.press('enter');
     await session.until(/active \(running\) for .* · 1 restart/);
@@ -51,22 +61,27 @@ describe('a service that went down', () => {
   it('together with its dependency chainfire recovers through the "bring up" action on the node', {
     tags: 'gate',
   }, async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.openHealthy();
     await onHost('node02', 'systemctl', 'stop', 'chainfire');
     await onHost('node02', 'systemctl', 'start', 'chainfire');
-    expect(await shown('node02', 'iam', 'ActiveState')).toBe('inactive');
+    expect(await unitProperty('node02', 'iam', 'ActiveState')).toBe('inactive');
     expect(await onHost('node02', 'systemctl', '--failed', '--no-legend')).toBe('');
     expect(
-      (await statusSays(operator, /5 units on node02 were not restarted after chainfire restarted/)).verdict,
+      (
+        await waitForStatusHeadline(
+          operator,
+          /5 units on node02 were not restarted after chainfire restarted/,
+        )
+      ).verdict,
     ).not.toBe('ok');
     await session.press('2', 'j');
     await session.until(/❯node02/);
     await session.until(/5 units on node02 were not restarted/);
-    const dialog = await confirm(session, palette('bring up'), 'Bring up node02');
+    const dialog = await pressAndConfirm(session, paletteKeys('bring up'), 'Bring up node02');
     expect(dialog).toMatch(/starts flaredb, iam and 3 boot steps/);
     await session.until(/brought back flaredb, iam and 3 steps in \d+ s/);
-    await allActiveOn('node02');
+    await untilAllActiveOn('node02');
     await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'bring-up', target: 'node02' },
       { phase: 'outcome', verb: 'bring-up', outcome: 'succeeded', exitCode: 0 },
@@ -74,19 +89,23 @@ describe('a service that went down', () => {
   });
 
   it('recovers by a start that first resets its start limit', async () => {
-    const operator = desk();
+    const operator = operatorHost();
     const session = await operator.openHealthy();
     await lab('fault', 'node02', 'fail', 'fiberlb', 'no config');
     await lab('kill', 'node02', 'fiberlb');
     // The restarts by systemd alone would take half a minute to reach the limit.
     await sh('node02', 'for try in 1 2 3 4 5 6; do systemctl start fiberlb; done');
-    const fiberlbState = () => shown('node02', 'fiberlb', 'ActiveState');
+    const fiberlbState = () => unitProperty('node02', 'fiberlb', 'ActiveState');
     await expect.poll(fiberlbState).toBe('failed');
-    expect((await statusSays(operator, /fiberlb/i)).verdict).not.toBe('ok');
+    expect((await waitForStatusHeadline(operator, /fiberlb/i)).verdict).not.toBe('ok');
     await lab('clear', 'node02', 'fail', 'fiberlb');
     await selectInstance(session, 'fiberlb', 'node02');
     await session.until(/✖ (failed|down)/);
-    const dialog = await confirm(session, [...palette('start'), 'tab'], 'Start fiberlb on node02');
+    const dialog = await pressAndConfirm(
+      session,
+      [...paletteKeys('start'), 'tab'],
+      'Start fiberlb on node02',
+    );
     expect(dialog).toMatch(/reset-failed -- fiberlb\.service/);
     await session.until(/● start fiberlb@node02[\s\S]*up in <?\d+ s/);
     expect(await fiberlbState()).toBe('active');

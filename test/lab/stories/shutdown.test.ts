@@ -3,22 +3,22 @@ import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, it, onTestFinished } from 'vitest';
-import { sayYes } from '../../e2e/answer.ts';
+import { confirmDialog } from '../../e2e/confirm.ts';
 import { launch, type ProcessSession, program } from '../../e2e/driver.ts';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { READY_FOR_YES } from '../../helpers/screen-text.ts';
 import {
-  configDesk,
-  type Desk,
   type Node,
   nodes,
+  type OperatorHost,
   onHost,
-  plain,
+  operatorWithConfig,
   sh,
   sshConfig,
   untilConnected,
+  unwrapText,
 } from '../hosts.ts';
-import { HANG_MS, labDirectory, labScript, ownLab } from '../script.ts';
+import { LAB_TIMEOUT_MS, labDirectory, labScript, workerLabEnv } from '../script.ts';
 
 const CONFIG = `topology: topology.yaml\nnodes: [${nodes.join(', ')}]`;
 const TOPOLOGY = JSON.stringify({ name: 'web', services: [{ name: 'web', unit: 'web.service' }] });
@@ -38,7 +38,10 @@ const prepareHosts = () =>
 
 const openConsole = async (routes = '') => {
   await prepareHosts();
-  const operator = configDesk(CONFIG, { 'topology.yaml': TOPOLOGY, ssh_config: `${routes}\n${sshConfig()}` });
+  const operator = operatorWithConfig(CONFIG, {
+    'topology.yaml': TOPOLOGY,
+    ssh_config: `${routes}\n${sshConfig()}`,
+  });
   const screen = await operator.open(160, 50);
   await untilConnected(screen);
   return { operator, screen };
@@ -46,19 +49,19 @@ const openConsole = async (routes = '') => {
 
 /** Opens the confirmation, and returns its text once all nodes have answered. */
 const planReboot = async (screen: ProcessSession): Promise<string> => {
-  await screen.press(...palette('reboot all'));
-  return plain(
+  await screen.press(...paletteKeys('reboot all'));
+  return unwrapText(
     await screen.until(
       (text) => text.includes('Reboot 3 nodes') && !text.includes('not been checked'),
-      HANG_MS,
+      LAB_TIMEOUT_MS,
     ),
   );
 };
 
-const rebootedNodes = (operator: Desk) =>
+const rebootedNodes = (operator: OperatorHost) =>
   operator.audit().flatMap(({ node, phase }) => (phase === 'intent' ? [node] : []));
 
-const untilRolloutEnds = (operator: Desk) =>
+const untilRolloutEnds = (operator: OperatorHost) =>
   expect.poll(() => operator.audit().find(({ phase }) => phase === 'rollout-end')).toBeDefined();
 
 /** Installs a package whose script never ends. dpkg runs in no job, as it does in somebody's shell. */
@@ -103,7 +106,7 @@ it('reboots an idle node without logind, and stops the rollout at a node where a
   await planReboot(screen);
   await screen.until((text) => text.includes(READY_FOR_YES) && !text.includes('hazard'));
   await beginUpgrade('node02');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await untilRolloutEnds(operator);
   await screen.until(/dpkg is at work on node02/u);
   expect(rebootedNodes(operator)).toEqual(['node01']);
@@ -116,7 +119,7 @@ it('reboots the jump host last, and reaches the other nodes again', async () => 
   expect(text).toContain('node01 is the jump host');
   expect(text).toContain('3. node01 (jump host)');
   await screen.press(...'node01');
-  await sayYes(screen);
+  await confirmDialog(screen);
   for (const count of [2, 3])
     await expect.poll(() => rebootedNodes(operator).length).toBeGreaterThanOrEqual(count);
   await untilRolloutEnds(operator);
@@ -154,14 +157,14 @@ it('detects which node the console runs on and plans its reboot last, although a
   await prepareHosts();
   const variables = ['HOME=/root', 'LANG=C.UTF-8', 'TERM=xterm', 'PLASMATOP_TEST_ACK_KEYS=1'];
   const command = [labScript, 'exec', 'node01', ...variables, ...(await installConsole('node01'))] as const;
-  const screen = launch({ args: [], command, columns: 160, rows: 50, env: ownLab() });
+  const screen = launch({ args: [], command, columns: 160, rows: 50, env: workerLabEnv() });
   onTestFinished(async () => {
     // A signal would reach only the shell that has entered the host.
     screen.hangUp();
     await screen.exited;
     screen.dispose();
   });
-  await screen.until(/healthy/u, HANG_MS);
+  await screen.until(/healthy/u, LAB_TIMEOUT_MS);
   await untilConnected(screen);
   const text = await planReboot(screen);
   expect(text.match(/the console runs on \w+/gu)).toEqual(['the console runs on node01']);

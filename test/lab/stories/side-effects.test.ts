@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { type Desk, servicesDesk, sh, shown } from '../hosts.ts';
+import { type OperatorHost, operatorWithServices, sh, unitProperty } from '../hosts.ts';
 
 const NODE = 'node01';
 
@@ -12,7 +12,7 @@ const NODE = 'node01';
 const installUnits = async (
   files: Readonly<Record<string, string>>,
   watched: readonly string[],
-): Promise<Desk> => {
+): Promise<OperatorHost> => {
   const paths = Object.keys(files);
   const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1)).join(' ');
   const writes = Object.entries(files).map(
@@ -23,7 +23,7 @@ const installUnits = async (
     NODE,
     `${writes.join('; ')}; systemctl enable -q ${paths.join(' ')}; for unit in ${names}; do systemctl start $unit; done`,
   );
-  return servicesDesk(
+  return operatorWithServices(
     NODE,
     watched.map((name) => ({ name, unit: `${name}.service` })),
   );
@@ -51,7 +51,7 @@ describe('the plan of an action with side effects', () => {
 
     // Whether a restart leaves the tunnel stopped depends on the version of systemd.
     const restartOutput = await run('restart', 'proxy', '--confirm', 'proxy');
-    const isStopped = (await shown(NODE, 'tunnel', 'ActiveState')) === 'inactive';
+    const isStopped = (await unitProperty(NODE, 'tunnel', 'ActiveState')) === 'inactive';
     expect(restartOutput.includes('tunnel stops, and stays stopped'), restartOutput).toBe(isStopped);
     expect(await run('start', 'green', '--yes')).toMatch(/blue stops, and stays stopped[\s\S]*unconfirmed/);
     expect(await run('stop', 'agent', '--confirm', 'agent')).toMatch(

@@ -1,12 +1,12 @@
 /** Tests two special kinds of service on a real systemd: a pool of template instances, and a user unit. */
 
 import { describe, expect, it } from 'vitest';
-import { sayYes } from '../../e2e/answer.ts';
+import { confirmDialog } from '../../e2e/confirm.ts';
 import { KILLED, pattern, RECOVERED_IN, restartTitle } from '../../helpers/screen-text.ts';
-import { confirm, servicesDesk, sh, shown, statusSays } from '../hosts.ts';
+import { operatorWithServices, pressAndConfirm, sh, unitProperty, waitForStatusHeadline } from '../hosts.ts';
 
 const NODE = 'node02';
-const invocationIdOf = (id: number): Promise<string> => shown(NODE, `worker@${id}`, 'InvocationID');
+const invocationIdOf = (id: number): Promise<string> => unitProperty(NODE, `worker@${id}`, 'InvocationID');
 
 describe('a pool of workers', () => {
   it('restarts only its failed worker, and picks up new workers automatically', async () => {
@@ -19,7 +19,7 @@ X
       systemctl daemon-reload; systemctl start worker@1 worker@2 worker@3`,
     );
     const before = [await invocationIdOf(1), await invocationIdOf(2), await invocationIdOf(3)];
-    const operator = servicesDesk(NODE, [{ name: 'worker', unit: 'worker@*.service' }]);
+    const operator = operatorWithServices(NODE, [{ name: 'worker', unit: 'worker@*.service' }]);
     const session = await operator.open();
     await session.until(/healthy/);
 
@@ -27,7 +27,7 @@ X
     await session.until(/1 of 3 units down: worker@2 failed/);
     await session.press('1', 'r');
     await session.until(/worker@2, not the other 2/);
-    await sayYes(session);
+    await confirmDialog(session);
     await session.until(pattern`${RECOVERED_IN}`);
     const after = [await invocationIdOf(1), await invocationIdOf(2), await invocationIdOf(3)];
     expect(after.map((invocationId, index) => invocationId === before[index])).toEqual([true, false, true]);
@@ -48,7 +48,7 @@ X
     await session.until(/stopped and not enabled: worker@4/);
     await session.press('esc');
     await session.until(/healthy/);
-    await statusSays(operator, /healthy/);
+    await waitForStatusHeadline(operator, /healthy/);
   });
 });
 
@@ -66,7 +66,7 @@ ExecStart=/bin/sh -c 'echo hello from %n; exec sleep infinity'
 WantedBy=default.target
 X`,
     );
-    const operator = servicesDesk(NODE, [{ name: 'sync', unit: 'sync.service', scope: 'user' }]);
+    const operator = operatorWithServices(NODE, [{ name: 'sync', unit: 'sync.service', scope: 'user' }]);
     const session = await operator.open();
     await session.until(/systemd does not run for its account/);
     // Without pam_systemd, the user manager needs XDG_RUNTIME_DIR to be set explicitly.
@@ -80,7 +80,7 @@ X`,
 
     await asAccount('systemctl --user kill --signal=KILL sync');
     await session.until(pattern`failed, ${KILLED}`);
-    const dialog = await confirm(session, 'r', restartTitle('sync', NODE));
+    const dialog = await pressAndConfirm(session, 'r', restartTitle('sync', NODE));
     expect(dialog).toMatch(/XDG_RUNTIME_DIR=\/run\/user\/\d+\S* systemctl --user restart -- sync\.service/u);
     await session.until(pattern`${RECOVERED_IN}`);
     expect(await asAccount('systemctl --user is-active sync')).toBe('active');

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { KILLED, pattern } from '../../helpers/screen-text.ts';
-import { allActiveOn, desk, lab, sh, shown } from '../hosts.ts';
+import { lab, operatorHost, sh, unitProperty, untilAllActiveOn } from '../hosts.ts';
 import { secondsAfter } from '../report.ts';
 
 /** When systemd on the host last wrote this about the unit, ms; NaN if it has not. */
@@ -14,12 +14,12 @@ const loggedMs = async (message: string): Promise<number> => {
 describe('a console opened after an incident', () => {
   it("lists the times of a unit's earlier failure and restart from the journal", async () => {
     await lab('kill', 'node02', 'fiberlb');
-    await expect.poll(() => shown('node02', 'fiberlb', 'NRestarts')).toBe('1');
-    await allActiveOn('node02');
+    await expect.poll(() => unitProperty('node02', 'fiberlb', 'NRestarts')).toBe('1');
+    await untilAllActiveOn('node02');
     const failedMs = await loggedMs('Main process exited');
     const startedMs = await loggedMs('Started ');
     const openedMs = Date.now();
-    const session = await desk().openHealthy();
+    const session = await operatorHost().openHealthy();
     await session.press('4');
     const text = await session.until(pattern`fiberlb@node02 .*journal: failed, ${KILLED}`);
     const timeOf = (event: string): string =>

@@ -4,9 +4,9 @@
  */
 import { expect, it } from 'vitest';
 import { LOST_QUORUM } from '../../helpers/screen-text.ts';
-import { HANGING_COMMAND } from '../harness/links.ts';
+import { HANGING_COMMAND } from '../harness/fake-ssh.ts';
 import { openSimulated, type Screen } from '../harness/simulated.ts';
-import { expectUntouched, plain, sayYes } from './helpers.ts';
+import { confirmDialog, expectNoActionRan, withoutLayout } from './helpers.ts';
 
 const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
@@ -15,8 +15,8 @@ const runAdHocCommand = async (screen: Screen, line: string): Promise<string> =>
   await screen.press('!', line);
   const text = await screen.press('enter');
   await screen.press(/Type (.+?) to continue/u.exec(text)?.[1] ?? '');
-  await sayYes(screen);
-  return plain(text.slice(text.indexOf('Run `')));
+  await confirmDialog(screen);
+  return withoutLayout(text.slice(text.indexOf('Run `')));
 };
 
 it('groups the nodes by command output and exit code, without waiting for an outage to end', async () => {
@@ -67,7 +67,7 @@ it('runs nothing if the command is empty or too long, or the confirmation text i
   await screen.press('esc', '!', 'uname', 'enter');
   await clock.advance(2000);
   expect(await screen.press('ctrl-y')).toMatch(/type 3 nodes/iu);
-  expectUntouched(simulation);
+  expectNoActionRan(simulation);
 });
 
 it('skips nodes that the filter hides, and rejects a pasted command that contains a tab', async () => {

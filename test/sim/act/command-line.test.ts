@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { pattern, restartTitle } from '../../helpers/screen-text.ts';
 import { EXIT } from '../harness/exit-codes.ts';
 import { simulate } from '../harness/simulated.ts';
-import { changing, expectUntouched, shown, untilUnit } from './helpers.ts';
+import { expectNoActionRan, mutatingCommands, readUnitProperty, untilUnitState } from './helpers.ts';
 
 const parseJsonLines = (stdout: string): Record<string, unknown>[] =>
   stdout.split('\n').map((line) => JSON.parse(line));
@@ -22,12 +22,12 @@ describe('an action', () => {
     expect(stdout).toMatch(/^ {2}runs +ssh node02 -- sudo -n systemctl restart -- chainfire\.service$/m);
     expect(stdout).toMatch(/^ {2}effect +flaredb, .*iam/m);
     expect(stdout).toMatch(/^could-run: restart chainfire@node02: .*nothing was sent$/m);
-    expectUntouched(cluster);
+    expectNoActionRan(cluster);
   });
 
   it('runs with --yes, is audited before it is sent, and is tracked until the service is healthy', async () => {
     const cluster = simulate();
-    const before = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
+    const before = await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID');
     const auditCountsWhenSent: number[] = [];
     cluster.fakeSsh.intercept = ({ line }) =>
       void (line.startsWith('sudo -n systemctl') && auditCountsWhenSent.push(cluster.audit().length));
@@ -39,7 +39,7 @@ describe('an action', () => {
     });
     expect(stdout).toMatch(/^\d\d:\d\d:\d\d {2}fiberlb@node02 {2}running +sudo -n systemctl restart/m);
     expect(stdout).toMatch(/\nsucceeded after 0:\d\d: restart fiberlb@node02: /);
-    expect(await shown(cluster, 'node02', 'fiberlb', 'InvocationID')).not.toBe(before);
+    expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID')).not.toBe(before);
     expect(cluster.audit()).toMatchObject([
       { phase: 'intent', verb: 'restart', target: 'fiberlb@node02' },
       { phase: 'outcome', verb: 'restart', target: 'fiberlb@node02', outcome: 'succeeded' },
@@ -103,7 +103,7 @@ describe('an action', () => {
     const { exitCode, stdout, stderr } = await cluster.run(...line.split(' '));
     expect(stdout + stderr).toMatch(expectedOutput);
     expect(exitCode).toBe(code);
-    expectUntouched(cluster);
+    expectNoActionRan(cluster);
   });
 
   it.each([
@@ -124,7 +124,7 @@ describe('an action', () => {
     await screen.until('Continue? [y/N]');
     await screen.press(`${answer}\n`);
     expect(await cluster.clock.resolve(screen.exited)).toBe(code);
-    expect(changing(cluster).length > 0).toBe(code === 0);
+    expect(mutatingCommands(cluster).length > 0).toBe(code === 0);
   });
 
   it('needs the name of the service when it breaks a quorum; --yes is not enough', async () => {
@@ -146,14 +146,14 @@ describe('an action', () => {
       return cluster.clock.resolve(screen.exited);
     };
     expect(await exitCodeAfterTyping('y')).toBe(EXIT.notPermitted);
-    expectUntouched(cluster);
+    expectNoActionRan(cluster);
     expect(await exitCodeAfterTyping('chainfire')).toBe(0);
     expect(await cluster.run(...restart, '--confirm', 'chainfire')).toMatchObject({ exitCode: 0 });
   });
 
   it('runs a failed first-boot step again', async () => {
     const cluster = simulate({ scenario: 'join-failure', speed: 10 });
-    await untilUnit(cluster, 'node03', 'flaredb-cluster-join', 'failed');
+    await untilUnitState(cluster, 'node03', 'flaredb-cluster-join', 'failed');
     const { exitCode, stdout } = await cluster.run('restart', 'flaredb-cluster-join@node03', '--yes');
     expect(stdout).toMatch(/ {2}runs +ssh .*systemctl restart --no-block -- flaredb-cluster-join/);
     expect(stdout).toMatch(/\nsucceeded after 0:\d\d: .*done in .*exit 0/);
@@ -172,7 +172,7 @@ describe('an action', () => {
   it('fails when the unit is stopped during its restart', async () => {
     const cluster = simulate();
     const restart = cluster.start('restart', 'plasmavmc@node02', '--yes');
-    await untilUnit(cluster, 'node02', 'plasmavmc', 'activating');
+    await untilUnitState(cluster, 'node02', 'plasmavmc', 'activating');
     await cluster.onNode('node02', 'sudo systemctl stop plasmavmc');
     expect(await restart.ended()).toMatchObject({
       exitCode: 1,
@@ -214,7 +214,7 @@ describe('a rolling restart', () => {
   it('starts no further node after a signal', async () => {
     const cluster = simulate();
     const rollout = cluster.start('restart', 'plasmavmc', '--rolling', '--yes');
-    await untilUnit(cluster, 'node01', 'plasmavmc', 'activating');
+    await untilUnitState(cluster, 'node01', 'plasmavmc', 'activating');
     await rollout.stop();
     expect(rollout.stdout()).toMatch(/\ncancelled after .*not started node02/);
     expect(cluster.audit()).toMatchObject([

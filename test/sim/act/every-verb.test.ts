@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { commandFor, type Verb, verbs } from '../../../src/model/actions/verbs.ts';
 import { type Simulation, simulate } from '../harness/simulated.ts';
-import { changing, expectUntouched, shown, untilUnit } from './helpers.ts';
+import { expectNoActionRan, mutatingCommands, readUnitProperty, untilUnitState } from './helpers.ts';
 
 /** Each verb's target in `brokenCluster`, in an order in which each leaves something to do for the next. */
 const TARGETS: Readonly<Record<Exclude<Verb, 'rerun' | 'run'>, string>> = {
@@ -30,14 +30,14 @@ const runVerb = ({ run }: Simulation, verb: Verb, target: string) =>
 /** A cluster in which each verb has something to do. */
 const brokenCluster = async (): Promise<Simulation> => {
   const cluster = simulate({ scenario: 'quorum-loss', speed: 10 });
-  for (const node of ['node02', 'node03']) await untilUnit(cluster, node, 'chainfire', 'failed');
+  for (const node of ['node02', 'node03']) await untilUnitState(cluster, node, 'chainfire', 'failed');
   await cluster.onNode('node01', 'sudo systemctl stop novanet k8shost; sudo systemctl freeze fiberlb');
   return cluster;
 };
 
 const changeHostKeys = ({ world, fakeSsh }: Simulation): void => {
   for (const { name } of world.nodes())
-    fakeSsh.cut.set(name, {
+    fakeSsh.failures.set(name, {
       kind: 'host-key-changed',
       detail: 'its host key has changed',
       remedy: 'check it',
@@ -79,7 +79,7 @@ it.each<[why: string, injectFault: (cluster: Simulation) => void, expectedOutput
       exitCode: 2,
       stdout: expect.stringMatching(expectedOutput),
     });
-  expect(changing(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
+  expect(mutatingCommands(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
 });
 
 it('every verb sends its systemctl command when there is no fault, and writes two audit records', async () => {
@@ -90,7 +90,9 @@ it('every verb sends its systemctl command when there is no fault, and writes tw
     const { exitCode, stdout } = await runVerb(cluster, verb, target);
     // The demo's services have no workers that would prove a reload.
     expect(exitCode, stdout).toBe(verb === 'reload' ? 3 : 0);
-    expect(changing(cluster).join('\n')).toContain(`sudo -n systemctl ${verbs[verb].systemctl.join(' ')}`);
+    expect(mutatingCommands(cluster).join('\n')).toContain(
+      `sudo -n systemctl ${verbs[verb].systemctl.join(' ')}`,
+    );
   }
   expect(cluster.audit().map(({ verb, phase }) => `${verb} ${phase}`)).toEqual(
     VERBS_WITH_TARGETS.flatMap(([verb]) => [`${verb} intent`, `${verb} outcome`]),
@@ -109,13 +111,13 @@ it('a verb without sudo rights is refused in advance, or fails in sudo if the ri
     expect(stdout).toContain(`no permission for \`sudo -n systemctl ${verbs[verb].systemctl.join(' ')} -- `);
     expect(exitCode).toBe(2);
   }
-  expectUntouched(cluster);
+  expectNoActionRan(cluster);
   cluster.configure({ ssh: { sudo: true, checkRights: false } });
   expect(await runVerb(cluster, 'stop', 'fiberlb@node02')).toMatchObject({
     exitCode: 1,
     stdout: expect.stringMatching(/^failed .*a password is required – allow it in sudoers: NOPASSWD/mu),
   });
-  expect(await shown(cluster, 'node02', 'fiberlb')).toBe('active');
+  expect(await readUnitProperty(cluster, 'node02', 'fiberlb')).toBe('active');
 });
 
 it('a restart plan warns before the last start within the start limit if the account may not run reset-failed', async () => {

@@ -11,7 +11,7 @@ const MUTATING_PATTERNS = [
 ];
 
 /** The lines that have reached a node and do more than read. */
-export const changing = ({ fakeSsh }: Pick<Simulation, 'fakeSsh'>): readonly string[] =>
+export const mutatingCommands = ({ fakeSsh }: Pick<Simulation, 'fakeSsh'>): readonly string[] =>
   fakeSsh.sent
     .map(({ line }) => line)
     .filter((line) =>
@@ -19,11 +19,11 @@ export const changing = ({ fakeSsh }: Pick<Simulation, 'fakeSsh'>): readonly str
     );
 
 /** Fails if a node was changed, or if the audit has a record. */
-export const expectUntouched = (simulation: Pick<Simulation, 'fakeSsh' | 'audit'>): void =>
-  expect({ sent: changing(simulation), audit: simulation.audit() }).toEqual({ sent: [], audit: [] });
+export const expectNoActionRan = (simulation: Pick<Simulation, 'fakeSsh' | 'audit'>): void =>
+  expect({ sent: mutatingCommands(simulation), audit: simulation.audit() }).toEqual({ sent: [], audit: [] });
 
 /** One property of a unit, as systemd has it. */
-export const shown = async (
+export const readUnitProperty = async (
   { onNode }: Pick<Simulation, 'onNode'>,
   node: string,
   unit: string,
@@ -31,17 +31,17 @@ export const shown = async (
 ): Promise<string> => (await onNode(node, `systemctl show -P ${property} -- ${unit}.service`)).trim();
 
 /** Lets time pass until a unit is in this state. */
-export const untilUnit = ({ clock, world }: Simulation, node: string, unit: string, state: string) =>
+export const untilUnitState = ({ clock, world }: Simulation, node: string, unit: string, state: string) =>
   clock.until(() => expect(world.node(node)?.manager?.unit(`${unit}.service`)?.active).toBe(state));
 
 /** The text without frames and line breaks. */
-export const plain = (text: string): string => text.replace(/[│\s]+/gu, ' ');
+export const withoutLayout = (text: string): string => text.replace(/[│\s]+/gu, ' ');
 
 /** Filters the tree to a service, and puts the cursor on its row for node02. */
 export const selectOnNode02 = async (screen: Screen, service: string): Promise<void> =>
   expect(await screen.press('/', service, 'enter', 'g', 'right', 'down', 'down')).toMatch(/❯\W*node02/u);
 
-export const sayYes = async (screen: Screen): Promise<void> => {
+export const confirmDialog = async (screen: Screen): Promise<void> => {
   await screen.until(READY_FOR_YES);
   await screen.press('ctrl-y');
 };

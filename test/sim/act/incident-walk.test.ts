@@ -12,14 +12,14 @@ import {
   RECOVERED_IN,
 } from '../../helpers/screen-text.ts';
 import { openSimulated } from '../harness/simulated.ts';
-import { walk } from '../harness/walk.ts';
-import { sayYes } from './helpers.ts';
+import { documentedKeyPresser } from '../harness/walk.ts';
+import { confirmDialog } from './helpers.ts';
 
 const TREE = /SERVICE +STATE/u;
 
 it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report describes the incident', async () => {
   const { screen, audit, run } = await openSimulated({ scenario: 'quorum-loss', speed: 4 });
-  const press = walk('docs/incident.md', screen);
+  const press = documentedKeyPresser('docs/incident.md', screen);
 
   await screen.until(pattern`${LOST_QUORUM}[\s\S]*✖ failed +✖ failed[\s\S]* iam +⊘ blocked`);
   await screen.until(pattern`${FIRST_STEP}[\s\S]*❯├─▸ chainfire +✖[\s\S]*─ chainfire: \[log\]`);
@@ -40,7 +40,7 @@ it('the keys in docs/incident.md diagnose and fix a lost quorum, and the report 
   );
   expect(await screen.press('y')).toMatch(/Press Ctrl-Y to confirm/u);
   expect(audit()).toEqual([]);
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/\d of 4 .*4 details/u);
   await press('4', pattern`restart chainfire@node02 .*${RECOVERED_IN}`);
   await screen.until(

@@ -7,9 +7,9 @@ import { describe, expect, it } from 'vitest';
 import { LEASE_MS } from '../../../src/act/run/lease-notes.ts';
 import { pattern, READY_FOR_YES, RECOVERED_IN } from '../../helpers/screen-text.ts';
 import { EXIT } from '../harness/exit-codes.ts';
-import { HANGING_COMMAND } from '../harness/links.ts';
+import { HANGING_COMMAND } from '../harness/fake-ssh.ts';
 import { openSimulated, simulate } from '../harness/simulated.ts';
-import { changing, plain, sayYes, selectOnNode02 } from './helpers.ts';
+import { confirmDialog, mutatingCommands, selectOnNode02, withoutLayout } from './helpers.ts';
 
 describe.each([
   ['restart', pattern`^${RECOVERED_IN} .*, although the ssh connection was lost$`],
@@ -23,17 +23,17 @@ describe.each([
     const command = `sudo -n systemctl ${verb} -- chainfire.service`;
     cluster.fakeSsh.intercept = ({ line }) => (line === command ? HANGING_COMMAND : undefined);
     const action = cluster.start(verb, 'chainfire@node02', '--confirm', 'chainfire');
-    await cluster.clock.until(() => expect(changing(cluster)).toContain(command));
+    await cluster.clock.until(() => expect(mutatingCommands(cluster)).toContain(command));
     const applyOnNode = () => cluster.onNode('node02', `sudo systemctl ${verb} chainfire`);
     return { ...cluster, action, applyOnNode };
   };
 
   it('reads its outcome from the node after ssh reconnects', async () => {
     const { fakeSsh, clock, action, applyOnNode, audit } = await startHangingAction();
-    fakeSsh.cut.set('node02', { kind: 'closed', detail: 'the connection ended', remedy: '' });
+    fakeSsh.failures.set('node02', { kind: 'closed', detail: 'the connection ended', remedy: '' });
     await clock.until(() => expect(action.stdout()).toContain('connection lost'));
     await applyOnNode();
-    fakeSsh.cut.clear();
+    fakeSsh.failures.clear();
     expect(await action.ended()).toMatchObject({ exitCode: 0 });
     expect(audit()).toMatchObject([
       { verb },
@@ -69,9 +69,9 @@ describe('the lease note of another operator who restarts a member of the quorum
     await screen.until(READY_FOR_YES);
     await onNode('node01', WRITE_NOTE_COMMAND);
     await screen.press('ctrl-y');
-    await clock.until(() => expect(plain(screen.text())).toMatch(OTHER_OPERATOR_WARNING));
+    await clock.until(() => expect(withoutLayout(screen.text())).toMatch(OTHER_OPERATOR_WARNING));
     await clock.advance(2000);
-    expect(changing(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
+    expect(mutatingCommands(cluster).filter((line) => line.startsWith('sudo'))).toEqual([]);
     expect(cluster.audit()).toEqual([]);
   });
 
@@ -81,13 +81,13 @@ describe('the lease note of another operator who restarts a member of the quorum
     await onNode('node01', writeNoteForNode02);
     await selectOnNode02(screen, 'chainfire');
     await screen.press('r');
-    await sayYes(screen);
+    await confirmDialog(screen);
     await screen.until(/bob on jump2/u);
     await screen.press('r');
     await screen.until(/Type chainfire/u);
     await onNode('node01', writeNoteForNode02.replace('id=x', 'id=y'));
     await screen.press('chainfire');
-    await sayYes(screen);
+    await confirmDialog(screen);
     await screen.until(RECOVERED_IN);
   });
 
@@ -114,12 +114,12 @@ it('a confirmation lists recent sudo commands of other users, but not the comman
   const { screen, onNode, clock } = await openSimulated({ columns: 100, rows: 30, speed: 10 });
   await selectOnNode02(screen, 'fiberlb');
   await screen.press('r');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(RECOVERED_IN);
   await onNode('node02', 'sudo -n systemctl reset-failed fiberlb', 'bob');
   await screen.press('r');
   await clock.until(() =>
-    expect(plain(screen.text())).toMatch(/recent bob reset fiberlb@node02 .*with sudo/u),
+    expect(withoutLayout(screen.text())).toMatch(/recent bob reset fiberlb@node02 .*with sudo/u),
   );
   expect(screen.text()).not.toContain('ops restarted');
 });

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import {
   failedWithExit,
   HEALTHY,
@@ -14,14 +14,21 @@ import {
   restartTitle,
 } from '../../helpers/screen-text.ts';
 import { openSimulated } from '../harness/simulated.ts';
-import { expectUntouched, plain, sayYes, selectOnNode02, shown, untilUnit } from './helpers.ts';
+import {
+  confirmDialog,
+  expectNoActionRan,
+  readUnitProperty,
+  selectOnNode02,
+  untilUnitState,
+  withoutLayout,
+} from './helpers.ts';
 
 const FAST_SIMULATION = { columns: 80, rows: 24, speed: 10 };
 
 it('stop requires the typed service name, start starts only that unit, and bring-up starts its dependants', async () => {
   const cluster = await openSimulated(FAST_SIMULATION);
   const { screen, audit } = cluster;
-  const stopConfirmation = plain(await screen.press('l', 'j', 'j', ...palette('stop')));
+  const stopConfirmation = withoutLayout(await screen.press('l', 'j', 'j', ...paletteKeys('stop')));
   expect(stopConfirmation).toContain('runs node02$ sudo -n systemctl stop -- chainfire.service');
   expect(stopConfirmation).toContain('effect flaredb, iam and 3 boot steps stop');
   expect(stopConfirmation).toContain('to undo bring up node02, or start only chainfire');
@@ -29,28 +36,28 @@ it('stop requires the typed service name, start starts only that unit, and bring
   await cluster.clock.advance(1000);
   expect(await screen.press('y', 'enter', 'ctrl-y')).toMatch(/type chainfire to go on/iu);
   await screen.press('esc');
-  expectUntouched(cluster);
+  expectNoActionRan(cluster);
 
-  await screen.press(...palette('stop'), ...'chainfire');
-  await sayYes(screen);
+  await screen.press(...paletteKeys('stop'), ...'chainfire');
+  await confirmDialog(screen);
   await screen.until(/stopped in <?\d+ s; flaredb, iam and 3 steps stopped with it/u);
-  expect(await screen.press(...palette('stop'))).toContain('it is already down');
+  expect(await screen.press(...paletteKeys('stop'))).toContain('it is already down');
   await screen.press('esc');
 
-  expect(plain(await screen.press(...palette('start')))).toContain(
+  expect(withoutLayout(await screen.press(...paletteKeys('start')))).toContain(
     'leaves flaredb, iam and 3 boot steps stopped',
   );
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/● start chainfire@node02[\s\S]*up in \d+ s/u);
-  expect(await shown(cluster, 'node02', 'flaredb')).toBe('inactive');
+  expect(await readUnitProperty(cluster, 'node02', 'flaredb')).toBe('inactive');
 
-  expect(plain(await screen.press(...palette('bring up')))).toContain(
+  expect(withoutLayout(await screen.press(...paletteKeys('bring up')))).toContain(
     'sudo -n systemctl start --no-block -- multi-user.target',
   );
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/brought back flaredb, iam and 3 steps in \d+ s/u);
   await screen.until(HEALTHY);
-  expect(await screen.press(...palette('bring up'))).toContain('nothing is down on node02');
+  expect(await screen.press(...paletteKeys('bring up'))).toContain('nothing is down on node02');
   expect(audit()).toMatchObject(
     ['stop', 'start', 'bring-up'].flatMap((verb) => [
       { verb, phase: 'intent', node: 'node02' },
@@ -62,33 +69,33 @@ it('stop requires the typed service name, start starts only that unit, and bring
 it('stops and starts a whole node, each with one command that names all its services', async () => {
   const cluster = await openSimulated(FAST_SIMULATION);
   const { screen } = cluster;
-  expect(plain(await screen.press('2', 'j', ...palette('stop'), 'tab'))).toMatch(
+  expect(withoutLayout(await screen.press('2', 'j', ...paletteKeys('stop'), 'tab'))).toMatch(
     /systemctl stop -- chainfire\.service .*k8shost\.service/u,
   );
   await screen.press(...'node02');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/● stop node02[\s\S]*stopped in <?\d+ s; 3 steps stopped with it/u);
-  expect(await shown(cluster, 'node02', 'k8shost')).toBe('inactive');
-  expect(plain(await screen.press(...palette('start'), 'tab'))).toMatch(
+  expect(await readUnitProperty(cluster, 'node02', 'k8shost')).toBe('inactive');
+  expect(withoutLayout(await screen.press(...paletteKeys('start'), 'tab'))).toMatch(
     /systemctl start -- chainfire\.service .*k8shost\.service/u,
   );
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/● start node02[\s\S]*started chainfire, [\s\S]* in \d+ s/u);
-  expect(await shown(cluster, 'node02', 'k8shost')).toBe('active');
+  expect(await readUnitProperty(cluster, 'node02', 'k8shost')).toBe('active');
 });
 
 it('reset-failed clears a failed state, and starts nothing', async () => {
   const cluster = await openSimulated({ ...FAST_SIMULATION, scenario: 'quorum-loss' });
   const { screen } = cluster;
   await screen.until(/✖ down +failed/u);
-  await untilUnit(cluster, 'node02', 'chainfire', 'failed');
+  await untilUnitState(cluster, 'node02', 'chainfire', 'failed');
   await cluster.clock.advance(2000);
-  expect(await screen.press('2', 'j', 'l', ...palette('reset failed'))).toContain(
+  expect(await screen.press('2', 'j', 'l', ...paletteKeys('reset failed'))).toContain(
     'Clear the failed state of chainfire on node02',
   );
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until('failed state cleared: chainfire; not started');
-  expect(await shown(cluster, 'node02', 'chainfire')).toBe('inactive');
+  expect(await readUnitProperty(cluster, 'node02', 'chainfire')).toBe('inactive');
 });
 
 it('reruns a failed first-boot step when confirmed, but not when cancelled', async () => {
@@ -96,15 +103,15 @@ it('reruns a failed first-boot step when confirmed, but not when cancelled', asy
   const { screen } = cluster;
   await screen.press('5');
   await screen.until(new RegExp(`flaredb-cluster-join +\\S+ +${failedWithExit(1)}`, 'u'));
-  const confirmation = plain(await screen.press('n', 'r', 'tab'));
+  const confirmation = withoutLayout(await screen.press('n', 'r', 'tab'));
   expect(confirmation).toContain(
     'first ssh node03 -- sudo -n systemctl reset-failed -- flaredb-cluster-join',
   );
   expect(confirmation).toContain('runs ssh node03 -- sudo -n systemctl restart --no-block -- flaredb-clu');
   expect(await screen.press('n')).not.toContain('Rerun flaredb-cluster-join');
-  expectUntouched(cluster);
-  await screen.press(...palette('rerun'));
-  await sayYes(screen);
+  expectNoActionRan(cluster);
+  await screen.press(...paletteKeys('rerun'));
+  await confirmDialog(screen);
   await screen.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/u);
   expect(await screen.press('4', 'enter')).toMatch(/outcome +done in[\s\S]*ran +ssh [\s\S]*then +ssh /u);
   expect(cluster.audit()).toMatchObject([{ verb: 'rerun' }, { outcome: 'succeeded', exitCode: 0 }]);
@@ -118,9 +125,9 @@ it('restarts a service on one node at a time, the leader last, and never loses t
   );
   await screen.until(READY_FOR_YES);
   expect(await screen.press('enter')).not.toContain(restartTitle('chainfire', '3 nodes'));
-  expectUntouched(cluster);
+  expectNoActionRan(cluster);
   await screen.press('r');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/3 of 3 done in/u);
   expect(screen.output()).not.toContain(LOST_QUORUM);
   const rollout = audit()[0]?.id;
@@ -139,10 +146,10 @@ it('brings up a node in rescue mode over the existing ssh connection, and propos
   await screen.press('2', 'down');
   world.rescue('node02');
   await screen.until(/❯node02.*no data/u);
-  await screen.press(...palette('next steps'));
+  await screen.press(...paletteKeys('next steps'));
   expect(await screen.until(/bring up node02.*rescue mode/u)).not.toMatch(/restart|fix ssh/u);
   await screen.press('esc', '2', 'r');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(/brought back chainfire/u);
   await screen.until(HEALTHY);
 });
@@ -154,25 +161,25 @@ it('with audit.reason set, actions and shells require a reason, which is written
   });
   const { screen } = cluster;
   await selectOnNode02(screen, 'fiberlb');
-  for (const keys of [['r'], palette('shell')]) {
+  for (const keys of [['r'], paletteKeys('shell')]) {
     expect(await screen.press(...keys, 'enter')).toContain('a reason is required');
     expect(await screen.press('y')).toMatch(/why +y/u);
     await screen.press('esc');
   }
-  expectUntouched(cluster);
+  expectNoActionRan(cluster);
   await screen.press('r', 'new certificate', 'enter');
-  await sayYes(screen);
+  await confirmDialog(screen);
   await screen.until(RECOVERED_IN);
   expect(cluster.audit()).toMatchObject([{ reason: 'new certificate' }, { reason: 'new certificate' }]);
 });
 
 it('runs nothing when the audit cannot be written, and says why', async () => {
   const cluster = await openSimulated({ ...FAST_SIMULATION, config: { audit: { file: '/dev/full' } } });
-  const invocationBefore = await shown(cluster, 'node02', 'fiberlb', 'InvocationID');
+  const invocationBefore = await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID');
   await selectOnNode02(cluster.screen, 'fiberlb');
   await cluster.screen.press('r');
-  await sayYes(cluster.screen);
+  await confirmDialog(cluster.screen);
   await cluster.screen.until(/nothing ran: [\s\S]*no space left/u);
   await cluster.clock.advance(2000);
-  expect(await shown(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(invocationBefore);
+  expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(invocationBefore);
 });

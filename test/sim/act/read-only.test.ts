@@ -16,12 +16,12 @@ import { planOf } from '../../../src/state/dialog.ts';
 import type { Scope } from '../../../src/state/keys/binding.ts';
 import { BINDINGS, type Binding, type Command, liveScopes } from '../../../src/state/keys/bindings.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
-import { choose } from '../../helpers/keys.ts';
-import { sayYes } from '../../helpers/say-yes.ts';
+import { confirmDialog } from '../../helpers/confirm-dialog.ts';
+import { runPaletteCommand } from '../../helpers/keys.ts';
 import { EXIT } from '../harness/exit-codes.ts';
 import { openSimulated, simulate } from '../harness/simulated.ts';
 import type { VirtualClock } from '../harness/virtual-time.ts';
-import { changing, expectUntouched, selectOnNode02, untilUnit } from './helpers.ts';
+import { expectNoActionRan, mutatingCommands, selectOnNode02, untilUnitState } from './helpers.ts';
 
 /** Starts the app, without a screen, on a cluster in which each verb has something to do. */
 const startApp = async (readOnly: boolean) => {
@@ -32,7 +32,7 @@ const startApp = async (readOnly: boolean) => {
     config: { readOnly, audit: { file: 'audit.jsonl', reason: readOnly } },
   });
   const { clock, network, directory } = cluster;
-  await untilUnit(cluster, 'node03', 'flaredb-cluster-join', 'failed');
+  await untilUnitState(cluster, 'node03', 'flaredb-cluster-join', 'failed');
   const loaded = loadConfig({
     file: join(directory, 'plasmatop.yaml'),
     env: {},
@@ -169,7 +169,7 @@ const rowCountFor = ({ scope, chord, binding }: KeyPress): number =>
 
 /** Presses one key, and then tries every way to confirm a dialog. */
 const pressAndConfirm = ({ store }: App, { scope, chord, binding }: KeyPress): void => {
-  if (chord === undefined) choose(store, binding.title);
+  if (chord === undefined) runPaletteCommand(store, binding.title);
   else press(store, [chord]);
   const { dialog } = store.getState().ui;
   const confirmationText = dialog && planOf(dialog)?.confirmationText;
@@ -179,7 +179,7 @@ const pressAndConfirm = ({ store }: App, { scope, chord, binding }: KeyPress): v
   if (scope.startsWith('confirm')) store.dispatch({ kind: 'command', command: 'confirm' });
   // In a dialog that waits for a yes, enter means no.
   if (!liveScopes(store.getState()).includes('confirm')) press(store, ['enter']);
-  sayYes(store);
+  confirmDialog(store);
   store.dispatch({ kind: 'returned' });
 };
 
@@ -216,7 +216,7 @@ describe('pressing every key', () => {
     const { app, clock, ...cluster } = await startApp(true);
     expect(await pressAll(app, clock)).toEqual(new Set(KEY_PRESSES.map(({ scope }) => scope)));
     await clock.advance(4000);
-    expectUntouched(cluster);
+    expectNoActionRan(cluster);
     // The runner received an action of every verb, and refused it.
     const actions = actionsOf(app.store.getState().rollouts);
     expect(new Set(actions.map(({ plan }) => plan.verb))).toEqual(new Set(VERBS));
@@ -227,7 +227,8 @@ describe('pressing every key', () => {
 
   it('sends actions to the nodes in a console that is not read-only', async () => {
     const { app, clock, ...cluster } = await startApp(false);
-    const isSent = (): boolean => changing(cluster).some((line) => line.startsWith('sudo -n systemctl'));
+    const isSent = (): boolean =>
+      mutatingCommands(cluster).some((line) => line.startsWith('sudo -n systemctl'));
     await pressAll(app, clock, isSent);
     await clock.until(() => expect(isSent()).toBe(true));
   });
@@ -243,7 +244,7 @@ describe.each([
     await selectOnNode02(screen, 'fiberlb');
     expect(await screen.press('r')).toMatch(/^ read-only: nothing can be changed/mu);
     expect(await screen.press('ctrl-y', '4')).not.toContain('› restart');
-    expectUntouched(cluster);
+    expectNoActionRan(cluster);
   });
 
   it('every action subcommand is refused, whatever its other flags, and --dry-run still shows the plan', async () => {
@@ -274,6 +275,6 @@ describe.each([
     const { stdout } = await run('restart', 'novanet@node02', '--dry-run');
     expect(stdout).toMatch(/systemctl restart -- novanet[\s\S]*\nread-only: .*nothing was sent$/u);
     for (const line of ['maintenance add node02', 'audit --open', 'status']) await run(...line.split(' '));
-    expectUntouched(cluster);
+    expectNoActionRan(cluster);
   });
 });

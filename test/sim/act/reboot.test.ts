@@ -3,7 +3,7 @@
  * runs against the simulated demo cluster in virtual time.
  */
 import { expect, it } from 'vitest';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { HEALTHY, READY_FOR_YES } from '../../helpers/screen-text.ts';
 import { simulate } from '../harness/simulated.ts';
 
@@ -16,7 +16,7 @@ const rebootAll = async (rewrite: (out: string) => string) => {
   const cluster = simulate({ speed: 4 });
   const screen = await cluster.open([], { columns: 200, rows: 60 });
   await screen.until(HEALTHY);
-  await screen.press(...palette('reboot all'));
+  await screen.press(...paletteKeys('reboot all'));
   await screen.until(READY_FOR_YES);
   const rebootedNodes = () =>
     cluster.fakeSsh.sent.flatMap(({ node, line }) => (line.endsWith('sudo -n systemctl reboot') ? node : []));

@@ -10,7 +10,7 @@ import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
 import { ASCII, type Scene, testScenes } from '../../frames/scenes.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { openScreen } from '../../helpers/frame.tsx';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -28,8 +28,8 @@ const storeAtBootTime = (endMs: number, options: Parameters<typeof watchBoot>[0]
   const key = JSON.stringify([endMs, options]);
   const cached = stateCache.get(key);
   if (cached !== undefined) return createStoreFrom(cached);
-  const { watch, store } = watchBoot({ ...options, endMs });
-  watch(endMs);
+  const { advanceTo, store } = watchBoot({ ...options, endMs });
+  advanceTo(endMs);
   stateCache.set(key, store.getState());
   return store;
 };
@@ -152,7 +152,7 @@ const SCENES: readonly BootScene[] = [
   {
     name: 'node-bring-up',
     store: () => storeWithFailedStep('chainfire-cluster-join'),
-    keys: ['g', 'j', 'j', ...palette('bring up')],
+    keys: ['g', 'j', 'j', ...paletteKeys('bring up')],
     shows: ['Bring up node03?', 'systemctl start --no-block -- multi-user.target'],
   },
   {

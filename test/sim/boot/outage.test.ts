@@ -5,15 +5,15 @@
 import { describe, expect, it } from 'vitest';
 import type { ProbeFailureKind, UnitFacts } from '../../../src/model/observation.ts';
 import {
-  fail,
-  judged,
-  looked,
-  round,
-  START,
-  seen,
-  unit,
+  afterPoll,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  START_MS,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../../unit/diagnose/world.ts';
 
 /** The node's monotonic clock in each snapshot. */
@@ -29,11 +29,11 @@ const withoutGracePeriod = (world: World): World => ({
 const withFailedSsh = (kind: 'refused' | 'timeout', nodes: readonly string[]): World => {
   const connection = {
     state: 'failed',
-    sinceMs: START,
+    sinceMs: START_MS,
     failure: { kind, detail: kind, remedy: '' },
   } as const;
-  return seen(
-    worldOf(3),
+  return withObservations(
+    worldWithNodes(3),
     nodes.map((node) => ({ kind: 'connection', node, connection })),
   );
 };
@@ -47,28 +47,28 @@ const repeatFor = (world: World, ms: number, step: (world: World) => World): Wor
 describe('a cluster that refuses every connection', () => {
   const refusingCluster = () => withFailedSsh('refused', NODES);
   const pollFor = (world: World, ms: number, kind: ProbeFailureKind = 'refused', everyMs = 2000): World =>
-    repeatFor(world, ms, (current) => round(current, (_, atMs) => fail(atMs, kind), everyMs));
+    repeatFor(world, ms, (current) => afterPoll(current, (_, atMs) => failingProbe(atMs, kind), everyMs));
 
   it('is down for a command that polls once', () => {
-    const { verdict, services } = judged(pollFor(withoutGracePeriod(refusingCluster()), 4000));
+    const { verdict, services } = evaluateWorld(pollFor(withoutGracePeriod(refusingCluster()), 4000));
     expect(verdict).toBe('down');
     expect(services.get('fiberlb')?.verdict).toBe('down');
   });
 
   it('counts as starting for a minute and then as down, even with frequent polls', () => {
     const withinGracePeriod = pollFor(refusingCluster(), 50_000, 'refused', 500);
-    expect(judged(withinGracePeriod).verdict).toBe('starting');
-    expect(judged(pollFor(withinGracePeriod, 12_000, 'refused', 500)).verdict).toBe('down');
+    expect(evaluateWorld(withinGracePeriod).verdict).toBe('starting');
+    expect(evaluateWorld(pollFor(withinGracePeriod, 12_000, 'refused', 500)).verdict).toBe('down');
   });
 
   it.each([2000, 8000])('gets no new boot grace period after %i ms of timeouts', (silentMs) => {
     const afterTimeouts = pollFor(pollFor(refusingCluster(), 50_000), silentMs, 'timeout');
-    expect(judged(pollFor(afterTimeouts, 14_000)).verdict).toBe('down');
+    expect(evaluateWorld(pollFor(afterTimeouts, 14_000)).verdict).toBe('down');
   });
 
   it('counts as starting again after more than a minute of timeouts', () => {
     const afterLongTimeouts = pollFor(pollFor(refusingCluster(), 70_000), 70_000, 'timeout');
-    expect(judged(pollFor(afterLongTimeouts, 6000)).verdict).toBe('starting');
+    expect(evaluateWorld(pollFor(afterLongTimeouts, 6000)).verdict).toBe('starting');
   });
 });
 
@@ -77,13 +77,16 @@ describe('a quorum of which two members are dead from the start', () => {
   /** The survivor's member does not answer, and its unit is as given. */
   const pollFor = (world: World, ms: number, facts: Partial<UnitFacts>): World =>
     repeatFor(world, ms, (current) =>
-      round(looked(current, 'node01', [unit('chainfire', facts)]), ({ node, service }, atMs) => {
-        if (node !== 'node01') return fail(atMs, 'timeout');
-        return service === 'chainfire' ? fail(atMs, 'refused') : undefined;
-      }),
+      afterPoll(
+        withSnapshot(current, 'node01', [makeUnit('chainfire', facts)]),
+        ({ node, service }, atMs) => {
+          if (node !== 'node01') return failingProbe(atMs, 'timeout');
+          return service === 'chainfire' ? failingProbe(atMs, 'refused') : undefined;
+        },
+      ),
     );
   const survivorAndQuorum = (world: World) => {
-    const { instances, services } = judged(world);
+    const { instances, services } = evaluateWorld(world);
     return [instances.get('chainfire@node01')?.verdict, services.get('chainfire')?.quorum?.status];
   };
   const ACTIVATING = { active: 'activating', sub: 'start', inactiveExitMs: NODE_UPTIME_MS - 1000 } as const;

@@ -9,11 +9,11 @@ import type { ClusterNode } from '../../../src/model/inventory.ts';
 import type { Observation, SshFailureKind, SshState } from '../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
 import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
-import { probed, watchBoot } from '../../helpers/boot-cluster.ts';
-import { cases } from '../../helpers/cases.ts';
-import { failed, NOW_MS } from '../../helpers/sample-cluster.ts';
+import { simulatedProbeResult, watchBoot } from '../../helpers/boot-cluster.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import { failedProbeResult, NOW_MS } from '../../helpers/sample-cluster.ts';
 import { DOWN_ON, LOST_QUORUM, pattern } from '../../helpers/screen-text.ts';
-import { run } from '../../unit/demo/shells.ts';
+import { runScriptOn } from '../../unit/demo/shells.ts';
 import { seededRandom } from '../../unit/demo/worlds.ts';
 
 type BootCase = {
@@ -57,7 +57,7 @@ const statesOf = ({ seed, nodes, earlyMs, before, logins = [] }: BootCase, until
     yield connection({ state: 'up', sinceMs: nowMs });
     const units = watchedUnits(topology, node);
     for (;;) {
-      const parsed = parseSnapshot(run(world, node.name, snapshotCommand(units)).out, units, nowMs);
+      const parsed = parseSnapshot(runScriptOn(world, node.name, snapshotCommand(units)).out, units, nowMs);
       if (!parsed.ok) throw new Error(parsed.detail);
       yield { kind: 'units', node: node.name, snapshot: parsed.snapshot };
     }
@@ -69,7 +69,9 @@ const statesOf = ({ seed, nodes, earlyMs, before, logins = [] }: BootCase, until
       (target) => (): Observation => ({
         kind: 'probe',
         check: target.id,
-        result: isBeforePowerOn() ? failed(nowMs, before, before) : probed(world, target, nowMs),
+        result: isBeforePowerOn()
+          ? failedProbeResult(nowMs, before, before)
+          : simulatedProbeResult(world, target, nowMs),
       }),
     ),
   ].map((observe) => ({ observe, dueMs: nowMs + random() * 2000 }));
@@ -131,7 +133,7 @@ const BOOT_CASES: readonly Omit<BootCase, 'seed'>[] = [
 
 describe('a boot that is watched from before power-on', () => {
   const runs = [1, 2].flatMap((seed) => BOOT_CASES.map((bootCase) => ({ ...bootCase, seed })));
-  it.each(runs.slice(0, cases(runs.length, 2)))('shows no fault in any state: %j', (bootCase) => {
+  it.each(runs.slice(0, caseCount(runs.length, 2)))('shows no fault in any state: %j', (bootCase) => {
     const states = statesOf(bootCase);
     expect([...new Set(states.flatMap(falseAlarms))]).toEqual([]);
     expect(states.at(-1)?.verdict).toBe('starting');

@@ -10,7 +10,7 @@ const progressEachSecond = (options: Parameters<typeof watchBoot>[0], untilMs: n
   const boot = watchBoot(options);
   const moments: Moment[] = [];
   for (let atMs = 1000; atMs <= untilMs; atMs += 1000) {
-    boot.watch(atMs);
+    boot.advanceTo(atMs);
     moments.push({ atMs, progress: bootProgress(boot.store.getState().cluster) });
   }
   return moments;
@@ -97,7 +97,7 @@ test('a failed join step holds its node back, and the boot has no estimated end'
 
 test('the boot of a cluster that has been up for days is past and complete on every node', () => {
   const boot = watchBoot({ scenario: 'steady' });
-  boot.watch(1000);
+  boot.advanceTo(1000);
   const progress = bootProgress(boot.store.getState().cluster);
   expect(progress).toMatchObject({ phase: 'ready', isLongPast: true });
   expect(progress.done).toBe(progress.total);

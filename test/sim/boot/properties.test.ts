@@ -9,9 +9,16 @@ import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import type { UnitName } from '../../../src/model/topology.ts';
-import { cases } from '../../helpers/cases.ts';
-import { histories, reported } from '../../unit/diagnose/arbitrary.ts';
-import { judged, START, seen, unit, type World, worldOf } from '../../unit/diagnose/world.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import { arbitraryHistories, replayHistory } from '../../unit/diagnose/arbitrary.ts';
+import {
+  evaluateWorld,
+  makeUnit,
+  START_MS,
+  type World,
+  withObservations,
+  worldWithNodes,
+} from '../../unit/diagnose/world.ts';
 
 const expectConsistentProgress = (progress: BootProgress): void => {
   expect(progress.done).toBeGreaterThanOrEqual(0);
@@ -43,12 +50,12 @@ const expectConsistentProgress = (progress: BootProgress): void => {
 describe('the boot progress of a random cluster', () => {
   test('has step counts, times and a phase that agree with each other', () => {
     fc.assert(
-      fc.property(histories, (history) => {
-        for (const world of reported(history, judged)) {
-          expectConsistentProgress(bootProgress(judged(world)));
+      fc.property(arbitraryHistories, (history) => {
+        for (const world of replayHistory(history, evaluateWorld)) {
+          expectConsistentProgress(bootProgress(evaluateWorld(world)));
         }
       }),
-      { numRuns: cases(30, 4) },
+      { numRuns: caseCount(30, 4) },
     );
   });
 });
@@ -84,9 +91,9 @@ const BOOT_START_MS = 500_000;
 const unitAt = (name: UnitName, schedule: Schedule, nowMs: number): UnitFacts => {
   const { beginMs, endMs } = schedule.get(name) ?? { beginMs: 0, endMs: 0 };
   const since = { inactiveExitMs: BOOT_START_MS + beginMs, stateChangeMs: BOOT_START_MS + beginMs };
-  if (nowMs >= endMs) return unit(name, { ...since, activeEnterMs: BOOT_START_MS + endMs });
-  if (nowMs >= beginMs) return unit(name, { ...since, active: 'activating', sub: 'start', job: 7 });
-  return unit(name, { active: 'inactive', sub: 'dead', job: 7 });
+  if (nowMs >= endMs) return makeUnit(name, { ...since, activeEnterMs: BOOT_START_MS + endMs });
+  if (nowMs >= beginMs) return makeUnit(name, { ...since, active: 'activating', sub: 'start', job: 7 });
+  return makeUnit(name, { active: 'inactive', sub: 'dead', job: 7 });
 };
 
 /** Adds a snapshot of each booting node, `afterMs` after START. `lags` says how much later each node boots. */
@@ -96,7 +103,7 @@ const withBootSnapshots = (
   lags: readonly number[],
   afterMs: number,
 ) => {
-  const nowMs = START + afterMs;
+  const nowMs = START_MS + afterMs;
   const polls = world.inventory.nodes.flatMap((node, index): Observation[] => {
     const sinceMs = afterMs - (lags[index] ?? 0);
     const schedule = schedules[index];
@@ -111,11 +118,11 @@ const withBootSnapshots = (
     };
     return [{ kind: 'units', node: node.name, snapshot }];
   });
-  return { ...seen(world, polls), nowMs };
+  return { ...withObservations(world, polls), nowMs };
 };
 
 describe('a boot without faults', () => {
-  const units = worldOf().topology.services.length + worldOf().topology.firstBoot.steps.length;
+  const units = worldWithNodes().topology.services.length + worldWithNodes().topology.firstBoot.steps.length;
   const boots = fc.record({
     factors: fc.array(
       fc.array(fc.double({ min: 0.05, max: 1.95, noNaN: true }), { minLength: units, maxLength: units }),
@@ -128,7 +135,7 @@ describe('a boot without faults', () => {
   test('never loses progress, and ends ready with its real duration', () => {
     fc.assert(
       fc.property(boots, ({ factors, lags, stepMs }) => {
-        let world = worldOf(3);
+        let world = worldWithNodes(3);
         const schedules = factors.map((list) => scheduleOf(world, list));
         const ends = schedules.map(
           (schedule, index) =>
@@ -139,7 +146,7 @@ describe('a boot without faults', () => {
         let done = 0;
         for (let afterMs = firstMs; afterMs < readyMs + 2 * stepMs; afterMs += stepMs) {
           world = withBootSnapshots(world, schedules, lags, afterMs);
-          const progress = bootProgress(judged(world));
+          const progress = bootProgress(evaluateWorld(world));
           expectConsistentProgress(progress);
           expect(progress.done).toBeGreaterThanOrEqual(done);
           done = progress.done;
@@ -151,7 +158,7 @@ describe('a boot without faults', () => {
           if (progress.phase === 'ready') expect(progress.tookMs).toBeCloseTo(readyMs - firstMs, 3);
         }
       }),
-      { numRuns: cases(25, 4) },
+      { numRuns: caseCount(25, 4) },
     );
   });
 });

@@ -12,12 +12,12 @@ import { rowIds, selectedRow } from '../../../src/state/rows.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
-import { choose } from '../../helpers/keys.ts';
-import { run } from '../../unit/demo/shells.ts';
+import { runPaletteCommand } from '../../helpers/keys.ts';
+import { runScriptOn } from '../../unit/demo/shells.ts';
 
 const openBootViewAt = (toMs: number, options: Parameters<typeof watchBoot>[0] = {}) => {
   const boot = watchBoot(options);
-  boot.watch(toMs);
+  boot.advanceTo(toMs);
   press(boot.store, ['5']);
   return boot;
 };
@@ -43,18 +43,18 @@ describe('the rows of the first-boot view', () => {
   });
 
   it('keep the steps of the node that the operator has unfolded', () => {
-    const { store, watch } = openBootViewAt(26_000);
+    const { store, advanceTo } = openBootViewAt(26_000);
     press(store, ['g', 'j', 'enter']);
-    watch(64_000);
+    advanceTo(64_000);
     expect(unfoldedNode(store)).toBe('node02');
     press(store, ['enter']);
     expect(unfoldedNode(store)).toBeUndefined();
   });
 
   it('keep the step under the cursor when its node is ready', () => {
-    const { store, watch } = openBootViewAt(26_000);
+    const { store, advanceTo } = openBootViewAt(26_000);
     press(store, ['G']);
-    watch(64_000);
+    advanceTo(64_000);
     expect(bootOf(store.getState()).phase).toBe('ready');
     expect(selectedRow(store.getState())).toBe('step:cluster-health-check@node03');
   });
@@ -69,10 +69,10 @@ describe('the rows of the first-boot view', () => {
   });
 
   it('do not change while the screen is paused', () => {
-    const { store, watch } = openBootViewAt(20_000);
+    const { store, advanceTo } = openBootViewAt(20_000);
     press(store, ['p']);
     const pausedProgress = bootOf(store.getState());
-    watch(30_000);
+    advanceTo(30_000);
     expect(bootOf(store.getState())).toBe(pausedProgress);
     press(store, ['p']);
     expect(bootOf(store.getState()).done).toBeGreaterThan(pausedProgress.done);
@@ -83,7 +83,7 @@ describe('the rows of the first-boot view', () => {
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
     press(store, ['g', 'j', 'j']);
-    choose(store, 'copy');
+    runPaletteCommand(store, 'copy');
     expect(copied).toEqual([
       {
         kind: 'copy',
@@ -99,10 +99,10 @@ describe('the cursor of the first-boot view', () => {
   const slowestNodeRow = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
 
   it('follows the node that delays the boot', () => {
-    const { store, watch } = openBootViewAt(6000, { nodes: 12 });
+    const { store, advanceTo } = openBootViewAt(6000, { nodes: 12 });
     const visitedRows = new Set<string>();
     for (let toMs = 8000; toMs <= 40_000 && visitedRows.size < 2; toMs += 2000) {
-      watch(toMs);
+      advanceTo(toMs);
       expect(selectedRow(store.getState())).toBe(slowestNodeRow(store));
       visitedRows.add(slowestNodeRow(store));
     }
@@ -112,10 +112,10 @@ describe('the cursor of the first-boot view', () => {
   it.each([':', 'enter'])(
     'stays on its node after the key "%s", even when another node begins to delay the boot',
     (key) => {
-      const { store, watch } = openBootViewAt(6000, { nodes: 12 });
+      const { store, advanceTo } = openBootViewAt(6000, { nodes: 12 });
       const first = slowestNodeRow(store);
       press(store, [key]);
-      for (let toMs = 8000; toMs <= 40_000 && slowestNodeRow(store) === first; toMs += 2000) watch(toMs);
+      for (let toMs = 8000; toMs <= 40_000 && slowestNodeRow(store) === first; toMs += 2000) advanceTo(toMs);
       expect(slowestNodeRow(store)).not.toBe(first);
       expect(selectedRow(store.getState())).toBe(first);
     },
@@ -135,11 +135,11 @@ describe('the next problem in the first-boot view', () => {
   });
 
   it('is a unit that fails to restart long after the boot', () => {
-    const { world, store, watch } = openBootViewAt(2000, { scenario: 'stuck-restart' });
+    const { world, store, advanceTo } = openBootViewAt(2000, { scenario: 'stuck-restart' });
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
-    run(world, 'node03', 'systemctl restart --no-block chainfire');
-    watch(world.nowMs + 15_000);
+    runScriptOn(world, 'node03', 'systemctl restart --no-block chainfire');
+    advanceTo(world.nowMs + 15_000);
     press(store, ['G', 'n']);
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node03');
   });

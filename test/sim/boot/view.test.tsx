@@ -9,13 +9,13 @@ import { FirstBootView } from '../../../src/views/first-boot/first-boot-view.tsx
 import { watchBoot } from '../../helpers/boot-cluster.ts';
 import { textOf } from '../../helpers/mount.tsx';
 import { NOW_MS } from '../../helpers/sample-cluster.ts';
-import { run } from '../../unit/demo/shells.ts';
+import { runScriptOn } from '../../unit/demo/shells.ts';
 
 const viewAfterRestart = (scenario: ScenarioName, node: string, afterMs: number): string => {
-  const { world, store, watch } = watchBoot({ scenario });
-  watch(5000);
-  run(world, node, 'systemctl restart --no-block chainfire');
-  watch(world.nowMs + afterMs);
+  const { world, store, advanceTo } = watchBoot({ scenario });
+  advanceTo(5000);
+  runScriptOn(world, node, 'systemctl restart --no-block chainfire');
+  advanceTo(world.nowMs + afterMs);
   return textOf(<FirstBootView />, store.getState(), { rows: 20 });
 };
 
@@ -36,8 +36,8 @@ describe('the summary after a boot', () => {
 it.each([10, 14])(
   'the first-boot view with a height of %i rows shows every node, and the step that fails',
   (rows) => {
-    const { store, watch } = watchBoot({ scenario: 'join-failure' });
-    watch(64_000);
+    const { store, advanceTo } = watchBoot({ scenario: 'join-failure' });
+    advanceTo(64_000);
     const text = textOf(<FirstBootView />, store.getState(), { columns: 80, rows });
     expect(text).toMatch(/▸ node01 .*\n.▸ node02 .*\n❯▾ node03 [\s\S]*✖ flaredb-cluster-join[\s\S]*\n log /u);
   },
@@ -47,8 +47,8 @@ const BOOT_ID = '0123abcd'.repeat(4);
 
 /** The view while the clock of the node that holds up the boot is `offMs` ahead. */
 const viewWithClockSkew = (offMs: number): string => {
-  const { store, watch } = watchBoot({ endMs: 20_000 });
-  watch(20_000);
+  const { store, advanceTo } = watchBoot({ endMs: 20_000 });
+  advanceTo(20_000);
   const node = bootOf(store.getState()).heldBy?.node ?? '';
   const snapshot = store.getState().facts.units.get(node);
   if (snapshot?.monotonicMs === undefined) throw new Error('no snapshot');

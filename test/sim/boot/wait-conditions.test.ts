@@ -17,23 +17,31 @@ import { deepTest } from '../../helpers/cases.ts';
 import {
   type Changes,
   evaluate,
-  healthy,
+  evaluateGoalIn,
+  evaluateOverTwoSnapshots,
+  healthyGoal,
+  healthyWorldWithSnapshots,
   joinGoal,
-  lookedAgain,
-  lookedAll,
-  lookWith,
   NODE3,
-  ready,
+  nodeSnapshotWith,
+  readyGoal,
   serviceGoal,
-  stepOf,
-  twice,
-  wellWorld,
+  withAllSnapshots,
+  withNextSnapshots,
 } from '../../unit/commands/wait/goals.ts';
-import { fail, judged, later, rounds, seen, type World, worldOf } from '../../unit/diagnose/world.ts';
+import {
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  type World,
+  withObservations,
+  worldWithNodes,
+} from '../../unit/diagnose/world.ts';
 
 const GOALS: readonly (readonly [string, (world: World) => WaitGoal])[] = [
-  ['ready', ready],
-  ['healthy', healthy],
+  ['ready', readyGoal],
+  ['healthy', healthyGoal],
   ['a service', (world) => serviceGoal(world, 'chainfire')],
   ['a service on one node', (world) => serviceGoal(world, 'iam', NODE3)],
   ['a step', (world) => joinGoal(world)],
@@ -42,27 +50,31 @@ const GOALS: readonly (readonly [string, (world: World) => WaitGoal])[] = [
 
 /** Each missing item of the goal as "kind node name state". */
 const missingOf = (world: World, goal: WaitGoal): string[] => {
-  const { outcome } = stepOf(world, goal);
+  const { outcome } = evaluateGoalIn(world, goal);
   return outcome.missing.map(({ type, node = '-', name, state }) => `${type} ${node} ${name} ${state}`);
 };
 
 describe.each(GOALS)('the wait goal "%s"', (_, goal) => {
   test('holds when everything is healthy', () => {
-    const world = wellWorld();
-    expect(stepOf(world, goal(world)).outcome.kind).toBe('met');
+    const world = healthyWorldWithSnapshots();
+    expect(evaluateGoalIn(world, goal(world)).outcome.kind).toBe('met');
   });
 
   test('does not hold before there is any data', () => {
-    const world = worldOf(3);
-    expect(stepOf(world, goal(world)).outcome.kind).toBe('not-yet');
+    const world = worldWithNodes(3);
+    expect(evaluateGoalIn(world, goal(world)).outcome.kind).toBe('not-yet');
   });
 });
 
 describe('the list of items that plasmatop wait still waits for', () => {
   test('has a starting unit with its progress, and the waiting ready target of its node', () => {
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: 993_000, job: 7 };
-    const world = lookedAgain(wellWorld(), { flaredb: starting }, { systemState: 'starting' });
-    const { outcome } = stepOf(world, ready(world));
+    const world = withNextSnapshots(
+      healthyWorldWithSnapshots(),
+      { flaredb: starting },
+      { systemState: 'starting' },
+    );
+    const { outcome } = evaluateGoalIn(world, readyGoal(world));
     expect(outcome).toMatchObject({
       kind: 'not-yet',
       missing: [
@@ -77,12 +89,12 @@ describe('the list of items that plasmatop wait still waits for', () => {
         { name: 'ready', state: 'waiting' },
       ],
     });
-    const blocker = blockerOf(judged(world), ready(world), []);
+    const blocker = blockerOf(evaluateWorld(world), readyGoal(world), []);
     expect(blocker).toMatchObject({ node: NODE3, name: 'flaredb', message: 'starting 0:07 of about 0:15' });
   });
 
   test('has a whole node if ssh to it fails, whatever its last snapshot showed', () => {
-    const withoutNode3 = seen(wellWorld(), [
+    const withoutNode3 = withObservations(healthyWorldWithSnapshots(), [
       {
         kind: 'connection',
         node: NODE3,
@@ -93,29 +105,29 @@ describe('the list of items that plasmatop wait still waits for', () => {
         },
       },
     ]);
-    expect(missingOf(withoutNode3, ready(withoutNode3))).toEqual([`node ${NODE3} node lost`]);
+    expect(missingOf(withoutNode3, readyGoal(withoutNode3))).toEqual([`node ${NODE3} node lost`]);
     expect(missingOf(withoutNode3, joinGoal(withoutNode3))).toEqual([`node ${NODE3} node lost`]);
-    expect(stepOf(withoutNode3, healthy(wellWorld())).outcome.kind).toBe('met');
+    expect(evaluateGoalIn(withoutNode3, healthyGoal(healthyWorldWithSnapshots())).outcome.kind).toBe('met');
   });
 
   test('has a node whose last snapshot is old', () => {
-    const world = rounds(wellWorld(), 13);
-    expect(missingOf(world, ready(world))).toContain(`node ${NODE3} node lost`);
-    expect(missingOf(rounds(wellWorld(), 10), ready(world))).toEqual([]);
+    const world = afterPolls(healthyWorldWithSnapshots(), 13);
+    expect(missingOf(world, readyGoal(world))).toContain(`node ${NODE3} node lost`);
+    expect(missingOf(afterPolls(healthyWorldWithSnapshots(), 10), readyGoal(world))).toEqual([]);
   });
 
   test('has an unreachable node, not its nine services', () => {
-    const world = rounds(wellWorld(), 3, (target, atMs) =>
-      target.node === NODE3 ? fail(atMs, 'timeout') : undefined,
+    const world = afterPolls(healthyWorldWithSnapshots(), 3, (target, atMs) =>
+      target.node === NODE3 ? failingProbe(atMs, 'timeout') : undefined,
     );
-    const missing = missingOf(world, healthy(wellWorld()));
+    const missing = missingOf(world, healthyGoal(healthyWorldWithSnapshots()));
     expect(missing.filter((line) => line.includes(NODE3))).toEqual([`node ${NODE3} node unreachable`]);
     expect(missing.at(-1)).toBe('cluster - cluster degraded');
   });
 
   test('has a quorum with two leaders, even if systemd reports the nodes as ready', () => {
     const withSecondLeader = (world: World): World =>
-      rounds(world, 4, (target, atMs) => {
+      afterPolls(world, 4, (target, atMs) => {
         const isRival = target.service === 'chainfire' && target.node === NODE3;
         const { checks } = world.facts;
         const last = checks.get(target.id)?.lastOk;
@@ -123,38 +135,47 @@ describe('the list of items that plasmatop wait still waits for', () => {
         const json = { ...last.response.json, raft_role: 'leader', role: 'leader', raft: 'leader' };
         return { ...last, atMs, ok: true, response: { ...last.response, json } };
       });
-    const world = lookedAll(withSecondLeader(wellWorld()));
-    expect(missingOf(world, ready(world))).toEqual(['quorum - chainfire down']);
+    const world = withAllSnapshots(withSecondLeader(healthyWorldWithSnapshots()));
+    expect(missingOf(world, readyGoal(world))).toEqual(['quorum - chainfire down']);
   });
 
   test('has an instance that still answers while systemd stops its unit, as in a restart', () => {
-    const world = lookedAgain(wellWorld(), { iam: { active: 'deactivating', sub: 'stop-sigterm' } });
-    expect(missingOf(world, healthy(wellWorld()))).toEqual([`instance ${NODE3} iam settling`]);
+    const world = withNextSnapshots(healthyWorldWithSnapshots(), {
+      iam: { active: 'deactivating', sub: 'stop-sigterm' },
+    });
+    expect(missingOf(world, healthyGoal(healthyWorldWithSnapshots()))).toEqual([
+      `instance ${NODE3} iam settling`,
+    ]);
   });
 
   test('has a service that keeps crashing, although it is up at the moment', () => {
     const crashing = { restarts: 7, activeExitMs: 990_000, activeEnterMs: 995_000 };
-    const world = lookedAll(rounds(worldOf(3), 3), { iam: crashing });
-    expect(missingOf(world, healthy(wellWorld()))[0]).toBe(`instance ${NODE3} iam down`);
-    expect(missingOf(world, ready(world))[0]).toBe(`unit ${NODE3} iam failing`);
+    const world = withAllSnapshots(afterPolls(worldWithNodes(3), 3), { iam: crashing });
+    expect(missingOf(world, healthyGoal(healthyWorldWithSnapshots()))[0]).toBe(`instance ${NODE3} iam down`);
+    expect(missingOf(world, readyGoal(world))[0]).toBe(`unit ${NODE3} iam failing`);
     const paused = { ...crashing, activeExitMs: 940_000, activeEnterMs: 945_000 };
-    expect(missingOf(lookedAll(rounds(worldOf(3), 3), { iam: paused }), healthy(wellWorld()))[0]).toBe(
-      `instance ${NODE3} iam settling`,
-    );
+    expect(
+      missingOf(
+        withAllSnapshots(afterPolls(worldWithNodes(3), 3), { iam: paused }),
+        healthyGoal(healthyWorldWithSnapshots()),
+      )[0],
+    ).toBe(`instance ${NODE3} iam settling`);
   });
 
   test('has a healthy instance whose last poll has failed', () => {
-    const world = rounds(wellWorld(), 1, (target, atMs) =>
-      target.id.startsWith(`iam@${NODE3}`) ? fail(atMs, 'refused') : undefined,
+    const world = afterPolls(healthyWorldWithSnapshots(), 1, (target, atMs) =>
+      target.id.startsWith(`iam@${NODE3}`) ? failingProbe(atMs, 'refused') : undefined,
     );
-    expect(missingOf(world, healthy(wellWorld()))).toContain(`instance ${NODE3} iam settling`);
-    expect(missingOf(rounds(world, 1), healthy(wellWorld()))).toEqual([]);
+    expect(missingOf(world, healthyGoal(healthyWorldWithSnapshots()))).toContain(
+      `instance ${NODE3} iam settling`,
+    );
+    expect(missingOf(afterPolls(world, 1), healthyGoal(healthyWorldWithSnapshots()))).toEqual([]);
   });
 
   test('omits a step whose unit is not installed, unless the goal names that node', () => {
     const notFound = { load: 'not-found', active: 'inactive', sub: 'dead' };
-    const world = lookedAgain(wellWorld(), { 'flaredb-cluster-join': notFound });
-    expect(stepOf(world, joinGoal(world)).outcome.kind).toBe('met');
+    const world = withNextSnapshots(healthyWorldWithSnapshots(), { 'flaredb-cluster-join': notFound });
+    expect(evaluateGoalIn(world, joinGoal(world)).outcome.kind).toBe('met');
     expect(missingOf(world, joinGoal(world, NODE3))).toEqual([`unit ${NODE3} flaredb-cluster-join failed`]);
   });
 });
@@ -172,20 +193,20 @@ const autoRestarting = { active: 'activating', sub: 'auto-restart', result: 'exi
 const withRefusingService =
   (service: string) =>
   (world: World): World =>
-    rounds(world, 3, (target, atMs) =>
-      target.instance === `${service}@${NODE3}` ? fail(atMs, 'refused') : undefined,
+    afterPolls(world, 3, (target, atMs) =>
+      target.instance === `${service}@${NODE3}` ? failingProbe(atMs, 'refused') : undefined,
     );
 
 const PERMANENT_FAILURES: readonly PermanentFailureCase[] = [
   {
     name: 'a step that failed',
-    goal: ready,
+    goal: readyGoal,
     changes: { 'flaredb-cluster-join': { ...failed, restarts: 5 } },
     failure: { node: NODE3, name: 'flaredb-cluster-join', kind: 'failed', message: 'exit 1, 5 restarts' },
   },
   {
     name: 'a start limit that was hit',
-    goal: ready,
+    goal: readyGoal,
     changes: { iam: { ...failed, result: 'start-limit-hit' } },
     failure: { name: 'iam', kind: 'failed', message: 'exit 1, start limit hit' },
   },
@@ -197,7 +218,7 @@ const PERMANENT_FAILURES: readonly PermanentFailureCase[] = [
   },
   {
     name: 'a step that was not started again',
-    goal: ready,
+    goal: readyGoal,
     // The step ran once and was stopped later, so systemd does not report a failure.
     changes: { 'flaredb-cluster-join': { ...dead, type: 'oneshot', execMainCode: 1, exitCode: 0 } },
     failure: {
@@ -208,25 +229,25 @@ const PERMANENT_FAILURES: readonly PermanentFailureCase[] = [
   },
   {
     name: 'a failed unit in preference to a stopped unit',
-    goal: ready,
+    goal: readyGoal,
     changes: { 'chainfire-cluster-join': dead, 'cluster-health-check': failed },
     failure: { name: 'cluster-health-check', kind: 'failed' },
   },
   {
     name: 'a service without a unit',
-    goal: ready,
+    goal: readyGoal,
     changes: { k8shost: { ...dead, load: 'not-found' } },
     failure: { name: 'k8shost', kind: 'not-found', message: 'no such unit' },
   },
   {
     name: 'a service that systemd skips',
-    goal: ready,
+    goal: readyGoal,
     changes: { k8shost: { ...dead, condition: false, conditionMs: 505_000 } },
     failure: { kind: 'skipped', message: 'systemd skipped its start: a Condition of the unit was not met' },
   },
   {
     name: 'a masked unit',
-    goal: ready,
+    goal: readyGoal,
     changes: { k8shost: { ...dead, load: 'masked' } },
     failure: { kind: 'masked' },
   },
@@ -235,35 +256,38 @@ const PERMANENT_FAILURES: readonly PermanentFailureCase[] = [
 const skipped = { ...dead, activeEnterMs: undefined, condition: false, conditionMs: 505_000 };
 
 test('the goal "ready" holds when the first-boot steps are not needed, as in every later boot', () => {
-  const world = lookedAgain(wellWorld(), { 'chainfire-cluster-join': skipped, 'iam-initial-setup': skipped });
-  expect(stepOf(world, ready(world)).outcome.kind).toBe('met');
+  const world = withNextSnapshots(healthyWorldWithSnapshots(), {
+    'chainfire-cluster-join': skipped,
+    'iam-initial-setup': skipped,
+  });
+  expect(evaluateGoalIn(world, readyGoal(world)).outcome.kind).toBe('met');
 });
 
 describe('a permanent failure', () => {
   test.each(PERMANENT_FAILURES)('is reported for $name', ({ goal, changes, failure }) => {
-    expect(twice(changes, goal).outcome).toMatchObject({ kind: 'failed', failure });
+    expect(evaluateOverTwoSnapshots(changes, goal).outcome).toMatchObject({ kind: 'failed', failure });
   });
 
   test('is reported for a service whose unit has failed, unless the service still answers', () => {
-    const first = lookedAll(withRefusingService('iam')(wellWorld()), { iam: failed });
-    for (const goal of [healthy(first), serviceGoal(first, 'iam'), serviceGoal(first, 'iam', NODE3)]) {
-      const { memory, outcome } = stepOf(first, goal);
+    const first = withAllSnapshots(withRefusingService('iam')(healthyWorldWithSnapshots()), { iam: failed });
+    for (const goal of [healthyGoal(first), serviceGoal(first, 'iam'), serviceGoal(first, 'iam', NODE3)]) {
+      const { memory, outcome } = evaluateGoalIn(first, goal);
       expect(outcome.kind).toBe('not-yet');
-      const second = lookedAll(withRefusingService('iam')(first), { iam: failed });
-      expect(stepOf(second, goal, memory).outcome).toMatchObject({
+      const second = withAllSnapshots(withRefusingService('iam')(first), { iam: failed });
+      expect(evaluateGoalIn(second, goal, memory).outcome).toMatchObject({
         kind: 'failed',
         failure: { name: 'iam' },
       });
-      expect(stepOf(second, serviceGoal(second, 'chainfire'), memory).outcome.kind).toBe('met');
+      expect(evaluateGoalIn(second, serviceGoal(second, 'chainfire'), memory).outcome.kind).toBe('met');
     }
-    expect(twice({ iam: failed }, healthy).outcome.kind).toBe('met');
+    expect(evaluateOverTwoSnapshots({ iam: failed }, healthyGoal).outcome.kind).toBe('met');
   });
 
   test('is not reported for a stopped service, because an operator may start it again', () => {
-    const first = lookedAll(withRefusingService('iam')(wellWorld()), { iam: dead });
-    const { memory } = stepOf(first, healthy(wellWorld()));
-    const second = lookedAll(withRefusingService('iam')(first), { iam: dead });
-    expect(stepOf(second, healthy(second), memory).outcome.kind).toBe('not-yet');
+    const first = withAllSnapshots(withRefusingService('iam')(healthyWorldWithSnapshots()), { iam: dead });
+    const { memory } = evaluateGoalIn(first, healthyGoal(healthyWorldWithSnapshots()));
+    const second = withAllSnapshots(withRefusingService('iam')(first), { iam: dead });
+    expect(evaluateGoalIn(second, healthyGoal(second), memory).outcome.kind).toBe('not-yet');
   });
 });
 
@@ -287,51 +311,51 @@ describe('plasmatop wait reports no permanent failure', () => {
     ['a unit that is being stopped', { iam: { active: 'deactivating', sub: 'stop-sigterm' } }],
     ['an unrecognised unit state', { iam: { active: 'maintenance', sub: 'x' } }],
   ])('for %s', (...[, changes, snapshotChanges]) => {
-    expect(twice(changes, ready, snapshotChanges).outcome.kind).toBe('not-yet');
+    expect(evaluateOverTwoSnapshots(changes, readyGoal, snapshotChanges).outcome.kind).toBe('not-yet');
   });
 
   test('from a single snapshot, however often it is evaluated', () => {
-    const world = lookedAgain(wellWorld(), { iam: failed });
-    let step = stepOf(world, ready(world));
+    const world = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
+    let step = evaluateGoalIn(world, readyGoal(world));
     for (let times = 0; times < 3; times += 1) {
-      step = stepOf(later(world, times * 1000), ready(world), step.memory);
+      step = evaluateGoalIn(advanceClock(world, times * 1000), readyGoal(world), step.memory);
       expect(step.outcome.kind).toBe('not-yet');
     }
   });
 
   test('from a systemd signal and only one snapshot after it', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code', stateChangeMs: 1_001_900 };
-    const healthyStart = wellWorld();
-    const atEvent = later(healthyStart, 1900);
-    const activeUnit = lookWith(atEvent, 2).units.find(({ unit }) => unit === 'flaredb.service');
+    const healthyStart = healthyWorldWithSnapshots();
+    const atEvent = advanceClock(healthyStart, 1900);
+    const activeUnit = nodeSnapshotWith(atEvent, 2).units.find(({ unit }) => unit === 'flaredb.service');
     if (activeUnit === undefined) throw new Error('flaredb is not watched');
     const unit = { ...activeUnit, ...failed };
-    const pushed = seen(atEvent, [{ kind: 'unit', node: NODE3, atMs: atEvent.nowMs, unit }]);
-    const first = stepOf(pushed, ready(pushed));
+    const pushed = withObservations(atEvent, [{ kind: 'unit', node: NODE3, atMs: atEvent.nowMs, unit }]);
+    const first = evaluateGoalIn(pushed, readyGoal(pushed));
     expect(first.outcome.kind).toBe('not-yet');
-    const afterFirstSnapshot = lookedAll(later(pushed, 400), { flaredb: failed });
-    const second = stepOf(afterFirstSnapshot, ready(afterFirstSnapshot), first.memory);
+    const afterFirstSnapshot = withAllSnapshots(advanceClock(pushed, 400), { flaredb: failed });
+    const second = evaluateGoalIn(afterFirstSnapshot, readyGoal(afterFirstSnapshot), first.memory);
     expect(second.outcome.kind).toBe('not-yet');
-    const last = lookedAll(later(afterFirstSnapshot, 2000), { flaredb: failed });
-    expect(stepOf(last, ready(last), second.memory).outcome.kind).toBe('failed');
+    const last = withAllSnapshots(advanceClock(afterFirstSnapshot, 2000), { flaredb: failed });
+    expect(evaluateGoalIn(last, readyGoal(last), second.memory).outcome.kind).toBe('failed');
   });
 
   test('if the second snapshot shows another start or another boot', () => {
-    const first = lookedAgain(wellWorld(), { iam: failed });
-    const { memory } = stepOf(first, ready(first));
-    const newer = lookedAgain(first, { iam: { ...failed, stateChangeMs: 900_000 } });
-    expect(stepOf(newer, ready(newer), memory).outcome.kind).toBe('not-yet');
-    const rebooted = lookedAgain(first, { iam: failed }, { bootId: 'c' });
-    expect(stepOf(rebooted, ready(rebooted), memory).outcome.kind).toBe('not-yet');
-    const same = lookedAgain(first, { iam: failed });
-    expect(stepOf(same, ready(same), memory).outcome.kind).toBe('failed');
+    const first = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
+    const { memory } = evaluateGoalIn(first, readyGoal(first));
+    const newer = withNextSnapshots(first, { iam: { ...failed, stateChangeMs: 900_000 } });
+    expect(evaluateGoalIn(newer, readyGoal(newer), memory).outcome.kind).toBe('not-yet');
+    const rebooted = withNextSnapshots(first, { iam: failed }, { bootId: 'c' });
+    expect(evaluateGoalIn(rebooted, readyGoal(rebooted), memory).outcome.kind).toBe('not-yet');
+    const same = withNextSnapshots(first, { iam: failed });
+    expect(evaluateGoalIn(same, readyGoal(same), memory).outcome.kind).toBe('failed');
   });
 
   test('on a node whose snapshots have stopped, even with a failed unit', () => {
-    const first = lookedAgain(wellWorld(), { iam: failed });
-    const { memory } = stepOf(first, ready(first));
-    const old = later(first, 60_000);
-    expect(stepOf(old, ready(old), memory)).toMatchObject({ outcome: { kind: 'not-yet' } });
+    const first = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
+    const { memory } = evaluateGoalIn(first, readyGoal(first));
+    const old = advanceClock(first, 60_000);
+    expect(evaluateGoalIn(old, readyGoal(old), memory)).toMatchObject({ outcome: { kind: 'not-yet' } });
   });
 });
 
@@ -345,16 +369,16 @@ describe('the first poll', () => {
   });
 
   test('is complete once all checks have results and all nodes with ssh have a snapshot', () => {
-    const probed = rounds(worldOf(3), 1);
-    expect(isFirstPollComplete(judged(worldOf(3)), false)).toBe(false);
-    expect(isFirstPollComplete(judged(probed), false)).toBe(true);
-    expect(isFirstPollComplete(judged(probed), true)).toBe(false);
-    expect(isFirstPollComplete(judged(withoutSsh(probed)), true)).toBe(true);
-    expect(isFirstPollComplete(judged(lookedAll(probed)), true)).toBe(true);
+    const probed = afterPolls(worldWithNodes(3), 1);
+    expect(isFirstPollComplete(evaluateWorld(worldWithNodes(3)), false)).toBe(false);
+    expect(isFirstPollComplete(evaluateWorld(probed), false)).toBe(true);
+    expect(isFirstPollComplete(evaluateWorld(probed), true)).toBe(false);
+    expect(isFirstPollComplete(evaluateWorld(withoutSsh(probed)), true)).toBe(true);
+    expect(isFirstPollComplete(evaluateWorld(withAllSnapshots(probed)), true)).toBe(true);
   });
 
   test('is not complete while ssh to a needed node has only timed out', () => {
-    const all = lookedAll(rounds(worldOf(3), 1));
+    const all = withAllSnapshots(afterPolls(worldWithNodes(3), 1));
     const withSshFailureOnNode02 = (kind: SshFailureKind, state: 'failed' | 'connecting') => {
       const failure = { kind, detail: 'no answer in 5 s', remedy: '' };
       const connection: SshState =
@@ -363,8 +387,8 @@ describe('the first poll', () => {
         node,
         connection: { state: 'up', sinceMs: 1 } as const,
       }));
-      return judged(
-        seen(
+      return evaluateWorld(
+        withObservations(
           all,
           [...nodes, { node: 'node02', connection }].map((one) => ({ kind: 'connection' as const, ...one })),
         ),
@@ -385,9 +409,9 @@ describe('a simulated boot', () => {
     const boot = watchBoot({ scenario });
     let memory: Sighting | undefined;
     return Array.from({ length: 180 }, (_, second) => {
-      boot.watch((second + 1) * 1000);
+      boot.advanceTo((second + 1) * 1000);
       const state = boot.store.getState().cluster;
-      const step = evaluate(state, ready(state), memory);
+      const step = evaluate(state, readyGoal(state), memory);
       memory = step.memory;
       return { outcome: step.outcome, phase: bootProgress(state).phase };
     });
@@ -415,7 +439,9 @@ describe('a simulated boot', () => {
 });
 
 test('a snapshot without units does not meet the goal "ready"', () => {
-  const world = wellWorld();
-  const empty = seen(world, [{ kind: 'units', node: NODE3, snapshot: { ...lookWith(world, 2), units: [] } }]);
-  expect(stepOf(empty, ready(empty)).outcome.kind).toBe('not-yet');
+  const world = healthyWorldWithSnapshots();
+  const empty = withObservations(world, [
+    { kind: 'units', node: NODE3, snapshot: { ...nodeSnapshotWith(world, 2), units: [] } },
+  ]);
+  expect(evaluateGoalIn(empty, readyGoal(empty)).outcome.kind).toBe('not-yet');
 });

@@ -8,7 +8,7 @@ import { type AppState, topFrame } from '../../../src/state/state.ts';
 import { createStoreFrom } from '../../../src/state/store.ts';
 import { width } from '../../../src/views/text.ts';
 import { watchBoot } from '../../helpers/boot-cluster.ts';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
@@ -22,7 +22,7 @@ const COMMANDS: readonly Command[] = [
 
 const bootAt = (toMs: number, options: Parameters<typeof watchBoot>[0]): AppState => {
   const boot = watchBoot({ ...options, endMs: toMs });
-  boot.watch(toMs);
+  boot.advanceTo(toMs);
   return reduce(boot.store.getState(), { kind: 'command', command: 'view-first-boot' }).state;
 };
 
@@ -69,7 +69,7 @@ it('every view shows the title, the footer and the selected row at any supported
         );
       },
     ),
-    { numRuns: cases(200) },
+    { numRuns: caseCount(200) },
   );
 });
 
@@ -85,7 +85,7 @@ it('the restart confirmation is visible on a wide but short terminal', () => {
       );
       expect(lines.join('\n')).toContain(restartTitle('k8shost', 'node01'));
     }),
-    { numRuns: cases(100), examples: [20, 21, 22].map((rows) => [160, rows]) },
+    { numRuns: caseCount(100), examples: [20, 21, 22].map((rows) => [160, rows]) },
   );
 });
 

@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import { dependenciesOf, isHardDependency } from '../../../src/model/topology/graph.ts';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 
 const NODES = ['node01', 'node02', 'node03'];
@@ -53,14 +53,14 @@ test('the causes are the injected faults, other failures are symptoms, and repai
       }
       symptomCount += state.causes.flatMap(({ explains }) => explains).length;
 
-      incident.mend();
+      incident.repairAll();
       incident.wait(120);
       expect(incident.state().causes).toEqual([]);
       expect(incident.state().verdict).toBe('ok');
     }),
     // This example always has symptoms. Random faults alone may have none.
     {
-      numRuns: cases(8, 1),
+      numRuns: caseCount(8, 1),
       examples: [
         [
           [

@@ -11,21 +11,26 @@ import { splitIntoIncidents } from '../../../src/history/incident/incident-times
 import { totalMs } from '../../../src/history/incident/tracker.ts';
 import type { Change } from '../../../src/model/node-changes.ts';
 import { shopWithoutCapabilities } from '../../unit/diagnose/shop.ts';
-import { type Answers, fail, pass, worldOf } from '../../unit/diagnose/world.ts';
 import {
-  at,
-  HEALTHY,
+  type CheckResponder,
+  failingProbe,
+  passingProbe,
+  worldWithNodes,
+} from '../../unit/diagnose/world.ts';
+import {
+  HEALTHY_PHASE,
   incidentOf,
-  onNodeAt,
+  nodeTimeAtSecond,
   type Phase,
   POLL_MS,
-  play,
-  QUORUM,
-  refusing,
-  restart,
-  running,
-  STOPPED,
-} from '../../unit/history/incident/story.ts';
+  playPhases,
+  QUORUM_MAJORITY,
+  refusingPhase,
+  restartAction,
+  runningUnits,
+  timeAtSecond,
+  UNITS_AFTER_STOP,
+} from '../../unit/history/incident/scenario.ts';
 
 const IAM = 'iam@node02';
 const onNode02And03 = (...services: readonly string[]) =>
@@ -35,60 +40,85 @@ const faultSubjectsOf = (...phases: readonly Phase[]) =>
 /** A phase in which the checks of the matching instances time out. */
 const timingOut = (seconds: number, matches: (instance: string) => boolean): Phase => ({
   seconds,
-  answers: ({ instance }, atMs) => (matches(instance) ? fail(atMs, 'timeout') : undefined),
+  answers: ({ instance }, atMs) => (matches(instance) ? failingProbe(atMs, 'timeout') : undefined),
 });
 
 describe('the period of an incident', () => {
   it('matches the period that is derived from the recorded events', () => {
-    const { incident, events } = play([HEALTHY, refusing(60, ...QUORUM), HEALTHY]);
-    expect(incident).toMatchObject({ fromMs: at(24), toMs: at(82), healthyMs: at(82), isOpen: false });
-    expect(splitIntoIncidents(events)).toEqual([{ fromMs: at(24), toMs: at(82) }]);
+    const { incident, events } = playPhases([
+      HEALTHY_PHASE,
+      refusingPhase(60, ...QUORUM_MAJORITY),
+      HEALTHY_PHASE,
+    ]);
+    expect(incident).toMatchObject({
+      fromMs: timeAtSecond(24),
+      toMs: timeAtSecond(82),
+      healthyMs: timeAtSecond(82),
+      isOpen: false,
+    });
+    expect(splitIntoIncidents(events)).toEqual([{ fromMs: timeAtSecond(24), toMs: timeAtSecond(82) }]);
   });
 
   const minorInstance = 'novanet@node01';
   it.each([
-    ['ended before it', [refusing(30, minorInstance), { seconds: 50 }, refusing(66, ...QUORUM)]],
-    ['came after it', [refusing(66, ...QUORUM), { seconds: 50 }, refusing(30, minorInstance)]],
+    [
+      'ended before it',
+      [refusingPhase(30, minorInstance), { seconds: 50 }, refusingPhase(66, ...QUORUM_MAJORITY)],
+    ],
+    [
+      'came after it',
+      [refusingPhase(66, ...QUORUM_MAJORITY), { seconds: 50 }, refusingPhase(30, minorInstance)],
+    ],
     [
       'outlasted it',
-      [refusing(40, minorInstance), refusing(66, minorInstance, ...QUORUM), refusing(40, minorInstance)],
+      [
+        refusingPhase(40, minorInstance),
+        refusingPhase(66, minorInstance, ...QUORUM_MAJORITY),
+        refusingPhase(40, minorInstance),
+      ],
     ],
-    ['had already removed one quorum member', [refusing(80, 'chainfire@node02'), refusing(66, ...QUORUM)]],
+    [
+      'had already removed one quorum member',
+      [refusingPhase(80, 'chainfire@node02'), refusingPhase(66, ...QUORUM_MAJORITY)],
+    ],
   ])('covers only the outage, and not a minor fault that %s', (_, phases) => {
-    const incident = incidentOf(HEALTHY, ...phases, HEALTHY);
+    const incident = incidentOf(HEALTHY_PHASE, ...phases, HEALTHY_PHASE);
     expect(totalMs([incident])).toBe(64_000);
-    expect(incident.faults[0]?.subjects).toEqual(QUORUM);
+    expect(incident.faults[0]?.subjects).toEqual(QUORUM_MAJORITY);
   });
 
   it('stays open if the recording ends before the recovery', () => {
-    const incident = incidentOf(HEALTHY, refusing(20, ...QUORUM));
-    expect(incident).toMatchObject({ toMs: at(40), isOpen: true, healthyMs: undefined });
+    const incident = incidentOf(HEALTHY_PHASE, refusingPhase(20, ...QUORUM_MAJORITY));
+    expect(incident).toMatchObject({ toMs: timeAtSecond(40), isOpen: true, healthyMs: undefined });
     expect(incident.faults).toMatchObject([{ isOpen: true, recovery: undefined }]);
   });
 
   it('does not include a time without a recording', () => {
     const incident = incidentOf(
-      HEALTHY,
-      refusing(20, ...QUORUM),
+      HEALTHY_PHASE,
+      refusingPhase(20, ...QUORUM_MAJORITY),
       { seconds: 86_400, isUnrecorded: true },
-      HEALTHY,
+      HEALTHY_PHASE,
     );
     expect(incident.losses.length).toBeGreaterThan(0);
     for (const period of [incident, ...incident.losses])
-      expect(period).toMatchObject({ toMs: at(40), isOpen: true });
+      expect(period).toMatchObject({ toMs: timeAtSecond(40), isOpen: true });
   });
 
   it('ends between two outages, although a minor fault lasts', () => {
-    const withoutOutage = refusing(240, minorInstance);
-    const outage = refusing(60, minorInstance, ...QUORUM);
-    const { events } = play([
-      refusing(20, minorInstance),
+    const withoutOutage = refusingPhase(240, minorInstance);
+    const outage = refusingPhase(60, minorInstance, ...QUORUM_MAJORITY);
+    const { events } = playPhases([
+      refusingPhase(20, minorInstance),
       outage,
       withoutOutage,
       outage,
-      refusing(10, minorInstance),
+      refusingPhase(10, minorInstance),
     ]);
-    expect(splitIntoIncidents(events)).toMatchObject([{ toMs: at(82) }, { fromMs: at(324) }]);
+    expect(splitIntoIncidents(events)).toMatchObject([
+      { toMs: timeAtSecond(82) },
+      { fromMs: timeAtSecond(324) },
+    ]);
   });
 });
 
@@ -96,40 +126,47 @@ describe('the main fault', () => {
   const novanet = ['novanet@node01', ...onNode02And03('novanet')];
 
   it('is the most severe fault, even if a milder fault lasted longer', () => {
-    expect(faultSubjectsOf(HEALTHY, refusing(10, ...QUORUM), refusing(200, ...novanet), HEALTHY)).toEqual([
-      QUORUM,
-      novanet,
-    ]);
+    expect(
+      faultSubjectsOf(
+        HEALTHY_PHASE,
+        refusingPhase(10, ...QUORUM_MAJORITY),
+        refusingPhase(200, ...novanet),
+        HEALTHY_PHASE,
+      ),
+    ).toEqual([QUORUM_MAJORITY, novanet]);
   });
 
   const stopped = (seconds: number, ...services: readonly string[]): Phase => ({
-    ...refusing(seconds, ...onNode02And03(...services)),
-    units: running(Object.fromEntries(services.map((name) => [name, 'stopped']))),
+    ...refusingPhase(seconds, ...onNode02And03(...services)),
+    units: runningUnits(Object.fromEntries(services.map((name) => [name, 'stopped']))),
   });
   it.each([
     ['is detected first', [stopped(8, 'flaredb'), stopped(6, 'chainfire', 'flaredb')]],
     ['lasts longer', [stopped(10, 'chainfire', 'flaredb'), stopped(80, 'flaredb')]],
   ])('is the cause, although its symptom %s', (_, phases) => {
-    expect(faultSubjectsOf(HEALTHY, ...phases)[0]).toEqual(QUORUM);
+    expect(faultSubjectsOf(HEALTHY_PHASE, ...phases)[0]).toEqual(QUORUM_MAJORITY);
   });
 
   it('comes before the units that stayed stopped after its repair', () => {
     const dependants = onNode02And03('flaredb', 'iam');
-    const repaired = STOPPED.map((unit, index) =>
-      unit.unit === 'chainfire.service' ? (running()[index] ?? unit) : unit,
+    const repaired = UNITS_AFTER_STOP.map((unit, index) =>
+      unit.unit === 'chainfire.service' ? (runningUnits()[index] ?? unit) : unit,
     );
-    const outage = { ...refusing(10, ...QUORUM, ...dependants), units: STOPPED };
-    expect(faultSubjectsOf(HEALTHY, outage, { ...refusing(60, ...dependants), units: repaired })).toEqual([
-      QUORUM,
-      expect.arrayContaining(dependants),
-    ]);
+    const outage = { ...refusingPhase(10, ...QUORUM_MAJORITY, ...dependants), units: UNITS_AFTER_STOP };
+    expect(
+      faultSubjectsOf(HEALTHY_PHASE, outage, { ...refusingPhase(60, ...dependants), units: repaired }),
+    ).toEqual([QUORUM_MAJORITY, expect.arrayContaining(dependants)]);
   });
 
   it('is a short failure, although a harmless step is left undone for longer', () => {
-    const units = running({ 'iam-initial-setup': 'stopped', 'cluster-health-check': 'stopped' });
+    const units = runningUnits({ 'iam-initial-setup': 'stopped', 'cluster-health-check': 'stopped' });
     const withoutOutage = { seconds: 60, units };
-    const incident = incidentOf(withoutOutage, { ...refusing(8, 'novanet@node01'), units }, withoutOutage);
-    expect(incident).toMatchObject({ toMs: at(70), isOpen: false, healthyMs: undefined });
+    const incident = incidentOf(
+      withoutOutage,
+      { ...refusingPhase(8, 'novanet@node01'), units },
+      withoutOutage,
+    );
+    expect(incident).toMatchObject({ toMs: timeAtSecond(70), isOpen: false, healthyMs: undefined });
     expect(incident.faults).toMatchObject([
       { subjects: ['novanet@node01'] },
       { subjects: onNode02And03('iam-initial-setup'), isOpen: true },
@@ -138,13 +175,13 @@ describe('the main fault', () => {
 
   it('is an unreachable node, from the time when all of its checks failed', () => {
     const { faults } = incidentOf(
-      HEALTHY,
+      HEALTHY_PHASE,
       timingOut(20, (id) => id === 'novanet@node02'),
       timingOut(30, (id) => id.endsWith('@node02')),
-      HEALTHY,
+      HEALTHY_PHASE,
     );
     expect(faults).toMatchObject([
-      { subjects: ['node02'], hidesInstances: true, onset: { fromMs: at(40) } },
+      { subjects: ['node02'], hidesInstances: true, onset: { fromMs: timeAtSecond(40) } },
       { subjects: ['novanet@node02'], hidesInstances: false },
     ]);
   });
@@ -152,73 +189,77 @@ describe('the main fault', () => {
 
 describe('a fault', () => {
   it('began between the last good poll and the first bad one', () => {
-    const [{ onset } = {}] = incidentOf(HEALTHY, refusing(20, IAM), HEALTHY).faults;
-    expect(onset?.fromMs).toBe(at(20));
-    expect(onset?.toMs).toBeGreaterThanOrEqual(at(22));
-    expect(onset?.toMs).toBeLessThanOrEqual(at(22) + POLL_MS);
+    const [{ onset } = {}] = incidentOf(HEALTHY_PHASE, refusingPhase(20, IAM), HEALTHY_PHASE).faults;
+    expect(onset?.fromMs).toBe(timeAtSecond(20));
+    expect(onset?.toMs).toBeGreaterThanOrEqual(timeAtSecond(22));
+    expect(onset?.toMs).toBeLessThanOrEqual(timeAtSecond(22) + POLL_MS);
   });
 
   it('never has an onset later than its detection', () => {
     const ended = {
       active: 'inactive',
       sub: 'dead',
-      activeExitMs: onNodeAt(21),
-      inactiveEnterMs: onNodeAt(21),
+      activeExitMs: nodeTimeAtSecond(21),
+      inactiveEnterMs: nodeTimeAtSecond(21),
     };
     const [stopped] = incidentOf(
-      { ...HEALTHY, units: running() },
-      { ...refusing(20, ...QUORUM), units: running({ chainfire: ended }) },
+      { ...HEALTHY_PHASE, units: runningUnits() },
+      { ...refusingPhase(20, ...QUORUM_MAJORITY), units: runningUnits({ chainfire: ended }) },
     ).faults;
     expect(stopped?.onset?.toMs).toBeLessThanOrEqual(stopped?.fromMs ?? 0);
   });
 
   it('has its onset at the first slow response, or at the election of a second leader', () => {
-    const slow: Answers = (target, atMs) =>
-      target.instance === IAM ? pass(target, atMs, {}, 1400) : undefined;
-    const secondLeader: Answers = (target, atMs) =>
-      target.instance === 'chainfire@node02' ? pass(target, atMs, { raft: 'leader' }) : undefined;
+    const slow: CheckResponder = (target, atMs) =>
+      target.instance === IAM ? passingProbe(target, atMs, {}, 1400) : undefined;
+    const secondLeader: CheckResponder = (target, atMs) =>
+      target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined;
     for (const answers of [slow, secondLeader]) {
-      expect(incidentOf(HEALTHY, { seconds: 20, answers }).faults).toMatchObject([
-        { onset: { fromMs: at(20) } },
+      expect(incidentOf(HEALTHY_PHASE, { seconds: 20, answers }).faults).toMatchObject([
+        { onset: { fromMs: timeAtSecond(20) } },
       ]);
     }
   });
 
   it('has no onset if it is older than the recording', () => {
-    expect(incidentOf(refusing(20, IAM)).faults).toMatchObject([{ onset: undefined, isOlder: true }]);
-    expect(incidentOf({ seconds: 2 }, refusing(20, IAM)).faults).toMatchObject([
-      { onset: { fromMs: at(2) } },
+    expect(incidentOf(refusingPhase(20, IAM)).faults).toMatchObject([{ onset: undefined, isOlder: true }]);
+    expect(incidentOf({ seconds: 2 }, refusingPhase(20, IAM)).faults).toMatchObject([
+      { onset: { fromMs: timeAtSecond(2) } },
     ]);
   });
 
   it('is listed once if it spreads, is repaired in parts, or returns', () => {
-    const first = refusing(10, 'chainfire@node03');
-    const both = refusing(10, ...QUORUM);
-    const { faults } = incidentOf(HEALTHY, first, both, first, { seconds: 16 }, both, HEALTHY);
-    expect(faults).toMatchObject([{ subjects: QUORUM, fromMs: at(24), toMs: at(78) }]);
+    const first = refusingPhase(10, 'chainfire@node03');
+    const both = refusingPhase(10, ...QUORUM_MAJORITY);
+    const { faults } = incidentOf(HEALTHY_PHASE, first, both, first, { seconds: 16 }, both, HEALTHY_PHASE);
+    expect(faults).toMatchObject([
+      { subjects: QUORUM_MAJORITY, fromMs: timeAtSecond(24), toMs: timeAtSecond(78) },
+    ]);
   });
 
   it('is not listed if another fault explains it, or if it lasted for one poll', () => {
-    const symptom = refusing(6, ...onNode02And03('flaredb'));
-    const outage = refusing(20, ...onNode02And03('chainfire', 'flaredb'));
-    expect(faultSubjectsOf(HEALTHY, symptom, outage, HEALTHY, refusing(4, IAM), HEALTHY)).toEqual([QUORUM]);
+    const symptom = refusingPhase(6, ...onNode02And03('flaredb'));
+    const outage = refusingPhase(20, ...onNode02And03('chainfire', 'flaredb'));
+    expect(
+      faultSubjectsOf(HEALTHY_PHASE, symptom, outage, HEALTHY_PHASE, refusingPhase(4, IAM), HEALTHY_PHASE),
+    ).toEqual([QUORUM_MAJORITY]);
   });
 
   it('is separate from a different fault of the same instance that ended before', () => {
-    const earlier = { ...refusing(40, IAM), log: 'bad magic' };
+    const earlier = { ...refusingPhase(40, IAM), log: 'bad magic' };
     const later = timingOut(20, (id) => id === IAM);
-    const { faults } = incidentOf(HEALTHY, earlier, { seconds: 16 }, later, HEALTHY);
+    const { faults } = incidentOf(HEALTHY_PHASE, earlier, { seconds: 16 }, later, HEALTHY_PHASE);
     expect(faults).toMatchObject([{ log: 'bad magic' }, { log: undefined }]);
   });
 
   it('uses its longest-lasting summary, while shorter-lived summaries remain in the headlines', () => {
     const exits = (seconds: number, exitCode: number): Phase => ({
-      ...refusing(seconds, ...onNode02And03('novanet')),
-      units: running({
+      ...refusingPhase(seconds, ...onNode02And03('novanet')),
+      units: runningUnits({
         novanet: { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode },
       }),
     });
-    const { faults, headlines } = incidentOf(HEALTHY, exits(4, 2), exits(20, 3), exits(4, 4));
+    const { faults, headlines } = incidentOf(HEALTHY_PHASE, exits(4, 2), exits(20, 3), exits(4, 4));
     expect(faults).toMatchObject([{ summary: expect.stringContaining('exit 3') }]);
     expect(headlines.map(({ sentence }) => sentence)).toContainEqual(expect.stringContaining('exit 2'));
   });
@@ -226,24 +267,27 @@ describe('a fault', () => {
   it.each([
     [
       'came after a partial repair',
-      [refusing(10, ...QUORUM), { ...refusing(10, 'chainfire@node02'), log: 'bad magic' }],
+      [refusingPhase(10, ...QUORUM_MAJORITY), { ...refusingPhase(10, 'chainfire@node02'), log: 'bad magic' }],
     ],
-    ['disappeared again', [{ ...refusing(10, ...QUORUM), log: 'bad magic' }, refusing(20, ...QUORUM)]],
+    [
+      'disappeared again',
+      [{ ...refusingPhase(10, ...QUORUM_MAJORITY), log: 'bad magic' }, refusingPhase(20, ...QUORUM_MAJORITY)],
+    ],
   ])('keeps a log line that %s', (_, phases) => {
-    expect(incidentOf(HEALTHY, ...phases, HEALTHY).faults).toMatchObject([{ log: 'bad magic' }]);
+    expect(incidentOf(HEALTHY_PHASE, ...phases, HEALTHY_PHASE).faults).toMatchObject([{ log: 'bad magic' }]);
   });
 
   it.each([
-    ['start', { inactiveExitMs: onNodeAt(38) }],
-    ['automatic-restart', { inactiveExitMs: onNodeAt(38), restarts: 1 }],
+    ['start', { inactiveExitMs: nodeTimeAtSecond(38) }],
+    ['automatic-restart', { inactiveExitMs: nodeTimeAtSecond(38), restarts: 1 }],
     ['no-restart', {}],
-    [undefined, { inactiveExitMs: onNodeAt(55) }],
+    [undefined, { inactiveExitMs: nodeTimeAtSecond(55) }],
   ])('has the recovery kind %s when its unit afterwards reports %j', (recovery, novanet) => {
-    const units = running();
+    const units = runningUnits();
     const { faults } = incidentOf(
-      { ...HEALTHY, units },
-      { ...refusing(20, 'novanet@node02'), units },
-      { ...HEALTHY, units: running({ novanet }) },
+      { ...HEALTHY_PHASE, units },
+      { ...refusingPhase(20, 'novanet@node02'), units },
+      { ...HEALTHY_PHASE, units: runningUnits({ novanet }) },
     );
     expect(faults).toMatchObject([{ recovery }]);
   });
@@ -252,7 +296,7 @@ describe('a fault', () => {
     ['second', 'reboot'],
     ['first', undefined],
   ])('of a node that returns with the boot id %s has the recovery %s', (bootId, recovery) => {
-    const before = { ...HEALTHY, units: running() };
+    const before = { ...HEALTHY_PHASE, units: runningUnits() };
     const { faults } = incidentOf(
       before,
       timingOut(60, (id) => id.endsWith('@node02')),
@@ -264,11 +308,11 @@ describe('a fault', () => {
 
 describe('the impact on users', () => {
   it('has one period for each time that a capability was lost', () => {
-    const outage = refusing(20, 'iam@node01', ...onNode02And03('iam'));
-    const { losses } = incidentOf(HEALTHY, outage, HEALTHY, outage, HEALTHY);
+    const outage = refusingPhase(20, 'iam@node01', ...onNode02And03('iam'));
+    const { losses } = incidentOf(HEALTHY_PHASE, outage, HEALTHY_PHASE, outage, HEALTHY_PHASE);
     expect(losses.filter(({ title }) => title === 'API logins')).toMatchObject([
-      { state: 'lost', fromMs: at(24), toMs: at(42) },
-      { state: 'lost', fromMs: at(64), toMs: at(82) },
+      { state: 'lost', fromMs: timeAtSecond(24), toMs: timeAtSecond(42) },
+      { state: 'lost', fromMs: timeAtSecond(64), toMs: timeAtSecond(82) },
     ]);
   });
 
@@ -278,7 +322,10 @@ describe('the impact on users', () => {
   ])(
     'is rated harmless only if the topology describes capabilities: failure of %s',
     (instance, topology, isHarmless) => {
-      const { incident } = play([HEALTHY, refusing(20, instance)], worldOf(3, undefined, topology));
+      const { incident } = playPhases(
+        [HEALTHY_PHASE, refusingPhase(20, instance)],
+        worldWithNodes(3, undefined, topology),
+      );
       expect(incident).toMatchObject({ losses: [], isHarmless });
     },
   );
@@ -286,18 +333,22 @@ describe('the impact on users', () => {
 
 describe('the changes and actions of an incident', () => {
   const path = '/etc/systemd/system/chainfire.service.d/hardening.conf';
-  const edit: Change = { kind: 'file', path, atMs: at(19) };
+  const edit: Change = { kind: 'file', path, atMs: timeAtSecond(19) };
   const sudo = (seconds: number, command: string): Change => ({
     kind: 'sudo',
-    atMs: at(seconds),
+    atMs: timeAtSecond(seconds),
     who: 'ops',
     command,
   });
   const outageWith = (...changes: readonly Change[]) =>
-    play([HEALTHY, refusing(6, ...QUORUM), { ...refusing(40, ...QUORUM), changes }]);
+    playPhases([
+      HEALTHY_PHASE,
+      refusingPhase(6, ...QUORUM_MAJORITY),
+      { ...refusingPhase(40, ...QUORUM_MAJORITY), changes },
+    ]);
 
   it('include the changes of the hour before, although the node reported them later', () => {
-    const { incident, cluster } = outageWith({ kind: 'boot', atMs: at(-86_400) }, edit);
+    const { incident, cluster } = outageWith({ kind: 'boot', atMs: timeAtSecond(-86_400) }, edit);
     expect(incident.changes).toEqual([{ ...edit, node: 'node02' }]);
     expect(incident.changeSources).toEqual([{ node: 'node02', hasJournal: false }]);
     expect(incident.faults.map(({ clues }) => clues)).toEqual(
@@ -306,23 +357,27 @@ describe('the changes and actions of an incident', () => {
   });
 
   it('do not list a node as a source of changes if it was last read before the fault', () => {
-    expect(incidentOf({ ...HEALTHY, changes: [edit] }, refusing(10, ...QUORUM)).changeSources).toEqual([]);
+    expect(
+      incidentOf({ ...HEALTHY_PHASE, changes: [edit] }, refusingPhase(10, ...QUORUM_MAJORITY)).changeSources,
+    ).toEqual([]);
   });
 
   it('do not list the commands of an action as changes', () => {
     const others = [sudo(5, 'systemctl restart iam'), sudo(42, 'vi /etc/chainfire.toml')];
     const { incident } = outageWith(...others, sudo(41, 'systemctl restart -- chainfire.service'));
-    expect(withOperatorActions(incident, [restart('chainfire@node02', 40)]).changes).toMatchObject(others);
-    expect(withOperatorActions(incident, [restart('chainfire@node03', 40)]).changes).toHaveLength(3);
+    expect(withOperatorActions(incident, [restartAction('chainfire@node02', 40)]).changes).toMatchObject(
+      others,
+    );
+    expect(withOperatorActions(incident, [restartAction('chainfire@node03', 40)]).changes).toHaveLength(3);
   });
 
   it('include the actions that ran from just before the fault until the recovery', () => {
-    const incident = incidentOf(HEALTHY, refusing(20, IAM), HEALTHY);
+    const incident = incidentOf(HEALTHY_PHASE, refusingPhase(20, IAM), HEALTHY_PHASE);
     const actions = [
-      restart('early', -10),
-      restart('overlapping', 10),
-      restart('during', 30),
-      restart('late', 70),
+      restartAction('early', -10),
+      restartAction('overlapping', 10),
+      restartAction('during', 30),
+      restartAction('late', 70),
     ];
     expect(withOperatorActions(incident, actions).actions.map(({ id }) => id)).toEqual([
       'overlapping',

@@ -5,9 +5,9 @@ import type { Observation } from '../../../src/model/observation.ts';
 import { reduce } from '../../../src/state/reduce.ts';
 import type { AppState } from '../../../src/state/state.ts';
 import { createAppStore } from '../../../src/state/store.ts';
-import { cases } from '../../helpers/cases.ts';
-import { type History, histories, reported } from '../../unit/diagnose/arbitrary.ts';
-import { judged, seen } from '../../unit/diagnose/world.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import { arbitraryHistories, type History, replayHistory } from '../../unit/diagnose/arbitrary.ts';
+import { evaluateWorld, withObservations } from '../../unit/diagnose/world.ts';
 
 /** The node of an observation. Observations of one node arrive in the order in which they were made. */
 const nodeOf = (observation: Observation): string =>
@@ -56,25 +56,25 @@ const randomNumbers = (): fc.Arbitrary<fc.Stream<number>> => fc.infiniteStream(f
 describe('observations of several nodes', () => {
   test('give the same facts and verdicts in any order between the nodes and in any batches', () => {
     fc.assert(
-      fc.property(histories, randomNumbers(), randomNumbers(), (history, picks, sizes) => {
+      fc.property(arbitraryHistories, randomNumbers(), randomNumbers(), (history, picks, sizes) => {
         const observations = history.batches.flat();
         const endMs = history.world.nowMs + 2000 * history.batches.length;
         const world = { ...history.world, nowMs: endMs };
-        const inOrder = seen(world, observations);
+        const inOrder = withObservations(world, observations);
         const reordered = splitIntoBatches(interleave(observations, picks), sizes).reduce(
-          (now, batch) => seen(now, batch),
+          (now, batch) => withObservations(now, batch),
           world,
         );
         expect(reordered.facts).toEqual(inOrder.facts);
-        expect(judged(reordered)).toEqual(judged(inOrder));
+        expect(evaluateWorld(reordered)).toEqual(evaluateWorld(inOrder));
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 
   test('are accepted in any order, with losses and repeats, and the last one received counts', () => {
     fc.assert(
-      fc.property(histories, randomNumbers(), (history, random) => {
+      fc.property(arbitraryHistories, randomNumbers(), (history, random) => {
         const observations = history.batches.flat().flatMap((observation) => {
           // One in eight observations is lost, and one in eight is duplicated.
           const roll = (random.next().value ?? 0) % 8;
@@ -110,27 +110,27 @@ describe('observations of several nodes', () => {
           expect(snapshot.units.map(({ active }) => active)).toEqual(units.map(({ active }) => active));
         }
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 
   test('change no verdict when an ssh state or a snapshot is reported twice', () => {
     fc.assert(
-      fc.property(histories, (history) => {
-        const last = reported(history, judged).at(-1);
+      fc.property(arbitraryHistories, (history) => {
+        const last = replayHistory(history, evaluateWorld).at(-1);
         if (last === undefined) throw new Error('empty history');
         const connections = (history.batches.at(-1) ?? []).filter(
           ({ kind }) => kind === 'connection' || kind === 'units',
         );
-        const again = seen({ ...last, previous: judged(last) }, connections);
-        const before = judged(last);
-        const after = judged(again);
+        const again = withObservations({ ...last, previous: evaluateWorld(last) }, connections);
+        const before = evaluateWorld(last);
+        const after = evaluateWorld(again);
         expect([...after.instances.values()].map(({ id, verdict }) => [id, verdict])).toEqual(
           [...before.instances.values()].map(({ id, verdict }) => [id, verdict]),
         );
         expect(after.verdict).toBe(before.verdict);
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 });

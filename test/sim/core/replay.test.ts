@@ -2,10 +2,15 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { momentsOf } from '../../../src/history/recording/play.ts';
-import { cases } from '../../helpers/cases.ts';
-import { type History, histories } from '../../unit/diagnose/arbitrary.ts';
-import { pass, worldOf } from '../../unit/diagnose/world.ts';
-import { type Batch, judgementOf, linesOf, recorded } from '../../unit/history/recording/replayed.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import { arbitraryHistories, type History } from '../../unit/diagnose/arbitrary.ts';
+import { passingProbe, worldWithNodes } from '../../unit/diagnose/world.ts';
+import {
+  type Batch,
+  comparableEvaluation,
+  linesOf,
+  recordBatches,
+} from '../../unit/history/recording/record-batches.ts';
 
 /** Adds empty batches between the observations, in which only time passes and data becomes stale. */
 const withTicks = ({ world, batches }: History): readonly Batch[] =>
@@ -22,50 +27,52 @@ const withTicks = ({ world, batches }: History): readonly Batch[] =>
 describe('a replayed recording', () => {
   test('gives the same states, headline and events as live, in each of its files', () => {
     fc.assert(
-      fc.property(histories, fc.subarray([1, 2, 3, 8]), (history, fileStartIndexes) => {
-        const { live, files } = recorded(history.world, withTicks(history), fileStartIndexes);
+      fc.property(arbitraryHistories, fc.subarray([1, 2, 3, 8]), (history, fileStartIndexes) => {
+        const { live, files } = recordBatches(history.world, withTicks(history), fileStartIndexes);
         expect(files).toHaveLength(fileStartIndexes.length + 1);
         const moments = files.flatMap((file) => [...momentsOf(linesOf(file))]);
         expect(moments.map(({ nowMs }) => nowMs)).toEqual(live.map(({ nowMs }) => nowMs));
         for (const [index, moment] of moments.entries()) {
           const liveState = live[index];
           if (liveState === undefined) throw new Error('no such moment');
-          expect(judgementOf(moment.cluster)).toEqual(judgementOf(liveState.cluster));
+          expect(comparableEvaluation(moment.cluster)).toEqual(comparableEvaluation(liveState.cluster));
           expect(moment.events.slice(0, 100)).toEqual(liveState.events.slice(0, 100));
         }
       }),
-      { numRuns: cases(60, 6) },
+      { numRuns: caseCount(60, 6) },
     );
   });
 
   test('gives the same state after a seek as the live console had at that time', () => {
     fc.assert(
-      fc.property(histories, fc.nat({ max: 12 }), (history, seekIndex) => {
-        const { live, files } = recorded(history.world, withTicks(history));
+      fc.property(arbitraryHistories, fc.nat({ max: 12 }), (history, seekIndex) => {
+        const { live, files } = recordBatches(history.world, withTicks(history));
         const liveState = live[seekIndex];
         const [moment] = momentsOf(linesOf(files[0] ?? ''), liveState?.nowMs);
-        expect(moment && judgementOf(moment.cluster)).toEqual(liveState && judgementOf(liveState.cluster));
+        expect(moment && comparableEvaluation(moment.cluster)).toEqual(
+          liveState && comparableEvaluation(liveState.cluster),
+        );
         expect(moment?.events).toEqual(liveState?.events);
       }),
-      { numRuns: cases(60, 6) },
+      { numRuns: caseCount(60, 6) },
     );
   });
 });
 
 test('varying timer delays on a busy host do not increase the size of a recording', () => {
-  const world = worldOf();
+  const world = worldWithNodes();
   const recordingSize = (lateMs: (poll: number) => number | undefined): number => {
     const batches = Array.from({ length: 20 }, (_, poll): Batch => {
       const nowMs = world.nowMs + 2000 * (poll + 1);
       const observations = world.targets.map((target) => {
-        const result = pass(target, nowMs);
+        const result = passingProbe(target, nowMs);
         const phases = { ...result.phases, lateMs: lateMs(poll) };
         return { kind: 'probe', check: target.id, result: { ...result, phases } } as const;
       });
       return { nowMs, observations };
     });
     // The first results are written in full.
-    return linesOf(recorded(world, batches).files[0] ?? '')
+    return linesOf(recordBatches(world, batches).files[0] ?? '')
       .slice(3)
       .join('').length;
   };
@@ -73,8 +80,8 @@ test('varying timer delays on a busy host do not increase the size of a recordin
 });
 
 test('an old recording without the newer kinds of facts can still be read', () => {
-  const world = worldOf();
-  const { files } = recorded(world, [{ nowMs: world.nowMs + 2000, observations: [] }]);
+  const world = worldWithNodes();
+  const { files } = recordBatches(world, [{ nowMs: world.nowMs + 2000, observations: [] }]);
   const [header = '', start = '', ...rest] = linesOf(files[0] ?? '');
   const old = JSON.parse(start);
   for (const name of ['maintenance', 'manifest', 'changes', 'diagnostics', 'logSamples'])

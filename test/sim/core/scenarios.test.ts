@@ -4,7 +4,7 @@
  */
 import { describe, expect, test } from 'vitest';
 import { scenarios } from '../../../src/demo/sim/scenarios.ts';
-import { bodyOf, nodeNames, stateOf, topology, worldOf } from '../../unit/demo/worlds.ts';
+import { healthBodyOf, nodeNames, simulatedWorld, topology, unitStateOf } from '../../unit/demo/worlds.ts';
 
 /** The fields that the topology documents for a service's JSON health response. */
 const documentedFields = (service: string): Record<string, unknown> => {
@@ -22,7 +22,7 @@ const documentedFields = (service: string): Record<string, unknown> => {
 
 /** Expects each HTTPS check of one instance to get the response that the topology documents. */
 const expectDocumentedResponses = (
-  world: ReturnType<typeof worldOf>,
+  world: ReturnType<typeof simulatedWorld>,
   node: string,
   service: (typeof topology.services)[number],
 ): void => {
@@ -42,7 +42,7 @@ test('every scenario has a description and runs with few or many nodes', () => {
   for (const entry of scenarios) {
     expect(entry.description).not.toBe('');
     for (const nodes of [entry.minNodes, 3, 5, 12]) {
-      const world = worldOf(entry.name, { nodes });
+      const world = simulatedWorld(entry.name, { nodes });
       world.advance(200_000);
       expect(world.nowMs).toBe(200_000);
     }
@@ -51,20 +51,20 @@ test('every scenario has a description and runs with few or many nodes', () => {
 
 describe('the scenario steady', () => {
   test('gives the documented answer at every endpoint', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     for (const service of topology.services) {
       for (const node of nodeNames(3)) {
         expect(world.endpoint(node, service.name)).toEqual({ kind: 'open', delayMs: 0 });
         expectDocumentedResponses(world, node, service);
       }
     }
-    const roles = nodeNames(3).map((node) => bodyOf(world, node, 'chainfire').raft);
+    const roles = nodeNames(3).map((node) => healthBodyOf(world, node, 'chainfire').raft);
     expect(roles.toSorted()).toEqual(['follower', 'follower', 'leader']);
     expect(world.nextMs()).toBe(Number.POSITIVE_INFINITY);
   });
 
   test('runs quorum members on only five nodes of a large cluster', () => {
-    const world = worldOf('steady', { nodes: 8 });
+    const world = simulatedWorld('steady', { nodes: 8 });
     expect(world.raft('chainfire')?.joinedNodes.toSorted()).toEqual(nodeNames(5));
     expect(world.endpoint('node08', 'chainfire').kind).toBe('closed');
     expect(world.endpoint('node08', 'plasmavmc').kind).toBe('open');
@@ -73,17 +73,17 @@ describe('the scenario steady', () => {
 });
 
 test('first-boot: the nodes boot one after the other, joins wait for the bootstrap node, and all become ready', () => {
-  const world = worldOf('first-boot');
+  const world = simulatedWorld('first-boot');
   expect(world.nodes().map((node) => node.power)).toEqual(['off', 'off', 'off']);
   world.advance(5000);
   const boots = world.nodes().map((node) => node.manager?.bootAtMs ?? 0);
   expect(boots.map((at) => at - (boots[0] ?? 0))).toEqual([0, 1000, 4000]);
   world.advance(11_200);
-  expect(stateOf(world, 'node01', 'chainfire.service')).toBe('active/running');
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'joining', raft: 'candidate' });
+  expect(unitStateOf(world, 'node01', 'chainfire.service')).toBe('active/running');
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'joining', raft: 'candidate' });
   world.advance(17_000);
-  expect(stateOf(world, 'node03', 'chainfire.service')).toBe('activating/start');
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 2 });
+  expect(unitStateOf(world, 'node03', 'chainfire.service')).toBe('activating/start');
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 2 });
   world.advance(65_000);
   expect(world.nodes().map((node) => node.manager?.systemState)).toEqual(['running', 'running', 'running']);
   const joins = world
@@ -96,75 +96,81 @@ test('first-boot: the nodes boot one after the other, joins wait for the bootstr
 });
 
 test('quorum-loss: chainfire fails on two of three nodes, only its dependents degrade, and a restart heals', () => {
-  const world = worldOf('quorum-loss');
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
+  const world = simulatedWorld('quorum-loss');
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
   world.advance(9000);
   expect(world.endpoint('node02', 'chainfire').kind).toBe('closed');
-  expect(stateOf(world, 'node03', 'chainfire.service')).toBe('failed/failed');
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({
+  expect(unitStateOf(world, 'node03', 'chainfire.service')).toBe('failed/failed');
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({
     status: 'degraded',
     raft: 'candidate',
     cluster_size: 3,
   });
-  expect(bodyOf(world, 'node01', 'flaredb')).toMatchObject({ status: 'degraded', chainfire: 'disconnected' });
+  expect(healthBodyOf(world, 'node01', 'flaredb')).toMatchObject({
+    status: 'degraded',
+    chainfire: 'disconnected',
+  });
   world.advance(80_000);
-  expect(stateOf(world, 'node02', 'chainfire.service')).toBe('failed/failed');
-  expect(stateOf(world, 'node03', 'chainfire.service')).toBe('failed/failed');
-  expect(bodyOf(world, 'node01', 'iam')).toMatchObject({ status: 'degraded', database: 'disconnected' });
+  expect(unitStateOf(world, 'node02', 'chainfire.service')).toBe('failed/failed');
+  expect(unitStateOf(world, 'node03', 'chainfire.service')).toBe('failed/failed');
+  expect(healthBodyOf(world, 'node01', 'iam')).toMatchObject({
+    status: 'degraded',
+    database: 'disconnected',
+  });
   for (const node of nodeNames(3))
-    expect(bodyOf(world, node, 'plasmavmc')).toMatchObject({ status: 'healthy' });
+    expect(healthBodyOf(world, node, 'plasmavmc')).toMatchObject({ status: 'healthy' });
 
   // Without this, the start limit refuses the restart.
   world.resetFailed('node02', 'chainfire.service');
   world.request('node02', 'restart', 'chainfire.service');
   world.advance(100_000);
-  expect(stateOf(world, 'node02', 'chainfire.service')).toBe('active/running');
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
+  expect(unitStateOf(world, 'node02', 'chainfire.service')).toBe('active/running');
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
 });
 
 test('quorum-loss: restarts during a slow crash loop heal it, too', () => {
-  const world = worldOf('quorum-loss', { change: { restartSecMs: undefined } });
+  const world = simulatedWorld('quorum-loss', { change: { restartSecMs: undefined } });
   world.advance(8000);
   for (const node of ['node02', 'node03']) world.request(node, 'restart', 'chainfire.service');
   world.advance(120_000);
   for (const node of nodeNames(3)) {
-    expect(bodyOf(world, node, 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
-    expect(stateOf(world, node, 'iam-initial-setup.service')).toBe('active/exited');
+    expect(healthBodyOf(world, node, 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
+    expect(unitStateOf(world, node, 'iam-initial-setup.service')).toBe('active/exited');
   }
 });
 
 test('node-loss: the node is silent, the others keep the quorum', () => {
-  const world = worldOf('node-loss');
+  const world = simulatedWorld('node-loss');
   world.advance(10_000);
   for (const service of topology.services)
     expect(world.endpoint('node02', service.name)).toEqual({ kind: 'silent' });
   expect(world.request('node02', 'restart', 'chainfire.service')).toBeUndefined();
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
-  expect(bodyOf(world, 'node03', 'iam')).toMatchObject({ status: 'healthy' });
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
+  expect(healthBodyOf(world, 'node03', 'iam')).toMatchObject({ status: 'healthy' });
 });
 
 test('join-failure: the last join fails until reset-failed, then a restart of it succeeds and the boot ends', () => {
-  const world = worldOf('join-failure');
+  const world = simulatedWorld('join-failure');
   const unit = 'flaredb-cluster-join.service';
   world.advance(200_000);
-  expect(stateOf(world, 'node03', unit)).toBe('failed/failed');
-  expect(bodyOf(world, 'node03', 'flaredb')).toMatchObject({ status: 'joining' });
+  expect(unitStateOf(world, 'node03', unit)).toBe('failed/failed');
+  expect(healthBodyOf(world, 'node03', 'flaredb')).toMatchObject({ status: 'joining' });
   expect(world.node('node03')?.manager?.systemState).toBe('starting');
   expect(world.node('node02')?.manager?.systemState).toBe('running');
 
   world.request('node03', 'restart', unit);
   world.advance(205_000);
-  expect(stateOf(world, 'node03', unit)).not.toBe('active/exited');
+  expect(unitStateOf(world, 'node03', unit)).not.toBe('active/exited');
   world.resetFailed('node03', unit);
   world.request('node03', 'restart', unit);
   world.advance(215_000);
-  expect(stateOf(world, 'node03', unit)).toBe('active/exited');
-  expect(bodyOf(world, 'node03', 'flaredb')).toMatchObject({ status: 'healthy' });
+  expect(unitStateOf(world, 'node03', unit)).toBe('active/exited');
+  expect(healthBodyOf(world, 'node03', 'flaredb')).toMatchObject({ status: 'healthy' });
   expect(world.node('node03')?.manager?.systemState).toBe('running');
 });
 
 test('slow: one instance answers later than its threshold, but before the usual timeout', () => {
-  const world = worldOf('slow');
+  const world = simulatedWorld('slow');
   world.advance(5000);
   const slow = topology.services.flatMap((service) =>
     nodeNames(3).flatMap((node) => {
@@ -181,27 +187,29 @@ test('slow: one instance answers later than its threshold, but before the usual 
 });
 
 test('cert-expiry: one certificate has expired, another expires soon', () => {
-  const world = worldOf('cert-expiry');
+  const world = simulatedWorld('cert-expiry');
   expect(nodeNames(3).map((node) => world.certificate(node))).toEqual(['valid', 'expired', 'soon']);
   expect(world.certificate('node01')).toBe('valid');
-  expect(worldOf('cert-expiry', { nodes: 1 }).certificate('node01')).toBe('expired');
+  expect(simulatedWorld('cert-expiry', { nodes: 1 }).certificate('node01')).toBe('expired');
 });
 
 test('split-brain: chainfire has two leaders and two cluster sizes until the separated node restarts it', () => {
-  const world = worldOf('split-brain');
+  const world = simulatedWorld('split-brain');
   expect(world.raft('chainfire')?.leaders).toHaveLength(1);
   world.advance(10_000);
   expect(world.raft('chainfire')?.leaders).toHaveLength(2);
-  expect(nodeNames(3).map((node) => bodyOf(world, node, 'chainfire').cluster_size)).toEqual([1, 2, 2]);
-  expect(nodeNames(3).every((node) => bodyOf(world, node, 'chainfire').status === 'healthy')).toBe(true);
+  expect(nodeNames(3).map((node) => healthBodyOf(world, node, 'chainfire').cluster_size)).toEqual([1, 2, 2]);
+  expect(nodeNames(3).every((node) => healthBodyOf(world, node, 'chainfire').status === 'healthy')).toBe(
+    true,
+  );
   world.request('node01', 'restart', 'chainfire.service');
   world.advance(60_000);
   expect(world.raft('chainfire')?.leaders).toHaveLength(1);
-  expect(bodyOf(world, 'node01', 'chainfire')).toMatchObject({ raft: 'follower', cluster_size: 3 });
+  expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ raft: 'follower', cluster_size: 3 });
 });
 
 test('changed dependencies in a unit file take effect after daemon-reload, and only on that node', () => {
-  const world = worldOf('steady');
+  const world = simulatedWorld('steady');
   world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
   const edit = { requires: ['flaredb.service'] };
   world.inject({ kind: 'unit-file', node: 'node02', unit: 'k8shost.service', edit });
@@ -221,15 +229,15 @@ test('changed dependencies in a unit file take effect after daemon-reload, and o
 
   for (const node of ['node01', 'node02']) world.request(node, 'stop', 'chainfire.service');
   world.advance(20_000);
-  expect(stateOf(world, 'node01', 'flaredb.service')).toBe('inactive/dead');
-  expect(stateOf(world, 'node02', 'flaredb.service')).toBe('active/running');
+  expect(unitStateOf(world, 'node01', 'flaredb.service')).toBe('inactive/dead');
+  expect(unitStateOf(world, 'node02', 'flaredb.service')).toBe('active/running');
   world.request('node02', 'stop', 'flaredb.service');
   world.advance(30_000);
-  expect(stateOf(world, 'node02', 'k8shost.service')).toBe('inactive/dead');
+  expect(unitStateOf(world, 'node02', 'k8shost.service')).toBe('inactive/dead');
 });
 
 test('a boot also reads changed unit files', () => {
-  const world = worldOf('steady');
+  const world = simulatedWorld('steady');
   world.inject({ kind: 'unit-file', node: 'node02', unit: 'iam.service', edit: { requires: [] } });
   world.inject({ kind: 'vanish', node: 'node02' });
   world.clearFaults();

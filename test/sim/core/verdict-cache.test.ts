@@ -7,21 +7,21 @@ import { expect, test } from 'vitest';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
 import type { Observation } from '../../../src/model/observation.ts';
-import { cases, enough } from '../../helpers/cases.ts';
-import { histories } from '../../unit/diagnose/arbitrary.ts';
+import { caseCount, minMatchingCases } from '../../helpers/cases.ts';
+import { arbitraryHistories } from '../../unit/diagnose/arbitrary.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  later,
-  looked,
-  pass,
-  rounds,
-  seen,
-  silentOn,
-  unit,
+  advanceClock,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
+  refuseConnections,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../../unit/diagnose/world.ts';
 
 /** A copy of the state, for which nothing is cached. */
@@ -54,8 +54,8 @@ const cacheChecker = (
 ): { readonly evaluateNext: (next: World) => Cluster; readonly currentWorld: () => World } => {
   let current = world;
   const evaluateNext = (next: World): Cluster => {
-    const state = judged(next);
-    expect(state).toEqual(judged({ ...next, previous: next.previous && withoutCache(next.previous) }));
+    const state = evaluateWorld(next);
+    expect(state).toEqual(evaluateWorld({ ...next, previous: next.previous && withoutCache(next.previous) }));
     current = { ...next, previous: state };
     return state;
   };
@@ -68,7 +68,7 @@ test.each(Object.entries(BATCH_FILTERS))(
     let okCount = 0;
     fc.assert(
       fc.property(
-        histories,
+        arbitraryHistories,
         fc.array(fc.integer({ min: 0, max: 30_000 }), { minLength: 1, maxLength: 5 }),
         fc.infiniteStream(fc.integer({ min: 0, max: 3 })),
         ({ world, batches }, waits, chances) => {
@@ -77,57 +77,57 @@ test.each(Object.entries(BATCH_FILTERS))(
           for (const [round, batch] of batches.entries()) {
             // Most batches are applied only in part, so that many cached verdicts stay valid.
             const selected = round === 0 && chance() > 0 ? batch : filterBatch(batch, chance);
-            okCount += evaluateNext(seen(later(currentWorld(), 2000), selected)).counts.ok;
+            okCount += evaluateNext(withObservations(advanceClock(currentWorld(), 2000), selected)).counts.ok;
             evaluateNext(currentWorld());
           }
-          for (const wait of waits) evaluateNext(later(currentWorld(), wait));
+          for (const wait of waits) evaluateNext(advanceClock(currentWorld(), wait));
           // The first batch once more, with its old times.
           const [firstBatch = []] = batches;
-          evaluateNext(seen(currentWorld(), firstBatch));
+          evaluateNext(withObservations(currentWorld(), firstBatch));
         },
       ),
-      { numRuns: cases(100, 8) },
+      { numRuns: caseCount(100, 8) },
     );
-    expect(okCount).toBeGreaterThan(enough(200));
+    expect(okCount).toBeGreaterThan(minMatchingCases(200));
   },
 );
 
 const unreachable =
-  (node: string): Answers =>
+  (node: string): CheckResponder =>
   (target, atMs) =>
-    target.node === node ? fail(atMs, 'timeout') : undefined;
+    target.node === node ? failingProbe(atMs, 'timeout') : undefined;
 
 test('a node whose checks time out becomes unreachable once its last systemd snapshot is outdated', () => {
-  const silent = rounds(worldOf(3), 3, unreachable('node02'));
+  const silent = afterPolls(worldWithNodes(3), 3, unreachable('node02'));
   const { evaluateNext, currentWorld } = cacheChecker(
-    looked(later(silent, 1000), 'node02', [unit('chainfire')]),
+    withSnapshot(advanceClock(silent, 1000), 'node02', [makeUnit('chainfire')]),
   );
   expect(evaluateNext(currentWorld()).nodes.get('node02')?.reachable).toBe(true);
-  expect(evaluateNext(later(currentWorld(), 1000)).nodes.get('node02')?.reachable).toBe(true);
-  expect(evaluateNext(later(currentWorld(), 60_000)).nodes.get('node02')?.reachable).toBe(false);
+  expect(evaluateNext(advanceClock(currentWorld(), 1000)).nodes.get('node02')?.reachable).toBe(true);
+  expect(evaluateNext(advanceClock(currentWorld(), 60_000)).nodes.get('node02')?.reachable).toBe(false);
 });
 
 /** Polls only these instances, 100 ms later. */
-const pollOnly = (world: World, ids: readonly string[], answers: Answers = () => undefined): World => {
-  const next = later(world, 100);
-  return seen(
+const pollOnly = (world: World, ids: readonly string[], answers: CheckResponder = () => undefined): World => {
+  const next = advanceClock(world, 100);
+  return withObservations(
     next,
     next.targets.flatMap((target) => {
       if (!ids.includes(target.instance)) return [];
-      const result = answers(target, next.nowMs) ?? pass(target, next.nowMs);
+      const result = answers(target, next.nowMs) ?? passingProbe(target, next.nowMs);
       return [{ kind: 'probe' as const, check: target.id, result }];
     }),
   );
 };
 
 test('a healthy instance mentions a dependency that is down only as long as it is down', () => {
-  const { evaluateNext, currentWorld } = cacheChecker(rounds(worldOf(3), 2));
+  const { evaluateNext, currentWorld } = cacheChecker(afterPolls(worldWithNodes(3), 2));
   const dependant = () => currentWorld().previous?.instances.get('flaredb@node02');
   const dependency = ['chainfire@node02'];
   evaluateNext(currentWorld());
   expect(reasonText(dependant()?.reason)).toBe('');
-  evaluateNext(pollOnly(currentWorld(), dependency, silentOn(...dependency)));
-  evaluateNext(pollOnly(currentWorld(), dependency, silentOn(...dependency)));
+  evaluateNext(pollOnly(currentWorld(), dependency, refuseConnections(...dependency)));
+  evaluateNext(pollOnly(currentWorld(), dependency, refuseConnections(...dependency)));
   const okDespiteDependency = dependant();
   expect(reasonText(okDespiteDependency?.reason)).toBe('ok, but chainfire is down');
   evaluateNext(currentWorld());
@@ -137,18 +137,18 @@ test('a healthy instance mentions a dependency that is down only as long as it i
 });
 
 test('a failed instance keeps its cached verdict, except for the seconds until its next restart', () => {
-  const down = rounds(worldOf(3), 3, silentOn('flaredb@node02', 'iam@node03'));
+  const down = afterPolls(worldWithNodes(3), 3, refuseConnections('flaredb@node02', 'iam@node03'));
   const retried = { active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 3 } as const;
-  const restartingUnit = unit('flaredb', {
+  const restartingUnit = makeUnit('flaredb', {
     ...retried,
     restarts: 4,
     inactiveEnterMs: 999_500,
     stateChangeMs: 999_500,
     restartMs: 10_000,
   });
-  const failed = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 });
+  const failed = makeUnit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 });
   const { evaluateNext, currentWorld } = cacheChecker(
-    looked(looked(down, 'node02', [restartingUnit]), 'node03', [failed]),
+    withSnapshot(withSnapshot(down, 'node02', [restartingUnit]), 'node03', [failed]),
   );
   const instanceOf = (id: 'flaredb@node02' | 'iam@node03') => currentWorld().previous?.instances.get(id);
   evaluateNext(currentWorld());
@@ -156,23 +156,27 @@ test('a failed instance keeps its cached verdict, except for the seconds until i
   const failedBefore = instanceOf('iam@node03');
   expect([restartingBefore?.verdict, failedBefore?.verdict]).toEqual(['down', 'down']);
   expect(reasonText(restartingBefore?.reason)).toMatch(/next try in/u);
-  evaluateNext(later(currentWorld(), 1000));
+  evaluateNext(advanceClock(currentWorld(), 1000));
   expect(reasonText(instanceOf('flaredb@node02')?.reason)).not.toBe(restartingBefore?.reason);
   expect(instanceOf('iam@node03')).toBe(failedBefore);
 });
 
 test('a pushed unit state replaces the cached one', () => {
-  const units = ['chainfire', 'flaredb', 'iam'].map((name) => unit(name));
-  const { evaluateNext, currentWorld } = cacheChecker(looked(rounds(worldOf(3), 2), 'node02', units));
+  const units = ['chainfire', 'flaredb', 'iam'].map((name) => makeUnit(name));
+  const { evaluateNext, currentWorld } = cacheChecker(
+    withSnapshot(afterPolls(worldWithNodes(3), 2), 'node02', units),
+  );
   expect(evaluateNext(currentWorld()).instances.get('iam@node02')?.unit?.active).toBe('active');
   const { nowMs } = currentWorld();
-  const failedUnit = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code' });
-  evaluateNext(seen(currentWorld(), [{ kind: 'unit', node: 'node02', unit: failedUnit, atMs: nowMs }]));
+  const failedUnit = makeUnit('iam', { active: 'failed', sub: 'failed', result: 'exit-code' });
+  evaluateNext(
+    withObservations(currentWorld(), [{ kind: 'unit', node: 'node02', unit: failedUnit, atMs: nowMs }]),
+  );
   expect(currentWorld().previous?.instances.get('iam@node02')?.unit?.active).toBe('failed');
 });
 
 test('a new inventory, topology or set of options clears the cache', () => {
-  const base = rounds(worldOf(3), 2, silentOn('chainfire@node02'));
+  const base = afterPolls(worldWithNodes(3), 2, refuseConnections('chainfire@node02'));
   const { evaluateNext, currentWorld } = cacheChecker(base);
   evaluateNext(currentWorld());
   const [first, ...others] = base.inventory.nodes;
@@ -186,21 +190,21 @@ test('a new inventory, topology or set of options clears the cache', () => {
   });
   expect(reasonText(state.instances.get('flaredb@node02')?.reason)).toBe('');
   expect(
-    evaluateNext({ ...later(base, 5000), options: { ...base.options, intervalMs: 500 } }).counts.ok,
+    evaluateNext({ ...advanceClock(base, 5000), options: { ...base.options, intervalMs: 500 } }).counts.ok,
   ).toBe(0);
 });
 
 test('the cache does not hide a certificate that is about to expire or data that becomes stale', () => {
   const certificate = { subject: 'CN=x', issuer: 'CN=y', names: [], notBeforeMs: 0 };
-  const base = worldOf(1);
+  const base = worldWithNodes(1);
   const endMs = base.nowMs + base.options.certificateWarnMs + 5000;
-  const healthyWorld = rounds(base, 2, (target, atMs) => ({
-    ...pass(target, atMs),
+  const healthyWorld = afterPolls(base, 2, (target, atMs) => ({
+    ...passingProbe(target, atMs),
     certificate: { ...certificate, notAfterMs: endMs },
   }));
-  const first = judged(healthyWorld);
+  const first = evaluateWorld(healthyWorld);
   expect(first.headline.cause).toBeUndefined();
-  const soon = later({ ...healthyWorld, previous: first }, 1500);
-  expect(judged(soon).headline.cause).toMatch(/certificate expires in/u);
-  expect(judged(later({ ...healthyWorld, previous: first }, 6500)).counts.unknown).toBe(9);
+  const soon = advanceClock({ ...healthyWorld, previous: first }, 1500);
+  expect(evaluateWorld(soon).headline.cause).toMatch(/certificate expires in/u);
+  expect(evaluateWorld(advanceClock({ ...healthyWorld, previous: first }, 6500)).counts.unknown).toBe(9);
 });

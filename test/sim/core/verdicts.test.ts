@@ -21,34 +21,34 @@ import type { Observation } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import { BOOT_MAX_MS, isCrashing, isUp } from '../../../src/model/unit-state.ts';
 import { nextProblem, treeRows } from '../../../src/state/tree/rows.ts';
-import { cases, enough } from '../../helpers/cases.ts';
-import { type History, histories, reported } from '../../unit/diagnose/arbitrary.ts';
+import { caseCount, minMatchingCases } from '../../helpers/cases.ts';
+import { arbitraryHistories, type History, replayHistory } from '../../unit/diagnose/arbitrary.ts';
 import {
-  fail,
-  judged,
-  later,
-  pass,
-  rounds,
-  seen,
-  unit,
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
   type World,
-  worldOf,
+  withObservations,
+  worldWithNodes,
 } from '../../unit/diagnose/world.ts';
-import { expectReachable } from '../../unit/state/tree/reachable.ts';
+import { expectCausesReachable } from '../../unit/state/tree/reachable.ts';
 
 const statesOf = (history: History) =>
-  reported(history, judged).map((world) => ({ state: judged(world), world }));
+  replayHistory(history, evaluateWorld).map((world) => ({ state: evaluateWorld(world), world }));
 
 let sample: readonly ReturnType<typeof statesOf>[] | undefined;
 
 /** Runs `check` on every evaluated state of every generated history. The histories are evaluated once, for all properties. */
 const forEveryState = (check: (state: Cluster, world: World) => void): void => {
-  sample ??= fc.sample(histories, cases(150)).map(statesOf);
+  sample ??= fc.sample(arbitraryHistories, caseCount(150)).map(statesOf);
   for (const { state, world } of sample.flat()) check(state, world);
 };
 
 const finalWorld = (history: History): World => {
-  const world = reported(history, judged).at(-1);
+  const world = replayHistory(history, evaluateWorld).at(-1);
   if (world === undefined) throw new Error('empty history');
   return world;
 };
@@ -122,7 +122,7 @@ describe('an instance at start-up', () => {
   test('awaits the first systemd snapshot only if it would otherwise not be ok', () => {
     let awaitingCount = 0;
     forEveryState((state, world) => {
-      const withoutGracePeriod = judged({ ...world, options: { ...world.options, firstPollMs: 0 } });
+      const withoutGracePeriod = evaluateWorld({ ...world, options: { ...world.options, firstPollMs: 0 } });
       for (const [id, instance] of state.instances) {
         if (instance.reason?.kind !== 'systemd-not-asked') continue;
         awaitingCount += 1;
@@ -132,7 +132,7 @@ describe('an instance at start-up', () => {
         expect(world.facts.connections.get(instance.node)?.state).not.toBe('none');
       }
     });
-    expect(awaitingCount).toBeGreaterThan(enough(3));
+    expect(awaitingCount).toBeGreaterThan(minMatchingCases(3));
   });
 
   test('is starting only while its unit starts or has just started, within the time limit', () => {
@@ -144,7 +144,7 @@ describe('an instance at start-up', () => {
         recentStartCount += 1;
       }
     });
-    expect(recentStartCount).toBeGreaterThan(enough(10));
+    expect(recentStartCount).toBeGreaterThan(minMatchingCases(10));
   });
 });
 
@@ -184,7 +184,7 @@ describe('blockers', () => {
       }
     });
     // With fewer chains the test would prove nothing.
-    expect(chains).toBeGreaterThan(enough(50));
+    expect(chains).toBeGreaterThan(minMatchingCases(50));
   });
 
   test('prevent the cluster verdicts ok and unknown', () => {
@@ -222,7 +222,7 @@ describe('root causes', () => {
       }
       symptomCount += symptoms.length;
     });
-    expect(symptomCount).toBeGreaterThan(enough(200));
+    expect(symptomCount).toBeGreaterThan(minMatchingCases(200));
   });
 
   test('have a location, a description and a valid onset interval', () => {
@@ -254,22 +254,24 @@ describe('root causes', () => {
 
   test('do not depend on the order of observations in a batch', () => {
     fc.assert(
-      fc.property(histories, fc.infiniteStream(fc.nat()), (history, random) => {
-        const before = reported(history, judged).at(-2) ?? history.world;
-        const world = { ...before, nowMs: before.nowMs + 2000, previous: judged(before) };
+      fc.property(arbitraryHistories, fc.infiniteStream(fc.nat()), (history, random) => {
+        const before = replayHistory(history, evaluateWorld).at(-2) ?? history.world;
+        const world = { ...before, nowMs: before.nowMs + 2000, previous: evaluateWorld(before) };
         const batch = history.batches.at(-1) ?? [];
         const keyed = batch.map((one) => [random.next().value ?? 0, one] as const);
         const shuffled = keyed.toSorted(([a], [b]) => a - b).map(([, one]) => one);
-        expect(judged(seen(world, shuffled))).toEqual(judged(seen(world, batch)));
+        expect(evaluateWorld(withObservations(world, shuffled))).toEqual(
+          evaluateWorld(withObservations(world, batch)),
+        );
       }),
-      { numRuns: cases(80) },
+      { numRuns: caseCount(80) },
     );
   });
 
   test('are the same objects if the facts are the same', () => {
     forEveryState((_state, world) => {
-      const once = judged(world);
-      const again = judged({ ...world, previous: once });
+      const once = evaluateWorld(world);
+      const again = evaluateWorld({ ...world, previous: once });
       expect(again.causes).toBe(once.causes);
       expect(again.findings).toBe(once.findings);
       expect(again.instances).toBe(once.instances);
@@ -288,9 +290,9 @@ describe('systemd data', () => {
       activeExitMs: times,
       inactiveEnterMs: times,
     });
-    const base = rounds(worldOf(3), 2);
-    const silent = rounds(base, 2, (target, atMs) =>
-      target.node === 'node02' ? fail(atMs, 'refused') : undefined,
+    const base = afterPolls(worldWithNodes(3), 2);
+    const silent = afterPolls(base, 2, (target, atMs) =>
+      target.node === 'node02' ? failingProbe(atMs, 'refused') : undefined,
     );
     const [, node] = base.inventory.nodes;
     if (node === undefined) throw new Error('no node');
@@ -298,10 +300,10 @@ describe('systemd data', () => {
     let leftStoppedCount = 0;
     fc.assert(
       fc.property(fc.array(facts, { minLength: names.length, maxLength: names.length }), (unitStates) => {
-        const units = names.map((name, index) => unit(name, unitStates[index]));
+        const units = names.map((name, index) => makeUnit(name, unitStates[index]));
         const atMs = silent.nowMs;
         const snapshot = { atMs, monotonicMs: 1_000_000, systemState: 'running', units };
-        const state = judged(seen(silent, [{ kind: 'units', node: 'node02', snapshot }]));
+        const state = evaluateWorld(withObservations(silent, [{ kind: 'units', node: 'node02', snapshot }]));
         for (const instance of state.instances.values()) {
           if (instance.left === undefined) continue;
           leftStoppedCount += 1;
@@ -312,9 +314,9 @@ describe('systemd data', () => {
           for (const { active } of required) expect(active).toBe('active');
         }
       }),
-      { numRuns: cases(150) },
+      { numRuns: caseCount(150) },
     );
-    expect(leftStoppedCount).toBeGreaterThan(enough(5));
+    expect(leftStoppedCount).toBeGreaterThan(minMatchingCases(5));
   });
 
   test('degrades the node and the cluster if a first-boot step has failed or was left behind', () => {
@@ -334,7 +336,7 @@ describe('systemd data', () => {
         expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.unmet);
       }
     });
-    expect(failedStepCount).toBeGreaterThan(enough(50));
+    expect(failedStepCount).toBeGreaterThan(minMatchingCases(50));
   });
 });
 
@@ -392,7 +394,7 @@ describe('the aggregation of verdicts', () => {
         }
       }
     });
-    expect(heldCount).toBeGreaterThan(enough(20));
+    expect(heldCount).toBeGreaterThan(minMatchingCases(20));
   });
 
   test('loses a capability only if a service fails everywhere or has lost its quorum', () => {
@@ -446,44 +448,44 @@ describe('the aggregation of verdicts', () => {
         expect(instance.raft).toBeUndefined();
       }
     });
-    expect(unreachable).toBeGreaterThan(enough(10));
+    expect(unreachable).toBeGreaterThan(minMatchingCases(10));
   });
 });
 
 test('the cluster is ok, and its headline says so, when all checks pass', () => {
   fc.assert(
-    fc.property(histories, fc.integer({ min: 1, max: 3 }), ({ world }, count) => {
+    fc.property(arbitraryHistories, fc.integer({ min: 1, max: 3 }), ({ world }, count) => {
       // The leader must be one of the nodes that run the service.
       const isLeader = (node: string, service: string): boolean =>
         world.inventory.nodes.find((other) => other.services.includes(service))?.name === node;
-      const healthyWorld = rounds(world, count, (target, atMs) =>
-        pass(target, atMs, { raft: isLeader(target.node, target.service) ? 'leader' : 'follower' }),
+      const healthyWorld = afterPolls(world, count, (target, atMs) =>
+        passingProbe(target, atMs, { raft: isLeader(target.node, target.service) ? 'leader' : 'follower' }),
       );
-      const state = judged(healthyWorld);
+      const state = evaluateWorld(healthyWorld);
       if (state.instances.size === 0) return;
       expect(state.verdict).toBe('ok');
       expect(state.headline.sentence).toMatch(/(?:are|is) healthy\.$/u);
       expect(state.headline.users).toBeUndefined();
     }),
-    { numRuns: cases(60) },
+    { numRuns: caseCount(60) },
   );
 });
 
 /** The instances without what is only concluded from the loss of a dependency, which follows that service's verdict. */
-const observedInstances = ({ instances }: ReturnType<typeof judged>) =>
+const observedInstances = ({ instances }: ReturnType<typeof evaluateWorld>) =>
   new Map([...instances].map(([id, instance]) => [id, asObserved(instance)]));
 
 test('verdicts never improve without new data, and all become unknown in the end', () => {
   fc.assert(
     fc.property(
-      histories,
+      arbitraryHistories,
       fc.array(fc.integer({ min: 1, max: 9000 }), { maxLength: 8 }),
       (history, waits) => {
         let world = finalWorld(history);
-        let state = judged(world);
+        let state = evaluateWorld(world);
         for (const wait of waits) {
-          world = { ...later(world, wait), previous: state };
-          const next = judged(world);
+          world = { ...advanceClock(world, wait), previous: state };
+          const next = evaluateWorld(world);
           const earlier = observedInstances(state);
           for (const [id, instance] of observedInstances(next)) {
             const before = earlier.get(id)?.verdict;
@@ -500,18 +502,18 @@ test('verdicts never improve without new data, and all become unknown in the end
           }
           state = next;
         }
-        const end = judged({ ...later(world, 120_000), previous: state });
+        const end = evaluateWorld({ ...advanceClock(world, 120_000), previous: state });
         for (const instance of end.instances.values()) expect(instance.verdict).toBe('unknown');
       },
     ),
-    { numRuns: cases(100) },
+    { numRuns: caseCount(100) },
   );
 });
 
 describe('a repeated evaluation', () => {
   test('returns the same objects for the same input', () => {
     forEveryState((state, world) => {
-      const again = judged({ ...world, previous: state });
+      const again = evaluateWorld({ ...world, previous: state });
       expect(again).toEqual(state);
       expect(again.instances).toBe(state.instances);
       expect(again.services).toBe(state.services);
@@ -523,16 +525,16 @@ describe('a repeated evaluation', () => {
   });
 
   test('replaces only the instance whose check has a new result', () => {
-    const world = rounds(worldOf(3), 3);
-    const before = judged(world);
+    const world = afterPolls(worldWithNodes(3), 3);
+    const before = evaluateWorld(world);
     const [target] = world.targets;
     if (target === undefined) throw new Error('no target');
     const slow: Observation = {
       kind: 'probe',
       check: target.id,
-      result: pass(target, world.nowMs, {}, 9),
+      result: passingProbe(target, world.nowMs, {}, 9),
     };
-    const after = judged({ ...seen(world, [slow]), previous: before });
+    const after = evaluateWorld({ ...withObservations(world, [slow]), previous: before });
     const changed = [...after.instances].filter(([id, instance]) => before.instances.get(id) !== instance);
     expect(changed.map(([id]) => id)).toEqual([target.instance]);
     expect(after.services).toBe(before.services);
@@ -540,9 +542,9 @@ describe('a repeated evaluation', () => {
 
   test('keeps the start time of an unchanged verdict', () => {
     fc.assert(
-      fc.property(histories, (history) => {
-        for (const world of reported(history, judged)) {
-          const state = judged(world);
+      fc.property(arbitraryHistories, (history) => {
+        for (const world of replayHistory(history, evaluateWorld)) {
+          const state = evaluateWorld(world);
           for (const [id, instance] of assessmentOf(state).instances) {
             const before = world.previous && assessmentOf(world.previous).instances.get(id);
             const isSame = before?.verdict === instance.verdict;
@@ -550,7 +552,7 @@ describe('a repeated evaluation', () => {
           }
         }
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 });
@@ -558,9 +560,9 @@ describe('a repeated evaluation', () => {
 describe('events', () => {
   test('are numbered in sequence and report every instance whose verdict turns bad', () => {
     fc.assert(
-      fc.property(histories, (history) => {
-        for (const world of reported(history, judged)) {
-          const state = judged(world);
+      fc.property(arbitraryHistories, (history) => {
+        for (const world of replayHistory(history, evaluateWorld)) {
+          const state = evaluateWorld(world);
           const events = diffEvents(world.previous, state, 100);
           expect(events.map((event) => event.seq)).toEqual(events.map((_, index) => 100 + index));
           const eventsByInstance = new Map(
@@ -583,7 +585,7 @@ describe('events', () => {
           }
         }
       }),
-      { numRuns: cases(100) },
+      { numRuns: caseCount(100) },
     );
   });
 });
@@ -605,26 +607,26 @@ describe('tree rows', () => {
   const rowsOf = (
     world: World,
     options: Omit<Parameters<typeof treeRows>[0], 'topology' | 'inventory' | 'cluster'>,
-  ) => treeRows({ cluster: judged(world), ...options });
+  ) => treeRows({ cluster: evaluateWorld(world), ...options });
   const unfoldedRows = (world: World, open: boolean): ReadonlySet<string> =>
     new Set(open ? world.topology.services.map((service) => `service:${service.name}`) : []);
 
   test('have unique IDs, and indentation guides that match their depth', () => {
     fc.assert(
-      fc.property(histories, treeOptions, (history, { open, ...options }) => {
+      fc.property(arbitraryHistories, treeOptions, (history, { open, ...options }) => {
         const world = finalWorld(history);
         const rows = rowsOf(world, { ...options, unfolded: unfoldedRows(world, open) });
         expect(new Set(rows.map((row) => row.id)).size).toBe(rows.length);
         for (const row of rows) expect(row.prefix.length).toBe(row.depth);
       }),
-      { numRuns: cases(100) },
+      { numRuns: caseCount(100) },
     );
   });
 
   test('have an order that does not depend on verdicts', () => {
     fc.assert(
-      fc.property(histories, treeOptions, (history, { open, mode }) => {
-        const worlds = reported(history, judged);
+      fc.property(arbitraryHistories, treeOptions, (history, { open, mode }) => {
+        const worlds = replayHistory(history, evaluateWorld);
         const orders = worlds.map((world) =>
           rowsOf(world, { mode, filter: '', unfolded: unfoldedRows(world, open) })
             .filter((row) => row.kind !== 'node' && row.kind !== 'step')
@@ -633,13 +635,13 @@ describe('tree rows', () => {
         );
         for (const order of orders) expect(order).toEqual(orders[0]);
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 
   test('keep their order when they are filtered', () => {
     fc.assert(
-      fc.property(histories, treeOptions, (history, { open: _, ...options }) => {
+      fc.property(arbitraryHistories, treeOptions, (history, { open: _, ...options }) => {
         const world = finalWorld(history);
         const isDownEverywhere = new Set<string>();
         const services = (rows: ReturnType<typeof rowsOf>): string[] =>
@@ -648,20 +650,20 @@ describe('tree rows', () => {
         const some = services(rowsOf(world, { ...options, unfolded: isDownEverywhere }));
         expect(some).toEqual(all.filter((id) => some.includes(id)));
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 
   test('include a row for each cause, which the next-problem key reaches', () => {
     fc.assert(
-      fc.property(histories, (history) => expectReachable(judged(finalWorld(history)))),
-      { numRuns: cases(200) },
+      fc.property(arbitraryHistories, (history) => expectCausesReachable(evaluateWorld(finalWorld(history)))),
+      { numRuns: caseCount(200) },
     );
   });
 
   test('with a problem are each visited once, in order, by the next-problem key', () => {
     fc.assert(
-      fc.property(histories, (history) => {
+      fc.property(arbitraryHistories, (history) => {
         const world = finalWorld(history);
         const rows = rowsOf(world, {
           mode: 'levels',
@@ -681,7 +683,7 @@ describe('tree rows', () => {
         const faultRows = rowsWithVerdict('down', 'late', 'degraded');
         expect(visited).toEqual(faultRows.length > 0 ? faultRows : rowsWithVerdict('blocked', 'unknown'));
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 });

@@ -11,20 +11,30 @@ import { isWholeBoot, type WaitGoal } from '../../../src/commands/wait/goal.ts';
 import { createChangeFilter } from '../../../src/commands/wait/writers.ts';
 import { bootProgress } from '../../../src/diagnose/first-boot/progress.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
-import { cases } from '../../helpers/cases.ts';
-import { evaluate, healthy, ready, serviceGoal, type WaitStep } from '../../unit/commands/wait/goals.ts';
-import { type History, histories, reported as worldsAfterEachBatch } from '../../unit/diagnose/arbitrary.ts';
-import { judged, type World } from '../../unit/diagnose/world.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import {
+  evaluate,
+  type GoalEvaluation,
+  healthyGoal,
+  readyGoal,
+  serviceGoal,
+} from '../../unit/commands/wait/goals.ts';
+import {
+  arbitraryHistories,
+  type History,
+  replayHistory as worldsAfterEachBatch,
+} from '../../unit/diagnose/arbitrary.ts';
+import { evaluateWorld, type World } from '../../unit/diagnose/world.ts';
 
 const goalsOf = (world: World): WaitGoal[] => [
-  ready(world),
-  healthy(world),
+  readyGoal(world),
+  healthyGoal(world),
   ...world.topology.services.flatMap(({ name }) => {
     const nodes = world.inventory.nodes.flatMap((node) => (node.services.includes(name) ? node.name : []));
     return nodes.length === 0 ? [] : [{ ...serviceGoal(world, name), nodes }];
   }),
   ...world.topology.firstBoot.steps.map(({ name, unit }) => ({
-    ...ready(world),
+    ...readyGoal(world),
     only: { name, unit },
     needsQuorum: false,
   })),
@@ -40,11 +50,13 @@ const withLastRepeated = ({ world, batches }: History): History => {
 
 /** Evaluates every goal on each state of every generated history and passes the result to `check`. */
 const forEachEvaluation = (
-  check: (cluster: Cluster, goal: WaitGoal, step: WaitStep, index: number) => void,
+  check: (cluster: Cluster, goal: WaitGoal, step: GoalEvaluation, index: number) => void,
 ): void => {
   fc.assert(
-    fc.property(histories, (history) => {
-      const moments = worldsAfterEachBatch(withLastRepeated(history), judged).map((world) => judged(world));
+    fc.property(arbitraryHistories, (history) => {
+      const moments = worldsAfterEachBatch(withLastRepeated(history), evaluateWorld).map((world) =>
+        evaluateWorld(world),
+      );
       for (const goal of goalsOf(history.world)) {
         let memory: Sighting | undefined;
         for (const [index, cluster] of moments.entries()) {
@@ -54,7 +66,7 @@ const forEachEvaluation = (
         }
       }
     }),
-    { numRuns: cases(30) },
+    { numRuns: caseCount(30) },
   );
 };
 

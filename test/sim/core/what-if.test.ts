@@ -6,9 +6,9 @@ import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import type { Stop, WhatIf } from '../../../src/diagnose/what-if/forecast-types.ts';
 import { whatIf } from '../../../src/diagnose/what-if/what-if.ts';
 import type { CapabilityState, Cluster, ClusterHealth } from '../../../src/model/cluster.ts';
-import { cases } from '../../helpers/cases.ts';
-import { histories, reported } from '../../unit/diagnose/arbitrary.ts';
-import { judged, type World } from '../../unit/diagnose/world.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import { arbitraryHistories, replayHistory } from '../../unit/diagnose/arbitrary.ts';
+import { evaluateWorld, type World } from '../../unit/diagnose/world.ts';
 
 const CAPABILITY_SEVERITY: Readonly<Record<CapabilityState['state'], number>> = {
   works: 0,
@@ -35,17 +35,17 @@ const forecastStop = ({ cluster }: Moment, stop: Stop): WhatIf => whatIf(cluster
 /** Runs `check` for any stop at the end of any generated history. */
 const forAnyStop = (check: (moment: Moment, stop: Stop) => void): void => {
   fc.assert(
-    fc.property(histories, fc.nat(), (history, pick) => {
-      const world = reported(history, judged).at(-1);
+    fc.property(arbitraryHistories, fc.nat(), (history, pick) => {
+      const world = replayHistory(history, evaluateWorld).at(-1);
       if (world === undefined) throw new Error('empty history');
       const stops = possibleStops(world);
       const stop = stops[pick % stops.length];
-      const cluster = judged(world);
+      const cluster = evaluateWorld(world);
       // Services that a cluster manager places are skipped, because a stopped instance counts as a standby.
       const isPlaced = [...cluster.services.values()].some(({ placed }) => placed !== undefined);
       if (stop !== undefined && !isPlaced) check({ world, cluster }, stop);
     }),
-    { numRuns: cases(250) },
+    { numRuns: caseCount(250) },
   );
 };
 
@@ -133,7 +133,7 @@ describe('the forecast of a stop', () => {
           }),
         ),
       };
-      const secondForecast = whatIf({ ...judged(world), ...during, facts }, stop);
+      const secondForecast = whatIf({ ...evaluateWorld(world), ...during, facts }, stop);
       expect(secondForecast.cascades).toEqual([]);
       expect(secondForecast.capabilities).toEqual([]);
     });

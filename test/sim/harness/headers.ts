@@ -32,7 +32,7 @@ export const watchHeader = async (
     const tabs = lines.findIndex((line) => line.includes('2 nodes  3 '));
     if (text.trim() !== '') headers.push(lines.slice(0, tabs));
     if (until?.test(text)) break;
-    if (lagMs > 0) await clock.starve(lagMs);
+    if (lagMs > 0) await clock.freezeProcess(lagMs);
     await clock.advance(250);
   }
   return {

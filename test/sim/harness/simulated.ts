@@ -23,10 +23,10 @@ import {
 import { World } from '../../../src/demo/sim/world.ts';
 import type { NodeName } from '../../../src/model/inventory.ts';
 import type { Network } from '../../../src/observe/network.ts';
-import { named } from '../../helpers/keys.ts';
+import { KEY_BYTES } from '../../helpers/keys.ts';
 import { HEALTHY } from '../../helpers/screen-text.ts';
 import { newStateHome } from '../../helpers/state-home.ts';
-import { simulatedLinks, type Wires } from './links.ts';
+import { type FakeSsh, simulatedSshPool } from './fake-ssh.ts';
 import { simulatedProber } from './prober.ts';
 import { startVirtualTime } from './virtual-time.ts';
 
@@ -94,9 +94,9 @@ export const simulate = ({
     scenario: hasRoutine ? withRoutine(scenarioDefinition, topology, names) : scenarioDefinition,
   });
   const runner = new Runner({ world, clock, speed });
-  const fakeSsh: Wires = { runner, sent: [], cut: new Map() };
+  const fakeSsh: FakeSsh = { runner, sent: [], failures: new Map() };
   const network: Network = {
-    createSshPool: (options) => simulatedLinks(fakeSsh, options),
+    createSshPool: (options) => simulatedSshPool(fakeSsh, options),
     createProber: (options) => simulatedProber(runner, options),
   };
   const directory = mkdtempSync(join(tmpdir(), 'pt-sim-'));
@@ -223,7 +223,7 @@ export const simulate = ({
       /** Presses each key once, at the pace of a person. Returns the screen after the last. */
       press: async (...keys: readonly string[]): Promise<string> => {
         for (const key of keys) {
-          stdin.write(named[key] ?? key);
+          stdin.write(KEY_BYTES[key] ?? key);
           await clock.advance(50);
         }
         return text();
@@ -252,7 +252,7 @@ export const simulate = ({
     /** Runs a shell line on a node as the operator would from another terminal. It must succeed. */
     onNode: async (node: NodeName, line: string, user?: string): Promise<string> => {
       const options = { nodes: [{ name: node, target: node }], clock, onState: () => {} };
-      const connections = simulatedLinks({ runner, user, sent: [], cut: new Map() }, options);
+      const connections = simulatedSshPool({ runner, user, sent: [], failures: new Map() }, options);
       const result = await clock.resolve(
         Promise.resolve(connections.connection(node)?.runLine(line, { timeoutMs: 120_000 })),
       );

@@ -14,7 +14,7 @@ export type VirtualClock = Clock & {
   /** Waits for real I/O, and lets no time pass. */
   readonly settle: () => Promise<void>;
   /** Freezes the program for `ms`, as a busy host does: its timers fire late, and `activeMs` stands still. */
-  readonly starve: (ms: number) => Promise<void>;
+  readonly freezeProcess: (ms: number) => Promise<void>;
 };
 
 const START = new Date('2026-03-02T03:00:00Z');
@@ -123,7 +123,7 @@ export const startVirtualTime = (): VirtualClock => {
       }, limitMs);
       return promise;
     },
-    starve: async (ms) => {
+    freezeProcess: async (ms) => {
       lostMs += ms;
       // Vitest does not offer the `jump` of its fake timers: what is due meanwhile fires once, at the end.
       const fakeTimers: { jump: (ms: number) => void } = Reflect.get(setTimeout, 'clock');

@@ -13,13 +13,13 @@ import type { Cluster } from '../../../src/model/cluster.ts';
 import { causesOf, subjectName } from '../../../src/model/finding.ts';
 import { isNodeUnreachable, isSshUp } from '../../../src/model/lookup.ts';
 import type { NodeUnits, UnitFacts } from '../../../src/model/observation.ts';
-import { topologyOf } from '../../unit/diagnose/shop.ts';
+import { topologyFromYaml } from '../../unit/diagnose/shop.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
-import { unit } from '../../unit/diagnose/world.ts';
+import { makeUnit } from '../../unit/diagnose/world.ts';
 
 const CORPUS = join(import.meta.dirname, '../../fixtures/corpus');
-const WIKI = topologyOf('{ name: wiki, services: [{ name: wiki, unit: wiki.service }] }').services;
+const WIKI = topologyFromYaml('{ name: wiki, services: [{ name: wiki, unit: wiki.service }] }').services;
 const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 77 };
 
 /** Evaluates the same moment again, with a wiki on one node. No service needs it, and it needs none. */
@@ -33,7 +33,7 @@ const withWiki = (cluster: Cluster, node: string, state: Partial<UnitFacts>): Cl
     topology: { ...topology, services: [...topology.services, ...WIKI] },
     inventory: { ...inventory, nodes },
     facts: applyObservations(facts, [
-      { kind: 'units', node, snapshot: { ...snapshot, units: [...snapshot.units, unit('wiki', state)] } },
+      { kind: 'units', node, snapshot: { ...snapshot, units: [...snapshot.units, makeUnit('wiki', state)] } },
     ]),
     options,
     nowMs: atMs,
@@ -115,9 +115,9 @@ const expectProperties = (cluster: Cluster): void => {
 
 test.each(SITUATIONS)(
   'causes precede their effects, are labelled correctly and ignore unrelated faults in the situation: $name',
-  ({ nodes = 3, scenario, happens }) => {
+  ({ nodes = 3, scenario, injectFaults }) => {
     const incident = startIncident(nodes, scenario);
-    happens(incident);
+    injectFaults(incident);
     expectProperties(incident.state());
   },
 );

@@ -19,7 +19,7 @@ import { unitOn } from '../../../src/model/lookup.ts';
 import { isUp } from '../../../src/model/unit-state.ts';
 import { runCommand } from '../../../src/state/keys/run-command.ts';
 import { outcomeOf } from '../../../src/state/outcome.ts';
-import { cases, deepTest, enough } from '../../helpers/cases.ts';
+import { caseCount, deepTest, minMatchingCases } from '../../helpers/cases.ts';
 import { type Incident, startIncident } from '../../unit/diagnose/situations/incident.ts';
 import { SITUATIONS, type Situation } from '../../unit/diagnose/situations/table.ts';
 
@@ -104,9 +104,9 @@ const expectPlannedOrder = ({
 };
 
 describe('the plan of the fix', () => {
-  const expectFixRunsInOrder = async ({ nodes, scenario, happens }: Situation): Promise<void> => {
+  const expectFixRunsInOrder = async ({ nodes, scenario, injectFaults }: Situation): Promise<void> => {
     const incident = startIncident(nodes, scenario, 1);
-    happens(incident);
+    injectFaults(incident);
     expectPlannedOrder(await runFix(incident));
   };
   for (const situation of SITUATIONS)
@@ -137,7 +137,7 @@ describe('the plan of the fix', () => {
         planRequest({ verb: 'fix', cluster: incident.state(), sudo: false }),
       );
     expect(remainingCauses()).toEqual([]);
-    incident.unreachable('node03');
+    incident.makeUnreachable('node03');
     incident.wait(60);
     expect(remainingCauses().map(({ where }) => where)).toEqual(['node03']);
   });
@@ -243,9 +243,9 @@ const injectFault = (incident: Incident, { kind, service, node }: Fault): void =
   if (kind === 'crash') incident.crash(unit, [node]);
   else if (kind === 'stop') incident.systemctl(node, 'stop', unit);
   else if (kind === 'kill') incident.kill(unit, node);
-  else if (kind === 'no-ssh') incident.noSsh(node);
-  else if (kind === 'unreachable') incident.unreachable(node);
-  else if (kind === 'slow') incident.slow(service, [node], 2000);
+  else if (kind === 'no-ssh') incident.refuseSsh(node);
+  else if (kind === 'unreachable') incident.makeUnreachable(node);
+  else if (kind === 'slow') incident.slowDown(service, [node], 2000);
   else {
     incident.changeSnapshot(node, (snapshot) => ({
       ...snapshot,
@@ -274,7 +274,7 @@ it('for random faults, the first proposed action is never refused, and opening i
       if (action === undefined) return;
       casesWithAction += 1;
       expect(planAction({ ...action, cluster, sudo: true }).refusals).toEqual([]);
-      const press = (state = incident.known(), command: Parameters<typeof runCommand>[1] = 'next-steps') =>
+      const press = (state = incident.appState(), command: Parameters<typeof runCommand>[1] = 'next-steps') =>
         outcomeOf(runCommand(state, command));
       const earlierSteps = steps.slice(
         0,
@@ -293,8 +293,8 @@ it('for random faults, the first proposed action is never refused, and opening i
       expect(fixPlan.steps[0]?.plan).toMatchObject(first);
     },
   );
-  fc.assert(property, { numRuns: cases(150, 10) });
-  expect(casesWithAction).toBeGreaterThan(enough(50));
+  fc.assert(property, { numRuns: caseCount(150, 10) });
+  expect(casesWithAction).toBeGreaterThan(minMatchingCases(50));
 });
 
 it('the fix does not start a unit that is down for maintenance', () => {

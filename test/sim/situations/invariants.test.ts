@@ -8,16 +8,16 @@ import { describe, expect, test } from 'vitest';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
 import { evaluateCluster } from '../../../src/diagnose/evaluate.ts';
 import type { Cluster } from '../../../src/model/cluster.ts';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
 
 const stepsOf = (cluster: Cluster): readonly string[] => plannedSteps(cluster).map(({ id }) => id);
 
-describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, causes }) => {
+describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, causes }) => {
   test('gets the same next steps from a newly started console as from a long-running console', () => {
     const incident = startIncident(nodes, scenario);
-    happens(incident);
+    injectFaults(incident);
     const previous = evaluateCluster({ ...incident.state(), nowMs: incident.state().atMs });
     // Two leaders count only if a second poll confirms them.
     incident.wait(4);
@@ -32,8 +32,8 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, causes }) =>
     'never has an unexplained headline during its repair, and then stays healthy',
     () => {
       const incident = startIncident(nodes, scenario);
-      happens(incident);
-      incident.mend();
+      injectFaults(incident);
+      incident.repairAll();
       const headlines = Array.from({ length: 60 }, () => {
         incident.wait(1);
         return incident.state().headline;
@@ -62,7 +62,7 @@ test('two services that fail on one node with different exit codes, or at differ
       expect(Object.fromEntries(exitCodesByService)).toEqual({ fiberlb: first, lightningstor: second });
     }),
     {
-      numRuns: cases(10),
+      numRuns: caseCount(10),
       examples: [
         [4, 4, 30],
         [4, 7, 0],

@@ -14,14 +14,14 @@ import type { Finding } from '../../../src/model/finding.ts';
 import { subjectName } from '../../../src/model/finding.ts';
 import { causeOf } from '../../../src/model/lookup.ts';
 import { reduce } from '../../../src/state/reduce.ts';
-import { schemaJudge } from '../../helpers/schema-judge.ts';
-import { expectAgreement } from '../../unit/diagnose/impact/agreement.ts';
+import { createSchemaValidator } from '../../helpers/schema-validator.ts';
+import { expectConsistentUserImpact } from '../../unit/diagnose/impact/agreement.ts';
 import { startIncident } from '../../unit/diagnose/situations/incident.ts';
 import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
-import { expectReachable } from '../../unit/state/tree/reachable.ts';
+import { expectCausesReachable } from '../../unit/state/tree/reachable.ts';
 
 /** Validates against the published schema, with another library than the one that generated it. */
-const schemaErrors = schemaJudge('status');
+const schemaErrors = createSchemaValidator('status');
 
 /** Sorts the subjects of a cause such as "failed chainfire@node02 chainfire@node03". */
 const withSortedSubjects = (cause: string): string => {
@@ -32,9 +32,9 @@ const withSortedSubjects = (cause: string): string => {
 const describeCause = ({ kind, subjects }: Finding): string =>
   withSortedSubjects([kind, ...subjects.map(subjectName)].join(' '));
 
-describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected }) => {
+describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expected }) => {
   const incident = startIncident(nodes, scenario);
-  happens(incident);
+  injectFaults(incident);
   const state = incident.state();
   const steps = nextSteps(incident.state());
 
@@ -59,18 +59,19 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
   });
 
   test('shows the same user impact in the capabilities, the request path and the header', () =>
-    expectAgreement(state));
+    expectConsistentUserImpact(state));
 
   test('has the expected causes', () => {
     expect(state.causes.map(describeCause).sort()).toEqual(expected.causes.map(withSortedSubjects).sort());
   });
 
-  test('has a row for each cause, which the key for the next problem reaches', () => expectReachable(state));
+  test('has a row for each cause, which the key for the next problem reaches', () =>
+    expectCausesReachable(state));
 
   test('offers the first proposed action on a row that the next-problem key reaches', () => {
     const firstStepTarget = plannedSteps(state).find(({ action, lastResort }) => action && !lastResort)
       ?.action?.target;
-    let appState = incident.known();
+    let appState = incident.appState();
     const offeredTargets = Array.from({ length: 10 }, () => {
       appState = reduce(appState, { kind: 'command', command: 'next-problem' }).state;
       return reduce(appState, { kind: 'command', command: 'act' }).effects.flatMap((effect) => {
@@ -90,8 +91,8 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, happens, ...expected 
       .map(asObserved)
       .filter(({ verdict }) => ['down', 'degraded', 'late', 'blocked'].includes(verdict));
     const symptoms = failing.filter(({ id }) => !subjects.has(id));
-    if (expected.echoes !== undefined) {
-      expect(symptoms.map(({ id }) => id).sort()).toEqual([...expected.echoes].sort());
+    if (expected.symptoms !== undefined) {
+      expect(symptoms.map(({ id }) => id).sort()).toEqual([...expected.symptoms].sort());
     }
     for (const instance of failing) {
       const { id } = instance;

@@ -72,22 +72,22 @@ export type World = {
   /** Polls the checks of the instances in `only` (all by default) once. Those in `down` refuse. */
   readonly poll: (nowMs: number, down?: readonly InstanceId[], only?: readonly InstanceId[]) => void;
   /** Sets the members that lead each group from the next poll on. At first, node01 leads. */
-  readonly lead: (...nodes: readonly NodeName[]) => void;
+  readonly setLeaders: (...nodes: readonly NodeName[]) => void;
   /** Sets the members that have no vote in any group from the next poll on. */
-  readonly learn: (...nodes: readonly NodeName[]) => void;
+  readonly setLearners: (...nodes: readonly NodeName[]) => void;
   /** Takes one systemd snapshot of a node. Every unit is active unless `changes` says otherwise. */
-  readonly look: (
+  readonly snapshotUnits: (
     nowMs: number,
     node: NodeName,
     changes?: Readonly<Record<string, Partial<UnitFacts>>>,
   ) => void;
   /** Increments the soft-reboot counter that later snapshots report. */
   readonly softReboot: () => void;
-  readonly connection: (nowMs: number, node: NodeName, connection: SshState) => void;
+  readonly setConnection: (nowMs: number, node: NodeName, connection: SshState) => void;
   readonly subscribe: (listener: () => void) => () => void;
-  readonly judging: () => EvaluationOptions;
+  readonly evaluationOptions: () => EvaluationOptions;
   /** Sets the evaluation options from now on. */
-  readonly judgeBy: (evaluationOptions: EvaluationOptions) => void;
+  readonly setEvaluationOptions: (evaluationOptions: EvaluationOptions) => void;
 };
 
 /** `clusterSize` is the size that Raft members report; by default it is the number of nodes in the inventory. */
@@ -134,13 +134,13 @@ export const createWorld = (
         nowMs,
       );
     },
-    lead: (...nodes) => {
+    setLeaders: (...nodes) => {
       leaders = nodes;
     },
-    learn: (...nodes) => {
+    setLearners: (...nodes) => {
       learners = nodes;
     },
-    look: (nowMs, node, changes = {}) => {
+    snapshotUnits: (nowMs, node, changes = {}) => {
       const inventoryNode = inventory.nodes.find((candidate) => candidate.name === node);
       const units = inventoryNode === undefined ? [] : watchedUnits(topology, inventoryNode);
       const snapshot = {
@@ -154,11 +154,11 @@ export const createWorld = (
     softReboot: () => {
       softReboots += 1;
     },
-    judging: () => evaluationOptions,
-    judgeBy: (next) => {
+    evaluationOptions: () => evaluationOptions,
+    setEvaluationOptions: (next) => {
       evaluationOptions = next;
     },
-    connection: (nowMs, node, connection) =>
+    setConnection: (nowMs, node, connection) =>
       applyAndEvaluate([{ kind: 'connection', node, connection }], nowMs),
     subscribe: (listener) => {
       listeners.add(listener);
@@ -176,7 +176,7 @@ export const healthyWorld = (
 ): World => {
   const world = createWorld(inventory, nowMs - 4000, clusterSize);
   for (const node of inventory.nodes)
-    world.connection(nowMs - 4000, node.name, { state: 'up', sinceMs: nowMs - 4000 });
+    world.setConnection(nowMs - 4000, node.name, { state: 'up', sinceMs: nowMs - 4000 });
   world.poll(nowMs - 2000, down);
   world.poll(nowMs, down);
   return world;

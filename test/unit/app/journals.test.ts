@@ -17,7 +17,7 @@ import type { SshConnection } from '../../../src/observe/ssh/types.ts';
 import { runEffect } from '../../../src/state/effects.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { collectorOn } from '../../helpers/collector.ts';
-import { fail, START, worldOf } from '../diagnose/world.ts';
+import { failingProbe, START_MS, worldWithNodes } from '../diagnose/world.ts';
 
 const journal = readFileSync(
   new URL('../../fixtures/systemd/journal-unit-changes-trixie.out', import.meta.url),
@@ -38,9 +38,9 @@ const sudoLine = (user: string, command: string, atMs: number): string =>
  * record the node of each query.
  */
 const openConsole = () => {
-  const { topology, inventory, options, targets } = worldOf();
+  const { topology, inventory, options, targets } = worldWithNodes();
   const store = createAppStore({
-    ...{ topology, inventory, options, nowMs: START, timeZone: 0 },
+    ...{ topology, inventory, options, nowMs: START_MS, timeZone: 0 },
     mode: { readOnly: false, source: 'live' },
   });
   const journalQueries: string[] = [];
@@ -78,10 +78,10 @@ const openConsole = () => {
     ({ topology, inventory, audit: { file: '/nonexistent/audit' } }) as ReturnType<App['config']>;
   const connect = (...nodes: readonly string[]): void => {
     const observations = nodes.flatMap((node): readonly Observation[] => [
-      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
-      { kind: 'units', node, snapshot: { atMs: START, units: [], jobs: [] } as never },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
+      { kind: 'units', node, snapshot: { atMs: START_MS, units: [], jobs: [] } as never },
     ]);
-    store.dispatch({ kind: 'observed', observations, nowMs: START });
+    store.dispatch({ kind: 'observed', observations, nowMs: START_MS });
   };
   const journals = createJournals({ store, config, collect });
   store.onEffect((effect) => runEffect({ 'read-journals': journals.read }, effect));
@@ -127,10 +127,10 @@ it('reports an unreadable journal once, and still shows the events of the other 
 
 it('reads the sudo logs when the events view opens, and again on a node whose health changes', async () => {
   const { store, targets, sudoQueries, sudoLog, connect, journals } = openConsole();
-  sudoLog.push(sudoLine('alice', 'systemctl stop iam', START));
+  sudoLog.push(sudoLine('alice', 'systemctl stop iam', START_MS));
   const manualActionTexts = () =>
     store.getState().manualActions.map(({ operator, description }) => `${operator}: ${description}`);
-  let nowMs = START;
+  let nowMs = START_MS;
   const observe = (observations: readonly Observation[]): void => {
     nowMs += 2000;
     store.dispatch({ kind: 'observed', observations, nowMs });
@@ -143,15 +143,21 @@ it('reads the sudo logs when the events view opens, and again on a node whose he
 
   const command = ['sudo', '-n', 'systemctl', 'restart', '--', 'novanet.service'];
   const plan = { verb: 'restart', target: { kind: 'node', node: 'node02' }, commands: [command] };
-  const action = { id: 'own', plan, phase: 'watching', message: '', startedAtMs: START } as unknown as Action;
+  const action = {
+    id: 'own',
+    plan,
+    phase: 'watching',
+    message: '',
+    startedAtMs: START_MS,
+  } as unknown as Action;
   store.dispatch({ kind: 'action', action });
-  sudoLog.unshift(sudoLine('bob', 'systemctl start iam', START + 1));
-  sudoLog.unshift(sudoLine('carol', 'systemctl restart -- novanet.service', START + 2));
+  sudoLog.unshift(sudoLine('bob', 'systemctl start iam', START_MS + 1));
+  sudoLog.unshift(sudoLine('carol', 'systemctl restart -- novanet.service', START_MS + 2));
   for (let poll = 0; poll < 3; poll += 1)
     observe(
       targets
         .filter(({ instance }) => instance === 'iam@node02')
-        .map(({ id }) => ({ kind: 'probe', check: id, result: fail(nowMs, 'refused') })),
+        .map(({ id }) => ({ kind: 'probe', check: id, result: failingProbe(nowMs, 'refused') })),
     );
   await expect.poll(manualActionTexts).toContain('bob with sudo on the node: start iam@node02');
   expect(manualActionTexts()).toHaveLength(2);

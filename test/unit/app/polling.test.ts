@@ -16,15 +16,15 @@ import type { CollectRequest } from '../../../src/observe/collect/collector.ts';
 import { createNodeCollector, type NodeCollector } from '../../../src/observe/poll/node-collector.ts';
 import { createPoller, type PollTask } from '../../../src/observe/poll/poller.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  pass,
-  rounds,
-  START,
-  silentOn,
-  worldOf,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  refuseConnections,
+  START_MS,
+  withSnapshot,
+  worldWithNodes,
 } from '../diagnose/world.ts';
 
 /**
@@ -42,15 +42,16 @@ const createPolling = (
   const loaded = loadConfig({ env: {}, cwd: directory, home: directory, file: 'plasmatop.yaml' });
   if (!loaded.ok) throw new Error('the configuration is bad');
   const { config } = loaded;
-  const world = worldOf(1, undefined, config.topology);
+  const world = worldWithNodes(1, undefined, config.topology);
   const remaining = [...probePasses];
   return pollTasks({
     config,
     nodes: [],
-    probe: async (target) => (remaining.shift() === true ? pass(target, START) : fail(START, 'timeout')),
+    probe: async (target) =>
+      remaining.shift() === true ? passingProbe(target, START_MS) : failingProbe(START_MS, 'timeout'),
     clock: systemClock,
     observe: () => {},
-    cluster: () => judged(world),
+    cluster: () => evaluateWorld(world),
     pollNow: async () => {},
     ...overrides,
   });
@@ -76,7 +77,7 @@ it.each([
 ] as const)(
   'adapts the interval %s of a command check whose runs end as %s',
   async (interval, kind, expectedSeconds) => {
-    const probe = async () => ({ ...fail(START, kind), phases: { totalMs: 3000 } });
+    const probe = async () => ({ ...failingProbe(START_MS, kind), phases: { totalMs: 3000 } });
     const task = tasksOf(commandCheckConfig(interval), [], { probe }).find(
       ({ id }) => id === 'iam@node01#custom',
     );
@@ -155,7 +156,7 @@ it('does not mark a response as routine if its body changes or it is slow', asyn
     observe: (_, isRoutine) => routineFlags.push(isRoutine),
     probe: async (target) => {
       const [body, ms] = remaining.shift() ?? [{}, 4];
-      return pass(target, START, body, ms);
+      return passingProbe(target, START_MS, body, ms);
     },
   }).find(({ id }) => id === 'iam@node01#health');
   for (const _ of responses) await task?.run(new AbortController().signal);
@@ -163,7 +164,9 @@ it('does not mark a response as routine if its body changes or it is slow', asyn
 });
 
 it("polls a node's failing checks at once after its first systemd snapshot", async () => {
-  const cluster = judged(rounds(worldOf(3), 6, silentOn('iam@node02', 'iam@node03')));
+  const cluster = evaluateWorld(
+    afterPolls(worldWithNodes(3), 6, refuseConnections('iam@node02', 'iam@node03')),
+  );
   const polled: string[][] = [];
   const stdout = [
     ...['plasmatop:begin', 'plasmatop:manager', 'Version=252', 'plasmatop:units'],
@@ -173,7 +176,7 @@ it("polls a node's failing checks at once after its first systemd snapshot", asy
   const fakeRun = async () => runResult;
   const state = () => ({ state: 'up', sinceMs: 0 });
   const connection = { node: 'node02', state, run: fakeRun, runLine: fakeRun, spareChannels: () => 1 };
-  const { topology, inventory } = worldOf(3);
+  const { topology, inventory } = worldWithNodes(3);
   const services = topology.services.filter(({ name }) => name === 'iam');
   const iamOnlyTopology = { ...topology, services, firstBoot: { ...topology.firstBoot, steps: [] } };
   const context = { node: inventory.nodes[1], connection, topology: iamOnlyTopology, clock: systemClock };
@@ -195,8 +198,8 @@ it("polls a node's failing checks at once after its first systemd snapshot", asy
 });
 
 it('runs a fault collector once the snapshot is evaluated, and retries three times if it returns nothing', async () => {
-  let world = worldOf(3);
-  const snapshot = looked(world, 'node02', []).facts.units.get('node02');
+  let world = worldWithNodes(3);
+  const snapshot = withSnapshot(world, 'node02', []).facts.units.get('node02');
   const collectors = [{ name: 'why', dueAt: ['fault'], collect: async () => undefined }];
   const readSnapshot = async () => ({ ok: true, snapshot });
   const nodeCollector = {
@@ -210,7 +213,7 @@ it('runs a fault collector once the snapshot is evaluated, and retries three tim
   };
   const polled: string[] = [];
   const { all, fire, fireOnFaults } = createPolling([], [], {
-    cluster: () => judged(world),
+    cluster: () => evaluateWorld(world),
     nodes: [nodeCollector as unknown as NodeCollector],
     pollNow: async (ids) => void polled.push(...ids.filter((id) => id === 'node02#why')),
   });
@@ -219,7 +222,7 @@ it('runs a fault collector once the snapshot is evaluated, and retries three tim
   fire('node02', 'fault');
   await run('units');
   expect(polled).toHaveLength(0);
-  world = looked(world, 'node02', []);
+  world = withSnapshot(world, 'node02', []);
   fireOnFaults();
   expect(polled).toHaveLength(1);
   for (let polls = 0; polls < 6; polls += 1) for (const name of ['why', 'units']) await run(name);
@@ -228,9 +231,9 @@ it('runs a fault collector once the snapshot is evaluated, and retries three tim
 
 /** Makes every check on these nodes time out. */
 const timeoutsOn =
-  (...nodes: readonly string[]): Answers =>
+  (...nodes: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+    nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 
 it.each([
   { unreachable: ['node02'], refusingNode: 'node02', expectedPolls: ['node02'] },
@@ -244,12 +247,14 @@ it.each([
 ])(
   'repolls timed-out nodes once one refuses a connection: $unreachable time out, $refusingNode refuses',
   async ({ unreachable, refusingNode, expectedPolls }) => {
-    const cluster = judged(rounds(rounds(worldOf(3), 2), 2, timeoutsOn(...unreachable)));
+    const cluster = evaluateWorld(
+      afterPolls(afterPolls(worldWithNodes(3), 2), 2, timeoutsOn(...unreachable)),
+    );
     const respondingNodes: string[] = [];
     const polled = new Set<string>();
     const tasks = tasksOf([], [], {
       cluster: () => cluster,
-      probe: async () => fail(START, 'refused'),
+      probe: async () => failingProbe(START_MS, 'refused'),
       pollNow: async (ids) => {
         for (const id of ids) polled.add(id.replace(/^(?:.*@)?(node\d+)#.*$/u, '$1'));
       },
@@ -271,7 +276,7 @@ it('combines concurrent requests into one collector run, leaving out plans that 
     { name: 'why', dueAt: ['plan'], isNeededBy: ({ verb }: Plan) => verb !== 'stop', collect: recordRequest },
   ];
   const { all, collect } = createPolling([], [], {
-    cluster: () => judged(worldOf(3)),
+    cluster: () => evaluateWorld(worldWithNodes(3)),
     nodes: [{ node: { name: 'node02' }, collectors, blindSpots: () => [] } as unknown as NodeCollector],
     pollNow: (ids) => poller.pollNow(ids),
   });

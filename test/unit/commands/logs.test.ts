@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { chooseJournals, journalQueryFromFlags } from '../../../src/commands/logs.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { Config } from '../../../src/config/types.ts';
-import { orRefusal } from '../../helpers/refusal.ts';
+import { resultOrRefusalText } from '../../helpers/refusal.ts';
 
 const buildConfig = (change: (buildConfig: Config) => Config = (same) => same): Config => {
   const loaded = loadConfig({ env: {}, cwd: tmpdir(), home: tmpdir(), nodes: 'node01,node02,node03' });
@@ -47,7 +47,7 @@ describe('the target of plasmatop logs', () => {
     [['chainfir'], /is called "chainfir"/],
     [['iam@node09'], /no node is called "node09"/],
   ] as const)('is refused for %o', (targets, message) => {
-    expect(orRefusal(() => journalsFor(targets))).toMatch(message);
+    expect(resultOrRefusalText(() => journalsFor(targets))).toMatch(message);
   });
 
   it('leaves out nodes without ssh, and is refused when none is left', () => {

@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { tableLines } from '../../../src/commands/table-lines.tsx';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 
 describe('a printed table', () => {
   it('neither cuts nor wraps, unless it is given a width', () => {
@@ -31,7 +31,7 @@ describe('a printed table', () => {
         expect(lines).toHaveLength(rows.length);
         expect(lines.join('')).not.toMatch(/\p{Control}/u);
       }),
-      { numRuns: cases(100) },
+      { numRuns: caseCount(100) },
     );
   });
 

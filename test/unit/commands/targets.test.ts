@@ -10,7 +10,7 @@ import type { Verb } from '../../../src/model/action.ts';
 import { targetName } from '../../../src/model/actions/action-name.ts';
 import { commandTargets, isVerb, VERBS } from '../../../src/model/actions/verbs.ts';
 import type { ClusterNode } from '../../../src/model/inventory.ts';
-import { orRefusal } from '../../helpers/refusal.ts';
+import { resultOrRefusalText } from '../../helpers/refusal.ts';
 import { poolTopology } from '../../helpers/worker-pool.ts';
 
 const topology = builtinTopology();
@@ -37,7 +37,7 @@ const parseTargets = (
   targetArgs: readonly string[],
   nodeFlags: readonly string[] = [],
   clusterConfig = config,
-) => orRefusal(() => readTargets(verb, targetArgs, nodeFlags, clusterConfig));
+) => resultOrRefusalText(() => readTargets(verb, targetArgs, nodeFlags, clusterConfig));
 /** Returns "TITLE: TARGET TARGET …", or the text of the refusal. */
 const describeTargets = (...args: Parameters<typeof parseTargets>): string => {
   const result = parseTargets(...args);

@@ -1,9 +1,9 @@
 /** Tests the levels (dependency tiers of services) that are generated if a topology file defines none. */
 import { expect, it } from 'vitest';
-import { topologyOf } from '../diagnose/shop.ts';
+import { topologyFromYaml } from '../diagnose/shop.ts';
 
 it('generates dependency levels with an empty title and description if the topology defines none', () => {
-  const { levels } = topologyOf(`name: t
+  const { levels } = topologyFromYaml(`name: t
 services:
   - { name: db, unit: db.service }
   - { name: containerd, unit: containerd.service }

@@ -14,7 +14,7 @@ import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems, type Problem } from '../../../src/model/config-problem.ts';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
 let directory = '';
@@ -892,7 +892,7 @@ describe('any content of the configuration file', () => {
           for (const problem of loaded.problems) expect(problem.remedy).not.toBe('');
         }
       }),
-      { numRuns: cases(300) },
+      { numRuns: caseCount(300) },
     );
   });
 });

@@ -14,7 +14,7 @@ const shellOf = (world: World, node: string, wallMs: Shell['wallMs'], user: stri
   return { world, node, manager, user, wallMs };
 };
 
-export const begin = (
+export const startScriptOn = (
   world: World,
   node: string,
   script: string,
@@ -23,8 +23,8 @@ export const begin = (
 ): ScriptRun => new ScriptRun(script, () => shellOf(world, node, wallMs, user));
 
 /** Runs a script to its end, letting world time pass while it waits. */
-export const run = (world: World, node: string, script: string, user = 'ops'): Output => {
-  const running = begin(world, node, script, fromWallStart, user);
+export const runScriptOn = (world: World, node: string, script: string, user = 'ops'): Output => {
+  const running = startScriptOn(world, node, script, fromWallStart, user);
   let out = '';
   let err = '';
   for (let round = 0; round < 2000; round += 1) {

@@ -18,7 +18,7 @@ export const seededRandom = (seed: number): (() => number) => {
 export const nodeNames = (count: number): readonly string[] =>
   Array.from({ length: count }, (_, index) => `node${String(index + 1).padStart(2, '0')}`);
 
-export const worldOf = (
+export const simulatedWorld = (
   name: ScenarioName,
   options: { readonly nodes?: number; readonly seed?: number; readonly change?: Partial<Scenario> } = {},
 ): World => {
@@ -28,13 +28,13 @@ export const worldOf = (
 };
 
 /** The state of a unit as systemctl shows it, like `active/running`. */
-export const stateOf = (world: World, node: string, unit: string): string => {
+export const unitStateOf = (world: World, node: string, unit: string): string => {
   const state = world.node(node)?.manager?.unit(unit);
   return state === undefined ? 'none' : `${state.active}/${state.sub}`;
 };
 
 /** The body of a service's first check, parsed. */
-export const bodyOf = (world: World, node: string, service: string): Record<string, unknown> => {
+export const healthBodyOf = (world: World, node: string, service: string): Record<string, unknown> => {
   const spec = topology.services.find((each) => each.name === service)?.checks[0];
   if (spec === undefined) throw new Error(`no check of ${service}`);
   return JSON.parse(world.response(node, service, spec).body) as Record<string, unknown>;

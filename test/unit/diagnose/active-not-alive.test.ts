@@ -9,7 +9,7 @@ import { builtinTopology } from '../../../src/config/topology/builtin.ts';
 import { nextSteps } from '../../../src/diagnose/next-steps.ts';
 import { reasonText } from '../../../src/diagnose/reasons/text.ts';
 import { parseSnapshot } from '../../../src/observe/systemd/snapshot.ts';
-import { instanceIn, judged, looked, rounds, worldWithTopology } from './world.ts';
+import { afterPolls, evaluateWorld, instanceStateIn, withSnapshot, worldWithTopology } from './world.ts';
 
 const recordedOutput = readFileSync(
   new URL('../../fixtures/systemd/active-not-alive/trixie.txt', import.meta.url),
@@ -26,8 +26,8 @@ const worldWithRecordedUnit = (name: string) => {
   if (found === undefined) throw new Error(`no ${name}`);
   const builtin = builtinTopology();
   const services = builtin.services.map((one) => (one.name === 'fiberlb' ? { ...one, checks: [] } : one));
-  const world = rounds(worldWithTopology({ ...builtin, services }, { nodes: 1 }), 3);
-  return looked(world, 'node01', [{ ...found, unit: 'fiberlb.service' }], RECORDED_CLOCK_MS);
+  const world = afterPolls(worldWithTopology({ ...builtin, services }, { nodes: 1 }), 3);
+  return withSnapshot(world, 'node01', [{ ...found, unit: 'fiberlb.service' }], RECORDED_CLOCK_MS);
 };
 
 const PROCESS_GONE = 'active, but its main process is gone';
@@ -47,7 +47,7 @@ it.each([
   ['launcher', 'ok'],
   ['forks', 'ok'],
 ])('evaluates the recorded unit %s as "%s"', (name = '', expected) => {
-  const { verdict, reason } = instanceIn(worldWithRecordedUnit(name), 'fiberlb@node01');
+  const { verdict, reason } = instanceStateIn(worldWithRecordedUnit(name), 'fiberlb@node01');
   expect(`${verdict} ${reasonText(reason)}`.trim()).toBe(expected);
 });
 
@@ -56,5 +56,5 @@ it.each([
   ['remains', /^remove RemainAfterExit=yes/u],
   ['killed', /^restart fiberlb/u],
 ])('proposes a fix for the recorded unit %s', (name, expectedStep) => {
-  expect(nextSteps(judged(worldWithRecordedUnit(name)))[0]?.message).toMatch(expectedStep);
+  expect(nextSteps(evaluateWorld(worldWithRecordedUnit(name)))[0]?.message).toMatch(expectedStep);
 });

@@ -12,7 +12,17 @@ import type {
 } from '../../../src/model/observation.ts';
 import { expectedTargets, watchedUnits } from '../../../src/model/topology/graph.ts';
 import type { Service, Topology } from '../../../src/model/topology.ts';
-import { fail, nodeName, OPTIONS, pass, START, seen, sick, unit, type World } from './world.ts';
+import {
+  EVALUATION_OPTIONS,
+  failingProbe,
+  makeUnit,
+  nodeName,
+  passingProbe,
+  START_MS,
+  unhealthyResponse,
+  type World,
+  withObservations,
+} from './world.ts';
 
 const FAILURES: readonly ProbeFailureKind[] = [
   'timeout',
@@ -78,17 +88,17 @@ const inventories = (topology: Topology): fc.Arbitrary<Inventory> => {
   }));
 };
 
-type ResultFactory = (target: CheckTarget, atMs: number) => ReturnType<typeof pass>;
+type ResultFactory = (target: CheckTarget, atMs: number) => ReturnType<typeof passingProbe>;
 
 const raft = fc.constantFrom('leader', 'follower', 'candidate', 'learner', undefined);
 const resultFactories: fc.Arbitrary<ResultFactory> = fc.oneof(
-  { weight: 4, arbitrary: fc.constant<ResultFactory>((target, atMs) => pass(target, atMs)) },
+  { weight: 4, arbitrary: fc.constant<ResultFactory>((target, atMs) => passingProbe(target, atMs)) },
   {
     weight: 3,
     arbitrary: fc.constantFrom(...FAILURES).map(
       (kind): ResultFactory =>
         (_target, atMs) =>
-          fail(atMs, kind),
+          failingProbe(atMs, kind),
     ),
   },
   {
@@ -104,13 +114,13 @@ const resultFactories: fc.Arbitrary<ResultFactory> = fc.oneof(
       .map(
         (body): ResultFactory =>
           (target, atMs) =>
-            pass(target, atMs, body),
+            passingProbe(target, atMs, body),
       ),
   },
   {
     weight: 1,
     arbitrary: fc.constant<ResultFactory>((_target, atMs) =>
-      sick(atMs, { status: 'degraded', raft: 'candidate' }),
+      unhealthyResponse(atMs, { status: 'degraded', raft: 'candidate' }),
     ),
   },
 );
@@ -152,14 +162,14 @@ const units: fc.Arbitrary<Partial<UnitFacts>> = fc.record(
 
 const failedConnection = (kind: SshFailureKind): SshState => ({
   state: 'failed',
-  sinceMs: START,
+  sinceMs: START_MS,
   failure: { kind, detail: kind, remedy: '' },
 });
 
 const connections: fc.Arbitrary<SshState> = fc.constantFrom<SshState>(
   { state: 'none' },
-  { state: 'connecting', sinceMs: START },
-  { state: 'up', sinceMs: START },
+  { state: 'connecting', sinceMs: START_MS },
+  { state: 'up', sinceMs: START_MS },
   failedConnection('refused'),
   failedConnection('auth'),
 );
@@ -187,8 +197,8 @@ const batchAt = (
       .map((nodeState): Observation[] => {
         if (nodeState === undefined) return [];
         const [unitStates, state] = nodeState;
-        const found = names.map((name, index) => unit(name, unitStates[index]));
-        const monotonicMs = 1_000_000 + atMs - START;
+        const found = names.map((name, index) => makeUnit(name, unitStates[index]));
+        const monotonicMs = 1_000_000 + atMs - START_MS;
         return [
           {
             kind: 'units',
@@ -222,7 +232,7 @@ const withUnreachableNodes = (
     switch (one.kind) {
       case 'probe': {
         const node = one.check.slice(one.check.indexOf('@') + 1, one.check.indexOf('#'));
-        return [unreachable.has(node) ? { ...one, result: fail(atMs, 'timeout') } : one];
+        return [unreachable.has(node) ? { ...one, result: failingProbe(atMs, 'timeout') } : one];
       }
       case 'connection':
       case 'feed':
@@ -235,21 +245,21 @@ const withUnreachableNodes = (
 /** A cluster and rounds of random facts, two seconds apart. The first round is 2 s after `world.nowMs`. */
 export type History = { readonly world: World; readonly batches: readonly (readonly Observation[])[] };
 
-export const histories: fc.Arbitrary<History> = topologies
+export const arbitraryHistories: fc.Arbitrary<History> = topologies
   .chain((topology) => fc.tuple(fc.constant(topology), inventories(topology)))
   .chain(([topology, inventory]) => {
     const targets = expectedTargets(topology, inventory);
-    const facts = emptyFacts(targets, inventory.nodes, START);
+    const facts = emptyFacts(targets, inventory.nodes, START_MS);
     const world: World = {
       topology,
       inventory,
       targets,
       facts,
-      nowMs: START,
+      nowMs: START_MS,
       previous: undefined,
-      options: OPTIONS,
+      options: EVALUATION_OPTIONS,
     };
-    const times = [2000, 4000, 6000, 8000].map((after) => START + after);
+    const times = [2000, 4000, 6000, 8000].map((after) => START_MS + after);
     const batches = fc.tuple(...times.map((atMs) => batchAt(world, atMs)));
     // The round from which a node is unreachable; round 9 is never reached.
     const unreachableFromRound = fc.array(fc.option(fc.integer({ min: 0, max: 3 }), { nil: 9, freq: 3 }), {
@@ -264,20 +274,20 @@ export const histories: fc.Arbitrary<History> = topologies
             .filter((_, index) => (unreachableFromRound[index] ?? 9) <= round)
             .map((node) => node.name),
         );
-        return withUnreachableNodes(batch, times[round] ?? START, unreachable);
+        return withUnreachableNodes(batch, times[round] ?? START_MS, unreachable);
       }),
     }));
   });
 
 /** Replays a history: adds each batch to the facts and evaluates the result with `evaluate`. */
-export const reported = (
+export const replayHistory = (
   { world, batches }: History,
   evaluate: (world: World) => NonNullable<World['previous']>,
 ): World[] => {
   const states: World[] = [];
   let current = world;
   for (const batch of batches) {
-    const next = seen({ ...current, nowMs: current.nowMs + 2000 }, batch);
+    const next = withObservations({ ...current, nowMs: current.nowMs + 2000 }, batch);
     states.push(next);
     current = { ...next, previous: evaluate(next) };
   }

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { shippedSoftware } from '../../../src/config/topology/known-software.ts';
 import { blindSpotSentence, blindSpotsOn } from '../../../src/diagnose/blind-spots.ts';
 import { type BlindSpot, splitRemedyText } from '../../../src/model/blind-spot.ts';
-import { topologyOf } from './shop.ts';
+import { topologyFromYaml } from './shop.ts';
 
 const blindSpot = (subject: string, why = 'no permission', remedy = 'allow it'): BlindSpot => ({
   subject,
@@ -21,7 +21,7 @@ const clusterWith = (spots: Readonly<Record<string, readonly BlindSpot[]>>, blin
       blindSpots: new Map(Object.entries(spots)),
       connections: new Map(names.map((name) => [name, { state: 'up', sinceMs: 0 } as const])),
     },
-    topology: topologyOf(
+    topology: topologyFromYaml(
       `{ name: c, services: [{ name: db, title: MariaDB, unit: db.service, blindSpots: [${blindSpots}], limitations: [its lag] }] }`,
     ),
     inventory: { nodes: names.map((name) => ({ name, services: name === 'node01' ? ['db'] : [] })) },

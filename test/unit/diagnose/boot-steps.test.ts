@@ -13,18 +13,18 @@ import { hasNoUserImpact } from '../../../src/diagnose/impact/evidence.ts';
 import type { UnitFacts } from '../../../src/model/observation.ts';
 import { treeRows } from '../../../src/state/tree/rows.ts';
 import {
-  type Answers,
   activeFor,
-  fail,
-  instanceIn,
-  judged,
-  looked,
+  afterPoll,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  instanceStateIn,
+  makeUnit,
   NODE_CLOCK_MS,
-  round,
-  seen,
-  sick,
-  unit,
+  unhealthyResponse,
   type World,
+  withObservations,
+  withSnapshot,
   worldWithTopology,
 } from './world.ts';
 
@@ -75,48 +75,51 @@ type UnitStates = Readonly<Record<string, Partial<UnitFacts>>>;
 /** Polls a single node a few times, while its units are in these states and all others are up. */
 const worldWithUnits = (
   states: UnitStates,
-  responder?: Answers,
+  responder?: CheckResponder,
   before: World = worldWithTopology(topology, { nodes: 1 }),
 ): World => {
   const usual: UnitStates = { api: UP, balancer: UP, db: UP, migrate: DONE, 'db-join': DONE };
-  const units = Object.entries({ ...usual, ...states }).map(([name, facts]) => unit(name, facts));
-  const connected = seen(before, [
+  const units = Object.entries({ ...usual, ...states }).map(([name, facts]) => makeUnit(name, facts));
+  const connected = withObservations(before, [
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: before.nowMs } },
   ]);
-  return [1, 2, 3].reduce((world) => round(looked(world, 'node01', units), responder), connected);
+  return [1, 2, 3].reduce((world) => afterPoll(withSnapshot(world, 'node01', units), responder), connected);
 };
 
 /** The api refuses connections, so the balancer returns 503. */
-const apiDown: Answers = ({ service }, atMs) => {
-  if (service === 'api') return fail(atMs, 'refused');
-  return service === 'balancer' ? sick(atMs, {}) : undefined;
+const apiDown: CheckResponder = ({ service }, atMs) => {
+  if (service === 'api') return failingProbe(atMs, 'refused');
+  return service === 'balancer' ? unhealthyResponse(atMs, {}) : undefined;
 };
 /** Only the balancer fails its check. */
-const balancerReturns503: Answers = ({ service }, atMs) =>
-  service === 'balancer' ? sick(atMs, {}) : undefined;
-const causesIn = (world: World) => judged(world).causes.map(({ kind, where }) => `${kind}: ${where}`);
+const balancerReturns503: CheckResponder = ({ service }, atMs) =>
+  service === 'balancer' ? unhealthyResponse(atMs, {}) : undefined;
+const causesIn = (world: World) => evaluateWorld(world).causes.map(({ kind, where }) => `${kind}: ${where}`);
 
 describe('a load balancer without backends', () => {
   const BOOTING = { migrate: runningFor(20_000), api: QUEUED };
 
   it('counts as starting while other units start for the first time', () => {
     const world = worldWithUnits(BOOTING, apiDown);
-    expect(instanceIn(world, 'balancer@node01')).toMatchObject({ verdict: 'starting', label: 'waiting' });
-    expect(judged(world).headline.verdict).toBe('starting');
+    expect(instanceStateIn(world, 'balancer@node01')).toMatchObject({
+      verdict: 'starting',
+      label: 'waiting',
+    });
+    expect(evaluateWorld(world).headline.verdict).toBe('starting');
   });
 
   it('is down if nothing is starting', () => {
-    expect(judged(worldWithUnits({}, balancerReturns503)).headline.verdict).toBe('down');
+    expect(evaluateWorld(worldWithUnits({}, balancerReturns503)).headline.verdict).toBe('down');
   });
 
   it('is down if it has worked before, even while something else starts', () => {
     const world = worldWithUnits(BOOTING, apiDown, worldWithUnits({}));
-    expect(judged(world).services.get('balancer')?.verdict).toBe('down');
+    expect(evaluateWorld(world).services.get('balancer')?.verdict).toBe('down');
   });
 
   it('is down if it has been running for longer than a boot takes', () => {
     const world = worldWithUnits({ ...BOOTING, balancer: activeFor(950_000) }, apiDown);
-    expect(judged(world).services.get('balancer')?.verdict).toBe('down');
+    expect(evaluateWorld(world).services.get('balancer')?.verdict).toBe('down');
   });
 
   it('is down if it was restarted after the boot', () => {
@@ -124,7 +127,7 @@ describe('a load balancer without backends', () => {
       { ...BOOTING, balancer: { ...UP, activeExitMs: NODE_CLOCK_MS - 121_000 } },
       apiDown,
     );
-    expect(judged(world).services.get('balancer')?.verdict).toBe('down');
+    expect(evaluateWorld(world).services.get('balancer')?.verdict).toBe('down');
   });
 
   it('counts as starting for 30 s after the last unit came up, then as down', () => {
@@ -133,9 +136,9 @@ describe('a load balancer without backends', () => {
         (world) => worldWithUnits(BOOTING, apiDown, world),
         worldWithUnits(BOOTING, apiDown),
       );
-      return judged(worldWithUnits({ api: activeFor(upMs) }, balancerReturns503, booting)).services.get(
-        'balancer',
-      )?.verdict;
+      return evaluateWorld(
+        worldWithUnits({ api: activeFor(upMs) }, balancerReturns503, booting),
+      ).services.get('balancer')?.verdict;
     };
     expect([verdictAfter(10_000), verdictAfter(31_000)]).toEqual(['starting', 'down']);
   });
@@ -146,11 +149,11 @@ describe('a step that fails before its service starts', () => {
 
   it('is the only cause', () => {
     expect(causesIn(world)).toEqual(['boot-step-failed: migrate on node01']);
-    expect(instanceIn(world, 'api@node01')).toMatchObject({ verdict: 'down', unmet: 'migrate.service' });
+    expect(instanceStateIn(world, 'api@node01')).toMatchObject({ verdict: 'down', unmet: 'migrate.service' });
   });
 
   it('is rerun by the fix, which then starts the service by name', () => {
-    const { steps } = planRequest({ verb: 'fix', cluster: judged(world), sudo: false });
+    const { steps } = planRequest({ verb: 'fix', cluster: evaluateWorld(world), sudo: false });
     expect(steps.map(({ plan }) => plan.commands.at(-1)?.join(' '))).toEqual([
       'systemctl restart --no-block -- migrate.service',
       'systemctl start --no-block -- multi-user.target api.service',
@@ -165,7 +168,7 @@ describe('a step that fails before its service starts', () => {
       inactiveEnterMs: NODE_CLOCK_MS - 9000,
     };
     const laterWorld = worldWithUnits({ migrate: FAILED, api: stopped }, apiDown);
-    expect(instanceIn(laterWorld, 'api@node01').unmet).toBeUndefined();
+    expect(instanceStateIn(laterWorld, 'api@node01').unmet).toBeUndefined();
   });
 
   it('has its service reported as not restarted after a successful rerun, even if the step is inactive again', () => {
@@ -177,14 +180,14 @@ describe('a step that fails before its service starts', () => {
       inactiveEnterMs: NODE_CLOCK_MS - 5000,
     };
     expect(
-      instanceIn(worldWithUnits({ migrate: finishedRun, api: IDLE }, apiDown), 'api@node01').left,
+      instanceStateIn(worldWithUnits({ migrate: finishedRun, api: IDLE }, apiDown), 'api@node01').left,
     ).toBeDefined();
   });
 });
 
 it('blames a failed database, not the boot steps and services that wait for it', () => {
-  const dbAndApiDown: Answers = (target, atMs) =>
-    target.service === 'db' ? fail(atMs, 'refused') : apiDown(target, atMs);
+  const dbAndApiDown: CheckResponder = (target, atMs) =>
+    target.service === 'db' ? failingProbe(atMs, 'refused') : apiDown(target, atMs);
   const world = worldWithUnits(
     { db: { ...FAILED, type: 'notify' }, migrate: IDLE, 'db-join': IDLE, api: IDLE },
     dbAndApiDown,
@@ -197,7 +200,8 @@ it('does not blame a failed step for ports that closed later', () => {
     db: { ...UP, type: 'notify' },
     'db-join': { ...FAILED, inactiveEnterMs: NODE_CLOCK_MS - 100_000 },
   };
-  const dbRefuses: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+  const dbRefuses: CheckResponder = ({ service }, atMs) =>
+    service === 'db' ? failingProbe(atMs, 'refused') : undefined;
   expect(causesIn(worldWithUnits(states, dbRefuses, worldWithUnits(states)))).toEqual([
     'unhealthy: db on node01',
   ]);
@@ -212,7 +216,7 @@ it('reports a step that has never run although its service is up', () => {
 describe('a step that keeps running', () => {
   const planMigrateRerun = (world: World) =>
     planAction({
-      cluster: judged(world),
+      cluster: evaluateWorld(world),
       sudo: false,
       verb: 'rerun',
       target: { kind: 'step', step: 'migrate', node: 'node01' },
@@ -227,15 +231,15 @@ describe('a step that keeps running', () => {
   it('is a cause after one minute, and its rerun must be confirmed by typing its name', () => {
     const world = worldWithUnits({ migrate: runningFor(70_000), api: QUEUED }, apiDown);
     expect(causesIn(world)).toEqual(['boot-step-late: migrate on node01']);
-    expect(judged(world).headline.verdict).toBe('late');
+    expect(evaluateWorld(world).headline.verdict).toBe('late');
     expect(planMigrateRerun(world)).toMatchObject({ refusals: [], confirmationText: 'migrate' });
-    expect(planRequest({ verb: 'fix', cluster: judged(world), sudo: false }).steps).toEqual([]);
+    expect(planRequest({ verb: 'fix', cluster: evaluateWorld(world), sudo: false }).steps).toEqual([]);
   });
 
   it('is not exported as a failed step', () => {
     const failedSteps = (migrate: Partial<UnitFacts>) => {
       const world = worldWithUnits({ migrate, api: QUEUED }, apiDown);
-      const scrape = { ...world, cluster: judged(world), buildLabels: {} };
+      const scrape = { ...world, cluster: evaluateWorld(world), buildLabels: {} };
       return METRICS.plasmatop_node_failed_steps.collect?.(scrape).map(([, value]) => value);
     };
     expect([failedSteps(runningFor(70_000)), failedSteps(FAILED)]).toEqual([[0], [1]]);
@@ -243,7 +247,7 @@ describe('a step that keeps running', () => {
 
   it('leaves the end of the boot unknown once it is late', () => {
     const etaAfter = (ms: number) =>
-      bootProgress(judged(worldWithUnits({ migrate: runningFor(ms), api: QUEUED }, apiDown))).etaMs;
+      bootProgress(evaluateWorld(worldWithUnits({ migrate: runningFor(ms), api: QUEUED }, apiDown))).etaMs;
     expect([etaAfter(50_000), etaAfter(70_000)]).toEqual([expect.any(Number), undefined]);
   });
 
@@ -253,16 +257,18 @@ describe('a step that keeps running', () => {
   });
 
   it('no longer hides the failing checks of its service once it is late', () => {
-    const dbTimesOut: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'timeout') : undefined);
+    const dbTimesOut: CheckResponder = ({ service }, atMs) =>
+      service === 'db' ? failingProbe(atMs, 'timeout') : undefined;
     const world = worldWithUnits({ 'db-join': runningFor(70_000) }, dbTimesOut, worldWithUnits({}));
-    expect(instanceIn(world, 'db@node01').verdict).toBe('down');
+    expect(instanceStateIn(world, 'db@node01').verdict).toBe('down');
   });
 
   it('explains why its service refuses connections', () => {
-    const dbRefuses: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
-    expect(instanceIn(worldWithUnits({ 'db-join': runningFor(5000) }, dbRefuses), 'db@node01').verdict).toBe(
-      'starting',
-    );
+    const dbRefuses: CheckResponder = ({ service }, atMs) =>
+      service === 'db' ? failingProbe(atMs, 'refused') : undefined;
+    expect(
+      instanceStateIn(worldWithUnits({ 'db-join': runningFor(5000) }, dbRefuses), 'db@node01').verdict,
+    ).toBe('starting');
     expect(causesIn(worldWithUnits({ db: { ...UP, type: 'notify' }, 'db-join': FAILED }, dbRefuses))).toEqual(
       ['boot-step-failed: db-join on node01'],
     );
@@ -270,8 +276,8 @@ describe('a step that keeps running', () => {
 });
 
 it('the tree lists a boot step under its expanded service, only for the nodes that run it', () => {
-  const cluster = judged(
-    looked(worldWithTopology(topology, { nodes: 2 }), 'node01', [unit('migrate', DONE)]),
+  const cluster = evaluateWorld(
+    withSnapshot(worldWithTopology(topology, { nodes: 2 }), 'node01', [makeUnit('migrate', DONE)]),
   );
   const rows = treeRows({ cluster, mode: 'levels', unfolded: new Set(['service:api']), filter: '' });
   expect(rows.map(({ id }) => id)).toEqual([
@@ -289,15 +295,17 @@ it('the boot progress shows the duration of a step that is inactive after its on
       inactiveEnterMs: NODE_CLOCK_MS - 111_000,
     },
   });
-  const entries = bootProgress(judged(world)).nodes[0]?.entries;
+  const entries = bootProgress(evaluateWorld(world)).nodes[0]?.entries;
   expect(entries?.find(({ name }) => name === 'migrate')?.message).toBe('took 0:04');
 });
 
 describe('a service that is stopped while a step runs', () => {
-  const dbRefuses: Answers = ({ service }, atMs) => (service === 'db' ? fail(atMs, 'refused') : undefined);
+  const dbRefuses: CheckResponder = ({ service }, atMs) =>
+    service === 'db' ? failingProbe(atMs, 'refused') : undefined;
   const stoppedAt = (ms: number) => ({ ...UP, ...IDLE, activeExitMs: ms, inactiveEnterMs: ms });
   const verdictOf = (db: Partial<UnitFacts>, step: Partial<UnitFacts>) =>
-    instanceIn(worldWithUnits({ db, 'db-join': step }, dbRefuses, worldWithUnits({})), 'db@node01').verdict;
+    instanceStateIn(worldWithUnits({ db, 'db-join': step }, dbRefuses, worldWithUnits({})), 'db@node01')
+      .verdict;
 
   it('counts as starting, because the step may have stopped it to copy data', () => {
     expect(verdictOf(stoppedAt(NODE_CLOCK_MS - 15_000), runningFor(20_000))).toBe('starting');
@@ -330,17 +338,19 @@ describe('before any service has been discovered', () => {
     },
     { nodes: 1 },
   );
-  const empty = seen(world, [
+  const empty = withObservations(world, [
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: world.nowMs } },
   ]);
 
   it('does not claim that users are unaffected', () => {
-    expect(hasNoUserImpact(judged(looked(empty, 'node01', [])))).toBe(false);
+    expect(hasNoUserImpact(evaluateWorld(withSnapshot(empty, 'node01', [])))).toBe(false);
   });
 
   it('does not claim that the services work when a unit has failed', () => {
     const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['seed.service'] };
-    const { headline } = judged(seen(looked(empty, 'node01', []), [{ kind: 'host', node: 'node01', host }]));
+    const { headline } = evaluateWorld(
+      withObservations(withSnapshot(empty, 'node01', []), [{ kind: 'host', node: 'node01', host }]),
+    );
     expect([headline.sentence, headline.users]).toEqual([
       'seed has failed on node01.',
       'The impact on users is not known.',

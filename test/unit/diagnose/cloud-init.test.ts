@@ -7,9 +7,16 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import type { FoundUnit } from '../../../src/discovery/found-unit.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
-import { failed } from '../../helpers/worker-pool.ts';
-import { shop } from '../discovery/shop.ts';
-import { judged, looked, rounds, seen, unit, worldWithTopology } from './world.ts';
+import { FAILED_WORKER } from '../../helpers/worker-pool.ts';
+import { recordedShopNodes } from '../discovery/shop.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  withObservations,
+  withSnapshot,
+  worldWithTopology,
+} from './world.ts';
 
 const node = 'node01';
 const MAIN_UNIT = 'cloud-init-main.service';
@@ -26,14 +33,14 @@ const LOG = [
 
 /** Discovers a node with two failed cloud-init units, adds their log, and evaluates it. */
 const clusterAfterFailedBoot = () => {
-  const nodes = shop()
+  const nodes = recordedShopNodes()
     .slice(0, 1)
     .map((one) => {
       const cloudInitUnits = Object.entries(UNIT_TYPES).map(([name, type]) => {
         const file = `/usr/lib/systemd/system/${name}`;
         return {
           ...one.units.find((found) => found.unit === 'nginx.service'),
-          ...failed,
+          ...FAILED_WORKER,
           unit: name,
           type,
           file,
@@ -45,9 +52,9 @@ const clusterAfterFailedBoot = () => {
     });
   const { topology } = toDiscoveredTopology({ nodes, draft: draftOf(nodes), checks: new Map(), silent: [] });
   const units = topology.services.map(({ unit: name }) =>
-    unit(name, name in UNIT_TYPES ? { ...failed, type: UNIT_TYPES[name], invocation: name } : {}),
+    makeUnit(name, name in UNIT_TYPES ? { ...FAILED_WORKER, type: UNIT_TYPES[name], invocation: name } : {}),
   );
-  const world = looked(worldWithTopology(topology, { nodes: 1 }), node, units);
+  const world = withSnapshot(worldWithTopology(topology, { nodes: 1 }), node, units);
   const lines = LOG.map(
     (text): LogLine => ({
       unit: MAIN_UNIT,
@@ -59,8 +66,8 @@ const clusterAfterFailedBoot = () => {
     }),
   );
   const connections = new Map([[node, { state: 'up', sinceMs: world.nowMs } as const]]);
-  const worldWithLog = seen(world, [{ kind: 'log', node, lines, dropped: 0 }]);
-  return judged(rounds({ ...worldWithLog, facts: { ...worldWithLog.facts, connections } }, 2));
+  const worldWithLog = withObservations(world, [{ kind: 'log', node, lines, dropped: 0 }]);
+  return evaluateWorld(afterPolls({ ...worldWithLog, facts: { ...worldWithLog.facts, connections } }, 2));
 };
 
 it('reports a failed runcmd as one cause that quotes the error, with one manual step', () => {

@@ -8,19 +8,29 @@ import type { CheckTarget, ClusterNode } from '../../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
 import { watchedUnits } from '../../../src/model/topology/graph.ts';
 import { parseSnapshot, snapshotCommand } from '../../../src/observe/systemd/snapshot.ts';
-import { cases, enough } from '../../helpers/cases.ts';
-import { run } from '../demo/shells.ts';
-import { worldOf as simulationOf } from '../demo/worlds.ts';
-import { fail, judged, pass, START, seen, sick, worldOf } from './world.ts';
+import { caseCount, minMatchingCases } from '../../helpers/cases.ts';
+import { runScriptOn } from '../demo/shells.ts';
+import { simulatedWorld as simulationOf } from '../demo/worlds.ts';
+import {
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  START_MS,
+  unhealthyResponse,
+  withObservations,
+  worldWithNodes,
+} from './world.ts';
 
 /** The result of a check against the simulated node. */
 const simulatedProbe = (simulation: Simulation, target: CheckTarget, atMs: number): ProbeResult => {
   const { node, service, spec } = target;
-  if (simulation.endpoint(node, service).kind !== 'open') return fail(atMs, 'refused');
-  if (spec.kind !== 'https' || !spec.json) return pass(target, atMs);
+  if (simulation.endpoint(node, service).kind !== 'open') return failingProbe(atMs, 'refused');
+  if (spec.kind !== 'https' || !spec.json) return passingProbe(target, atMs);
   const { status, body } = simulation.response(node, service, spec);
   const json = JSON.parse(body) as Record<string, JsonScalar>;
-  return spec.status.includes(status) ? pass(target, atMs, json) : sick(atMs, json, status);
+  return spec.status.includes(status)
+    ? passingProbe(target, atMs, json)
+    : unhealthyResponse(atMs, json, status);
 };
 
 /** The ssh state of a simulated node, and its systemd snapshot if it is up. */
@@ -31,7 +41,7 @@ const observeNode = (simulation: Simulation, node: ClusterNode, atMs: number): O
     return [{ kind: 'connection', node: name, connection: { state: 'failed', sinceMs: atMs, failure } }];
   }
   const units = watchedUnits(simulation.topology, node);
-  const parsed = parseSnapshot(run(simulation, name, snapshotCommand(units)).out, units, atMs);
+  const parsed = parseSnapshot(runScriptOn(simulation, name, snapshotCommand(units)).out, units, atMs);
   if (!parsed.ok) throw new Error(parsed.detail);
   return [
     { kind: 'connection', node: name, connection: { state: 'up', sinceMs: atMs } },
@@ -58,7 +68,7 @@ const BACKOFF_MS = 15_000;
 /** Returns every evaluation of a first boot until the cluster is healthy. */
 const evaluationsDuringBoot = ({ seed, nodes, speed, fromMs, pauses }: BootRun): Cluster[] => {
   const simulation = simulationOf('first-boot', { nodes, seed });
-  let world = worldOf(nodes);
+  let world = worldWithNodes(nodes);
   const nextPollMs = new Map<string, number>();
   let turn = 0;
   const pause = (longestMs: number): number => {
@@ -68,7 +78,7 @@ const evaluationsDuringBoot = ({ seed, nodes, speed, fromMs, pauses }: BootRun):
   const isDue = (id: string, atMs: number): boolean => (nextPollMs.get(id) ?? 0) <= atMs;
   const states: Cluster[] = [];
   for (let passedMs = STEP_MS; passedMs < 300_000; passedMs += STEP_MS) {
-    const nowMs = START + passedMs;
+    const nowMs = START_MS + passedMs;
     simulation.advance(fromMs + passedMs * speed);
     const observations: Observation[] = [];
     for (const node of world.inventory.nodes) {
@@ -82,8 +92,8 @@ const evaluationsDuringBoot = ({ seed, nodes, speed, fromMs, pauses }: BootRun):
       observations.push({ kind: 'probe', check: target.id, result });
       nextPollMs.set(target.id, nowMs + pause(result.ok ? SNAPSHOT_MS : BACKOFF_MS));
     }
-    world = seen({ ...world, nowMs }, observations);
-    const state = judged(world);
+    world = withObservations({ ...world, nowMs }, observations);
+    const state = evaluateWorld(world);
     world = { ...world, previous: state };
     states.push(state);
     if (state.verdict === 'ok') return states;
@@ -124,7 +134,7 @@ test('a first boot shows nothing as down, blocked or degraded, and the headline 
       }
     }),
     // A boot is slow, so the same twenty run each time. Hundreds of others have been run once.
-    { numRuns: cases(20, 1), seed: 20_261_123 },
+    { numRuns: caseCount(20, 1), seed: 20_261_123 },
   );
-  expect(startingCount).toBeGreaterThan(enough(100));
+  expect(startingCount).toBeGreaterThan(minMatchingCases(100));
 });

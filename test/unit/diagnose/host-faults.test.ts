@@ -20,17 +20,17 @@ import type { FileSystem, HostFacts, HostHistory } from '../../../src/model/host
 import { formatAge } from '../../../src/model/text/durations.ts';
 import { degradedSentence, NO_USER_IMPACT, pattern } from '../../helpers/screen-text.ts';
 import {
-  type Answers,
-  instanceIn,
-  judged,
-  looked,
-  rounds,
-  seen,
-  sick,
-  silentOn,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  instanceStateIn,
+  makeUnit,
+  refuseConnections,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from './world.ts';
 
 const services = builtinTopology().services.filter(({ name }) => name === 'flaredb' || name === 'iam');
@@ -133,11 +133,11 @@ describe('the disks of a node', () => {
 describe('a disk that was mounted read-only', () => {
   const deliberatelyReadOnly: FileSystem = { ...rootDisk, isReadOnly: true, isDeliberate: true };
   const healthyWorldWithDisk = (fileSystem: FileSystem): World => {
-    const world = rounds(worldOf(3), 3);
+    const world = afterPolls(worldWithNodes(3), 3);
     const host = { ...hostFacts(fileSystem), atMs: world.nowMs };
-    return seen(world, [{ kind: 'host', node: 'node02', host }]);
+    return withObservations(world, [{ kind: 'host', node: 'node02', host }]);
   };
-  const stateOf = (world: World) => judged(world).nodes.get('node02');
+  const stateOf = (world: World) => evaluateWorld(world).nodes.get('node02');
 
   it('is no fault while all services work, unlike one that an error has made read-only', () => {
     expect(stateOf(healthyWorldWithDisk(deliberatelyReadOnly))).toMatchObject({
@@ -150,9 +150,9 @@ describe('a disk that was mounted read-only', () => {
   });
 
   it('is given as the reason when a service fails on it', () => {
-    const down = rounds(healthyWorldWithDisk(deliberatelyReadOnly), 3, silentOn('iam@node02'));
-    const failed = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
-    expect(reasonText(instanceIn(looked(down, 'node02', [failed]), 'iam@node02').reason)).toBe(
+    const down = afterPolls(healthyWorldWithDisk(deliberatelyReadOnly), 3, refuseConnections('iam@node02'));
+    const failed = makeUnit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
+    expect(reasonText(instanceStateIn(withSnapshot(down, 'node02', [failed]), 'iam@node02').reason)).toBe(
       '/ is read-only',
     );
   });
@@ -161,14 +161,17 @@ describe('a disk that was mounted read-only', () => {
 describe('a full disk under a running service', () => {
   it('is given as the reason for its 503 responses, and no restart is proposed', () => {
     const full: FileSystem = { ...rootDisk, mounts: ['/var/lib/iam'], freeKib: 0 };
-    const running = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
+    const running = withSnapshot(afterPolls(worldWithNodes(3), 3), 'node02', [makeUnit('iam')]);
     const host = { ...hostFacts(rootDisk, full), atMs: running.nowMs };
-    const world = rounds(seen(running, [{ kind: 'host', node: 'node02', host }]), 3, (target, atMs) =>
-      target.service === 'iam' && target.node === 'node02'
-        ? sick(atMs, { status: 'start failed' })
-        : undefined,
+    const world = afterPolls(
+      withObservations(running, [{ kind: 'host', node: 'node02', host }]),
+      3,
+      (target, atMs) =>
+        target.service === 'iam' && target.node === 'node02'
+          ? unhealthyResponse(atMs, { status: 'start failed' })
+          : undefined,
     );
-    const cluster = judged(world);
+    const cluster = evaluateWorld(world);
     expect(cluster.headline.sentence).toBe(degradedSentence('IAM', 'node02', '/var/lib/iam is full'));
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual(['free space on /var/lib/iam: node02']);
   });
@@ -176,16 +179,18 @@ describe('a full disk under a running service', () => {
   /** Evaluates three nodes, of which node02 has a file system at this mount point that is full by default. */
   const clusterWithDisk = (
     mount: string,
-    responder?: Answers,
+    responder?: CheckResponder,
     overrides: Partial<FileSystem> = { freeKib: 0 },
   ) => {
-    const world = rounds(worldOf(3), 3);
+    const world = afterPolls(worldWithNodes(3), 3);
     const fileSystems = [
       ...(mount === '/' ? [] : [rootDisk]),
       { ...rootDisk, mounts: [mount], ...overrides },
     ];
     const host = { atMs: world.nowMs, fileSystems };
-    return judged(rounds(seen(world, [{ kind: 'host', node: 'node02', host }]), 3, responder));
+    return evaluateWorld(
+      afterPolls(withObservations(world, [{ kind: 'host', node: 'node02', host }]), 3, responder),
+    );
   };
 
   it.each([
@@ -207,7 +212,7 @@ describe('a full disk under a running service', () => {
 
   it('explains the 503 responses of a dependent service', () => {
     const { causes } = clusterWithDisk('/var/lib/flaredb', ({ instance }, atMs) =>
-      instance === 'iam@node02' ? sick(atMs, { status: 'unhealthy' }) : undefined,
+      instance === 'iam@node02' ? unhealthyResponse(atMs, { status: 'unhealthy' }) : undefined,
     );
     expect(causes).toMatchObject([{ where: 'flaredb on node02', explains: ['iam@node02'] }]);
   });
@@ -322,10 +327,10 @@ describe('the clock of a node', () => {
 
 describe('a nearly full file system', () => {
   const clusterWith = (overrides: Partial<FileSystem>) => {
-    const world = rounds(worldOf(3), 3);
+    const world = afterPolls(worldWithNodes(3), 3);
     const tmpfs = { mounts: ['/tmp'], sizeKib: 100_000, freeKib: 5000, ...overrides };
-    return judged(
-      seen(world, [
+    return evaluateWorld(
+      withObservations(world, [
         { kind: 'host', node: 'node02', host: { ...hostFacts(rootDisk, tmpfs), atMs: world.nowMs } },
       ]),
     );

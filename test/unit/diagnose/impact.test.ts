@@ -19,34 +19,34 @@ import type {
 } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
 import { type InstanceId, instanceId } from '../../../src/model/inventory.ts';
-import { cases, enough } from '../../helpers/cases.ts';
+import { caseCount, minMatchingCases } from '../../helpers/cases.ts';
 import { NO_USER_IMPACT, notAffected, pattern, TWO_LEADERS } from '../../helpers/screen-text.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  rounds,
-  sick,
-  unit,
+  passingProbe,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withSnapshot,
+  worldWithNodes,
 } from './world.ts';
 
-const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => afterPolls(worldWithNodes(nodes), 3);
 const refusedBy =
-  (...ids: readonly string[]): Answers =>
+  (...ids: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    ids.includes(target.instance) || ids.includes(target.service) ? fail(atMs, 'refused') : undefined;
+    ids.includes(target.instance) || ids.includes(target.service) ? failingProbe(atMs, 'refused') : undefined;
 const unreachable =
-  (...nodes: readonly string[]): Answers =>
+  (...nodes: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+    nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 /** Evaluates a healthy cluster after three polls with these check results. */
-const evaluateAfter = (responder: Answers, nodes = 3): Cluster =>
-  judged(rounds(healthyWorld(nodes), 3, responder));
+const evaluateAfter = (responder: CheckResponder, nodes = 3): Cluster =>
+  evaluateWorld(afterPolls(healthyWorld(nodes), 3, responder));
 
 /** The capabilities that do not fully work, as `id: [state, causes]`. */
 const affectedCapabilities = (
@@ -94,8 +94,9 @@ describe('a service that is down everywhere', () => {
 
   test('FlareDB: blocks IAM, and the capabilities of both are lost', () => {
     const state = evaluateAfter((target, atMs) => {
-      if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
-      return target.service === 'flaredb' ? fail(atMs, 'refused') : undefined;
+      if (target.service === 'iam')
+        return unhealthyResponse(atMs, { status: 'degraded', database: 'disconnected' });
+      return target.service === 'flaredb' ? failingProbe(atMs, 'refused') : undefined;
     });
     expect(affectedCapabilities(state)).toEqual({
       metrics: ['lost', 'flaredb: quorum lost, 0 of 3 votes'],
@@ -142,7 +143,7 @@ describe('a service that is down everywhere', () => {
   });
 
   test('loses its capability when its only node is unreachable, though other nodes answer', () => {
-    const base = worldOf(3, ['plasmavmc', 'iam']);
+    const base = worldWithNodes(3, ['plasmavmc', 'iam']);
     const inventory = {
       ...base.inventory,
       nodes: base.inventory.nodes.map((node) =>
@@ -150,7 +151,9 @@ describe('a service that is down everywhere', () => {
       ),
     };
     const targets = base.targets.filter((one) => one.service === 'plasmavmc' || one.node === 'node02');
-    const state = judged(rounds(rounds({ ...base, inventory, targets }, 3), 3, unreachable('node02')));
+    const state = evaluateWorld(
+      afterPolls(afterPolls({ ...base, inventory, targets }, 3), 3, unreachable('node02')),
+    );
     expect(affectedCapabilities(state)).toMatchObject({
       authentication: ['lost', 'iam: unreachable on node02'],
       networks: ['lost', 'iam: unreachable on node02'],
@@ -194,23 +197,23 @@ describe('a quorum', () => {
   });
 
   test('is not at risk with one or two members, which never have a spare vote', () => {
-    expect(affectedCapabilities(judged(healthyWorld(1)))).toEqual({});
-    expect(affectedCapabilities(judged(healthyWorld(2)))).toEqual({});
+    expect(affectedCapabilities(evaluateWorld(healthyWorld(1)))).toEqual({});
+    expect(affectedCapabilities(evaluateWorld(healthyWorld(2)))).toEqual({});
   });
 
   test('is not at risk while a member is starting', () => {
-    const world = rounds(healthyWorld(), 3, refusedBy('chainfire@node02'));
-    const starting = looked(world, 'node02', [
-      unit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
+    const world = afterPolls(healthyWorld(), 3, refusedBy('chainfire@node02'));
+    const starting = withSnapshot(world, 'node02', [
+      makeUnit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
-    expect(judged(starting).instances.get('chainfire@node02')?.verdict).toBe('starting');
-    expect(affectedCapabilities(judged(starting))).toEqual({});
+    expect(evaluateWorld(starting).instances.get('chainfire@node02')?.verdict).toBe('starting');
+    expect(affectedCapabilities(evaluateWorld(starting))).toEqual({});
   });
 
   test('is at risk with two leaders, because the two sides may accept different changes', () => {
     const state = evaluateAfter((target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03'
-        ? pass(target, atMs, { raft: 'leader' })
+        ? passingProbe(target, atMs, { raft: 'leader' })
         : undefined,
     );
     expect(affectedCapabilities(state)).toMatchObject({
@@ -223,7 +226,7 @@ describe('a quorum', () => {
 
   test('is at risk, but still works, when every member claims to lead', () => {
     const state = evaluateAfter((target, atMs) =>
-      target.service === 'chainfire' ? pass(target, atMs, { raft: 'leader' }) : undefined,
+      target.service === 'chainfire' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined,
     );
     expect(state.counts).toMatchObject({ degraded: 3 });
     expect(affectedCapabilities(state)).toMatchObject({
@@ -254,7 +257,7 @@ describe('a service without a quorum', () => {
   });
 
   test('degrades DNS lookups when only its DNS check fails on every node', () => {
-    const servfail: Answers = (target, atMs) =>
+    const servfail: CheckResponder = (target, atMs) =>
       target.spec.kind === 'dns'
         ? {
             atMs,
@@ -281,52 +284,58 @@ describe('a service without a quorum', () => {
   });
 
   test('is degraded by a wrong status field or a 404, and down when it answers 503', () => {
-    const verdictAndVmCapability = (responder: Answers) => {
+    const verdictAndVmCapability = (responder: CheckResponder) => {
       const { services, capabilities } = evaluateAfter(responder);
       return [services.get('plasmavmc')?.verdict, capabilities.find(({ id }) => id === 'create-vms')?.state];
     };
     const isPlasmavmc = ({ service }: CheckTarget): boolean => service === 'plasmavmc';
     expect(
       verdictAndVmCapability((target, atMs) =>
-        isPlasmavmc(target) ? pass(target, atMs, { status: 'slow' }) : undefined,
+        isPlasmavmc(target) ? passingProbe(target, atMs, { status: 'slow' }) : undefined,
       ),
     ).toEqual(['degraded', 'degraded']);
     expect(
       verdictAndVmCapability((target, atMs) =>
-        isPlasmavmc(target) ? sick(atMs, { status: 'slow' }) : undefined,
+        isPlasmavmc(target) ? unhealthyResponse(atMs, { status: 'slow' }) : undefined,
       ),
     ).toEqual(['down', 'lost']);
     // A 404 does not mean that the service turns requests away.
     expect(
-      verdictAndVmCapability((target, atMs) => (isPlasmavmc(target) ? sick(atMs, {}, 404) : undefined)),
+      verdictAndVmCapability((target, atMs) =>
+        isPlasmavmc(target) ? unhealthyResponse(atMs, {}, 404) : undefined,
+      ),
     ).toEqual(['degraded', 'degraded']);
   });
 });
 
 test('a single timeout after unhealthy responses does not change the verdict of the service', () => {
-  const verdictAfterTimeout = (service: string, responder: Answers) => {
+  const verdictAfterTimeout = (service: string, responder: CheckResponder) => {
     const onlyForService =
-      (one: Answers): Answers =>
+      (one: CheckResponder): CheckResponder =>
       (target, atMs) =>
         target.service === service ? one(target, atMs) : undefined;
-    const before = rounds(rounds(worldOf(3), 3), 2, onlyForService(responder));
-    const world = rounds(
+    const before = afterPolls(afterPolls(worldWithNodes(3), 3), 2, onlyForService(responder));
+    const world = afterPolls(
       before,
       1,
-      onlyForService((_target, atMs) => fail(atMs, 'timeout')),
+      onlyForService((_target, atMs) => failingProbe(atMs, 'timeout')),
     );
-    return judged(world).services.get(service)?.verdict;
+    return evaluateWorld(world).services.get(service)?.verdict;
   };
-  expect(verdictAfterTimeout('plasmavmc', (target, atMs) => pass(target, atMs, { status: 'slow' }))).toBe(
+  expect(
+    verdictAfterTimeout('plasmavmc', (target, atMs) => passingProbe(target, atMs, { status: 'slow' })),
+  ).toBe('degraded');
+  expect(verdictAfterTimeout('plasmavmc', (_target, atMs) => unhealthyResponse(atMs, {}, 404))).toBe(
     'degraded',
   );
-  expect(verdictAfterTimeout('plasmavmc', (_target, atMs) => sick(atMs, {}, 404))).toBe('degraded');
-  expect(verdictAfterTimeout('plasmavmc', (_target, atMs) => sick(atMs, { status: 'slow' }))).toBe('down');
+  expect(
+    verdictAfterTimeout('plasmavmc', (_target, atMs) => unhealthyResponse(atMs, { status: 'slow' })),
+  ).toBe('down');
 });
 
 test('the headline says what a loss does not affect, even if another capability is degraded', () => {
   const state = evaluateAfter((target, atMs) => {
-    if (target.service === 'flashdns') return pass(target, atMs, {}, 900);
+    if (target.service === 'flashdns') return passingProbe(target, atMs, {}, 900);
     return refusedBy('chainfire', 'flaredb', 'iam')(target, atMs);
   });
   expect(state.capabilities.find(({ id }) => id === 'dns')?.state).toBe('degraded');
@@ -363,25 +372,29 @@ describe('a capability', () => {
   });
 
   test('is unknown before the first poll', () => {
-    expect(new Set(judged(worldOf(3)).capabilities.map((one) => one.state))).toEqual(new Set(['unknown']));
+    expect(new Set(evaluateWorld(worldWithNodes(3)).capabilities.map((one) => one.state))).toEqual(
+      new Set(['unknown']),
+    );
   });
 
   test('is left out if no service in the inventory affects it', () => {
-    const ids = judged(rounds(worldOf(2, ['iam']), 3)).capabilities.map((one) => `${one.id} ${one.state}`);
+    const ids = evaluateWorld(afterPolls(worldWithNodes(2, ['iam']), 3)).capabilities.map(
+      (one) => `${one.id} ${one.state}`,
+    );
     expect(ids).toEqual(['create-vms unknown', 'authentication works', 'networks works', 'volumes works']);
   });
 
   test('is starting, not lost, while its service starts', () => {
-    const world = looked(rounds(healthyWorld(1), 3, refusedBy('iam')), 'node01', [
-      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
+    const world = withSnapshot(afterPolls(healthyWorld(1), 3, refusedBy('iam')), 'node01', [
+      makeUnit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
-    expect(affectedCapabilities(judged(world))).toEqual({
+    expect(affectedCapabilities(evaluateWorld(world))).toEqual({
       'create-vms': ['starting', 'iam: starting'],
       authentication: ['starting', 'iam: starting'],
       networks: ['starting', 'iam: starting'],
       volumes: ['starting', 'iam: starting'],
     });
-    expect(judged(world).headline.users).toBeUndefined();
+    expect(evaluateWorld(world).headline.users).toBeUndefined();
   });
 });
 
@@ -477,9 +490,9 @@ describe('the capabilities, for random instance verdicts', () => {
           if (rank(one) > rank(before[index])) improvementCount += 1;
         });
       }),
-      { numRuns: cases(500) },
+      { numRuns: caseCount(500) },
     );
-    expect(improvementCount).toBeGreaterThan(enough(30));
+    expect(improvementCount).toBeGreaterThan(minMatchingCases(30));
   });
 
   test('are at risk only if some instances work, and lost only if the topology declares that impact', () => {
@@ -505,7 +518,7 @@ describe('the capabilities, for random instance verdicts', () => {
           }
         }
       }),
-      { numRuns: cases(500) },
+      { numRuns: caseCount(500) },
     );
     expect(coveredStatuses).toEqual(new Set(WORST_FIRST));
   });

@@ -1,21 +1,31 @@
 /** Tests which faults are merged into one cause, and which fault explains another. */
 import { expect, it } from 'vitest';
 import { subjectName } from '../../../src/model/finding.ts';
-import { topologyOf } from './shop.ts';
-import { fail, judged, looked, NODE_CLOCK_MS, rounds, seen, sick, unit, worldWithTopology } from './world.ts';
+import { topologyFromYaml } from './shop.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  NODE_CLOCK_MS,
+  unhealthyResponse,
+  withObservations,
+  withSnapshot,
+  worldWithTopology,
+} from './world.ts';
 
 /** A healthy cluster of this many nodes, each of which runs these services. */
 const worldWith = (nodes: number, ...services: readonly { name: string; [key: string]: unknown }[]) => {
   const withUnits = services.map((service) => ({ ...service, unit: `${service.name}.service` }));
-  return rounds(
-    worldWithTopology(topologyOf(JSON.stringify({ name: 'test', services: withUnits })), { nodes }),
+  return afterPolls(
+    worldWithTopology(topologyFromYaml(JSON.stringify({ name: 'test', services: withUnits })), { nodes }),
     6,
   );
 };
 
 /** A unit that exited with code 1 this many ms before the snapshot. */
 const failedAgo = (name: string, ms: number) =>
-  unit(name, {
+  makeUnit(name, {
     active: 'failed',
     sub: 'failed',
     result: 'exit-code',
@@ -32,7 +42,7 @@ it.each([
   (apartMs, count) => {
     const world = worldWith(1, { name: 'mail' }, { name: 'web' });
     const units = [failedAgo('mail', 1000), failedAgo('web', 1000 + apartMs)];
-    expect(judged(looked(world, 'node01', units)).causes).toHaveLength(count);
+    expect(evaluateWorld(withSnapshot(world, 'node01', units)).causes).toHaveLength(count);
   },
 );
 
@@ -42,8 +52,8 @@ it.each([
 ])(
   'blames a failed unit for failing requests only if their service needs it: %j gives %d causes',
   (needs, count) => {
-    const units = [failedAgo('other', 1000), unit('web')];
-    const world = looked(worldWith(1, { name: 'other' }, { name: 'web', ...needs }), 'node01', units);
+    const units = [failedAgo('other', 1000), makeUnit('web')];
+    const world = withSnapshot(worldWith(1, { name: 'other' }, { name: 'web', ...needs }), 'node01', units);
     const atMs = world.nowMs;
     const failures = [
       { path: '', outcome: '502', count: 20, sinceMs: atMs, lastMs: atMs, novelty: 'new' } as const,
@@ -51,8 +61,8 @@ it.each([
     const response = [
       { unit: 'web.service', atMs, perSecond: 5, failedShare: 0.9, failures, workingPaths: [] },
     ];
-    const { findings } = judged(
-      seen(world, [
+    const { findings } = evaluateWorld(
+      withObservations(world, [
         { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: atMs } },
         { kind: 'traffic', node: 'node01', response },
       ]),
@@ -63,9 +73,9 @@ it.each([
 
 it('one silent member of three does not explain why the other two have no quorum', () => {
   const checks = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];
-  const world = rounds(worldWith(3, { name: 'db', quorum: {}, checks }), 10, ({ node }, atMs) =>
-    node === 'node03' ? fail(atMs, 'refused') : sick(atMs, {}),
+  const world = afterPolls(worldWith(3, { name: 'db', quorum: {}, checks }), 10, ({ node }, atMs) =>
+    node === 'node03' ? failingProbe(atMs, 'refused') : unhealthyResponse(atMs, {}),
   );
-  const blamed = judged(world).causes.flatMap(({ subjects }) => subjects.map(subjectName));
+  const blamed = evaluateWorld(world).causes.flatMap(({ subjects }) => subjects.map(subjectName));
   expect(blamed.toSorted()).toEqual(['db@node01', 'db@node02', 'db@node03']);
 });

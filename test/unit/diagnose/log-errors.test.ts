@@ -6,11 +6,20 @@
 import { expect, test } from 'vitest';
 import { headlineClues } from '../../../src/diagnose/clues/clues.ts';
 import type { RepeatingError } from '../../../src/model/log.ts';
-import { topologyOf } from './shop.ts';
-import { judged, looked, rounds, START, seen, silentOn, unit, worldOf } from './world.ts';
+import { topologyFromYaml } from './shop.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  refuseConnections,
+  START_MS,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from './world.ts';
 
 const SERVICES = ['web', 'database', 'worker'];
-const site = topologyOf(`
+const site = topologyFromYaml(`
 name: site
 services: [${SERVICES.map((name) => `{ name: ${name}, unit: ${name}.service }`).join(', ')}]
 `);
@@ -18,8 +27,8 @@ const FAILURE = {
   path: '/pay',
   outcome: '500',
   count: 20,
-  sinceMs: START - 1000,
-  lastMs: START,
+  sinceMs: START_MS - 1000,
+  lastMs: START_MS,
   novelty: 'new',
 } as const;
 
@@ -28,21 +37,21 @@ const repeatingError = (
   text: string,
   overrides: Partial<RepeatingError> = {},
 ): RepeatingError => ({
-  ...{ unit: `${name}.service`, text, priority: 3, sinceMs: START, perMinute: 60, isNew: true },
+  ...{ unit: `${name}.service`, text, priority: 3, sinceMs: START_MS, perMinute: 60, isNew: true },
   ...overrides,
 });
 
 /** Evaluates the node with these repeating log lines. By default, requests to web fail too. */
 const evaluateWithErrors = (errors: readonly RepeatingError[], failures = [FAILURE]) => {
-  const world = looked(
-    rounds(worldOf(1, SERVICES, site), 8),
+  const world = withSnapshot(
+    afterPolls(worldWithNodes(1, SERVICES, site), 8),
     'node01',
-    SERVICES.map((name) => unit(name)),
+    SERVICES.map((name) => makeUnit(name)),
   );
-  const traffic = { unit: 'web.service', atMs: START, perSecond: 5, failedShare: 0.1, workingPaths: [] };
-  return judged(
-    seen(world, [
-      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
+  const traffic = { unit: 'web.service', atMs: START_MS, perSecond: 5, failedShare: 0.1, workingPaths: [] };
+  return evaluateWorld(
+    withObservations(world, [
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
       { kind: 'traffic', node: 'node01', response: [{ ...traffic, failures }] },
       { kind: 'logErrors', node: 'node01', response: { errors } },
     ]),
@@ -81,7 +90,7 @@ test('a new non-error log line is a clue only if it began with the fault', () =>
   const ordinary = { isNew: false, isOrdinary: true };
   const errors = [
     repeatingError('worker', 'serving from the fallback', ordinary),
-    repeatingError('database', 'checkpoint complete', { ...ordinary, sinceMs: START - 600_000 }),
+    repeatingError('database', 'checkpoint complete', { ...ordinary, sinceMs: START_MS - 600_000 }),
   ];
   expect(quotedServices(errors)).toEqual(['worker']);
   expect(evaluateWithErrors(errors, []).findings).toEqual([]);
@@ -90,21 +99,21 @@ test('a new non-error log line is a clue only if it began with the fault', () =>
 test('an error that began long before the fault is not quoted', () => {
   const errors = [
     repeatingError('worker', 'ERROR: no queue'),
-    repeatingError('database', 'ERROR:  no column', { sinceMs: START - 600_000 }),
+    repeatingError('database', 'ERROR:  no column', { sinceMs: START_MS - 600_000 }),
   ];
   expect(quotedServices(errors)).toEqual(['worker']);
 });
 
 test('a non-error log line is not quoted for a fault of unknown age', () => {
-  const world = rounds(worldOf(1), 8, silentOn('iam@node01'));
-  const ordinary = { isNew: false, isOrdinary: true, sinceMs: START - 600_000 };
+  const world = afterPolls(worldWithNodes(1), 8, refuseConnections('iam@node01'));
+  const ordinary = { isNew: false, isOrdinary: true, sinceMs: START_MS - 600_000 };
   const errors = [
     repeatingError('flaredb', 'received request', ordinary),
     repeatingError('chainfire', 'ERROR: no lease'),
   ];
-  const cluster = judged(
-    seen(world, [
-      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
+  const cluster = evaluateWorld(
+    withObservations(world, [
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
       { kind: 'logErrors', node: 'node01', response: { errors } },
     ]),
   );

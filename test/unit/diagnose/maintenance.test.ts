@@ -20,17 +20,17 @@ import type { Effect } from '../../../src/state/effects.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 import {
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  START,
-  seen,
-  silentOn,
-  unit,
+  refuseConnections,
+  START_MS,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from './world.ts';
 
 const HOUR = 3_600_000;
@@ -45,7 +45,7 @@ const FAILED = {
 } as const;
 
 const SSH_CONNECTIONS = ['node02', 'node03'].map(
-  (node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START } }) as const,
+  (node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } }) as const,
 );
 
 type ClusterContext = Pick<World, 'topology' | 'inventory' | 'nowMs'>;
@@ -77,70 +77,80 @@ const observationsFromAudit = (context: ClusterContext, lines: readonly string[]
 
 /** Puts the target into maintenance for an hour, through an audit log that also has a damaged line. */
 const withWindow = async (world: World, target: ActionTarget): Promise<World> => {
-  const request = { scopes: [maintenanceScope(judged(world), target)], forMs: HOUR, reason: 'kernel' };
-  return seen(world, observationsFromAudit(world, ['{"damaged', ...(await auditLinesFor(world, request))]));
+  const request = { scopes: [maintenanceScope(evaluateWorld(world), target)], forMs: HOUR, reason: 'kernel' };
+  return withObservations(
+    world,
+    observationsFromAudit(world, ['{"damaged', ...(await auditLinesFor(world, request))]),
+  );
 };
 
 /** These instances are silent, and their units are in this state. */
 const worldWithFailed = (
   ids: readonly string[],
   facts: Partial<UnitFacts> = FAILED,
-  from = rounds(worldOf(), 3),
+  from = afterPolls(worldWithNodes(), 3),
 ) =>
   ids.reduce(
-    (world, id) => looked(world, id.split('@')[1] ?? '', [unit(id.split('@')[0] ?? '', facts)]),
-    rounds(seen(from, SSH_CONNECTIONS), 4, silentOn(...ids)),
+    (world, id) => withSnapshot(world, id.split('@')[1] ?? '', [makeUnit(id.split('@')[0] ?? '', facts)]),
+    afterPolls(withObservations(from, SSH_CONNECTIONS), 4, refuseConnections(...ids)),
   );
 
-const verdictWithoutMaintenance = (world: World) => judged(world).headline.verdictWithoutMaintenance;
+const verdictWithoutMaintenance = (world: World) => evaluateWorld(world).headline.verdictWithoutMaintenance;
 
 describe('a maintenance window', () => {
   it('suppresses alerts and next steps until it expires, while the verdict stays degraded', async () => {
     const before = worldWithFailed(['fiberlb@node02']);
-    expect(statusText(judged(before))).toMatch(/\n {2}1 .*\n +plasmatop restart fiberlb@node02\n/u);
+    expect(statusText(evaluateWorld(before))).toMatch(/\n {2}1 .*\n +plasmatop restart fiberlb@node02\n/u);
     const world = await withWindow(before, NODE02);
-    const cluster = judged(world);
+    const cluster = evaluateWorld(world);
     expect(cluster.headline).toMatchObject({ verdict: 'degraded', verdictWithoutMaintenance: 'ok' });
     expect(plannedSteps(cluster)).toEqual([]);
-    const pendingAlertState = nextAlert(NO_ALERTS, { ...judged(before), atMs: world.nowMs - 6000 }).state;
-    expect(nextAlert(pendingAlertState, judged(before)).alert).toBeDefined();
+    const pendingAlertState = nextAlert(NO_ALERTS, {
+      ...evaluateWorld(before),
+      atMs: world.nowMs - 6000,
+    }).state;
+    expect(nextAlert(pendingAlertState, evaluateWorld(before)).alert).toBeDefined();
     expect(nextAlert(pendingAlertState, cluster).alert).toBeUndefined();
     expect(
-      verdictWithoutMaintenance(worldWithFailed(['fiberlb@node02'], FAILED, later(world, HOUR))),
+      verdictWithoutMaintenance(worldWithFailed(['fiberlb@node02'], FAILED, advanceClock(world, HOUR))),
     ).toBeUndefined();
   });
 
   it('keeps the cause and its effect on users in the headline', async () => {
-    const { headline } = judged(await withWindow(worldWithFailed(['chainfire@node02']), NODE02));
+    const { headline } = evaluateWorld(await withWindow(worldWithFailed(['chainfire@node02']), NODE02));
     expect(headline.causes).toMatchObject([{ id: 'failed:chainfire@node02' }]);
     expect(headline.users).toBeDefined();
   });
 
   it('does not cover another member of the service that is still starting', async () => {
-    const silent = rounds(
+    const silent = afterPolls(
       worldWithFailed(['fiberlb@node02']),
       2,
-      silentOn('fiberlb@node02', 'fiberlb@node03'),
+      refuseConnections('fiberlb@node02', 'fiberlb@node03'),
     );
-    const starting = unit('fiberlb', {
+    const starting = makeUnit('fiberlb', {
       active: 'activating',
       sub: 'start',
       inactiveExitMs: NODE_CLOCK_MS - 1000,
     });
-    const cluster = judged(await withWindow(looked(silent, 'node03', [starting]), FIBERLB));
+    const cluster = evaluateWorld(await withWindow(withSnapshot(silent, 'node03', [starting]), FIBERLB));
     expect(cluster.instances.get('fiberlb@node03')?.verdict).toBe('starting');
     expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
   });
 
   it('ranks its fault after a fault on another node, which is not suppressed', async () => {
-    const cluster = judged(await withWindow(worldWithFailed(['chainfire@node02', 'fiberlb@node03']), NODE02));
+    const cluster = evaluateWorld(
+      await withWindow(worldWithFailed(['chainfire@node02', 'fiberlb@node03']), NODE02),
+    );
     expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
     expect(cluster.headline.cause).toMatch(/^fiberlb on node03/u);
     expect(cluster.causes.at(-1)).toMatchObject({ nodes: ['node02'], inMaintenance: true });
   });
 
   it('excludes its node from the automatic fix of a cause that spans two nodes', async () => {
-    const cluster = judged(await withWindow(worldWithFailed(['fiberlb@node02', 'fiberlb@node03']), NODE02));
+    const cluster = evaluateWorld(
+      await withWindow(worldWithFailed(['fiberlb@node02', 'fiberlb@node03']), NODE02),
+    );
     expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
     const steps = plannedSteps(cluster);
     expect(steps).toContainEqual(
@@ -151,7 +161,7 @@ describe('a maintenance window', () => {
 
   it('never covers a lost quorum', async () => {
     const world = await withWindow(worldWithFailed(['chainfire@node02', 'chainfire@node03']), NODE02);
-    const { headline, causes } = judged(await withWindow(world, { kind: 'node', node: 'node03' }));
+    const { headline, causes } = evaluateWorld(await withWindow(world, { kind: 'node', node: 'node03' }));
     expect([headline.verdict, headline.verdictWithoutMaintenance, causes[0]?.inMaintenance]).toEqual([
       'down',
       undefined,
@@ -169,21 +179,28 @@ describe('a maintenance window', () => {
 
   it('is opened by an audited stop, and lasts until the unit has run again', () => {
     const stop = JSON.stringify({
-      ...{ id: '1', phase: 'intent', ts: new Date(START).toISOString(), cluster: 'test', verb: 'stop' },
+      ...{ id: '1', phase: 'intent', ts: new Date(START_MS).toISOString(), cluster: 'test', verb: 'stop' },
       ...{ target: 'fiberlb@node02', node: 'node02', before: { 'fiberlb.service': 'a' } },
     });
     const verdictInInvocation = (invocation: string) => {
       const world = worldWithFailed(['fiberlb@node02'], { active: 'inactive', sub: 'dead', invocation });
-      return verdictWithoutMaintenance(seen(world, observationsFromAudit(world, [stop])));
+      return verdictWithoutMaintenance(withObservations(world, observationsFromAudit(world, [stop])));
     };
     expect([verdictInInvocation('a'), verdictInInvocation('b')]).toEqual(['ok', undefined]);
   });
 
   it('is opened only by a successful stop, and ends with a successful start', () => {
-    const world = worldOf();
+    const world = worldWithNodes();
     const auditOutcome = (verb: string, outcome: string) =>
       JSON.stringify({
-        ...{ id: verb, phase: 'outcome', ts: new Date(START).toISOString(), cluster: 'test', verb, outcome },
+        ...{
+          id: verb,
+          phase: 'outcome',
+          ts: new Date(START_MS).toISOString(),
+          cluster: 'test',
+          verb,
+          outcome,
+        },
         ...{ target: 'fiberlb@node02', node: 'node02', before: { 'fiberlb.service': 'a' } },
       });
     const stop = auditOutcome('stop', 'succeeded');
@@ -195,13 +212,14 @@ describe('a maintenance window', () => {
     ];
     expect(audits.map((lines) => observationsFromAudit(world, lines).length)).toEqual([1, 0, 1, 0]);
     const verdictWithUnit = (facts: (monotonicMs: number) => Partial<UnitFacts>) => {
-      const { monotonicMs = 0 } = judged(worldWithFailed(['fiberlb@node02'])).facts.units.get('node02') ?? {};
+      const { monotonicMs = 0 } =
+        evaluateWorld(worldWithFailed(['fiberlb@node02'])).facts.units.get('node02') ?? {};
       const down = worldWithFailed(['fiberlb@node02'], {
         ...FAILED,
         inactiveExitMs: 1,
         ...facts(monotonicMs),
       });
-      return verdictWithoutMaintenance(seen(down, observationsFromAudit(down, [stop])));
+      return verdictWithoutMaintenance(withObservations(down, observationsFromAudit(down, [stop])));
     };
     expect(verdictWithUnit(() => ({ inactiveEnterMs: 2 }))).toBe('ok');
     expect(verdictWithUnit((now) => ({ inactiveEnterMs: now }))).toBeUndefined();

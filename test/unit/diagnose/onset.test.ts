@@ -4,11 +4,20 @@
  */
 
 import { expect, it } from 'vitest';
-import { topologyOf } from './shop.ts';
-import { fail, judged, later, pass, round, rounds, seen, worldWithTopology } from './world.ts';
+import { topologyFromYaml } from './shop.ts';
+import {
+  advanceClock,
+  afterPoll,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  withObservations,
+  worldWithTopology,
+} from './world.ts';
 
 it('dates a fault by the main check, although the last answer of a secondary one is older', () => {
-  const baseTopology = topologyOf(`
+  const baseTopology = topologyFromYaml(`
 name: t
 services:
   - name: s
@@ -20,10 +29,17 @@ services:
       check.id === 'metrics' ? { ...check, isSecondary: true, intervalMs: 14_000 } : check,
     ),
   }));
-  let world = later(round(worldWithTopology({ ...baseTopology, services }, { nodes: 3 })), 12_000);
+  let world = advanceClock(afterPoll(worldWithTopology({ ...baseTopology, services }, { nodes: 3 })), 12_000);
   const mainCheck = world.targets[0]!;
   const lastGoodMs = world.nowMs;
-  world = seen(world, [{ kind: 'probe', check: mainCheck.id, result: pass(mainCheck, lastGoodMs) }]);
-  world = rounds(world, 3, ({ node }, atMs) => (node === mainCheck.node ? fail(atMs, 'status') : undefined));
-  expect(judged(world).findings[0]?.changeInterval).toEqual({ fromMs: lastGoodMs, toMs: lastGoodMs + 2000 });
+  world = withObservations(world, [
+    { kind: 'probe', check: mainCheck.id, result: passingProbe(mainCheck, lastGoodMs) },
+  ]);
+  world = afterPolls(world, 3, ({ node }, atMs) =>
+    node === mainCheck.node ? failingProbe(atMs, 'status') : undefined,
+  );
+  expect(evaluateWorld(world).findings[0]?.changeInterval).toEqual({
+    fromMs: lastGoodMs,
+    toMs: lastGoodMs + 2000,
+  });
 });

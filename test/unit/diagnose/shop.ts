@@ -3,7 +3,7 @@
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import { formatProblems } from '../../../src/model/config-problem.ts';
 import type { Topology } from '../../../src/model/topology.ts';
-import { type Answers, fail, pass, sick } from './world.ts';
+import { type CheckResponder, failingProbe, passingProbe, unhealthyResponse } from './world.ts';
 
 const SHOP = `
 name: shop
@@ -46,46 +46,46 @@ services:
     impact: [{ severity: lost, text: Nobody reaches the shop, capabilities: [pages, orders] }]
 `;
 
-export const topologyOf = (text: string): Topology => {
+export const topologyFromYaml = (text: string): Topology => {
   const loaded = loadTopology({ text });
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
   return loaded.topology;
 };
 
-export const shop = topologyOf(SHOP);
+export const shopTopology = topologyFromYaml(SHOP);
 
 /** The shop without capabilities: its impact texts stand alone. */
 export const shopWithoutCapabilities: Topology = {
-  ...shop,
+  ...shopTopology,
   capabilities: [],
-  services: shop.services.map((service) => ({
+  services: shopTopology.services.map((service) => ({
     ...service,
     impact: service.impact.map((row) => ({ ...row, capabilities: [] })),
   })),
 };
 
 /** An etcd member that reaches no other member. */
-export const lonelyEtcd: Answers = (target, atMs) =>
+export const isolatedEtcd: CheckResponder = (target, atMs) =>
   target.spec.id === 'health'
-    ? sick(atMs, { health: 'false' })
-    : pass(target, atMs, { etcd_server_has_leader: '0', etcd_server_is_leader: '0' });
+    ? unhealthyResponse(atMs, { health: 'false' })
+    : passingProbe(target, atMs, { etcd_server_has_leader: '0', etcd_server_is_leader: '0' });
 
 /** Only one of three members of etcd is left. */
-export const etcdLost: Answers = (target, atMs) => {
+export const etcdQuorumLost: CheckResponder = (target, atMs) => {
   if (target.service !== 'etcd') return undefined;
-  return target.node === 'node01' ? lonelyEtcd(target, atMs) : fail(atMs, 'refused');
+  return target.node === 'node01' ? isolatedEtcd(target, atMs) : failingProbe(atMs, 'refused');
 };
 
 /** Every PostgreSQL is a replica. */
-export const noPrimary: Answers = (target, atMs) =>
-  target.service === 'patroni' ? pass(target, atMs, { role: 'replica' }) : undefined;
+export const patroniWithoutPrimary: CheckResponder = (target, atMs) =>
+  target.service === 'patroni' ? passingProbe(target, atMs, { role: 'replica' }) : undefined;
 
 /** HAProxy finds no server for the database. */
-export const noServer: Answers = (target, atMs) =>
-  target.spec.id === 'backends' ? sick(atMs, { postgresql: 'down' }) : undefined;
+export const haproxyWithoutServer: CheckResponder = (target, atMs) =>
+  target.spec.id === 'backends' ? unhealthyResponse(atMs, { postgresql: 'down' }) : undefined;
 
 /** Combines responders: the first one that returns a result for a check wins. */
-export const firstOf =
-  (...all: readonly Answers[]): Answers =>
+export const combineResponders =
+  (...all: readonly CheckResponder[]): CheckResponder =>
   (target, atMs) =>
     all.map((responder) => responder(target, atMs)).find((result) => result !== undefined);

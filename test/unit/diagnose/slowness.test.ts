@@ -15,11 +15,26 @@ import type { Finding } from '../../../src/model/finding.ts';
 import { assessmentOf } from '../../../src/model/lookup.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { NodeWaits, PeerWait } from '../../../src/model/traffic.ts';
-import { failure, judgedWith, traffic, worldWith } from './web-site.ts';
-import { judged, later, looked, pass, rounds, START, seen, unit } from './world.ts';
+import { evaluateSiteWith, requestFailure, siteWorldWith, trafficOn } from './web-site.ts';
+import {
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  passingProbe,
+  START_MS,
+  withObservations,
+  withSnapshot,
+} from './world.ts';
 
-const slowRequests = traffic('node02', { failedShare: 0.9, failures: [failure({ outcome: 'slow' })] });
-const failedRequests = traffic('node02', { failedShare: 0.9, failures: [failure({ outcome: '500' })] });
+const slowRequests = trafficOn('node02', {
+  failedShare: 0.9,
+  failures: [requestFailure({ outcome: 'slow' })],
+});
+const failedRequests = trafficOn('node02', {
+  failedShare: 0.9,
+  failures: [requestFailure({ outcome: '500' })],
+});
 
 /** An observation of the connections of a node. */
 const socketsOn = (node: string, facts: Partial<NodeWaits>): Observation => ({
@@ -29,7 +44,7 @@ const socketsOn = (node: string, facts: Partial<NodeWaits>): Observation => ({
 });
 /** `count` connections of a service to a host and port; `ms` is their round trip or waiting time. */
 const connectionsTo = (service: string, host: string, port: number, count: number, ms = 0) => ({
-  ...{ unit: `${service}.service`, host, port, count, ms, sinceMs: START },
+  ...{ unit: `${service}.service`, host, port, count, ms, sinceMs: START_MS },
 });
 /** Four connections on which a service has waited 3 s for this host and port. */
 const waitingOn = (
@@ -43,7 +58,7 @@ const waitingOn = (
   waitMs: 3000,
   requests: 9,
   connections: 4,
-  lastMs: START + 12_000,
+  lastMs: START_MS + 12_000,
   ...overrides,
 });
 /** The service is throttled by CPUQuota=5% on node01. */
@@ -51,11 +66,11 @@ const cpuThrottled = (service: string): Observation => ({
   kind: 'limits',
   node: 'node01',
   response: [
-    { unit: `${service}.service`, kind: 'cpu', owner: `${service}.service`, value: 5, sinceMs: START },
+    { unit: `${service}.service`, kind: 'cpu', owner: `${service}.service`, value: 5, sinceMs: START_MS },
   ],
 });
 /** The service repeats this new error on node02. */
-const logErrorOf = (service: string, text: string, sinceMs = START): Observation => ({
+const logErrorOf = (service: string, text: string, sinceMs = START_MS): Observation => ({
   kind: 'logErrors',
   node: 'node02',
   response: {
@@ -63,11 +78,11 @@ const logErrorOf = (service: string, text: string, sinceMs = START): Observation
   },
 });
 const causeIds = (...observations: readonly Observation[]) =>
-  judgedWith(observations).causes.map(({ id }) => id);
+  evaluateSiteWith(observations).causes.map(({ id }) => id);
 
 describe('a CPU quota', () => {
   it('is the root of the evidence chain that leads from slow requests through the waiting services', () => {
-    const cluster = judgedWith([
+    const cluster = evaluateSiteWith([
       slowRequests,
       socketsOn('node02', { waits: [waitingOn('app', '10.0.0.1', 6432)] }),
       cpuThrottled('pooler'),
@@ -92,7 +107,7 @@ describe('a CPU quota', () => {
 
   it('is read only for a slow service and its dependencies', () => {
     const unitsWith = (...observations: Observation[]) =>
-      suspectUnitsOn(assessmentOf(judgedWith(observations)), 'node01');
+      suspectUnitsOn(assessmentOf(evaluateSiteWith(observations)), 'node01');
     expect(unitsWith()).toEqual([]);
     expect(unitsWith(slowRequests)).toEqual(['app.service', 'pooler.service', 'database.service']);
   });
@@ -100,7 +115,7 @@ describe('a CPU quota', () => {
 
 it('blames a slow network path between nodes only while requests are slow', () => {
   const slowPaths = [connectionsTo('app', '10.0.0.1', 6432, 3, 400)];
-  expect(judgedWith([slowRequests, socketsOn('node02', { slowPaths })]).headline.sentence).toBe(
+  expect(evaluateSiteWith([slowRequests, socketsOn('node02', { slowPaths })]).headline.sentence).toBe(
     'The network between node01 and node02 is slow: a round trip takes up to 400 ms.',
   );
   expect(causeIds(socketsOn('node02', { slowPaths }))).toEqual([]);
@@ -114,7 +129,7 @@ describe('a client that holds most connections of a server', () => {
 
   it('is the cause only if the server has run out of connections', () => {
     expect(
-      judgedWith([failedRequests, server, leak, logErrorOf('web', 'FATAL: too many clients')]).headline
+      evaluateSiteWith([failedRequests, server, leak, logErrorOf('web', 'FATAL: too many clients')]).headline
         .sentence,
     ).toBe('export on node02 holds 90 of the 100 connections to pooler on node01.');
     expect(causeIds(failedRequests, server, leak)).toEqual([]);
@@ -141,7 +156,7 @@ describe('a client that holds most connections of a server', () => {
 
 describe('without any log or failing check', () => {
   const rolesWith = (facts: Partial<NodeWaits>) =>
-    judgedWith([socketsOn('node02', facts)]).findings.map(({ role }) => role);
+    evaluateSiteWith([socketsOn('node02', facts)]).findings.map(({ role }) => role);
 
   it('abandoned connections are a cause if a baseline shows that they are new, and otherwise an anomaly', () => {
     const abandoned = [connectionsTo('database', '', 5432, 3, 5000)];
@@ -155,28 +170,30 @@ describe('without any log or failing check', () => {
     ['keep waiting', {}, ['anomaly']],
     ['wait while others are answered', { hasProgress: true }, []],
     ['are those of one idle worker', { connections: 1 }, []],
-    ['have only just begun to wait', { lastMs: START }, []],
+    ['have only just begun to wait', { lastMs: START_MS }, []],
   ])('outgoing calls are an anomaly only if they are stalled: calls that %s', (_, overrides, roles) => {
     expect(rolesWith({ waits: [waitingOn('app', '192.0.2.7', 443, overrides)] })).toEqual(roles);
   });
 
   it('a URL path that is much slower than on the other node is an anomaly', () => {
     const requestsTaking = (node: string, ms: number) =>
-      traffic(node, { durations: [{ path: '/cart', count: 50, ms }] });
-    expect(judgedWith([requestsTaking('node01', 50), requestsTaking('node02', 3000)]).headline).toMatchObject(
-      {
-        verdict: 'ok',
-        sentence: 'web on node02 is slower than usual.',
-        cause: '/cart takes 3.0 s, compared with 50 ms on other nodes',
-      },
-    );
-    expect(judgedWith([requestsTaking('node01', 2000), requestsTaking('node02', 3000)]).findings).toEqual([]);
+      trafficOn(node, { durations: [{ path: '/cart', count: 50, ms }] });
+    expect(
+      evaluateSiteWith([requestsTaking('node01', 50), requestsTaking('node02', 3000)]).headline,
+    ).toMatchObject({
+      verdict: 'ok',
+      sentence: 'web on node02 is slower than usual.',
+      cause: '/cart takes 3.0 s, compared with 50 ms on other nodes',
+    });
+    expect(
+      evaluateSiteWith([requestsTaking('node01', 2000), requestsTaking('node02', 3000)]).findings,
+    ).toEqual([]);
   });
 
   it('a passing check that is much slower than on other nodes is an anomaly, unless all checks are slow', () => {
     const causeWithSlowChecks = (pattern: RegExp) =>
-      judgedWith([], (target, atMs) =>
-        pattern.test(target.instance) ? pass(target, atMs, {}, 400) : undefined,
+      evaluateSiteWith([], (target, atMs) =>
+        pattern.test(target.instance) ? passingProbe(target, atMs, {}, 400) : undefined,
       ).headline.cause;
     expect([causeWithSlowChecks(/web@node02/u), causeWithSlowChecks(/./u)]).toEqual([
       'its check takes 400 ms, compared with 4 ms on other nodes',
@@ -186,15 +203,15 @@ describe('without any log or failing check', () => {
 });
 
 it.each([
-  ['web', 'ERROR: password authentication failed', START, true],
-  ['database', 'ERROR: column "price" does not exist', START, true],
-  ['proxy', 'ERROR: password authentication failed', START, false],
-  ['web', 'ERROR: password authentication failed', START + 600_000, false],
-  ['web', '[error] PHP Warning: Undefined variable', START, false],
+  ['web', 'ERROR: password authentication failed', START_MS, true],
+  ['database', 'ERROR: column "price" does not exist', START_MS, true],
+  ['proxy', 'ERROR: password authentication failed', START_MS, false],
+  ['web', 'ERROR: password authentication failed', START_MS + 600_000, false],
+  ['web', '[error] PHP Warning: Undefined variable', START_MS, false],
 ])(
   'whether a log error of %s (%j, since %d) explains failing requests: %s',
   (service, text, sinceMs, explains) => {
-    const { headline } = judgedWith([failedRequests, logErrorOf(service, text, sinceMs)]);
+    const { headline } = evaluateSiteWith([failedRequests, logErrorOf(service, text, sinceMs)]);
     expect(sentenceWithCauseNote(headline)).toMatch(
       explains ? /requests fail.*\)\.$/u : /No cause found\.$/u,
     );
@@ -202,13 +219,13 @@ it.each([
 );
 
 it('lists a dependency that fails ten minutes after the requests as a suspect, not as their cause', () => {
-  const units = ['database', 'pooler', 'web', 'proxy'].map((name) => unit(name));
+  const units = ['database', 'pooler', 'web', 'proxy'].map((name) => makeUnit(name));
   const failedAfter = (ms: number) => {
-    const world = rounds(later(worldWith([failedRequests]), ms), 1);
-    const { findings } = judged(
-      looked(world, 'node02', [
+    const world = afterPolls(advanceClock(siteWorldWith([failedRequests]), ms), 1);
+    const { findings } = evaluateWorld(
+      withSnapshot(world, 'node02', [
         ...units,
-        unit('app', { active: 'failed', sub: 'failed', result: 'exit-code' }),
+        makeUnit('app', { active: 'failed', sub: 'failed', result: 'exit-code' }),
       ]),
     );
     const { causedBy, suspects } = findings.find((one) => one.kind === 'failing-requests') as Finding;
@@ -225,7 +242,7 @@ it.each([
 ])(
   'with %j changed only on the failing node, the clue is %j, and is the likely cause: %s',
   (paths, text, isLikely) => {
-    const sinceMs = START + 14_000;
+    const sinceMs = START_MS + 14_000;
     const changed = (node: string, only: readonly string[]): Observation => {
       const files = [
         ...only.map((path) => ({ path, atMs: sinceMs - 4000 })),
@@ -241,8 +258,10 @@ it.each([
         },
       };
     };
-    const requests = traffic('node02', { failedShare: 0.9, failures: [failure({ sinceMs })] });
-    const cluster = judged(seen(worldWith([requests]), [changed('node01', []), changed('node02', paths)]));
+    const requests = trafficOn('node02', { failedShare: 0.9, failures: [requestFailure({ sinceMs })] });
+    const cluster = evaluateWorld(
+      withObservations(siteWorldWith([requests]), [changed('node01', []), changed('node02', paths)]),
+    );
     const clues = headlineClues(cluster);
     expect([clues[0]?.text, blamesChange(cluster, clues)]).toEqual([text, isLikely]);
     expect(noKnownStepText(cluster)).toContain(isLikely ? 'The likely cause' : 'No cause');
@@ -261,7 +280,7 @@ it.each([
   'when the primary has archived %s, a standby that waits for %s is %s',
   (writtenSegment, awaitedSegment, verdict) => {
     const fault = { kind: 'no-wal', message: 'it does not stream', remedy: 'read its log' };
-    const cluster = judgedWith([
+    const cluster = evaluateSiteWith([
       { kind: 'titles', node: 'node01', response: [{ unit: 'database.service', writtenSegment }] },
       { kind: 'titles', node: 'node02', response: [{ unit: 'database.service', awaitedSegment, fault }] },
     ]);
@@ -285,31 +304,33 @@ it('points to the log of a dependency that cannot be read, while no cause is kno
     why: 'no rights',
     remedy: 'add them',
   }));
-  const clues = headlineClues(judgedWith([failedRequests, { kind: 'blindSpots', node: 'node02', response }]));
+  const clues = headlineClues(
+    evaluateSiteWith([failedRequests, { kind: 'blindSpots', node: 'node02', response }]),
+  );
   expect(clues.map(({ text }) => text)).toEqual([
     'the reason may be in app/error.log on node02, which plasmatop cannot read',
   ]);
 });
 
 it('lists the recent start of a dependency before the start of an unrelated service', () => {
-  const sinceMs = START + 14_000;
+  const sinceMs = START_MS + 14_000;
   const starts = ['proxy', 'cleanup', 'app'].map((name, index) => ({
     unit: `${name}.service`,
     isReload: false,
     atMs: sinceMs - 1000 * index,
   }));
-  const cluster = judgedWith([
-    traffic('node02', { failedShare: 0.9, failures: [failure({ sinceMs })] }),
+  const cluster = evaluateSiteWith([
+    trafficOn('node02', { failedShare: 0.9, failures: [requestFailure({ sinceMs })] }),
     { kind: 'changes', node: 'node02', response: { atMs: sinceMs, hasJournal: true, changes: [], starts } },
   ]);
   expect(headlineClues(cluster)[0]?.text).toMatch(/^app started.* · cleanup started/u);
 });
 
 it('does not blame a web server whose application is seen to wait only on another node', () => {
-  const requests = traffic('node01', {
+  const requests = trafficOn('node01', {
     unit: 'proxy.service',
     failedShare: 0.1,
-    failures: [failure({ outcome: 'slow' })],
+    failures: [requestFailure({ outcome: 'slow' })],
   });
   const atProxy = socketsOn('node01', {
     waits: [waitingOn('proxy', '10.0.0.1', 8080), waitingOn('proxy', '10.0.0.2', 8080)],
@@ -318,5 +339,5 @@ it('does not blame a web server whose application is seen to wait only on anothe
     waits: [waitingOn('app', '192.0.2.7', 443, { count: 1, requests: 1 })],
   });
   expect(causeIds(requests, atProxy, atApp)).toEqual(['stalled:app@node02']);
-  expect(judgedWith([requests, atProxy]).headline.isUnexplained).toBe(true);
+  expect(evaluateSiteWith([requests, atProxy]).headline.isUnexplained).toBe(true);
 });

@@ -6,89 +6,89 @@
 
 import { describe, expect, test } from 'vitest';
 import type { UnitFacts } from '../../../src/model/observation.ts';
-import { saying } from '../../helpers/saying.ts';
+import { reasonWithText } from '../../helpers/reason-matcher.ts';
 import {
-  type Answers,
   activeFor,
-  fail,
-  instanceIn,
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPoll,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  instanceStateIn,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  round,
-  rounds,
-  START,
-  seen,
-  sick,
-  silentOn,
-  unit,
+  passingProbe,
+  refuseConnections,
+  START_MS,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from './world.ts';
 
-const healthyWorld = (): World => rounds(worldOf(3), 3);
+const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
 
 describe('a service that has just started', () => {
   const FLASHDNS = 'flashdns@node02';
   const flashdnsWithUnit = (world: World, facts: Partial<UnitFacts>) =>
-    instanceIn(looked(world, 'node02', [unit('flashdns', facts)]), FLASHDNS);
+    instanceStateIn(withSnapshot(world, 'node02', [makeUnit('flashdns', facts)]), FLASHDNS);
 
   test('is starting, whatever its checks showed before the start', () => {
-    const before = later(rounds(healthyWorld(), 2, silentOn(FLASHDNS)), 1500);
+    const before = advanceClock(afterPolls(healthyWorld(), 2, refuseConnections(FLASHDNS)), 1500);
     expect(flashdnsWithUnit(before, activeFor(1000, 90_000))).toMatchObject({
       verdict: 'starting',
-      reason: saying('just came up'),
+      reason: reasonWithText('just came up'),
     });
-    const returns503 = later(
-      rounds(healthyWorld(), 2, (target, atMs) =>
-        target.instance === FLASHDNS ? sick(atMs, { status: 'degraded' }) : undefined,
+    const returns503 = advanceClock(
+      afterPolls(healthyWorld(), 2, (target, atMs) =>
+        target.instance === FLASHDNS ? unhealthyResponse(atMs, { status: 'degraded' }) : undefined,
       ),
       1500,
     );
     expect(flashdnsWithUnit(returns503, activeFor(1000, 90_000))).toMatchObject({
       verdict: 'starting',
-      reason: saying('just came up'),
+      reason: reasonWithText('just came up'),
     });
     expect(flashdnsWithUnit(returns503, activeFor(5000, 90_000))).toMatchObject({ verdict: 'degraded' });
   });
 
   test('is still starting when only one of its two checks passes', () => {
-    const before = rounds(healthyWorld(), 2, silentOn(FLASHDNS));
-    const now = later(before, 1500);
-    const passing = seen(
+    const before = afterPolls(healthyWorld(), 2, refuseConnections(FLASHDNS));
+    const now = advanceClock(before, 1500);
+    const passing = withObservations(
       now,
       now.targets.flatMap((target) =>
         target.instance === FLASHDNS && target.spec.kind === 'dns'
-          ? [{ kind: 'probe', check: target.id, result: pass(target, now.nowMs) } as const]
+          ? [{ kind: 'probe', check: target.id, result: passingProbe(target, now.nowMs) } as const]
           : [],
       ),
     );
-    expect(instanceIn(passing, FLASHDNS)).toMatchObject({ verdict: 'degraded', label: 'https' });
+    expect(instanceStateIn(passing, FLASHDNS)).toMatchObject({ verdict: 'degraded', label: 'https' });
     expect(flashdnsWithUnit(passing, activeFor(1000, 90_000))).toMatchObject({
       verdict: 'starting',
-      reason: saying('just came up'),
+      reason: reasonWithText('just came up'),
     });
     // This snapshot is a moment older, from before the unit was active.
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 };
     expect(flashdnsWithUnit(passing, starting)).toMatchObject({
       verdict: 'starting',
-      reason: saying('0:02 of about 0:03'),
+      reason: reasonWithText('0:02 of about 0:03'),
     });
   });
 
   const CHAINFIRE = 'chainfire@node02';
-  const reportsNoLeader: Answers = (target, atMs) =>
-    target.instance === CHAINFIRE ? sick(atMs, { raft: 'candidate', term: 1 }) : undefined;
+  const reportsNoLeader: CheckResponder = (target, atMs) =>
+    target.instance === CHAINFIRE ? unhealthyResponse(atMs, { raft: 'candidate', term: 1 }) : undefined;
   const chainfireWithUnit = (world: World, facts: Partial<UnitFacts>) =>
-    instanceIn(looked(world, 'node02', [unit('chainfire', facts)]), CHAINFIRE);
+    instanceStateIn(withSnapshot(world, 'node02', [makeUnit('chainfire', facts)]), CHAINFIRE);
 
   test('is starting, not degraded, on a 503 response until twice its start time has passed', () => {
-    const world = rounds(healthyWorld(), 2, reportsNoLeader);
+    const world = afterPolls(healthyWorld(), 2, reportsNoLeader);
     expect(chainfireWithUnit(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
-      reason: saying('503 no leader, term 1'),
+      reason: reasonWithText('503 no leader, term 1'),
       label: 'no leader',
       raft: 'candidate',
     });
@@ -96,7 +96,7 @@ describe('a service that has just started', () => {
     expect(chainfireWithUnit(world, activeFor(10_000, 10_000)).verdict).toBe('starting');
     expect(chainfireWithUnit(world, activeFor(10_001, 10_000))).toMatchObject({
       verdict: 'degraded',
-      reason: saying('503 no leader, term 1'),
+      reason: reasonWithText('503 no leader, term 1'),
     });
     expect(chainfireWithUnit(world, activeFor(2000, 10_000, { timeoutStartMs: 11_000 })).verdict).toBe(
       'degraded',
@@ -104,133 +104,152 @@ describe('a service that has just started', () => {
   });
 
   test('is starting while its unit is still activating, and late after twice its start time', () => {
-    const world = rounds(healthyWorld(), 2, reportsNoLeader);
+    const world = afterPolls(healthyWorld(), 2, reportsNoLeader);
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 7000 };
     expect(chainfireWithUnit(world, starting)).toMatchObject({
       verdict: 'starting',
-      reason: saying('503 no leader, term 1'),
+      reason: reasonWithText('503 no leader, term 1'),
     });
     expect(chainfireWithUnit(world, { ...starting, inactiveExitMs: NODE_CLOCK_MS - 21_000 })).toMatchObject({
       verdict: 'late',
-      reason: saying('0:21 (expected 0:10)'),
+      reason: reasonWithText('0:21 (expected 0:10)'),
     });
   });
 
   test('is starting while it refuses connections, and shows how long the start takes', () => {
-    const world = rounds(healthyWorld(), 2, silentOn(CHAINFIRE));
+    const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     expect(chainfireWithUnit(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
-      reason: saying('0:12 (expected 0:10), refused'),
+      reason: reasonWithText('0:12 (expected 0:10), refused'),
       label: '0:12',
     });
     expect(chainfireWithUnit(world, activeFor(11_000, 10_000))).toMatchObject({
       verdict: 'down',
-      reason: saying('refused'),
+      reason: reasonWithText('refused'),
     });
   });
 
   test('is late, not down, while it refuses connections in a boot, for 90 s at most', () => {
-    const world = rounds(healthyWorld(), 2, silentOn(CHAINFIRE));
+    const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     const verdictAfter = (upMs: number) => {
-      const units = [unit('chainfire', activeFor(upMs, 10_000))];
+      const units = [makeUnit('chainfire', activeFor(upMs, 10_000))];
       const snapshot = { atMs: world.nowMs, monotonicMs: NODE_CLOCK_MS, units, systemState: 'starting' };
-      return instanceIn(seen(world, [{ kind: 'units', node: 'node02', snapshot }]), CHAINFIRE).verdict;
+      return instanceStateIn(
+        withObservations(world, [{ kind: 'units', node: 'node02', snapshot }]),
+        CHAINFIRE,
+      ).verdict;
     };
     expect([11_000, 81_000].map(verdictAfter)).toEqual(['late', 'down']);
   });
 
   test('is starting while it refuses connections in a boot, before the clock of its node is known', () => {
-    const world = rounds(healthyWorld(), 2, silentOn(CHAINFIRE));
+    const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     const snapshot = {
       atMs: world.nowMs,
-      units: [unit('chainfire', activeFor(100, 10_000))],
+      units: [makeUnit('chainfire', activeFor(100, 10_000))],
       systemState: 'starting',
     };
-    expect(instanceIn(seen(world, [{ kind: 'units', node: 'node02', snapshot }]), CHAINFIRE).verdict).toBe(
-      'starting',
-    );
+    expect(
+      instanceStateIn(withObservations(world, [{ kind: 'units', node: 'node02', snapshot }]), CHAINFIRE)
+        .verdict,
+    ).toBe('starting');
   });
 
   test('is not degraded by 503 responses from its start-up until a newer check fails', () => {
-    const world = looked(rounds(healthyWorld(), 2, reportsNoLeader), 'node02', [
-      unit('chainfire', activeFor(2000, 10_000)),
+    const world = withSnapshot(afterPolls(healthyWorld(), 2, reportsNoLeader), 'node02', [
+      makeUnit('chainfire', activeFor(2000, 10_000)),
     ]);
-    const afterGracePeriod = looked(
-      later(world, 12_000),
+    const afterGracePeriod = withSnapshot(
+      advanceClock(world, 12_000),
       'node02',
-      [unit('chainfire', activeFor(2000, 10_000))],
+      [makeUnit('chainfire', activeFor(2000, 10_000))],
       NODE_CLOCK_MS + 12_000,
     );
-    expect(instanceIn(afterGracePeriod, CHAINFIRE).verdict).toBe('starting');
-    expect(instanceIn(rounds(afterGracePeriod, 2, reportsNoLeader), CHAINFIRE).verdict).toBe('degraded');
+    expect(instanceStateIn(afterGracePeriod, CHAINFIRE).verdict).toBe('starting');
+    expect(instanceStateIn(afterPolls(afterGracePeriod, 2, reportsNoLeader), CHAINFIRE).verdict).toBe(
+      'degraded',
+    );
   });
 
   test('is down at once if its certificate has expired', () => {
-    const world = rounds(healthyWorld(), 2, (target, atMs) =>
-      target.instance === CHAINFIRE ? fail(atMs, 'tls-expired') : undefined,
+    const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
+      target.instance === CHAINFIRE ? failingProbe(atMs, 'tls-expired') : undefined,
     );
     expect(chainfireWithUnit(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'down',
-      reason: saying('certificate expired'),
+      reason: reasonWithText('certificate expired'),
     });
   });
 
   test('gets no more grace period once it was healthy, until it starts again', () => {
-    const chainfireActiveFor = (upMs: number) => unit('chainfire', activeFor(upMs, 10_000));
-    const started = looked(rounds(healthyWorld(), 2, reportsNoLeader), 'node02', [chainfireActiveFor(1000)]);
-    expect(instanceIn(started, CHAINFIRE).verdict).toBe('starting');
-    const recovered = looked(round(started), 'node02', [chainfireActiveFor(3000)], NODE_CLOCK_MS);
-    const provenHealthy = { ...recovered, previous: judged(recovered) };
-    expect(instanceIn(provenHealthy, CHAINFIRE)).toMatchObject({ verdict: 'ok', healthyRunStartMs: 997_000 });
-    const failingAgain = looked(
-      rounds(provenHealthy, 2, reportsNoLeader),
+    const chainfireActiveFor = (upMs: number) => makeUnit('chainfire', activeFor(upMs, 10_000));
+    const started = withSnapshot(afterPolls(healthyWorld(), 2, reportsNoLeader), 'node02', [
+      chainfireActiveFor(1000),
+    ]);
+    expect(instanceStateIn(started, CHAINFIRE).verdict).toBe('starting');
+    const recovered = withSnapshot(afterPoll(started), 'node02', [chainfireActiveFor(3000)], NODE_CLOCK_MS);
+    const provenHealthy = { ...recovered, previous: evaluateWorld(recovered) };
+    expect(instanceStateIn(provenHealthy, CHAINFIRE)).toMatchObject({
+      verdict: 'ok',
+      healthyRunStartMs: 997_000,
+    });
+    const failingAgain = withSnapshot(
+      afterPolls(provenHealthy, 2, reportsNoLeader),
       'node02',
       [chainfireActiveFor(3000)],
       NODE_CLOCK_MS + 2000,
     );
-    expect(instanceIn(failingAgain, CHAINFIRE)).toMatchObject({
+    expect(instanceStateIn(failingAgain, CHAINFIRE)).toMatchObject({
       verdict: 'degraded',
-      reason: saying('503 no leader, term 1'),
+      reason: reasonWithText('503 no leader, term 1'),
     });
-    const restarted = looked(
-      { ...failingAgain, previous: judged(failingAgain) },
+    const restarted = withSnapshot(
+      { ...failingAgain, previous: evaluateWorld(failingAgain) },
       'node02',
-      [unit('chainfire', activeFor(-1500, 0))],
+      [makeUnit('chainfire', activeFor(-1500, 0))],
       NODE_CLOCK_MS + 2000,
     );
-    expect(instanceIn(restarted, CHAINFIRE).verdict).toBe('starting');
+    expect(instanceStateIn(restarted, CHAINFIRE).verdict).toBe('starting');
   });
 
   test('is not proven healthy by a check that passed before the start', () => {
-    const world = looked(later(healthyWorld(), 1500), 'node02', [unit('chainfire', activeFor(1000, 90_000))]);
-    expect(instanceIn(world, CHAINFIRE).verdict).toBe('ok');
-    expect(instanceIn(world, CHAINFIRE).healthyRunStartMs).toBeUndefined();
+    const world = withSnapshot(advanceClock(healthyWorld(), 1500), 'node02', [
+      makeUnit('chainfire', activeFor(1000, 90_000)),
+    ]);
+    expect(instanceStateIn(world, CHAINFIRE).verdict).toBe('ok');
+    expect(instanceStateIn(world, CHAINFIRE).healthyRunStartMs).toBeUndefined();
   });
 
   test('gets no grace period in a crash loop', () => {
-    const world = rounds(healthyWorld(), 2, silentOn(CHAINFIRE));
+    const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     expect(chainfireWithUnit(world, activeFor(1000, 3000, { restarts: 1 })).verdict).toBe('starting');
     expect(chainfireWithUnit(world, activeFor(1000, 3000, { restarts: 2 })).verdict).toBe('down');
-    expect(chainfireWithUnit(later(world, 1500), activeFor(1000, 3000, { restarts: 2 })).verdict).toBe(
+    expect(chainfireWithUnit(advanceClock(world, 1500), activeFor(1000, 3000, { restarts: 2 })).verdict).toBe(
       'down',
     );
     expect(
-      chainfireWithUnit(rounds(healthyWorld(), 2, reportsNoLeader), activeFor(1000, 3000, { restarts: 2 }))
-        .verdict,
+      chainfireWithUnit(
+        afterPolls(healthyWorld(), 2, reportsNoLeader),
+        activeFor(1000, 3000, { restarts: 2 }),
+      ).verdict,
     ).toBe('degraded');
   });
 
   test('gets no grace period without systemd data and the clock of the node', () => {
-    expect(instanceIn(rounds(healthyWorld(), 2, reportsNoLeader), CHAINFIRE).verdict).toBe('degraded');
-    expect(instanceIn(rounds(healthyWorld(), 2, silentOn(CHAINFIRE)), CHAINFIRE).verdict).toBe('down');
+    expect(instanceStateIn(afterPolls(healthyWorld(), 2, reportsNoLeader), CHAINFIRE).verdict).toBe(
+      'degraded',
+    );
+    expect(
+      instanceStateIn(afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE)), CHAINFIRE).verdict,
+    ).toBe('down');
     // This snapshot lacks the node's clock.
-    const clockless = seen(rounds(healthyWorld(), 2, reportsNoLeader), [
+    const clockless = withObservations(afterPolls(healthyWorld(), 2, reportsNoLeader), [
       {
         kind: 'units',
         node: 'node02',
-        snapshot: { atMs: START + 8000, units: [unit('chainfire', activeFor(2000, 10_000))] },
+        snapshot: { atMs: START_MS + 8000, units: [makeUnit('chainfire', activeFor(2000, 10_000))] },
       },
     ]);
-    expect(instanceIn(clockless, CHAINFIRE).verdict).toBe('degraded');
+    expect(instanceStateIn(clockless, CHAINFIRE).verdict).toBe('degraded');
   });
 });

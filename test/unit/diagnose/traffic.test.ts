@@ -18,26 +18,26 @@ import { systemClock } from '../../../src/lib/clock.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { RolloutStep } from '../../../src/model/rollout.ts';
 import type { PeerWait, RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
-import { topologyOf } from './shop.ts';
-import { causesWith, failure, judgedWith, traffic, worldWith } from './web-site.ts';
+import { topologyFromYaml } from './shop.ts';
+import { evaluateSiteWith, requestFailure, siteCausesWith, siteWorldWith, trafficOn } from './web-site.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  rounds,
-  START,
-  seen,
-  sick,
-  silentOn,
-  unit,
-  worldOf,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  refuseConnections,
+  START_MS,
+  unhealthyResponse,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from './world.ts';
 
 describe('failing requests', () => {
   it('are an outage although every check passes, measured over all nodes', () => {
-    const failing = { failedShare: 0.96, failures: [failure()] };
-    const cluster = judgedWith([traffic('node01', {}), traffic('node02', failing)]);
+    const failing = { failedShare: 0.96, failures: [requestFailure()] };
+    const cluster = evaluateSiteWith([trafficOn('node01', {}), trafficOn('node02', failing)]);
     expect(cluster.headline).toMatchObject({
       verdict: 'down',
       sentence: '48 % of requests fail since 20:53: /checkout returns 502 (web on node02).',
@@ -47,13 +47,13 @@ describe('failing requests', () => {
   });
 
   const failuresOnNode02 = [
-    traffic('node01', {}),
-    traffic('node02', { failedShare: 0.6, failures: [failure()] }),
+    trafficOn('node01', {}),
+    trafficOn('node02', { failedShare: 0.6, failures: [requestFailure()] }),
   ];
 
   it('make the stop of the only working instance harmful, but not that of the failing one', () => {
     const stopOn = (node: string) =>
-      whatIf(judgedWith(failuresOnNode02), { kind: 'instance', service: 'web', node });
+      whatIf(evaluateSiteWith(failuresOnNode02), { kind: 'instance', service: 'web', node });
     expect(stopOn('node01')).toMatchObject({
       severity: 'harm',
       isHarmless: false,
@@ -63,27 +63,29 @@ describe('failing requests', () => {
   });
 
   it('do not hide from a rollout that the instance has stopped answering', () => {
-    const after = judgedWith(failuresOnNode02, silentOn('web@node02'));
+    const after = evaluateSiteWith(failuresOnNode02, refuseConnections('web@node02'));
     expect(
-      whyGateIsClosed(baselineOf(judgedWith(failuresOnNode02)), after, 0, new Set(['node02']), []),
+      whyGateIsClosed(baselineOf(evaluateSiteWith(failuresOnNode02)), after, 0, new Set(['node02']), []),
     ).toMatch(/^waiting for web on node02: down/u);
   });
 
   it('are dated "or earlier" if they may predate the part of the log that was read', () => {
-    const failing = { failedShare: 0.5, failures: [failure({ mayBeOlder: true })] };
-    expect(judgedWith([traffic('node02', failing)]).headline.sentence).toContain('since 20:53 or earlier:');
+    const failing = { failedShare: 0.5, failures: [requestFailure({ mayBeOlder: true })] };
+    expect(evaluateSiteWith([trafficOn('node02', failing)]).headline.sentence).toContain(
+      'since 20:53 or earlier:',
+    );
   });
 
   it.each([
     ['many have just failed', {}, 0.2, ['early-request-errors']],
     ['the usual errors may explain them', { isSurprising: false }, 0.2, []],
-    ['the failures have paused', { lastMs: START - 5000 }, 0.2, []],
+    ['the failures have paused', { lastMs: START_MS - 5000 }, 0.2, []],
     ['they are a small part of the traffic', {}, 0.01, []],
   ])(
     'get an early notice only if they are unusual, ongoing and frequent: %s',
     (_, overrides, failedShare, kinds) => {
-      const failures = [failure({ novelty: 'suspected', isSurprising: true, ...overrides })];
-      const { verdict, findings } = judgedWith([traffic('node02', { failedShare, failures })]);
+      const failures = [requestFailure({ novelty: 'suspected', isSurprising: true, ...overrides })];
+      const { verdict, findings } = evaluateSiteWith([trafficOn('node02', { failedShare, failures })]);
       expect([verdict, findings.map(({ kind }) => kind)]).toEqual(['ok', kinds]);
     },
   );
@@ -93,13 +95,17 @@ describe('failing requests', () => {
     [{ novelty: 'extra' }, 0.1, 'notice'],
     [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
   ] as const)('with %j and a failed share of %d are reported as: %s', (overrides, failedShare, role) => {
-    const { findings } = judgedWith([traffic('node02', { failedShare, failures: [failure(overrides)] })]);
+    const { findings } = evaluateSiteWith([
+      trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] }),
+    ]);
     expect(findings).toMatchObject([{ kind: 'server-errors', role }]);
   });
 
   it('are reported for the server, and not again for the proxy before it', () => {
-    const failing = { failedShare: 0.1, failures: [failure()] };
-    const { findings } = judgedWith([traffic('node01', { ...failing, unit: 'proxy.service' }, failing)]);
+    const failing = { failedShare: 0.1, failures: [requestFailure()] };
+    const { findings } = evaluateSiteWith([
+      trafficOn('node01', { ...failing, unit: 'proxy.service' }, failing),
+    ]);
     expect(findings).toMatchObject([{ kind: 'failing-requests', verdict: 'degraded', services: ['web'] }]);
   });
 
@@ -113,17 +119,17 @@ describe('failing requests', () => {
   ] as const)(
     'with novelty "%s", paths %j working on another node and a failed share of %d give the verdict %s',
     (novelty, workingPaths, failedShare, verdict) => {
-      const failing = { failedShare, failures: [failure({ novelty })] };
-      expect(judgedWith([traffic('node01', { workingPaths }), traffic('node02', failing)]).verdict).toBe(
-        verdict,
-      );
+      const failing = { failedShare, failures: [requestFailure({ novelty })] };
+      expect(
+        evaluateSiteWith([trafficOn('node01', { workingPaths }), trafficOn('node02', failing)]).verdict,
+      ).toBe(verdict);
     },
   );
 });
 
 describe('after an action', () => {
   const failing = (failedShare: number, overrides: Partial<RequestFailure> = {}) =>
-    judgedWith([traffic('node02', { failedShare, failures: [failure(overrides)] })]);
+    evaluateSiteWith([trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] })]);
 
   it('requests are worse if they begin to fail, or if a small share becomes a large one', () => {
     const before = requestFailuresByService(failing(0.05));
@@ -138,12 +144,12 @@ describe('after an action', () => {
     expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
   });
 
-  const noRequests = { perSecond: 0.1, silence: { sinceMs: START, perSecond: 1 } };
+  const noRequests = { perSecond: 0.1, silence: { sinceMs: START_MS, perSecond: 1 } };
 
   it('an absence of requests does not end the outage, unless the idle service does not depend on the changed one', () => {
     const hasEnded = (service: string, overrides: Partial<UnitTraffic>) => {
       const step = { plan: { target: { kind: 'instance', service, node: 'node02' } } } as RolloutStep;
-      return hasOutageEnded(judgedWith([traffic('node02', overrides)]), [step]);
+      return hasOutageEnded(evaluateSiteWith([trafficOn('node02', overrides)]), [step]);
     };
     expect([hasEnded('app', {}), hasEnded('app', noRequests), hasEnded('proxy', noRequests)]).toEqual([
       true,
@@ -159,47 +165,54 @@ describe('after an action', () => {
     let cluster = failing(0.5);
     const clock = { ...systemClock, now: () => 0 };
     const withResult = createRequestVerifier({ cluster: () => cluster, clock }, new AbortController().signal);
-    cluster = judgedWith([traffic('node02', { ...noRequests, unit: silentUnit })]);
+    cluster = evaluateSiteWith([trafficOn('node02', { ...noRequests, unit: silentUnit })]);
     expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
       message,
     });
   });
 
   it('request failures that ended before the action finished do not count as a worsening', () => {
-    expect(worsenedRequestsText(failing(0.5), new Map(), START)).toBeUndefined();
+    expect(worsenedRequestsText(failing(0.5), new Map(), START_MS)).toBeUndefined();
   });
 
   it('the result waits for a newer traffic reading, and for suspected failures to be confirmed or to end', () => {
-    const { atMs } = judgedWith([]);
+    const { atMs } = evaluateSiteWith([]);
     const isWaiting = (overrides: Partial<UnitTraffic>, endedMs = atMs - 10_000) =>
-      awaitsRequests(judgedWith([traffic('node02', { atMs, ...overrides })]), endedMs);
+      awaitsRequests(evaluateSiteWith([trafficOn('node02', { atMs, ...overrides })]), endedMs);
     expect(isWaiting({})).toBe(false);
     expect(isWaiting({}, atMs)).toBe(true);
     expect(isWaiting({ perSecond: 0 }, atMs)).toBe(false);
-    const beginning = { failures: [failure({ novelty: 'suspected', lastMs: atMs })] };
+    const beginning = { failures: [requestFailure({ novelty: 'suspected', lastMs: atMs })] };
     expect(isWaiting(beginning)).toBe(true);
     expect(isWaiting(beginning, atMs - 60_000)).toBe(false);
-    expect(isWaiting({ failures: [failure({ lastMs: atMs - 5000 })] })).toBe(true);
+    expect(isWaiting({ failures: [requestFailure({ lastMs: atMs - 5000 })] })).toBe(true);
   });
 });
 
 it('blames a failed service for HTTP errors without a declared dependency only if the logged error points to it', () => {
-  const unlinked = topologyOf(`
+  const unlinked = topologyFromYaml(`
 name: site
 services:
   - { name: web, unit: web.service, checks: [{ id: page, kind: http, port: 8080, path: /, status: [200, 404] }] }
   - { name: pooler, unit: pooler.service }
 `);
-  const responder: Answers = ({ service }, atMs) => (service === 'web' ? sick(atMs, {}, 500) : undefined);
-  let world = rounds(rounds(worldOf(1, ['web', 'pooler'], unlinked), 2), 6, responder);
-  world = seen(world, [{ kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } }]);
-  world = looked(world, 'node01', [
-    unit('web'),
-    unit('pooler', { active: 'failed', sub: 'failed', result: 'exit-code' }),
+  const responder: CheckResponder = ({ service }, atMs) =>
+    service === 'web' ? unhealthyResponse(atMs, {}, 500) : undefined;
+  let world = afterPolls(afterPolls(worldWithNodes(1, ['web', 'pooler'], unlinked), 2), 6, responder);
+  world = withObservations(world, [
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
+  ]);
+  world = withSnapshot(world, 'node01', [
+    makeUnit('web'),
+    makeUnit('pooler', { active: 'failed', sub: 'failed', result: 'exit-code' }),
   ]);
   const labelsWith = (text: string) => {
-    const errors = [{ unit: 'web.service', text, priority: 3, sinceMs: START, perMinute: 60, isNew: true }];
-    const { headline } = judged(seen(world, [{ kind: 'logErrors', node: 'node01', response: { errors } }]));
+    const errors = [
+      { unit: 'web.service', text, priority: 3, sinceMs: START_MS, perMinute: 60, isNew: true },
+    ];
+    const { headline } = evaluateWorld(
+      withObservations(world, [{ kind: 'logErrors', node: 'node01', response: { errors } }]),
+    );
     return headline.causes?.map(({ label, where }) => `${label} ${where}`);
   };
   expect(labelsWith('connection to 10.0.0.1, port 6432 failed: Connection refused')).toEqual([
@@ -212,9 +225,9 @@ services:
 });
 
 it('reports missing traffic only if no instance receives requests, and raises no alarm', () => {
-  const noRequests = { perSecond: 0, silence: { sinceMs: START, perSecond: 4 } };
-  expect(judgedWith([traffic('node01', noRequests), traffic('node02', {})]).findings).toEqual([]);
-  expect(judgedWith([traffic('node01', noRequests), traffic('node02', noRequests)])).toMatchObject({
+  const noRequests = { perSecond: 0, silence: { sinceMs: START_MS, perSecond: 4 } };
+  expect(evaluateSiteWith([trafficOn('node01', noRequests), trafficOn('node02', {})]).findings).toEqual([]);
+  expect(evaluateSiteWith([trafficOn('node01', noRequests), trafficOn('node02', noRequests)])).toMatchObject({
     verdict: 'ok',
     findings: [{ kind: 'no-requests' }],
   });
@@ -224,7 +237,7 @@ describe('the diagnosis of a stalled service', () => {
   const queue: Observation = {
     kind: 'queues',
     node: 'node02',
-    response: [{ unit: 'app.service', socket: '/run/app.sock', length: 11, sinceMs: START }],
+    response: [{ unit: 'app.service', socket: '/run/app.sock', length: 11, sinceMs: START_MS }],
   };
   /** Connections that wait on this node, by default five from app to an outside host. */
   const waitsOn = (node: string, ...all: readonly Partial<PeerWait>[]): Observation => ({
@@ -242,11 +255,11 @@ describe('the diagnosis of a stalled service', () => {
       listeners: [],
     },
   });
-  const webHangs: Answers = ({ instance }, atMs) =>
-    instance === 'web@node02' ? fail(atMs, 'timeout') : undefined;
+  const webHangs: CheckResponder = ({ instance }, atMs) =>
+    instance === 'web@node02' ? failingProbe(atMs, 'timeout') : undefined;
 
   it('blames the outside host for which the workers wait, and not the web server whose check hangs', () => {
-    expect(causesWith([queue, waitsOn('node02', {})], webHangs)).toEqual([
+    expect(siteCausesWith([queue, waitsOn('node02', {})], webHangs)).toEqual([
       {
         kind: 'stalled',
         subjects: ['app@node02'],
@@ -257,7 +270,7 @@ describe('the diagnosis of a stalled service', () => {
   });
 
   it('treats a backlog in the accept queue as an anomaly while requests succeed', () => {
-    const cluster = judgedWith([queue, traffic('node02', {})]);
+    const cluster = evaluateSiteWith([queue, trafficOn('node02', {})]);
     expect(cluster).toMatchObject({
       verdict: 'ok',
       causes: [],
@@ -266,24 +279,32 @@ describe('the diagnosis of a stalled service', () => {
   });
 
   it('keeps an anomaly for a while after the accept queue has emptied', () => {
-    const stalled = worldWith([queue]);
-    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, response: [] }]);
+    const stalled = siteWorldWith([queue]);
+    const emptied = withObservations({ ...stalled, previous: evaluateWorld(stalled) }, [
+      { ...queue, response: [] },
+    ]);
     const kindsAfter = (count: number) =>
-      judged(rounds(emptied, count)).findings.map(({ kind, role }) => `${kind} ${role}`);
+      evaluateWorld(afterPolls(emptied, count)).findings.map(({ kind, role }) => `${kind} ${role}`);
     expect([kindsAfter(0), kindsAfter(5)]).toEqual([['stalled anomaly'], ['stalled anomaly']]);
     expect(kindsAfter(20)).not.toContain('stalled anomaly');
   });
 
   it('keeps the cause after the accept queue has emptied, while requests still fail after waiting for an outside host', () => {
-    const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
-    const stalled = worldWith([queue, errors, waitsOn('node02', { waitMs: 9000 })]);
-    const emptied = seen({ ...stalled, previous: judged(stalled) }, [{ ...queue, response: [] }]);
-    expect(judged(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
+    const errors = trafficOn('node02', { failedShare: 0.5, failures: [requestFailure({ outcome: '500' })] });
+    const stalled = siteWorldWith([queue, errors, waitsOn('node02', { waitMs: 9000 })]);
+    const emptied = withObservations({ ...stalled, previous: evaluateWorld(stalled) }, [
+      { ...queue, response: [] },
+    ]);
+    expect(evaluateWorld(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
   });
 
   it('gives the instance and its service the same reason, also if requests fail there', () => {
-    const errors = traffic('node02', { unit: 'app.service', failedShare: 0.1, failures: [failure()] });
-    const cluster = judgedWith([queue, errors, waitsOn('node02', {})]);
+    const errors = trafficOn('node02', {
+      unit: 'app.service',
+      failedShare: 0.1,
+      failures: [requestFailure()],
+    });
+    const cluster = evaluateSiteWith([queue, errors, waitsOn('node02', {})]);
     expect(cluster.instances.get('app@node02')?.reason).toMatchObject({ kind: 'warning' });
     expect(cluster.instances.get('app@node02')?.reason).toEqual(cluster.services.get('app')?.reason);
   });
@@ -291,7 +312,7 @@ describe('the diagnosis of a stalled service', () => {
   it('follows waiting connections across nodes to the last service', () => {
     const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
     const toDatabase = waitsOn('node01', { unit: 'pooler.service', host: '127.0.0.1', port: 5432 });
-    expect(causesWith([queue, toPooler, toDatabase])).toMatchObject([
+    expect(siteCausesWith([queue, toPooler, toDatabase])).toMatchObject([
       {
         subjects: ['database@node01'],
         advice: expect.stringContaining('database on node01'),
@@ -301,48 +322,52 @@ describe('the diagnosis of a stalled service', () => {
 
   it('blames a failing service at the end of the waits, and reports the hanging check as its symptom', () => {
     const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
-    const responder: Answers = (target, atMs) =>
-      target.instance === 'pooler@node01' ? fail(atMs, 'refused') : webHangs(target, atMs);
-    expect(causesWith([queue, toPooler], responder)).toMatchObject([
+    const responder: CheckResponder = (target, atMs) =>
+      target.instance === 'pooler@node01' ? failingProbe(atMs, 'refused') : webHangs(target, atMs);
+    expect(siteCausesWith([queue, toPooler], responder)).toMatchObject([
       { subjects: ['pooler@node01'], explains: ['web@node02'] },
     ]);
   });
 
   it('blames the service with the backlog if it has no waiting connections itself', () => {
-    expect(causesWith([queue, waitsOn('node02', { unit: 'proxy.service' })])).toMatchObject([
+    expect(siteCausesWith([queue, waitsOn('node02', { unit: 'proxy.service' })])).toMatchObject([
       { subjects: ['app@node02'], advice: undefined },
     ]);
   });
 
   it('attributes hanging pages to a database lock, even without an accept queue backlog', () => {
-    const fault = { kind: 'lock-wait', message: 'a query waits', remedy: 'end it', sinceMs: START };
+    const fault = { kind: 'lock-wait', message: 'a query waits', remedy: 'end it', sinceMs: START_MS };
     const lock: Observation = {
       kind: 'titles',
       node: 'node01',
       response: [{ unit: 'database.service', fault }],
     };
-    const allHang: Answers = ({ service }, atMs) => (service === 'web' ? fail(atMs, 'timeout') : undefined);
-    expect(causesWith([lock], allHang)).toMatchObject([
+    const allHang: CheckResponder = ({ service }, atMs) =>
+      service === 'web' ? failingProbe(atMs, 'timeout') : undefined;
+    expect(siteCausesWith([lock], allHang)).toMatchObject([
       { kind: 'internal-fault', explains: ['web@node01', 'web@node02'] },
     ]);
-    expect(judgedWith([lock], allHang).headline.sentence).toBe(
+    expect(evaluateSiteWith([lock], allHang).headline.sentence).toBe(
       'database is degraded on node01: a query waits.',
     );
   });
 
   it('needs no accept queue backlog if pages hang, or if requests fail while connections cannot be established', () => {
-    expect(causesWith([waitsOn('node02', {})], webHangs)).toMatchObject([
+    expect(siteCausesWith([waitsOn('node02', {})], webHangs)).toMatchObject([
       { kind: 'stalled', explains: ['web@node02'] },
     ]);
-    const errors = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '500' })] });
+    const errors = trafficOn('node02', { failedShare: 0.5, failures: [requestFailure({ outcome: '500' })] });
     const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432, isConnecting: true });
-    expect(causesWith([errors, toPooler])).toMatchObject([{ subjects: ['pooler@node01'] }]);
-    expect(causesWith([errors, waitsOn('node02', {})])).toEqual([]);
+    expect(siteCausesWith([errors, toPooler])).toMatchObject([{ subjects: ['pooler@node01'] }]);
+    expect(siteCausesWith([errors, waitsOn('node02', {})])).toEqual([]);
   });
 
   it('blames waiting connections if requests time out, but reports no fault for waits alone', () => {
-    const timeouts = traffic('node02', { failedShare: 0.5, failures: [failure({ outcome: '504' })] });
-    expect(causesWith([timeouts, waitsOn('node02', {})])).toMatchObject([{ subjects: ['app@node02'] }]);
-    expect(causesWith([waitsOn('node02', {})])).toEqual([]);
+    const timeouts = trafficOn('node02', {
+      failedShare: 0.5,
+      failures: [requestFailure({ outcome: '504' })],
+    });
+    expect(siteCausesWith([timeouts, waitsOn('node02', {})])).toMatchObject([{ subjects: ['app@node02'] }]);
+    expect(siteCausesWith([waitsOn('node02', {})])).toEqual([]);
   });
 });

@@ -3,14 +3,23 @@
 import { subjectName } from '../../../src/model/finding.ts';
 import type { Observation } from '../../../src/model/observation.ts';
 import type { RequestFailure, UnitTraffic } from '../../../src/model/traffic.ts';
-import { topologyOf } from './shop.ts';
-import { type Answers, judged, looked, rounds, START, seen, unit, worldOf } from './world.ts';
+import { topologyFromYaml } from './shop.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  makeUnit,
+  START_MS,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from './world.ts';
 
 const SERVICES = ['database', 'pooler', 'app', 'web', 'proxy'];
 
 const NODES = ['node01', 'node02'];
 
-const site = topologyOf(`
+const site = topologyFromYaml(`
 name: site
 services:
   - { name: database, unit: database.service, checks: [{ id: port, kind: tcp, port: 5432 }] }
@@ -21,21 +30,22 @@ services:
 `);
 
 /** The site after eight polls, with all units running and these observations added. */
-export const worldWith = (observations: readonly Observation[], responder?: Answers) => {
-  let world = rounds(rounds(worldOf(2, SERVICES, site), 2), 6, responder);
+export const siteWorldWith = (observations: readonly Observation[], responder?: CheckResponder) => {
+  let world = afterPolls(afterPolls(worldWithNodes(2, SERVICES, site), 2), 6, responder);
   for (const node of NODES) {
-    const units = SERVICES.map((name) => unit(name));
-    world = seen(looked(world, node, units), [
-      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+    const units = SERVICES.map((name) => makeUnit(name));
+    world = withObservations(withSnapshot(world, node, units), [
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
     ]);
   }
-  return seen(world, observations);
+  return withObservations(world, observations);
 };
 
-export const judgedWith = (...args: Parameters<typeof worldWith>) => judged(worldWith(...args));
+export const evaluateSiteWith = (...args: Parameters<typeof siteWorldWith>) =>
+  evaluateWorld(siteWorldWith(...args));
 
-export const causesWith = (...args: Parameters<typeof judgedWith>) =>
-  judgedWith(...args).causes.map(({ kind, subjects, explains, advice }) => ({
+export const siteCausesWith = (...args: Parameters<typeof evaluateSiteWith>) =>
+  evaluateSiteWith(...args).causes.map(({ kind, subjects, explains, advice }) => ({
     kind,
     subjects: subjects.map(subjectName),
     explains,
@@ -43,17 +53,17 @@ export const causesWith = (...args: Parameters<typeof judgedWith>) =>
   }));
 
 /** A group of failed requests, by default 20 new 502 responses for /checkout. */
-export const failure = (overrides: Partial<RequestFailure> = {}): RequestFailure => ({
-  ...{ path: '/checkout', outcome: '502', count: 20, sinceMs: START, lastMs: START, novelty: 'new' },
+export const requestFailure = (overrides: Partial<RequestFailure> = {}): RequestFailure => ({
+  ...{ path: '/checkout', outcome: '502', count: 20, sinceMs: START_MS, lastMs: START_MS, novelty: 'new' },
   ...overrides,
 });
 
 /** The request statistics of units on a node, by default of web with five successful requests per second. */
-export const traffic = (node: string, ...units: readonly Partial<UnitTraffic>[]): Observation => ({
+export const trafficOn = (node: string, ...units: readonly Partial<UnitTraffic>[]): Observation => ({
   kind: 'traffic',
   node,
   response: units.map((overrides) => ({
-    ...{ unit: 'web.service', atMs: START, perSecond: 5, failedShare: 0, failures: [], workingPaths: [] },
+    ...{ unit: 'web.service', atMs: START_MS, perSecond: 5, failedShare: 0, failures: [], workingPaths: [] },
     ...overrides,
   })),
 });

@@ -19,11 +19,11 @@ import type {
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../src/model/topology.ts';
 
-export const START = 1_765_400_000_000;
+export const START_MS = 1_765_400_000_000;
 /** The monotonic clock of a node in its snapshot, unless a test gives another. Unit timestamps use this clock. */
 export const NODE_CLOCK_MS = 1_000_000;
 
-export const OPTIONS: EvaluationOptions = {
+export const EVALUATION_OPTIONS: EvaluationOptions = {
   fall: 2,
   intervalMs: 2000,
   timeoutMs: 1500,
@@ -50,7 +50,7 @@ type JsonBody = Readonly<Record<string, JsonScalar>>;
 const timing = (atMs: number, totalMs: number) => ({ atMs, phases: { totalMs } });
 
 /** A healthy answer to this check, with node01 as the leader; `body` overrides fields, `undefined` removes one. */
-export const pass = (
+export const passingProbe = (
   target: CheckTarget,
   atMs: number,
   body: Readonly<Record<string, JsonScalar | undefined>> = {},
@@ -69,21 +69,21 @@ export const pass = (
 };
 
 /** A 503 whose body says why. */
-export const sick = (atMs: number, json: JsonBody, status = 503): ProbeResult => ({
+export const unhealthyResponse = (atMs: number, json: JsonBody, status = 503): ProbeResult => ({
   ...timing(atMs, 4),
   ok: false,
   failure: { kind: 'status', detail: `${status} Service Unavailable` },
   response: { kind: 'http', status, body: JSON.stringify(json), json },
 });
 
-export const fail = (atMs: number, kind: ProbeFailureKind, detail = kind as string): ProbeResult => ({
+export const failingProbe = (atMs: number, kind: ProbeFailureKind, detail = kind as string): ProbeResult => ({
   ...timing(atMs, kind === 'timeout' ? 1500 : 1),
   ok: false,
   failure: { kind, detail },
 });
 
 /** The facts of a unit that is running, unless `facts` says otherwise. */
-export const unit = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts => ({
+export const makeUnit = (name: string, facts: Partial<UnitFacts> = {}): UnitFacts => ({
   unit: name.includes('.') ? name : `${name}.service`,
   load: 'loaded',
   active: 'active',
@@ -104,7 +104,7 @@ export const activeFor = (
 });
 
 /** Decides the result of a check in a poll. Returning undefined lets the check pass. */
-export type Answers = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
+export type CheckResponder = (target: CheckTarget, atMs: number) => ProbeResult | undefined;
 
 /** The facts gathered so far, with everything else that an evaluation needs. */
 export type World = {
@@ -118,23 +118,31 @@ export type World = {
 };
 
 /** A world without facts, with the nodes node01, node02 and so on. By default, each runs all built-in services. */
-export const worldOf = (
+export const worldWithNodes = (
   nodes = 3,
   services?: readonly string[],
   topology: Topology = builtinTopology(),
 ): World => {
   const inventory = inventoryOf(nodes, services ?? topology.services.map((service) => service.name));
   const targets = expectedTargets(topology, inventory);
-  const facts = emptyFacts(targets, inventory.nodes, START);
-  return { topology, inventory, targets, facts, nowMs: START, previous: undefined, options: OPTIONS };
+  const facts = emptyFacts(targets, inventory.nodes, START_MS);
+  return {
+    topology,
+    inventory,
+    targets,
+    facts,
+    nowMs: START_MS,
+    previous: undefined,
+    options: EVALUATION_OPTIONS,
+  };
 };
 
 /** A world without facts in which each node runs all services of this topology. */
 export const worldWithTopology = (topology: Topology, { nodes }: { readonly nodes: number }): World =>
-  worldOf(nodes, undefined, topology);
+  worldWithNodes(nodes, undefined, topology);
 
 /** Evaluates the facts at the world's current time. */
-export const judged = (world: World): Cluster =>
+export const evaluateWorld = (world: World): Cluster =>
   evaluateCluster({
     topology: world.topology,
     inventory: world.inventory,
@@ -144,48 +152,53 @@ export const judged = (world: World): Cluster =>
     previous: world.previous,
   });
 
-export const seen = (world: World, observations: readonly Observation[]): World => ({
+export const withObservations = (world: World, observations: readonly Observation[]): World => ({
   ...world,
   facts: applyObservations(world.facts, observations),
 });
 
 /** Lets time pass, then runs every check once. `responder` gives the results; undefined means a healthy answer. */
-export const round = (world: World, responder: Answers = () => undefined, afterMs = 2000): World => {
+export const afterPoll = (
+  world: World,
+  responder: CheckResponder = () => undefined,
+  afterMs = 2000,
+): World => {
   const nowMs = world.nowMs + afterMs;
   const observations = world.targets.map(
     (target): Observation => ({
       kind: 'probe',
       check: target.id,
-      result: responder(target, nowMs) ?? pass(target, nowMs),
+      result: responder(target, nowMs) ?? passingProbe(target, nowMs),
     }),
   );
-  const next = seen({ ...world, nowMs }, observations);
-  return { ...next, previous: judged(next) };
+  const next = withObservations({ ...world, nowMs }, observations);
+  return { ...next, previous: evaluateWorld(next) };
 };
 
 /** Polls all checks `count` times, 2 s apart. */
-export const rounds = (world: World, count: number, responder?: Answers): World =>
-  Array.from({ length: count }).reduce<World>((state) => round(state, responder), world);
+export const afterPolls = (world: World, count: number, responder?: CheckResponder): World =>
+  Array.from({ length: count }).reduce<World>((state) => afterPoll(state, responder), world);
 
 /** Adds a systemd snapshot of a node, taken now; `monotonicMs` is the node's clock. */
-export const looked = (
+export const withSnapshot = (
   world: World,
   node: string,
   units: readonly UnitFacts[],
   monotonicMs = NODE_CLOCK_MS,
-): World => seen(world, [{ kind: 'units', node, snapshot: { atMs: world.nowMs, monotonicMs, units } }]);
+): World =>
+  withObservations(world, [{ kind: 'units', node, snapshot: { atMs: world.nowMs, monotonicMs, units } }]);
 
-export const later = (world: World, ms: number): World => ({ ...world, nowMs: world.nowMs + ms });
+export const advanceClock = (world: World, ms: number): World => ({ ...world, nowMs: world.nowMs + ms });
 
 /** The evaluated state of an instance; throws when there is none. */
-export const instanceIn = (world: World, id: InstanceId): InstanceState => {
-  const found = judged(world).instances.get(id);
+export const instanceStateIn = (world: World, id: InstanceId): InstanceState => {
+  const found = evaluateWorld(world).instances.get(id);
   if (found === undefined) throw new Error(`no ${id}`);
   return found;
 };
 
 /** These instances refuse connections. */
-export const silentOn =
-  (...ids: readonly string[]): Answers =>
+export const refuseConnections =
+  (...ids: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    ids.includes(target.instance) ? fail(atMs, 'refused') : undefined;
+    ids.includes(target.instance) ? failingProbe(atMs, 'refused') : undefined;

@@ -7,10 +7,10 @@ import type { ChosenCheck } from '../../../src/discovery/chosen-check.ts';
 import { exposeSoleBlockedService, markClosedPorts } from '../../../src/discovery/closed-ports.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { ProbeFailureKind } from '../../../src/model/observation.ts';
-import { fail } from '../diagnose/world.ts';
-import { shop } from './shop.ts';
+import { failingProbe } from '../diagnose/world.ts';
+import { recordedShopNodes } from './shop.ts';
 
-const nodes = shop();
+const nodes = recordedShopNodes();
 const { services } = draftOf(nodes);
 const portCheck = (number: number, host?: string): ChosenCheck => ({
   check: { id: 'port', kind: 'tcp', port: number, ...(host !== undefined && { host }) },
@@ -28,7 +28,7 @@ const haproxyCheckHost = async (failureFromPeers: ProbeFailureKind, patroniCheck
     nodes,
     async ({ node, via }) => {
       expect({ isPeer: node !== 'node01', via }).toEqual({ isPeer: true, via: 'ssh' });
-      return fail(0, failureFromPeers);
+      return failingProbe(0, failureFromPeers);
     },
   );
   const checks = new Map([

@@ -9,16 +9,21 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import { parseSockets, parseUnits, parseUserUnits } from '../../../src/discovery/node-queries.ts';
 import { topologyText } from '../../../src/discovery/render-yaml.ts';
 import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
-import { cases } from '../../helpers/cases.ts';
-import { shop } from './shop.ts';
+import { caseCount } from '../../helpers/cases.ts';
+import { recordedShopNodes } from './shop.ts';
 
-const discover = (nodes = shop()) => ({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
-const serviceOf = (name: string, nodes = shop()) =>
+const discover = (nodes = recordedShopNodes()) => ({
+  draft: draftOf(nodes),
+  checks: new Map(),
+  nodes,
+  silent: [],
+});
+const serviceOf = (name: string, nodes = recordedShopNodes()) =>
   draftOf(nodes).services.find((service) => service.name === name);
 
 describe('discovered services', () => {
   it('include network servers and exclude units of the operating system', () => {
-    expect(draftOf(shop()).services.map(({ name }) => name)).toEqual([
+    expect(draftOf(recordedShopNodes()).services.map(({ name }) => name)).toEqual([
       ...['dnsmasq', 'etcd', 'haproxy', 'nginx', 'patroni', 'prometheus-node-exporter', 'redis-server'],
     ]);
   });
@@ -63,7 +68,7 @@ describe('discovered services', () => {
     ];
     const owners = folders.map((line) => line.replace(' ', ' /var/lib/')).join('\n');
     const users = { 'patroni@15-shop': 'postgres', 'redis-server@cart': 'redis', etcd: 'etcd' };
-    const nodes = shop((text) =>
+    const nodes = recordedShopNodes((text) =>
       Object.entries(users).reduce(
         (all, [unit, user]) => all.replace(`Id=${unit}.service`, `Id=${unit}.service\nUser=${user}`),
         `plasmatop:owners\n${owners}\n${text}`,
@@ -79,7 +84,7 @@ describe('discovered services', () => {
   });
 
   it('do not get the data directory of another service with the same account', () => {
-    const nodes = shop((text) =>
+    const nodes = recordedShopNodes((text) =>
       `plasmatop:owners\netcd /var/lib/etcd\n${text}`.replaceAll(
         /^Id=(?:etcd|haproxy)\.service$/gmu,
         '$&\nUser=etcd',
@@ -93,7 +98,7 @@ describe('discovered services', () => {
     const closedConnections = ['10.77.0.12:8081', '127.0.0.1:2379'].flatMap((to) =>
       Array.from({ length: 10 }, (_, index) => `0 0 10.77.0.11:${50_000 + index} ${to}`),
     );
-    const nodes = shop((text, node) =>
+    const nodes = recordedShopNodes((text, node) =>
       node === 'node01'
         ? text.replace(
             /plasmatop:closed[\s\S]*(?=plasmatop:end)/u,
@@ -105,7 +110,7 @@ describe('discovered services', () => {
   });
 
   it('include instances that are stopped during discovery', () => {
-    const withEtcdStopped = shop((text, node) =>
+    const withEtcdStopped = recordedShopNodes((text, node) =>
       node === 'node01'
         ? text
         : text
@@ -128,7 +133,7 @@ describe('discovered services', () => {
   });
 
   it('are listed with a warning about unknown ports if ss cannot show which unit listens', () => {
-    const withoutCgroups = shop((text) => text.replaceAll(/ ?cgroup:\S+/gu, ''));
+    const withoutCgroups = recordedShopNodes((text) => text.replaceAll(/ ?cgroup:\S+/gu, ''));
     const { services, gaps } = draftOf(withoutCgroups);
     expect(services.map(({ name }) => name)).toContain('etcd');
     expect(gaps.join()).toMatch(/^ports and needs of node01, node02, node03: ss there cannot show/u);
@@ -143,7 +148,7 @@ describe('discovered services', () => {
     ) as DiscoveryResult['checks'];
     const servicesWith = (change: (text: string) => string) =>
       nodeEntries({
-        ...discover(shop((text, node) => (node === 'node02' ? change(text) : text))),
+        ...discover(recordedShopNodes((text, node) => (node === 'node02' ? change(text) : text))),
         checks,
       })[1]?.services;
     const withoutCgroups = (text: string): string => text.replaceAll(/ ?cgroup:\S+/gu, '');
@@ -167,10 +172,10 @@ describe('discovered services', () => {
   });
 
   it('form a quorum only if their members are connected to each other', () => {
-    const etcdIn = (nodes = shop()) =>
+    const etcdIn = (nodes = recordedShopNodes()) =>
       describeCluster(discover(nodes)).topology.services.find(({ name }) => name === 'etcd');
     expect(etcdIn()?.quorum).toEqual({});
-    const withoutPeerConnections = shop((text) =>
+    const withoutPeerConnections = recordedShopNodes((text) =>
       text
         .split('\n')
         .filter((line) => !/:2380 .*:\d+ .*etcd|:\d+ .*:2380 .*etcd/u.test(line) || line.includes('LISTEN'))
@@ -180,7 +185,7 @@ describe('discovered services', () => {
   });
 
   it('have distinct titles for instances of the same software', () => {
-    const nodes = shop((text, node) =>
+    const nodes = recordedShopNodes((text, node) =>
       node === 'node03'
         ? text.replace(/^plasmatop:units$/mu, (mark) =>
             [
@@ -267,7 +272,9 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
             : block,
         )
         .join('\n\n');
-    const cyclicNodes = shop((text) => requires(requires(text, 'etcd', 'nginx'), 'nginx', 'etcd'));
+    const cyclicNodes = recordedShopNodes((text) =>
+      requires(requires(text, 'etcd', 'nginx'), 'nginx', 'etcd'),
+    );
     const { topology } = describeCluster(discover(cyclicNodes));
     expect(topology.services.flatMap(({ requires }) => requires)).toHaveLength(1);
   });
@@ -327,7 +334,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     const { topology } = describeCluster(discover());
     const levels = Object.fromEntries(topology.services.map(({ name, level }) => [name, level]));
     expect(levels).toMatchObject({ etcd: 1, patroni: 2 });
-    const nodesWithWants = shop((text) =>
+    const nodesWithWants = recordedShopNodes((text) =>
       text
         .split('\n\n')
         .map((block) =>
@@ -354,7 +361,7 @@ describe('the discovery output of a node', () => {
     const randomEdit = fc.tuple(fc.constantFrom(...lines), fc.string({ unit: 'binary' }));
     fc.assert(
       fc.property(fc.array(randomEdit, { maxLength: 8 }), (edits) => {
-        const nodes = shop((text) =>
+        const nodes = recordedShopNodes((text) =>
           edits.reduce((all, [key, value], index) => {
             const places = all.split(`\n${key}`);
             const editedIndex = 1 + ((index * 7) % Math.max(1, places.length - 1));
@@ -366,7 +373,7 @@ describe('the discovery output of a node', () => {
         expect(() => describeCluster(discover(nodes))).not.toThrow();
         expect(topologyText(discover(nodes), 'cluster')).not.toMatch(/\p{Cc}(?<!\n)/u);
       }),
-      { numRuns: cases(50, 4) },
+      { numRuns: caseCount(50, 4) },
     );
   });
 });

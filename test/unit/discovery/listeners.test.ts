@@ -4,7 +4,7 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
 import type { Listener } from '../../../src/observe/servers/types.ts';
-import { shop } from './shop.ts';
+import { recordedShopNodes } from './shop.ts';
 
 const backend = (name: string, ...addresses: readonly (readonly [string, number])[]) => ({
   name,
@@ -26,7 +26,7 @@ const shopWith = (client: string, port: number, listeners = LISTENERS): readonly
   );
   const upstreams = listeners.flatMap(({ backends }) => backends.flatMap(({ servers }) => servers));
   const configuration = { sites: [], upstreams, problems: [], listeners };
-  return shop((text, node) =>
+  return recordedShopNodes((text, node) =>
     node === 'node01' ? text.replace('plasmatop:connections', ['$&', ...connections].join('\n')) : text,
   ).map((node) => ({
     ...node,

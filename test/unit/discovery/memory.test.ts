@@ -12,13 +12,16 @@ import { draftOf } from '../../../src/discovery/draft.ts';
 import { type Memory, memorySchema, withMemory } from '../../../src/discovery/memory.ts';
 import { syncDiscoveryMemory } from '../../../src/discovery/memory-file.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
-import { shop } from './shop.ts';
+import { recordedShopNodes } from './shop.ts';
 
 const DAY_MS = 24 * 3_600_000;
 
 /** Discovers the shop, with a check of the first port of each service. The `silent` nodes do not respond. */
-const discover = (change?: Parameters<typeof shop>[0], silent: readonly string[] = []): DiscoveryResult => {
-  const all = shop(change);
+const discover = (
+  change?: Parameters<typeof recordedShopNodes>[0],
+  silent: readonly string[] = [],
+): DiscoveryResult => {
+  const all = recordedShopNodes(change);
   const nodes = all.filter(({ node }) => !silent.includes(node));
   const draft = draftOf(nodes);
   const checks = draft.services.map(({ name, ports }): [string, ChosenCheck[]] => [

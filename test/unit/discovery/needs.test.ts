@@ -5,10 +5,10 @@
 import { expect, it } from 'vitest';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
-import { shop } from './shop.ts';
+import { recordedShopNodes } from './shop.ts';
 
-const dependenciesOf = (name: string, editOutput: Parameters<typeof shop>[0]) => {
-  const nodes = shop(editOutput);
+const dependenciesOf = (name: string, editOutput: Parameters<typeof recordedShopNodes>[0]) => {
+  const nodes = recordedShopNodes(editOutput);
   const { topology } = toDiscoveredTopology({ draft: draftOf(nodes), checks: new Map(), nodes, silent: [] });
   const { needs, mayNeed, sameNode } = topology.services.find((one) => one.name === name) ?? {};
   return { needs, mayNeed, sameNode };

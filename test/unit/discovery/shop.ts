@@ -10,7 +10,9 @@ const recordedOutput = (node: string, kind: 'units' | 'sockets'): string =>
   readFileSync(new URL(`../../fixtures/shop/${node}.${kind}.txt`, import.meta.url), 'utf8');
 
 /** Parses the output of each node, after `change` has edited it. */
-export const shop = (change: (text: string, node: string) => string = (text) => text): NodeFindings[] =>
+export const recordedShopNodes = (
+  change: (text: string, node: string) => string = (text) => text,
+): NodeFindings[] =>
   ['node01', 'node02', 'node03'].map((node, index) => ({
     node,
     address: `10.77.0.1${index + 1}`,

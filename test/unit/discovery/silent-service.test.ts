@@ -3,16 +3,22 @@ import { expect, it } from 'vitest';
 import { chooseChecks } from '../../../src/discovery/choose-checks.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import type { Prober } from '../../../src/observe/checks/prober.ts';
-import { known } from '../../helpers/known.ts';
-import { fail } from '../diagnose/world.ts';
-import { shop } from './shop.ts';
+import { knownSoftwareNamed } from '../../helpers/known-software.ts';
+import { failingProbe } from '../diagnose/world.ts';
+import { recordedShopNodes } from './shop.ts';
 
 const checksWhenUnresponsive = async (software: string, port: number) => {
-  const [templateService] = draftOf(shop()).services;
+  const [templateService] = draftOf(recordedShopNodes()).services;
   if (templateService === undefined) throw new Error('the shop has no service');
   const ports = new Map([['node01', [port]]]);
-  const service = { ...templateService, software: known(software), ports, localPorts: [], peerPorts: [] };
-  const timeoutResult = { ...fail(0, 'timeout'), phases: { connectMs: 1, totalMs: 2000 } };
+  const service = {
+    ...templateService,
+    software: knownSoftwareNamed(software),
+    ports,
+    localPorts: [],
+    peerPorts: [],
+  };
+  const timeoutResult = { ...failingProbe(0, 'timeout'), phases: { connectMs: 1, totalMs: 2000 } };
   const prober: Prober = {
     probe: async () => timeoutResult,
     close: async () => undefined,

@@ -9,7 +9,7 @@ import type { NodeFindings } from '../../../src/discovery/node-findings.ts';
 import { parseUnits } from '../../../src/discovery/node-queries.ts';
 import { isBooting } from '../../../src/discovery/settling.ts';
 import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
-import { host, type Properties, unitsText } from './host.ts';
+import { syntheticNode, type UnitProperties, unitsText } from './synthetic-node.ts';
 
 const topologyOf = (...nodes: readonly NodeFindings[]) =>
   describeCluster({ draft: draftOf(nodes), nodes, checks: new Map(), silent: [] }).topology;
@@ -24,18 +24,18 @@ const AT_BOOT = { WantedBy: 'multi-user.target' };
 const STEP = { Type: 'oneshot', RemainAfterExit: 'yes', InactiveExitTimestampMonotonic: 5e6, ...AT_BOOT };
 const NEVER_RUN = { ...STEP, ActiveState: 'inactive', InactiveExitTimestampMonotonic: 0 };
 const PACKAGED = { FragmentPath: '/lib/systemd/system/packaged.service' };
-const requiring = (...names: readonly string[]): Properties => {
+const requiring = (...names: readonly string[]): UnitProperties => {
   const units = names.map((name) => `${name}.service`).join(' ');
   return { Requires: units, After: units };
 };
 
 describe('a boot step', () => {
-  const firstNode = host(1, {
+  const firstNode = syntheticNode(1, {
     db: AT_BOOT,
     app: { ...AT_BOOT, ...requiring('migrate') },
     migrate: { ...STEP, ...requiring('db') },
   });
-  const secondNode = host(2, { db: { ...AT_BOOT, ...requiring('add-member') }, 'add-member': STEP });
+  const secondNode = syntheticNode(2, { db: { ...AT_BOOT, ...requiring('add-member') }, 'add-member': STEP });
 
   it('is not listed as a service, adds no level, and belongs to the service that requires it', () => {
     const { services, levels } = topologyOf(firstNode, secondNode);
@@ -54,10 +54,10 @@ describe('a boot step', () => {
 
   it('belongs to the service with a similar name rather than to the one that it requires', () => {
     const units = { db: AT_BOOT, 'shop-api': AT_BOOT, 'shop-schema': { ...STEP, ...requiring('db') } };
-    expect(stepsOf(host(1, units))).toEqual(['shop-schema for shop-api on node01']);
+    expect(stepsOf(syntheticNode(1, units))).toEqual(['shop-schema for shop-api on node01']);
   });
 
-  it.each<[string, Properties]>([
+  it.each<[string, UnitProperties]>([
     ['queued', { ActiveState: 'inactive', Job: 12 }],
     ['running', { ActiveState: 'activating', Job: 12 }],
     ['failed', { ActiveState: 'failed' }],
@@ -67,12 +67,12 @@ describe('a boot step', () => {
     ],
     ['skipped', { ActiveState: 'inactive', ConditionResult: 'no', ConditionTimestampMonotonic: 5e6 }],
   ])('is found in the same way when it is %s', (_, state) => {
-    const node = host(1, { db: AT_BOOT, join: { ...STEP, ...requiring('db'), ...state } });
+    const node = syntheticNode(1, { db: AT_BOOT, join: { ...STEP, ...requiring('db'), ...state } });
     expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], ['join for db on node01']]);
   });
 
   it('is not watched if it was enabled for the next boot or for the shutdown', () => {
-    const node = host(1, {
+    const node = syntheticNode(1, {
       db: AT_BOOT,
       restore: { ...NEVER_RUN, ...requiring('db') },
       drain: { ...NEVER_RUN, WantedBy: 'shutdown.target' },
@@ -82,7 +82,7 @@ describe('a boot step', () => {
 
   it('is watched if a failed prerequisite cancelled it, even after the prerequisite is repaired', () => {
     const nodeWith = (ActiveState: string) =>
-      host(1, {
+      syntheticNode(1, {
         db: AT_BOOT,
         'db-init': { ...STEP, ActiveState },
         'db-seed': { ...NEVER_RUN, ...requiring('db-init') },
@@ -94,36 +94,39 @@ describe('a boot step', () => {
 
   it('is a service instead if somebody has stopped it', () => {
     const legacy = { ...STEP, ActiveState: 'inactive', ActiveEnterTimestampMonotonic: 6e6 };
-    expect(servicesOf(host(1, { legacy }))).toEqual(['legacy']);
+    expect(servicesOf(syntheticNode(1, { legacy }))).toEqual(['legacy']);
   });
 
   it('may come from a package, if it is tied to a service', () => {
     const packaged = { ...STEP, ...PACKAGED };
     const units = { app: { ...AT_BOOT, ...requiring('schema') }, schema: packaged, keymap: packaged };
-    expect(stepsOf(host(1, units))).toEqual(['schema for app on node01']);
+    expect(stepsOf(syntheticNode(1, units))).toEqual(['schema for app on node01']);
   });
 
   it('is found on a host that has no service yet', () => {
-    const node = host(1, { cron: { ...PACKAGED, ...AT_BOOT }, install: { ...STEP, ActiveState: 'failed' } });
+    const node = syntheticNode(1, {
+      cron: { ...PACKAGED, ...AT_BOOT },
+      install: { ...STEP, ActiveState: 'failed' },
+    });
     expect(topologyOf(node).firstBoot.steps.map(({ name }) => name)).toEqual(['install']);
   });
 
   it('keeps only its own side of a Requires= cycle with a service', () => {
     const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
-    const { services, firstBoot } = topologyOf(host(1, units));
+    const { services, firstBoot } = topologyOf(syntheticNode(1, units));
     expect([services[0]?.requires, firstBoot.steps[0]?.requires]).toEqual([[], ['db.service']]);
   });
 
   it('is a service instead if it has left processes running', () => {
     const text = `plasmatop:owners\nroot legacy.service\n${unitsText({ legacy: STEP })}`;
-    const node = { ...host(1, {}), units: parseUnits(text) ?? [] };
+    const node = { ...syntheticNode(1, {}), units: parseUnits(text) ?? [] };
     expect([servicesOf(node), stepsOf(node)]).toEqual([['legacy'], []]);
   });
 
   it('is not mistaken for a service if it finishes while the node is being read', () => {
     const units = unitsText({ migrate: { ...STEP, ActiveEnterTimestampMonotonic: 20_050_000 } });
     const text = `plasmatop:uptime\n20.00 0.00\nplasmatop:owners\nroot migrate.service\n${units}`;
-    expect(servicesOf({ ...host(1, {}), units: parseUnits(text) ?? [] })).toEqual([]);
+    expect(servicesOf({ ...syntheticNode(1, {}), units: parseUnits(text) ?? [] })).toEqual([]);
   });
 });
 
@@ -132,33 +135,36 @@ describe('a static unit without a port', () => {
   const umbrella = { ...PACKAGED, ...STEP, ExecStart: '{ path=/bin/true ; }', Wants: 'worker.service' };
 
   it('is a service if an enabled unit pulls it in, even while it is stopped everywhere', () => {
-    const node = host(1, { umbrella, worker });
+    const node = syntheticNode(1, { umbrella, worker });
     expect([servicesOf(node), stepsOf(node)]).toEqual([['worker'], []]);
   });
 
   it('is a service if an enabled target pulls it in', () => {
     const jobs = { Id: 'jobs.target', ...AT_BOOT, Wants: 'worker.service' };
-    expect(servicesOf(host(1, { jobs, worker }))).toEqual(['worker']);
+    expect(servicesOf(syntheticNode(1, { jobs, worker }))).toEqual(['worker']);
   });
 
   it('is not a service if only a disabled unit or the operating system pulls it in', () => {
     const disabled = { ...umbrella, UnitFileState: 'disabled', WantedBy: '', ActiveState: 'inactive' };
-    expect(servicesOf(host(1, { disabled, worker }))).toEqual([]);
-    expect(servicesOf(host(1, { networking: umbrella, worker }))).toEqual([]);
+    expect(servicesOf(syntheticNode(1, { disabled, worker }))).toEqual([]);
+    expect(servicesOf(syntheticNode(1, { networking: umbrella, worker }))).toEqual([]);
   });
 });
 
 it('ignores the service of a disabled socket that systemd has merely loaded', () => {
   const idle = { ActiveState: 'inactive', UnitFileState: 'disabled' };
-  const withSocket = (state: Properties) =>
-    host(1, { mapper: { ...idle, TriggeredBy: 'mapper.socket' }, socket: { Id: 'mapper.socket', ...state } });
+  const withSocket = (state: UnitProperties) =>
+    syntheticNode(1, {
+      mapper: { ...idle, TriggeredBy: 'mapper.socket' },
+      socket: { Id: 'mapper.socket', ...state },
+    });
   expect(servicesOf(withSocket(idle))).toEqual([]);
   expect(servicesOf(withSocket({ ActiveState: 'inactive' }))).toEqual(['mapper']);
 });
 
 it('treats a node as booting only while a unit of the cluster starts, and for at most a quarter of an hour', () => {
   const running = { ...STEP, ActiveState: 'activating', Job: 9 };
-  const isBootingAfter = (seconds: number, step: Properties) =>
+  const isBootingAfter = (seconds: number, step: UnitProperties) =>
     isBooting({ units: parseUnits(`plasmatop:uptime\n${seconds}.00 0.00\n${unitsText({ step })}`) ?? [] });
   expect(isBootingAfter(60, running)).toBe(true);
   expect(isBootingAfter(1000, running)).toBe(false);

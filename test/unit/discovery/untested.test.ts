@@ -11,7 +11,7 @@ import { loadCustomSoftware } from '../../../src/config/topology/known-software.
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { parseUnits } from '../../../src/discovery/node-queries.ts';
 import { toDiscoveredTopology as describeCluster } from '../../../src/discovery/to-topology.ts';
-import { judged, looked, rounds, unit, worldOf } from '../diagnose/world.ts';
+import { afterPolls, evaluateWorld, makeUnit, withSnapshot, worldWithNodes } from '../diagnose/world.ts';
 
 /** The topology that `discover` writes for a node with this daemon. */
 const topologyWith = (name: string) => {
@@ -51,9 +51,9 @@ it('lists the fault that the checks of a tested definition cannot detect', () =>
 });
 
 it('flags the restart of the last instance of untested software as a risk', () => {
-  const world = rounds(worldOf(1, undefined, topologyWith('libvirtd')), 3);
+  const world = afterPolls(worldWithNodes(1, undefined, topologyWith('libvirtd')), 3);
   const plan = planAction({
-    cluster: judged(rounds(looked(world, 'node01', [unit('libvirtd')]), 1)),
+    cluster: evaluateWorld(afterPolls(withSnapshot(world, 'node01', [makeUnit('libvirtd')]), 1)),
     sudo: false,
     verb: 'restart',
     target: { kind: 'instance', service: 'libvirtd', node: 'node01' },

@@ -6,11 +6,11 @@ import { describe, expect, test } from 'vitest';
 import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { CrashSeries, Observation, UnitFacts } from '../../../src/model/observation.ts';
-import { START, unit, worldOf } from '../diagnose/world.ts';
+import { makeUnit, START_MS, worldWithNodes } from '../diagnose/world.ts';
 
 const NODE = 'node01';
 const NAME = 'fiberlb.service';
-const { facts: initialFacts } = worldOf(1);
+const { facts: initialFacts } = worldWithNodes(1);
 
 /** The facts at this time on the node's clock, ms. */
 type TimedState = readonly [atMs: number, facts: Partial<UnitFacts>];
@@ -42,7 +42,7 @@ const SECOND_CRASH: readonly TimedState[] = [
 const snapshotOf = ([monotonicMs, facts]: TimedState, bootId = 'a'): Observation => ({
   kind: 'units',
   node: NODE,
-  snapshot: { atMs: START + monotonicMs, monotonicMs, bootId, units: [unit(NAME, facts)] },
+  snapshot: { atMs: START_MS + monotonicMs, monotonicMs, bootId, units: [makeUnit(NAME, facts)] },
 });
 
 const crashesIn = (facts: ClusterFacts): CrashSeries | undefined =>
@@ -80,8 +80,8 @@ describe('the crashes of a unit', () => {
       ([atMs, facts]): Observation => ({
         kind: 'unit',
         node: NODE,
-        atMs: START + atMs,
-        unit: unit(NAME, { stateChangeMs: atMs, ...facts }),
+        atMs: START_MS + atMs,
+        unit: makeUnit(NAME, { stateChangeMs: atMs, ...facts }),
       }),
     );
     expect(

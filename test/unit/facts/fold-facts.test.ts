@@ -5,9 +5,9 @@ import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/fact
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../src/model/inventory.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
-import { fail, pass, START, worldOf } from '../diagnose/world.ts';
+import { failingProbe, passingProbe, START_MS, worldWithNodes } from '../diagnose/world.ts';
 
-const world = worldOf(2);
+const world = worldWithNodes(2);
 const [firstCheck, secondCheck] = world.targets as [CheckTarget, CheckTarget, ...CheckTarget[]];
 const probeObservation = (target: CheckTarget, result: ProbeResult): Observation => ({
   kind: 'probe',
@@ -19,21 +19,21 @@ const checkFactsOf = (facts: ClusterFacts, target: CheckTarget = firstCheck) => 
 describe('the cluster facts', () => {
   test('count consecutive failures and passes', () => {
     const facts = applyObservations(world.facts, [
-      probeObservation(firstCheck, pass(firstCheck, START + 1)),
-      probeObservation(firstCheck, fail(START + 2, 'refused')),
-      probeObservation(firstCheck, fail(START + 3, 'timeout')),
+      probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 1)),
+      probeObservation(firstCheck, failingProbe(START_MS + 2, 'refused')),
+      probeObservation(firstCheck, failingProbe(START_MS + 3, 'timeout')),
     ]);
     expect(checkFactsOf(facts)).toMatchObject({
       failuresInRow: 2,
       passesInRow: 0,
-      last: { atMs: START + 3 },
-      lastOk: { atMs: START + 1 },
-      firstFailure: { atMs: START + 2 },
-      lastFailure: { atMs: START + 3 },
+      last: { atMs: START_MS + 3 },
+      lastOk: { atMs: START_MS + 1 },
+      firstFailure: { atMs: START_MS + 2 },
+      lastFailure: { atMs: START_MS + 3 },
       history: [
-        { atMs: START + 1, ok: true },
-        { atMs: START + 2, ok: false, failure: 'refused' },
-        { atMs: START + 3, ok: false, failure: 'timeout' },
+        { atMs: START_MS + 1, ok: true },
+        { atMs: START_MS + 2, ok: false, failure: 'refused' },
+        { atMs: START_MS + 3, ok: false, failure: 'timeout' },
       ],
     });
   });
@@ -56,59 +56,61 @@ describe('the cluster facts', () => {
 
   test('keep the latest series of failures after a recovery, and begin a new one with the next failure', () => {
     const recovered = applyObservations(world.facts, [
-      probeObservation(firstCheck, fail(START + 1, 'refused')),
-      probeObservation(firstCheck, fail(START + 2, 'refused')),
-      probeObservation(firstCheck, pass(firstCheck, START + 3)),
+      probeObservation(firstCheck, failingProbe(START_MS + 1, 'refused')),
+      probeObservation(firstCheck, failingProbe(START_MS + 2, 'refused')),
+      probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 3)),
     ]);
     expect(checkFactsOf(recovered)).toMatchObject({
       passesInRow: 1,
       failuresInRow: 0,
-      firstFailure: { atMs: START + 1 },
-      lastFailure: { atMs: START + 2 },
+      firstFailure: { atMs: START_MS + 1 },
+      lastFailure: { atMs: START_MS + 2 },
     });
-    const again = applyObservations(recovered, [probeObservation(firstCheck, fail(START + 4, 'timeout'))]);
+    const again = applyObservations(recovered, [
+      probeObservation(firstCheck, failingProbe(START_MS + 4, 'timeout')),
+    ]);
     expect(checkFactsOf(again)).toMatchObject({
-      firstFailure: { atMs: START + 4 },
-      lastFailure: { atMs: START + 4 },
+      firstFailure: { atMs: START_MS + 4 },
+      lastFailure: { atMs: START_MS + 4 },
     });
   });
 
   test('ignore unknown checks and nodes', () => {
     const facts = applyObservations(world.facts, [
-      probeObservation(firstCheck, pass(firstCheck, START + 10)),
+      probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 10)),
     ]);
     expect(
       applyObservations(facts, [
-        { kind: 'probe', check: 'nobody@node09#health', result: fail(START + 11, 'timeout') },
+        { kind: 'probe', check: 'nobody@node09#health', result: failingProbe(START_MS + 11, 'timeout') },
       ]),
     ).toBe(facts);
     expect(
-      applyObservations(facts, [{ kind: 'units', node: 'node09', snapshot: { atMs: START, units: [] } }]),
+      applyObservations(facts, [{ kind: 'units', node: 'node09', snapshot: { atMs: START_MS, units: [] } }]),
     ).toBe(facts);
     expect(
       applyObservations(facts, [
-        { kind: 'connection', node: 'node09', connection: { state: 'up', sinceMs: START } },
+        { kind: 'connection', node: 'node09', connection: { state: 'up', sinceMs: START_MS } },
       ]),
     ).toBe(facts);
   });
 
   describe('a wall clock that was set back by an hour', () => {
     const HOUR = 3_600_000;
-    const setBackMs = START + 10 - HOUR;
+    const setBackMs = START_MS + 10 - HOUR;
 
     test('does not cause new results to be discarded', () => {
       const before = applyObservations(world.facts, [
-        probeObservation(firstCheck, pass(firstCheck, START + 10)),
+        probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 10)),
       ]);
       const facts = applyObservations(before, [
-        probeObservation(firstCheck, fail(setBackMs, 'timeout')),
-        probeObservation(firstCheck, fail(setBackMs + 1, 'refused')),
+        probeObservation(firstCheck, failingProbe(setBackMs, 'timeout')),
+        probeObservation(firstCheck, failingProbe(setBackMs + 1, 'refused')),
       ]);
       expect(checkFactsOf(facts)).toMatchObject({
         failuresInRow: 2,
         last: { atMs: setBackMs + 1, ok: false },
       });
-      const snapshot = { atMs: START + 5, units: [] };
+      const snapshot = { atMs: START_MS + 5, units: [] };
       const withSnapshotFacts = applyObservations(before, [{ kind: 'units', node: 'node01', snapshot }]);
       const again = applyObservations(withSnapshotFacts, [
         { kind: 'units', node: 'node01', snapshot: { ...snapshot, atMs: setBackMs } },
@@ -118,15 +120,17 @@ describe('the cluster facts', () => {
 
     test('moves stored times back to the present, so that old data ages from there', () => {
       const before = applyObservations(world.facts, [
-        probeObservation(firstCheck, pass(firstCheck, START + 10)),
-        probeObservation(secondCheck, pass(secondCheck, START + 10)),
+        probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 10)),
+        probeObservation(secondCheck, passingProbe(secondCheck, START_MS + 10)),
         {
           kind: 'units',
           node: 'node01',
-          snapshot: { atMs: START + 5, bootId: 'a', monotonicMs: 500, units: [] },
+          snapshot: { atMs: START_MS + 5, bootId: 'a', monotonicMs: 500, units: [] },
         },
       ]);
-      const facts = applyObservations(before, [probeObservation(firstCheck, pass(firstCheck, setBackMs))]);
+      const facts = applyObservations(before, [
+        probeObservation(firstCheck, passingProbe(firstCheck, setBackMs)),
+      ]);
       expect(checkFactsOf(facts, secondCheck)).toMatchObject({
         last: { atMs: setBackMs },
         lastOk: { atMs: setBackMs },
@@ -141,9 +145,9 @@ describe('the cluster facts', () => {
   test('copy only the map that changes, and leave the previous facts untouched', () => {
     const before = world.facts;
     const facts = applyObservations(before, [
-      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
+      { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
     ]);
-    expect(facts.connections.get('node01')).toEqual({ state: 'up', sinceMs: START });
+    expect(facts.connections.get('node01')).toEqual({ state: 'up', sinceMs: START_MS });
     expect(before.connections.get('node01')).toEqual({ state: 'none' });
     expect(facts.checks).toBe(before.checks);
     expect(facts.units).toBe(before.units);
@@ -153,13 +157,13 @@ describe('the cluster facts', () => {
     const facts = applyObservations(
       world.facts,
       Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) =>
-        probeObservation(firstCheck, pass(firstCheck, START + index)),
+        probeObservation(firstCheck, passingProbe(firstCheck, START_MS + index)),
       ),
     );
     const history = checkFactsOf(facts)?.history ?? [];
     expect(history).toHaveLength(HISTORY_LENGTH);
-    expect(history[0]?.atMs).toBe(START + 5);
-    expect(history.at(-1)?.atMs).toBe(START + HISTORY_LENGTH + 4);
+    expect(history[0]?.atMs).toBe(START_MS + 5);
+    expect(history.at(-1)?.atMs).toBe(START_MS + HISTORY_LENGTH + 4);
   });
 
   test('do not depend on the order between different checks', () => {
@@ -170,7 +174,7 @@ describe('the cluster facts', () => {
           const target = isFirstCheck ? firstCheck : secondCheck;
           return probeObservation(
             target,
-            isPass ? pass(target, START + index) : fail(START + index, 'refused'),
+            isPass ? passingProbe(target, START_MS + index) : failingProbe(START_MS + index, 'refused'),
           );
         });
         const grouped = [
@@ -188,7 +192,7 @@ describe('the cluster facts', () => {
         const observations = outcomes.map((isPass, index) =>
           probeObservation(
             firstCheck,
-            isPass ? pass(firstCheck, START + index) : fail(START + index, 'timeout'),
+            isPass ? passingProbe(firstCheck, START_MS + index) : failingProbe(START_MS + index, 'timeout'),
           ),
         );
         const one = applyObservations(world.facts, observations);
@@ -202,7 +206,7 @@ describe('the cluster facts', () => {
   });
 
   test('begin with every check, and with no ssh connection on any node', () => {
-    const facts = emptyFacts(world.targets, world.inventory.nodes, START);
+    const facts = emptyFacts(world.targets, world.inventory.nodes, START_MS);
     expect([...facts.checks.keys()]).toEqual(world.targets.map((target) => target.id));
     expect([...facts.connections.values()]).toEqual([{ state: 'none' }, { state: 'none' }]);
   });

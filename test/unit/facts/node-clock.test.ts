@@ -5,7 +5,7 @@ import { applyObservations, emptyFacts, HISTORY_LENGTH } from '../../../src/fact
 import { nodeTimeAt } from '../../../src/facts/node-clock.ts';
 import type { ClockReading } from '../../../src/model/cluster.ts';
 import type { NodeUnits } from '../../../src/model/observation.ts';
-import { START } from '../diagnose/world.ts';
+import { START_MS } from '../diagnose/world.ts';
 
 const readings: readonly ClockReading[] = [
   { atMs: 1000, monotonicMs: 50_000 },
@@ -22,7 +22,7 @@ describe('the time on a node', () => {
 
   test('never runs backwards', () => {
     const clocks = fc.array(fc.tuple(fc.nat(5000), fc.nat(20_000)), { maxLength: 8 }).map((steps) => {
-      let atMs = START;
+      let atMs = START_MS;
       let monotonicMs = 1_000_000;
       return steps.map(([localStepMs, nodeStepMs]): ClockReading => {
         atMs += localStepMs;
@@ -30,7 +30,7 @@ describe('the time on a node', () => {
         return { atMs, monotonicMs };
       });
     });
-    const moment = fc.integer({ min: START - 9000, max: START + 60_000 });
+    const moment = fc.integer({ min: START_MS - 9000, max: START_MS + 60_000 });
     fc.assert(
       fc.property(clocks, moment, moment, (clock, a, b) => {
         const [early, late] = [Math.min(a, b), Math.max(a, b)].map((atMs) => nodeTimeAt(clock, atMs));
@@ -45,7 +45,7 @@ describe('the time on a node', () => {
 });
 
 describe('the clock history of a node', () => {
-  const empty = emptyFacts([], [{ name: 'node01' }], START);
+  const empty = emptyFacts([], [{ name: 'node01' }], START_MS);
   const snapshotAt = (atMs: number, monotonicMs?: number, bootId = 'a'): NodeUnits => ({
     atMs,
     bootId,

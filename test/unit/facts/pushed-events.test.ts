@@ -4,11 +4,11 @@ import { applyObservations } from '../../../src/facts/fold-facts.ts';
 import { LOG_LINES_KEPT } from '../../../src/facts/pushed-events.ts';
 import type { ClusterFacts } from '../../../src/model/cluster.ts';
 import type { LogLine, NodeUnits, Observation, UnitFacts } from '../../../src/model/observation.ts';
-import { START, worldOf } from '../diagnose/world.ts';
+import { START_MS, worldWithNodes } from '../diagnose/world.ts';
 
 const NODE = 'node01';
 const UNIT = 'chainfire.service';
-const { facts: initialFacts } = worldOf(2);
+const { facts: initialFacts } = worldWithNodes(2);
 
 const unitState = (active: string, stateChangeMs: number): UnitFacts => ({
   unit: UNIT,
@@ -22,7 +22,7 @@ const unitState = (active: string, stateChangeMs: number): UnitFacts => ({
 const snapshotAt = (atMs: number, state: UnitFacts, bootId = 'a'): Observation => ({
   kind: 'units',
   node: NODE,
-  snapshot: { atMs, bootId, monotonicMs: atMs - START, units: [state] } satisfies NodeUnits,
+  snapshot: { atMs, bootId, monotonicMs: atMs - START_MS, units: [state] } satisfies NodeUnits,
 });
 
 const pushedStateAt = (atMs: number, state: UnitFacts): Observation => ({
@@ -34,68 +34,70 @@ const pushedStateAt = (atMs: number, state: UnitFacts): Observation => ({
 
 const activeStateIn = (facts: ClusterFacts): string | undefined => facts.units.get(NODE)?.units[0]?.active;
 
-const line = (text: string): LogLine => ({ unit: UNIT, atMs: START, priority: 6, text, from: 'unit' });
+const line = (text: string): LogLine => ({ unit: UNIT, atMs: START_MS, priority: 6, text, from: 'unit' });
 
 describe('a pushed unit state', () => {
   test('replaces the state of the last snapshot', () => {
     const facts = applyObservations(initialFacts, [
-      snapshotAt(START, unitState('active', 10)),
-      pushedStateAt(START + 5, unitState('failed', 20)),
+      snapshotAt(START_MS, unitState('active', 10)),
+      pushedStateAt(START_MS + 5, unitState('failed', 20)),
     ]);
     expect(activeStateIn(facts)).toBe('failed');
   });
 
   test('wins over a snapshot that began earlier, and loses to a snapshot that began later', () => {
     const before = applyObservations(initialFacts, [
-      snapshotAt(START, unitState('active', 10)),
-      pushedStateAt(START + 50, unitState('failed', 20)),
-      snapshotAt(START + 40, unitState('active', 10)),
+      snapshotAt(START_MS, unitState('active', 10)),
+      pushedStateAt(START_MS + 50, unitState('failed', 20)),
+      snapshotAt(START_MS + 40, unitState('active', 10)),
     ]);
     expect(activeStateIn(before)).toBe('failed');
     // An unloaded unit has no timestamps any more, but the later snapshot is still right.
-    expect(activeStateIn(applyObservations(before, [snapshotAt(START + 60, unitState('inactive', 0))]))).toBe(
-      'inactive',
-    );
+    expect(
+      activeStateIn(applyObservations(before, [snapshotAt(START_MS + 60, unitState('inactive', 0))])),
+    ).toBe('inactive');
   });
 
   test('does not replace a newer state from a snapshot', () => {
     const facts = applyObservations(initialFacts, [
-      snapshotAt(START, unitState('active', 30)),
-      pushedStateAt(START + 5, unitState('failed', 20)),
+      snapshotAt(START_MS, unitState('active', 30)),
+      pushedStateAt(START_MS + 5, unitState('failed', 20)),
     ]);
     expect(activeStateIn(facts)).toBe('active');
   });
 
   test('is dropped after a reboot', () => {
     const facts = applyObservations(initialFacts, [
-      snapshotAt(START, unitState('active', 10)),
-      pushedStateAt(START + 50, unitState('failed', 20)),
-      snapshotAt(START + 50, unitState('activating', 1), 'b'),
+      snapshotAt(START_MS, unitState('active', 10)),
+      pushedStateAt(START_MS + 50, unitState('failed', 20)),
+      snapshotAt(START_MS + 50, unitState('activating', 1), 'b'),
     ]);
     expect(activeStateIn(facts)).toBe('activating');
   });
 
   test('is not dated in the future after the clock was set back', () => {
     const before = applyObservations(initialFacts, [
-      snapshotAt(START, unitState('active', 10)),
-      pushedStateAt(START + 3_600_000, unitState('failed', 20)),
+      snapshotAt(START_MS, unitState('active', 10)),
+      pushedStateAt(START_MS + 3_600_000, unitState('failed', 20)),
     ]);
-    const after = applyObservations(before, [snapshotAt(START - 1000, unitState('failed', 20))]);
+    const after = applyObservations(before, [snapshotAt(START_MS - 1000, unitState('failed', 20))]);
     const pushTimes = [...(after.units.get(NODE)?.pushedMs?.values() ?? [])];
-    expect(pushTimes.every((atMs) => atMs <= START - 1000)).toBe(true);
+    expect(pushTimes.every((atMs) => atMs <= START_MS - 1000)).toBe(true);
     expect(
-      applyObservations(after, [snapshotAt(START, unitState('failed', 20))]).units.get(NODE)?.pushedMs
+      applyObservations(after, [snapshotAt(START_MS, unitState('failed', 20))]).units.get(NODE)?.pushedMs
         ?.size ?? 0,
     ).toBe(0);
   });
 
   test('is ignored without a snapshot, and for a unit that is not watched', () => {
-    expect(applyObservations(initialFacts, [pushedStateAt(START, unitState('failed', 20))])).toBe(
+    expect(applyObservations(initialFacts, [pushedStateAt(START_MS, unitState('failed', 20))])).toBe(
       initialFacts,
     );
-    const facts = applyObservations(initialFacts, [snapshotAt(START, unitState('active', 10))]);
+    const facts = applyObservations(initialFacts, [snapshotAt(START_MS, unitState('active', 10))]);
     expect(
-      applyObservations(facts, [pushedStateAt(START, { ...unitState('failed', 20), unit: 'cron.service' })]),
+      applyObservations(facts, [
+        pushedStateAt(START_MS, { ...unitState('failed', 20), unit: 'cron.service' }),
+      ]),
     ).toBe(facts);
   });
 });
@@ -128,9 +130,9 @@ describe('the pushed events of a node', () => {
 
   test('keep the last job result of each unit and the state of each feed', () => {
     const facts = applyObservations(initialFacts, [
-      { kind: 'job-end', node: NODE, end: { atMs: START, id: 1, unit: UNIT, result: 'dependency' } },
-      { kind: 'job-end', node: NODE, end: { atMs: START, id: 2, unit: UNIT, result: 'done' } },
-      { kind: 'feed', node: NODE, feed: 'bus', state: { state: 'live', sinceMs: START } },
+      { kind: 'job-end', node: NODE, end: { atMs: START_MS, id: 1, unit: UNIT, result: 'dependency' } },
+      { kind: 'job-end', node: NODE, end: { atMs: START_MS, id: 2, unit: UNIT, result: 'done' } },
+      { kind: 'feed', node: NODE, feed: 'bus', state: { state: 'live', sinceMs: START_MS } },
     ]);
     expect(facts.pushed.get(NODE)).toMatchObject({
       feeds: { bus: { state: 'live' } },

@@ -15,11 +15,19 @@ import {
   twoLeadersSentence,
   unreachableNode,
 } from '../../helpers/screen-text.ts';
-import { fail, judged, pass, rounds, sick, type World, worldOf } from '../diagnose/world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  unhealthyResponse,
+  type World,
+  worldWithNodes,
+} from '../diagnose/world.ts';
 
-const healthy = (): World => rounds(worldOf(3), 3);
+const healthy = (): World => afterPolls(worldWithNodes(3), 3);
 const eventsBetween = (before: World | undefined, after: World, nextSeq = 1): ClusterEvent[] =>
-  diffEvents(before === undefined ? undefined : judged(before), judged(after), nextSeq);
+  diffEvents(before === undefined ? undefined : evaluateWorld(before), evaluateWorld(after), nextSeq);
 /** Formats each event as `subject from → to: reason`. */
 const eventTexts = (events: readonly ClusterEvent[]): string[] =>
   events.map(({ subject, from, to, reason }) => {
@@ -32,7 +40,7 @@ const eventTexts = (events: readonly ClusterEvent[]): string[] =>
     return `${subjectName} ${from ?? '-'} → ${to}: ${reason}`;
   });
 const node02TimesOut = (target: CheckTarget, atMs: number) =>
-  target.node === 'node02' ? fail(atMs, 'timeout') : undefined;
+  target.node === 'node02' ? failingProbe(atMs, 'timeout') : undefined;
 
 describe('cluster events', () => {
   test('are empty when nothing has changed', () => {
@@ -41,8 +49,8 @@ describe('cluster events', () => {
   });
 
   test('start with one line for each quorum and one for the healthy cluster', () => {
-    expect(eventTexts(eventsBetween(undefined, worldOf(3)))).toEqual([]);
-    expect(eventTexts(eventsBetween(worldOf(3), healthy()))).toEqual([
+    expect(eventTexts(eventsBetween(undefined, worldWithNodes(3)))).toEqual([]);
+    expect(eventTexts(eventsBetween(worldWithNodes(3), healthy()))).toEqual([
       'chainfire unknown → ok: has quorum, 3 of 3 votes, leader node01',
       'flaredb unknown → ok: has quorum, 3 of 3 votes, leader node01',
       `cluster unknown → ok: ${healthySentence(9, 3)}`,
@@ -50,33 +58,35 @@ describe('cluster events', () => {
   });
 
   test('are empty while new checks have no result yet', () => {
-    expect(eventTexts(eventsBetween(healthy(), worldOf(3)))).toEqual([]);
+    expect(eventTexts(eventsBetween(healthy(), worldWithNodes(3)))).toEqual([]);
   });
 
   test('do not repeat that the cluster is healthy once the new checks have answered', () => {
-    const events = eventsBetween(worldOf(3), healthy());
+    const events = eventsBetween(worldWithNodes(3), healthy());
     const repetitionsOf = (earlier: readonly ClusterEvent[]) =>
       eventTexts(events.filter((event) => isRepetition(event, earlier)));
     expect(repetitionsOf(events)).toEqual([`cluster unknown → ok: ${healthySentence(9, 3)}`]);
     expect(repetitionsOf([])).toEqual([]);
-    const outage = eventsBetween(healthy(), rounds(healthy(), 3, node02TimesOut));
+    const outage = eventsBetween(healthy(), afterPolls(healthy(), 3, node02TimesOut));
     expect(repetitionsOf([...outage, ...events])).toEqual([]);
   });
 
   test('omit an instance until each of its checks has a result', () => {
-    const start = worldOf(3);
-    const withoutDnsResults = rounds(
+    const start = worldWithNodes(3);
+    const withoutDnsResults = afterPolls(
       { ...start, targets: start.targets.filter(({ spec }) => spec.kind !== 'dns') },
       1,
     );
     const partlyPolled = { ...withoutDnsResults, targets: start.targets };
     expect(eventTexts(eventsBetween(start, partlyPolled)).join()).not.toContain('flashdns');
-    expect(eventTexts(eventsBetween(partlyPolled, rounds(partlyPolled, 1))).join()).not.toContain('flashdns');
+    expect(eventTexts(eventsBetween(partlyPolled, afterPolls(partlyPolled, 1))).join()).not.toContain(
+      'flashdns',
+    );
   });
 
   test('report an instance that fails and recovers, with consecutive numbers', () => {
-    const down = rounds(healthy(), 2, (target, atMs) =>
-      target.instance === 'fiberlb@node02' ? fail(atMs, 'refused') : undefined,
+    const down = afterPolls(healthy(), 2, (target, atMs) =>
+      target.instance === 'fiberlb@node02' ? failingProbe(atMs, 'refused') : undefined,
     );
     const failureEvents = eventsBetween(healthy(), down, 7);
     expect(eventTexts(failureEvents)).toEqual([
@@ -85,20 +95,20 @@ describe('cluster events', () => {
     ]);
     expect(failureEvents.map((event) => event.seq)).toEqual([7, 8]);
     expect(new Set(failureEvents.map((event) => event.atMs))).toEqual(new Set([down.nowMs]));
-    expect(eventTexts(eventsBetween(down, rounds(down, 1)))).toEqual([
+    expect(eventTexts(eventsBetween(down, afterPolls(down, 1)))).toEqual([
       'fiberlb@node02 down → ok: ',
       `cluster degraded → ok: ${healthySentence(9, 3)}`,
     ]);
   });
 
   test('report an unreachable node once, and its return once', () => {
-    const nodeDown = rounds(healthy(), 2, node02TimesOut);
+    const nodeDown = afterPolls(healthy(), 2, node02TimesOut);
     expect(eventTexts(eventsBetween(healthy(), nodeDown))).toEqual([
       'node02 ok → down: unreachable, 9 instances affected',
       `cluster ok → degraded: ${unreachableNode('node02')}, which affects 9 instances. Quorum holds, 2 of 3.`,
     ]);
-    const nodeBack = rounds(nodeDown, 1, (target, atMs) =>
-      target.instance === 'iam@node02' ? pass(target, atMs, { status: 'unhealthy' }) : undefined,
+    const nodeBack = afterPolls(nodeDown, 1, (target, atMs) =>
+      target.instance === 'iam@node02' ? passingProbe(target, atMs, { status: 'unhealthy' }) : undefined,
     );
     expect(eventTexts(eventsBetween(nodeDown, nodeBack))).toEqual([
       'node02 down → degraded: reachable again',
@@ -113,17 +123,19 @@ describe('cluster events', () => {
       ...healthyCluster,
       targets: healthyCluster.targets.filter(({ node }) => node === 'node02'),
     };
-    const silent = { ...rounds(onlyNode02Polled, 2, node02TimesOut), targets: healthyCluster.targets };
-    const { instances } = judged(silent);
+    const silent = { ...afterPolls(onlyNode02Polled, 2, node02TimesOut), targets: healthyCluster.targets };
+    const { instances } = evaluateWorld(silent);
     expect(instances.get('iam@node02')?.reason).toEqual({ kind: 'rechecking' });
     expect(eventTexts(eventsBetween(healthyCluster, silent)).join()).not.toContain('iam');
-    expect(eventTexts(eventsBetween(silent, rounds(silent, 1))).join()).not.toContain('iam');
+    expect(eventTexts(eventsBetween(silent, afterPolls(silent, 1))).join()).not.toContain('iam');
   });
 
   test('report a lost quorum after the changes of its members', () => {
-    const quorumLost = rounds(healthy(), 2, (target, atMs) => {
+    const quorumLost = afterPolls(healthy(), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
-      return target.node === 'node01' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
+      return target.node === 'node01'
+        ? unhealthyResponse(atMs, { raft: 'candidate' })
+        : failingProbe(atMs, 'refused');
     });
     const lines = eventTexts(eventsBetween(healthy(), quorumLost));
     expect(lines.slice(0, 3)).toEqual([
@@ -136,8 +148,8 @@ describe('cluster events', () => {
   });
 
   test('report two leaders even when all members vote', () => {
-    const splitBrain = rounds(healthy(), 2, (target, atMs) =>
-      target.instance === 'chainfire@node02' ? pass(target, atMs, { raft: 'leader' }) : undefined,
+    const splitBrain = afterPolls(healthy(), 2, (target, atMs) =>
+      target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined,
     );
     expect(eventTexts(eventsBetween(healthy(), splitBrain))).toEqual([
       `chainfire@node01 ok → degraded: ${twoLeaders('node01', 'node02')}`,
@@ -148,8 +160,8 @@ describe('cluster events', () => {
   });
 
   test('report a member that states a different group size', () => {
-    const sizeMismatch = rounds(healthy(), 2, (target, atMs) =>
-      target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined,
+    const sizeMismatch = afterPolls(healthy(), 2, (target, atMs) =>
+      target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined,
     );
     expect(eventTexts(eventsBetween(healthy(), sizeMismatch))).toEqual([
       'chainfire@node02 ok → degraded: says 5 members, most say 3',

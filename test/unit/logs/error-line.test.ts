@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { errorLine } from '../../../src/logs/deciding-line.ts';
 import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
-import { unit } from '../diagnose/world.ts';
+import { makeUnit } from '../diagnose/world.ts';
 
 /**
  * Builds log lines. The first word of each is the invocation id (`a`, `b`), or `systemd` for a message of systemd.
@@ -15,7 +15,7 @@ const log = (...lines: readonly string[]): readonly LogLine[] =>
   });
 
 const failedUnit = (facts: Partial<UnitFacts> = {}): UnitFacts =>
-  unit('db', {
+  makeUnit('db', {
     active: 'failed',
     sub: 'failed',
     result: 'exit-code',

@@ -9,7 +9,7 @@ import { ERROR_PATTERNS, knownRecord } from '../../../src/logs/known-errors.ts';
 import { recordsOf } from '../../../src/logs/records.ts';
 import type { LogLine } from '../../../src/model/observation.ts';
 import { READ_LOG } from '../../helpers/screen-text.ts';
-import { unit } from '../diagnose/world.ts';
+import { makeUnit } from '../diagnose/world.ts';
 
 const line = (text: string, name = 'db.service', from: LogLine['from'] = 'unit'): LogLine => ({
   ...{ unit: name, atMs: 0, priority: 6, invocation: 'a' },
@@ -86,7 +86,7 @@ describe('each known error', () => {
 
   it('gives no definite cause or remedy after a long run, in which a client could have forged the line', () => {
     const ranTenMinutes = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
-    const crashLooping = unit('db', {
+    const crashLooping = makeUnit('db', {
       ...FAILED,
       ...ranTenMinutes,
       active: 'activating',
@@ -95,7 +95,7 @@ describe('each known error', () => {
     for (const text of [...MESSAGES, 'db.service: Failed at step EXEC spawning /bin/x: No such file']) {
       expect(knownFailure(crashLooping, [line(text)]) ?? {}).not.toHaveProperty('why');
       expect(obstacleOf(crashLooping, [line(text)])?.remedy ?? READ_LOG).toBe(READ_LOG);
-      expect(obstacleOf(unit('db', { ...STOPPED, ...ranTenMinutes }), [line(text)])).toBeUndefined();
+      expect(obstacleOf(makeUnit('db', { ...STOPPED, ...ranTenMinutes }), [line(text)])).toBeUndefined();
     }
   });
 });
@@ -117,12 +117,14 @@ it.each([
 it.each([ETCD_MEMBER_REMOVED, `2026-12-29 08:00:00.000000 E | etcdserver: ${ETCD_MEMBER_REMOVED}`])(
   'recognises "%s" only in the log of etcd',
   (text) => {
-    expect(obstacleOf(unit('etcd', STOPPED), [line(text, 'etcd.service')])?.remedy).toContain('member list');
-    expect(obstacleOf(unit('patroni', STOPPED), [line(text, 'patroni.service')])).toBeUndefined();
+    expect(obstacleOf(makeUnit('etcd', STOPPED), [line(text, 'etcd.service')])?.remedy).toContain(
+      'member list',
+    );
+    expect(obstacleOf(makeUnit('patroni', STOPPED), [line(text, 'patroni.service')])).toBeUndefined();
   },
 );
 
 it('quotes an error of the program rather than an earlier failed login', () => {
   const lines = [line('FATAL:  password authentication failed for user "x"'), line('PANIC: bad checksum')];
-  expect(errorLine(unit('db', FAILED), lines)).toBe('bad checksum');
+  expect(errorLine(makeUnit('db', FAILED), lines)).toBe('bad checksum');
 });

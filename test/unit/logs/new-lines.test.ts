@@ -17,7 +17,16 @@ import {
 import type { Observation, UnitFacts } from '../../../src/model/observation.ts';
 import { agedLinesOf } from '../../../src/observe/journal/log-samples.ts';
 import { READ_LOG, restartStep } from '../../helpers/screen-text.ts';
-import { judged, looked, rounds, seen, silentOn, unit, type World, worldOf } from '../diagnose/world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  refuseConnections,
+  type World,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../diagnose/world.ts';
 
 /** Reads a recorded journal as if iam had just logged it. */
 const journalFixture = (
@@ -44,13 +53,13 @@ const logSample = (
 });
 
 const worldWithIamDown = (facts: Partial<UnitFacts>): World => {
-  const world = rounds(rounds(worldOf(3), 3), 3, silentOn('iam@node02'));
-  const units = world.topology.services.map(({ name }) => unit(name, name === 'iam' ? facts : {}));
-  return looked(world, 'node02', units);
+  const world = afterPolls(afterPolls(worldWithNodes(3), 3), 3, refuseConnections('iam@node02'));
+  const units = world.topology.services.map(({ name }) => makeUnit(name, name === 'iam' ? facts : {}));
+  return withSnapshot(world, 'node02', units);
 };
 
 const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', inactiveExitMs: 990_000 };
-const quotedLogLine = (world: World) => judged(world).causes[0]?.log;
+const quotedLogLine = (world: World) => evaluateWorld(world).causes[0]?.log;
 
 describe('a unit that fails at its start', () => {
   test('has its error quoted even if journald recorded no invocation id for the line', () => {
@@ -58,7 +67,9 @@ describe('a unit that fails at its start', () => {
     const agedLines = journalFixture('nginx', 'nginx.service', withoutIds);
     const run = agedLines.at(-1)?.line.invocation;
     const failed = worldWithIamDown({ ...FAILED, invocation: run });
-    const sampled = seen(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run })]);
+    const sampled = withObservations(failed, [
+      logSample(failed, 'node02', agedLines, { agoMs: undefined, run }),
+    ]);
     expect(quotedLogLine(sampled)).toContain('unexpected "{"');
 
     // The feed may deliver each line on its own.
@@ -66,7 +77,7 @@ describe('a unit that fails at its start', () => {
       const lines = [line.from === 'unit' ? { ...line, invocation: undefined } : line];
       return { kind: 'log', node: 'node02', lines, dropped: 0 };
     });
-    expect(quotedLogLine(seen(failed, batches))).toContain('unexpected "{"');
+    expect(quotedLogLine(withObservations(failed, batches))).toContain('unexpected "{"');
   });
 
   test.each([
@@ -106,9 +117,11 @@ describe('a unit that fails at its start', () => {
       const agedLines = journalFixture(name, `${id}.service`);
       const run = agedLines.at(-1)?.line.invocation;
       const failed = worldWithIamDown({ ...FAILED, exitCode, invocation: run });
-      const world = seen(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run })]);
+      const world = withObservations(failed, [
+        logSample(failed, 'node02', agedLines, { agoMs: undefined, run }),
+      ]);
       expect(quotedLogLine(world)).toContain(log);
-      expect(nextSteps(judged(world)).map(({ message }) => message)).toEqual([
+      expect(nextSteps(evaluateWorld(world)).map(({ message }) => message)).toEqual([
         `${firstStep}${firstStep === READ_LOG ? '' : ':'} iam on node02`,
         restartStep('iam', 'node02'),
       ]);
@@ -120,27 +133,31 @@ describe('a unit that fails at its start', () => {
     const run = agedLines.at(-1)?.line.invocation;
     const failed = worldWithIamDown({ ...FAILED, exitCode: 4, invocation: run });
     const withSample = (sampleLines: readonly AgedLine[]) =>
-      seen(failed, [logSample(failed, 'node02', sampleLines, { agoMs: 100, run })]);
+      withObservations(failed, [logSample(failed, 'node02', sampleLines, { agoMs: 100, run })]);
     const lastRunOnly = withSample(agedLines.filter(({ line }) => line.invocation === run));
     expect(quotedLogLine(lastRunOnly)).toContain('keyring');
     expect(quotedLogLine(withSample(agedLines))).toBeUndefined();
     expect(
       quotedLogLine(
-        seen(lastRunOnly, [logSample(lastRunOnly, 'node01', journalFixture('sssd-peer', 'sssd.service'))]),
+        withObservations(lastRunOnly, [
+          logSample(lastRunOnly, 'node01', journalFixture('sssd-peer', 'sssd.service')),
+        ]),
       ),
     ).toBeUndefined();
   });
 });
 
 test('a killed unit and a peer that fails at its start are reported as separate causes', () => {
-  const twoNodesDown = rounds(
+  const twoNodesDown = afterPolls(
     worldWithIamDown({ ...FAILED, exitCode: 1 }),
     3,
-    silentOn('iam@node02', 'iam@node03'),
+    refuseConnections('iam@node02', 'iam@node03'),
   );
   const killed = { ...FAILED, result: 'signal', exitCode: 9 };
-  const units = twoNodesDown.topology.services.map(({ name }) => unit(name, name === 'iam' ? killed : {}));
-  const cluster = judged(looked(twoNodesDown, 'node03', units));
+  const units = twoNodesDown.topology.services.map(({ name }) =>
+    makeUnit(name, name === 'iam' ? killed : {}),
+  );
+  const cluster = evaluateWorld(withSnapshot(twoNodesDown, 'node03', units));
   expect(cluster.causes.map(({ where }) => where)).toEqual(['iam on node02', 'iam on node03']);
 });
 
@@ -158,32 +175,36 @@ describe('a unit that runs and fails its check', () => {
 
   test('is explained by the error that is new since it was healthy', () => {
     expect(
-      quotedLogLine(seen(world, [logSample(world, 'node02', agedLines, { agoMs: 4000, run: 'a' })])),
+      quotedLogLine(
+        withObservations(world, [logSample(world, 'node02', agedLines, { agoMs: 4000, run: 'a' })]),
+      ),
     ).toBe('cannot lock the key store');
   });
 
   test('is explained by a known error, even if it has logged that before', () => {
     const twice = [60_000, 2000].map((agoMs) => agedLine('No space left on device', agoMs));
     expect(
-      quotedLogLine(seen(world, [logSample(world, 'node02', twice, { agoMs: 4000, run: 'a' })])),
+      quotedLogLine(withObservations(world, [logSample(world, 'node02', twice, { agoMs: 4000, run: 'a' })])),
     ).toContain('No space');
   });
 
   test('is explained by the only error in its log, even without a baseline', () => {
     const only = [agedLine('ERROR licence key was revoked', 30_000)];
     expect(
-      quotedLogLine(seen(world, [logSample(world, 'node02', only, { agoMs: undefined, run: 'a' })])),
+      quotedLogLine(
+        withObservations(world, [logSample(world, 'node02', only, { agoMs: undefined, run: 'a' })]),
+      ),
     ).toBe('licence key was revoked');
   });
 
   test('is explained by an error that healthy peers do not log, if the start of the fault is unknown', () => {
-    const withUnknownOnset = seen(world, [
+    const withUnknownOnset = withObservations(world, [
       logSample(world, 'node02', agedLines, { agoMs: undefined, run: 'a' }),
     ]);
     expect(quotedLogLine(withUnknownOnset)).toBeUndefined();
-    expect(quotedLogLine(seen(withUnknownOnset, [logSample(world, 'node01', agedLines.slice(0, 1))]))).toBe(
-      'cannot lock the key store',
-    );
+    expect(
+      quotedLogLine(withObservations(withUnknownOnset, [logSample(world, 'node01', agedLines.slice(0, 1))])),
+    ).toBe('cannot lock the key store');
   });
 });
 
@@ -214,7 +235,9 @@ test('a failure is explained by the log file, and not by a line of the healthy s
   } as const;
   const failed = worldWithIamDown({ ...FAILED, exitCode: 1, invocation: 'a' });
   const quoteFor = (agedLines: readonly AgedLine[]) =>
-    quotedLogLine(seen(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run: 'a' })]));
+    quotedLogLine(
+      withObservations(failed, [logSample(failed, 'node02', agedLines, { agoMs: undefined, run: 'a' })]),
+    );
   expect(quoteFor(log)).toBeUndefined();
   expect(quoteFor(withFileLines(log, [line], 1e6))).toContain('Address already in use');
 });

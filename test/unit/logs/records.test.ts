@@ -13,7 +13,7 @@ import { messageOf } from '../../../src/logs/message.ts';
 import { filterRecords, recordsOf, withShortTraces } from '../../../src/logs/records.ts';
 import type { LogLine, UnitFacts } from '../../../src/model/observation.ts';
 import { parseJournalLine } from '../../../src/observe/journal/journal-line.ts';
-import { unit } from '../diagnose/world.ts';
+import { makeUnit } from '../diagnose/world.ts';
 
 const readFixture = (name: string): string =>
   readFileSync(new URL(`../../fixtures/logs/${name}.txt`, import.meta.url), 'utf8');
@@ -38,7 +38,7 @@ const journalLinesOf = (...texts: readonly string[]): readonly LogLine[] =>
 const retainedLines = (lines: readonly LogLine[]) => withShortTraces(lines).slice(-LOG_LINES_KEPT);
 
 const failedOneshot = (facts: Partial<UnitFacts> = {}): UnitFacts =>
-  unit('join', {
+  makeUnit('join', {
     type: 'oneshot',
     active: 'failed',
     sub: 'failed',

@@ -9,7 +9,7 @@ import { Chalk } from 'chalk';
 import fc from 'fast-check';
 import type stringWidth from 'string-width';
 import { expect, it } from 'vitest';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 
 // The published modules are loaded by path, because their package names resolve to the stand-ins in tests too.
 const load = createRequire(import.meta.url);
@@ -41,7 +41,7 @@ it('the stand-ins measure and tokenize text exactly as the published modules do'
       expect(loadStandIn('string-width').default(text)).toBe(publishedWidth(text));
       expect(loadStandIn('tokenize').tokenize(text)).toEqual(publishedTokens(text));
     }),
-    { numRuns: cases(2000), examples: [[NARROW.join('')]] },
+    { numRuns: caseCount(2000), examples: [[NARROW.join('')]] },
   );
 });
 
@@ -87,7 +87,7 @@ it('the Output stand-in renders the same frames as Ink, whichever rows it has ca
         );
       }
     }),
-    { numRuns: cases(300) },
+    { numRuns: caseCount(300) },
   );
 });
 

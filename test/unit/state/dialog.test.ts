@@ -5,9 +5,9 @@ import { rolloutOfOne } from '../../../src/model/actions/rollouts.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { paste, press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
-import { askedPlan, withPlanner } from '../../helpers/planner.ts';
+import { confirmDialog } from '../../helpers/confirm-dialog.ts';
+import { planInDialog, withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
-import { sayYes } from '../../helpers/say-yes.ts';
 
 /** Unfolds the first service, selects its first instance and requests a restart. */
 const RESTART_KEYS = ['l', 'l', 'r'];
@@ -37,7 +37,7 @@ describe('a dialog that requires a reason', () => {
     press(store, ['enter']);
     expect(reasonInputOf(store)).toEqual({ text: 'new yes man', given: true });
     expect(emittedEffects()).toEqual([]);
-    sayYes(store);
+    confirmDialog(store);
     expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'new yes man' }]);
     expect(store.getState().ui.dialog).toBeUndefined();
   });
@@ -77,7 +77,7 @@ describe('a dialog that requires a reason', () => {
     press(store, ['enter']);
     expect(noticeOf(store)).toContain('Press Ctrl-Y to confirm');
     expect(emittedEffects()).toEqual([]);
-    sayYes(store);
+    confirmDialog(store);
     expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);
   });
 
@@ -105,7 +105,7 @@ describe('a dialog that requires a reason', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...MARK_TWO_AND_RESTART_KEYS);
     typeText(store, 'both');
     press(store, ['enter']);
-    sayYes(store);
+    confirmDialog(store);
     expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'both' }]);
   });
 
@@ -125,7 +125,7 @@ describe('a dialog that requires a reason', () => {
     typeText(store, ' look at the disk ');
     press(store, ['enter']);
     expect(emittedEffects()).toEqual([]);
-    sayYes(store);
+    confirmDialog(store);
     expect(emittedEffects()).toEqual([{ kind: 'shell', node: 'node01', reason: 'look at the disk' }]);
     expect(store.getState().ui).toMatchObject({ dialog: undefined, isTerminalHandedOver: true });
   });
@@ -135,10 +135,10 @@ it('asks for no reason when none is required', () => {
   const store = sampleStore('healthy');
   const effects = withPlanner(store);
   for (const key of RESTART_KEYS) press(store, [key]);
-  sayYes(store);
+  confirmDialog(store);
   expect(effects.at(-1)).not.toHaveProperty('reason');
   for (const key of ['2', ...':shell', 'enter']) press(store, [key]);
-  sayYes(store);
+  confirmDialog(store);
   expect(effects.at(-1)).toEqual({ kind: 'shell', node: 'node01' });
 });
 
@@ -194,7 +194,7 @@ describe('recent actions that arrive while a dialog is open', () => {
     const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     const before = store.getState().ui.dialog;
     if (before?.kind !== 'confirm') throw new Error('no dialog');
-    const otherPlan = rolloutOfOne({ ...askedPlan(store), target: { kind: 'node', node: 'node01' } });
+    const otherPlan = rolloutOfOne({ ...planInDialog(store), target: { kind: 'node', node: 'node01' } });
     store.dispatch({ kind: 'recent', plan: otherPlan, recent: ['alice restarted it'] });
     expect(store.getState().ui.dialog).toBe(before);
     press(store, ['esc']);

@@ -8,7 +8,7 @@ import { bottomRowIndex, type LogsState, linesSincePause, logRows } from '../../
 import { logSubjectOf } from '../../../src/state/logs/subject.ts';
 import { topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
-import { hearLogs, logEntry, manyLines } from '../../helpers/log-news.ts';
+import { dispatchLogBatches, logEntry, numberedLogBatch } from '../../helpers/log-batches.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
 const runCommands = (store: AppStore, ...commands: readonly Command[]): void => {
@@ -39,7 +39,7 @@ const openLogWithLines = (count = 100): { readonly store: AppStore; readonly eff
   const effects = recordEffects(store);
   store.dispatch({ kind: 'resized', bodyRows: 22 });
   runCommands(store, 'logs');
-  hearLogs(store, [manyLines('node01', count)]);
+  dispatchLogBatches(store, [numberedLogBatch('node01', count)]);
   return { store, effects };
 };
 
@@ -105,7 +105,7 @@ describe('the log of the selected row', () => {
     runCommands(store, 'back', 'logs');
     store.dispatch({
       kind: 'logs',
-      update: { session, batches: [manyLines('node01', 3)], sources: new Map() },
+      update: { session, batches: [numberedLogBatch('node01', 3)], sources: new Map() },
     });
     expect(logsOf(store).buffer.rows).toEqual([]);
   });
@@ -116,7 +116,7 @@ describe('scrolling in a log', () => {
     const { store } = openLogWithLines();
     runCommands(store, 'move-up');
     expect(bottomLineText(store)).toBe('line 99');
-    hearLogs(store, [{ node: 'node02', entries: [logEntry(5000, 'fresh')], shed: 0 }]);
+    dispatchLogBatches(store, [{ node: 'node02', entries: [logEntry(5000, 'fresh')], shed: 0 }]);
     expect(bottomLineText(store)).toBe('line 99');
     expect(linesSincePause(logsOf(store))).toBe(1);
     runCommands(store, 'move-last');
@@ -129,7 +129,7 @@ describe('scrolling in a log', () => {
     runCommands(store, 'page-up');
     const before = bottomLineText(store);
     for (let round = 0; round < 20; round += 1)
-      hearLogs(store, [manyLines('node01', 1000, `flood ${round}`)]);
+      dispatchLogBatches(store, [numberedLogBatch('node01', 1000, `flood ${round}`)]);
     expect(bottomLineText(store)).toBe(before);
     expect(logsOf(store).buffer.rows.length).toBeLessThanOrEqual(8000);
     runCommands(store, 'pause');
@@ -154,7 +154,7 @@ describe('scrolling in a log', () => {
     const entries = Array.from({ length: 90 }, (_, index) =>
       logEntry(index, `line ${index}`, { priority: index % 2 === 0 ? 3 : 6 }),
     );
-    hearLogs(store, [{ node: 'node01', entries, shed: 0 }]);
+    dispatchLogBatches(store, [{ node: 'node01', entries, shed: 0 }]);
     for (let press = 0; press < 10; press += 1) runCommands(store, 'move-up');
     expect(bottomLineText(store)).toBe('line 79');
     runCommands(store, 'logs-level', 'logs-level', 'logs-level', 'logs-level');
@@ -255,7 +255,7 @@ describe('the content of a log', () => {
 
   it('is sent to the pager with the level filter applied', () => {
     const { store, effects } = openLogWithLines(0);
-    hearLogs(store, [
+    dispatchLogBatches(store, [
       {
         node: 'node01',
         entries: [logEntry(0, 'fine'), logEntry(1, 'bad', { priority: 3 })],

@@ -13,11 +13,11 @@ import { EVENTS_KEPT, reduce } from '../../../src/state/reduce.ts';
 import { rowIds, selectedRow } from '../../../src/state/rows.ts';
 import { type AppState, displayedData, topFrame } from '../../../src/state/state.ts';
 import type { AppStore } from '../../../src/state/store.ts';
-import { cases, deepTest } from '../../helpers/cases.ts';
-import { choose } from '../../helpers/keys.ts';
+import { caseCount, deepTest } from '../../helpers/cases.ts';
+import { confirmDialog } from '../../helpers/confirm-dialog.ts';
+import { runPaletteCommand } from '../../helpers/keys.ts';
 import { planRestart } from '../../helpers/plan-restart.ts';
-import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
-import { sayYes } from '../../helpers/say-yes.ts';
+import { failedProbeResult, healthyProbeResult, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const runCommands = (store: AppStore, ...commands: readonly Command[]): AppState => {
   for (const command of commands) store.dispatch({ kind: 'command', command });
@@ -36,8 +36,8 @@ const pollAllChecks = (
       kind: 'probe',
       check: target.id,
       result: isFailing(target.service, target.node)
-        ? failed(atMs, 'refused', 'connect ECONNREFUSED')
-        : answerOk(target, atMs, 0),
+        ? failedProbeResult(atMs, 'refused', 'connect ECONNREFUSED')
+        : healthyProbeResult(target, atMs, 0),
     }),
   );
   store.dispatch({ kind: 'observed', observations, nowMs: atMs });
@@ -132,7 +132,7 @@ describe('the cursor', () => {
           expect(state.ui.stack[0].view).toBe('tree');
         }
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 
@@ -324,12 +324,12 @@ describe('actions', () => {
     store.onEffect((effect) => effect.kind !== 'read-journals' && effects.push(effect));
     store.dispatch({ kind: 'action', action: restartAction(store, {}) });
     press(store, ['4']);
-    choose(store, 'cancel');
+    runPaletteCommand(store, 'cancel');
     expect(effects).toEqual([]);
-    sayYes(store);
+    confirmDialog(store);
     expect(effects).toEqual([{ kind: 'control-rollout', id: '7', how: 'abort' }]);
     store.dispatch({ kind: 'action', action: restartAction(store, { outcome: 'cancelled', phase: 'done' }) });
-    choose(store, 'cancel');
+    runPaletteCommand(store, 'cancel');
     expect(effects).toHaveLength(1);
     expect(store.getState().ui.notice?.text).toContain('has ended');
   });

@@ -11,7 +11,7 @@ import { instanceTarget } from '../../helpers/plan-restart.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
 import { splitBrain } from '../../helpers/split-brain.ts';
-import { run } from '../demo/shells.ts';
+import { runScriptOn } from '../demo/shells.ts';
 
 const restartTargetAfter = (situation: Situation, ...chords: readonly string[]) => {
   const store = sampleStore(situation);
@@ -111,11 +111,11 @@ describe('the target of a rerun', () => {
 
 describe('the target of a start', () => {
   it('is never a unit that systemd keeps restarting', () => {
-    const { world, store, watch } = watchBoot({ scenario: 'stuck-restart' });
-    watch(5000);
+    const { world, store, advanceTo } = watchBoot({ scenario: 'stuck-restart' });
+    advanceTo(5000);
     expect(resolveTarget(store.getState(), 'start')).toEqual({ targets: [], note: 'nothing here is down' });
-    run(world, 'node03', 'systemctl restart --no-block chainfire');
-    watch(world.nowMs + 15_000);
+    runScriptOn(world, 'node03', 'systemctl restart --no-block chainfire');
+    advanceTo(world.nowMs + 15_000);
     const note = 'systemd keeps trying to start it: use restart';
     expect(resolveTarget(store.getState(), 'start')).toEqual({ targets: [], note });
     for (const chord of ['l', 'j', 'j', 'j']) press(store, [chord]);
@@ -140,13 +140,13 @@ describe('the target of a bring-up', () => {
   });
 
   it('is the only node on which units were not started again, whatever row is selected', () => {
-    const { world, store, watch } = watchBoot({ scenario: 'steady' });
+    const { world, store, advanceTo } = watchBoot({ scenario: 'steady' });
     const leaveDependantsStopped = (node: string): void => {
-      run(world, node, 'systemctl stop chainfire');
-      run(world, node, 'systemctl start chainfire');
-      watch(world.nowMs + 20_000);
+      runScriptOn(world, node, 'systemctl stop chainfire');
+      runScriptOn(world, node, 'systemctl start chainfire');
+      advanceTo(world.nowMs + 20_000);
     };
-    watch(5000);
+    advanceTo(5000);
     leaveDependantsStopped('node02');
     expect(resolveTarget(store.getState(), 'bring-up')).toEqual({
       targets: [{ kind: 'node', node: 'node02' }],

@@ -8,10 +8,10 @@ import type { Rollout, RolloutPlan } from '../../../src/model/rollout.ts';
 import { availability, BINDINGS } from '../../../src/state/keys/bindings.ts';
 import { press } from '../../../src/state/keys/resolve.ts';
 import type { AppStore } from '../../../src/state/store.ts';
-import { choose } from '../../helpers/keys.ts';
+import { confirmDialog } from '../../helpers/confirm-dialog.ts';
+import { runPaletteCommand } from '../../helpers/keys.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
-import { sayYes } from '../../helpers/say-yes.ts';
 
 const dialogPlan = (store: AppStore): RolloutPlan | undefined => {
   const { dialog } = store.getState().ui;
@@ -110,7 +110,7 @@ describe('marks', () => {
     expect(marksOf(store)).toEqual([]);
     press(store, [' ', 'r']);
     expect(marksOf(store)).toHaveLength(3);
-    sayYes(store);
+    confirmDialog(store);
     expect(effects.at(-1)).toMatchObject({ kind: 'run-plan', plan: { name: '3 marked' } });
     expect(marksOf(store)).toEqual([]);
   });
@@ -127,13 +127,13 @@ describe('a running rollout', () => {
     press(store, ['p']);
     // Resuming sends commands, so a letter alone is not enough.
     expect(controls).toEqual(['pause']);
-    sayYes(store);
-    choose(store, 'cancel');
+    confirmDialog(store);
+    runPaletteCommand(store, 'cancel');
     expect(controls).toEqual(['pause', 'resume']);
-    sayYes(store);
+    confirmDialog(store);
     expect(controls).toEqual(['pause', 'resume', 'abort']);
     store.dispatch({ kind: 'rollout', rollout: { ...rollout, state: 'done', endedAtMs: 1 } });
-    choose(store, 'cancel');
+    runPaletteCommand(store, 'cancel');
     press(store, ['p']);
     expect(controls).toHaveLength(3);
   });

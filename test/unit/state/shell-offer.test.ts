@@ -7,9 +7,9 @@ import { describe, expect, it } from 'vitest';
 import type { Effect } from '../../../src/state/effects.ts';
 import { press, resolve } from '../../../src/state/keys/resolve.ts';
 import { resolveShellNode } from '../../../src/state/resolve-target.ts';
-import { choose } from '../../helpers/keys.ts';
+import { confirmDialog } from '../../helpers/confirm-dialog.ts';
+import { runPaletteCommand } from '../../helpers/keys.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
-import { sayYes } from '../../helpers/say-yes.ts';
 
 const shellNodeAfter = (situation: Situation, ...chords: readonly string[]) => {
   const store = sampleStore(situation);
@@ -44,9 +44,9 @@ describe('a shell', () => {
       connection: { state: 'up', sinceMs: 0 },
     } as const;
     store.dispatch({ kind: 'observed', observations: [connected], nowMs: store.getState().nowMs });
-    choose(store, 'shell');
+    runPaletteCommand(store, 'shell');
     expect(effects).toEqual([]);
-    sayYes(store);
+    confirmDialog(store);
     press(store, ['j', 'q', 'ctrl-c']);
     expect(effects).toEqual([{ kind: 'shell', node: 'node01' }]);
     expect(resolve(store.getState(), 'j')).toEqual({ kind: 'none' });
@@ -61,7 +61,7 @@ describe('a shell', () => {
     const connection = { state: 'failed', sinceMs: 0, failure } as const;
     const observations = [{ kind: 'connection', node: 'node01', connection }] as const;
     store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
-    choose(store, 'shell');
+    runPaletteCommand(store, 'shell');
     expect(store.getState().ui.notice).toMatchObject({
       tone: 'refused',
       text: 'no shell on node01: Connection refused',

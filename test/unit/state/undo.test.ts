@@ -1,9 +1,9 @@
 /** Tests that an Esc is undone when it was only the first byte of another key. */
 import { describe, expect, it } from 'vitest';
 import { press } from '../../../src/state/keys/resolve.ts';
+import { confirmDialog } from '../../helpers/confirm-dialog.ts';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
-import { sayYes } from '../../helpers/say-yes.ts';
 
 /** Returns the store after these keys, and the effects that it emits from then on. */
 const consoleAfterKeys = (...keys: readonly string[]) => {
@@ -52,7 +52,7 @@ describe('an undone Esc', () => {
     expect(before.ui.dialog).toBeDefined();
     press(store, ['ctrl-y']);
     expect(newEffects()).toEqual([]);
-    sayYes(store);
+    confirmDialog(store);
     expect(newEffects().map(({ kind }) => kind)).toEqual(['run-plan']);
   });
 });

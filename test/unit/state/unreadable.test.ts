@@ -5,7 +5,7 @@ import { checkSchema } from '../../../src/config/topology/schema.ts';
 import { interpretResponse } from '../../../src/facts/health-response.ts';
 import type { Observation, ProbeResult } from '../../../src/model/observation.ts';
 import { createStoreFrom, dispatchObserved } from '../../../src/state/store.ts';
-import { failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
+import { failedProbeResult, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const nowMs = NOW_MS + 100;
 
@@ -25,7 +25,7 @@ const setUp = () => {
     [...checks.values()].flatMap(({ target, last }) =>
       target.instance === instance && last ? [{ kind: 'probe', check: target.id, result: result(last) }] : [],
     );
-  const refusedProbes = probe('k8shost@node01', () => failed(nowMs, 'refused', 'refused'));
+  const refusedProbes = probe('k8shost@node01', () => failedProbeResult(nowMs, 'refused', 'refused'));
   const unhealthyVerdicts = () =>
     [...store.getState().cluster.instances.values()].flatMap(({ id, verdict }) =>
       verdict === 'ok' ? [] : [`${id} ${verdict}`],

@@ -4,7 +4,7 @@ import type { Action } from '../../../src/model/action.ts';
 import { hasActionStatus } from '../../../src/views/actions/rollout-summary.ts';
 import { ActionStatus } from '../../../src/views/frame/status-lines.tsx';
 import { textOf } from '../../helpers/mount.tsx';
-import { askedPlan, withPlanner } from '../../helpers/planner.ts';
+import { planInDialog, withPlanner } from '../../helpers/planner.ts';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 /** Returns a store with a restart of chainfire@node01 that began 24 s ago. */
@@ -13,7 +13,7 @@ const storeWithAction = (overrides: Partial<Action>) => {
   withPlanner(store);
   for (const command of ['view-nodes', 'unfold', 'restart'] as const)
     store.dispatch({ kind: 'command', command });
-  const plan = askedPlan(store);
+  const plan = planInDialog(store);
   for (const command of ['cancel', 'view-tree'] as const) store.dispatch({ kind: 'command', command });
   const action: Action = {
     id: '1',

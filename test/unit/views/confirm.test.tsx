@@ -11,7 +11,7 @@ import { createStoreFrom } from '../../../src/state/store.ts';
 import { Confirm } from '../../../src/views/confirm/confirm.tsx';
 import { describeDialog } from '../../../src/views/screen-reader/describe-view.tsx';
 import { width } from '../../../src/views/text.ts';
-import { cases } from '../../helpers/cases.ts';
+import { caseCount } from '../../helpers/cases.ts';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
@@ -63,7 +63,7 @@ describe('a confirmation', () => {
           if (dialog.plan.quorum.some(({ breaks }) => breaks)) expect(text).toMatch(/LOST|lost/u);
         }),
         {
-          numRuns: cases(60),
+          numRuns: caseCount(60),
           examples: [[{ columns: 80, rows: 24 }, true]],
         },
       );
@@ -134,7 +134,7 @@ describe('a confirmation', () => {
         },
       ),
       {
-        numRuns: cases(40),
+        numRuns: caseCount(40),
         examples: [
           [40, 15, 0],
           [40, 15, 3],

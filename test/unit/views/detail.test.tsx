@@ -9,9 +9,15 @@ import { QuorumSection } from '../../../src/views/detail/service-sections.tsx';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
 import { Preview } from '../../../src/views/parts/page.tsx';
 import { textOf } from '../../helpers/mount.tsx';
-import { answerOk, failed, NOW_MS, type Situation, sampleStore } from '../../helpers/sample-cluster.ts';
+import {
+  failedProbeResult,
+  healthyProbeResult,
+  NOW_MS,
+  type Situation,
+  sampleStore,
+} from '../../helpers/sample-cluster.ts';
 import { twoLeaders } from '../../helpers/screen-text.ts';
-import { fail, judged, pass, rounds, worldOf } from '../diagnose/world.ts';
+import { afterPolls, evaluateWorld, failingProbe, passingProbe, worldWithNodes } from '../diagnose/world.ts';
 
 const instancePage = (store: AppStore, id: InstanceId): string =>
   textOf(<SubjectPage id={`instance:${id}`} />, store.getState(), { columns: 100 });
@@ -28,14 +34,14 @@ describe('the page of an instance', () => {
     const target = expectedTargets(topology, inventory).find((one) => one.id === 'iam@node02#health');
     if (target === undefined) throw new Error('no such check');
     const unavailable: ProbeResult = {
-      ...failed(NOW_MS + 1000, 'status', '503 Service Unavailable'),
+      ...failedProbeResult(NOW_MS + 1000, 'status', '503 Service Unavailable'),
       response: { kind: 'http', status: 503, body: '{"error":"no database"}' },
     };
     const results = [
       unavailable,
-      failed(NOW_MS + 3000, 'refused', 'connect ECONNREFUSED 10.0.0.2:8080'),
-      answerOk(target, NOW_MS + 5000, 0),
-      answerOk(target, NOW_MS + 7000, 1),
+      failedProbeResult(NOW_MS + 3000, 'refused', 'connect ECONNREFUSED 10.0.0.2:8080'),
+      healthyProbeResult(target, NOW_MS + 5000, 0),
+      healthyProbeResult(target, NOW_MS + 7000, 1),
     ];
     for (const result of results) {
       store.dispatch({
@@ -197,12 +203,12 @@ describe('a preview', () => {
 describe('the quorum on the page of a service', () => {
   /** Renders the quorum of five members, in which node01 and node02 both lead and these nodes are down. */
   const quorumLinesWithout = (...nodes: readonly string[]): readonly string[] => {
-    const world = rounds(rounds(worldOf(5), 3), 3, (target, atMs) => {
+    const world = afterPolls(afterPolls(worldWithNodes(5), 3), 3, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
-      if (nodes.includes(target.node)) return fail(atMs, 'refused');
-      return target.node === 'node02' ? pass(target, atMs, { raft: 'leader' }) : undefined;
+      if (nodes.includes(target.node)) return failingProbe(atMs, 'refused');
+      return target.node === 'node02' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined;
     });
-    const service = judged(world).services.get('chainfire');
+    const service = evaluateWorld(world).services.get('chainfire');
     if (service === undefined) throw new Error('no such service');
     return textOf(<QuorumSection service={service} />, sampleStore('healthy').getState())
       .split('\n')

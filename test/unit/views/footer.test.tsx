@@ -8,12 +8,12 @@ import { Footer } from '../../../src/views/frame/footer.tsx';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { withPlanner } from '../../helpers/planner.ts';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
-import { worldOf } from '../diagnose/world.ts';
+import { worldWithNodes } from '../diagnose/world.ts';
 
 const footerOf = (state: AppState, columns = 120): string => textOf(<Footer />, state, { columns });
 
-const storeOf = (source: 'live' | 'past', topology = worldOf().topology): AppStore => {
-  const { inventory, options, nowMs } = worldOf(2, undefined, topology);
+const storeOf = (source: 'live' | 'past', topology = worldWithNodes().topology): AppStore => {
+  const { inventory, options, nowMs } = worldWithNodes(2, undefined, topology);
   const mode = { readOnly: source === 'past', source };
   return createAppStore({ topology, inventory, options, nowMs, mode, timeZone: 0 });
 };

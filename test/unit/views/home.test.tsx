@@ -4,7 +4,7 @@ import type { Observation } from '../../../src/model/observation.ts';
 import { expectedTargets } from '../../../src/model/topology/graph.ts';
 import { type AppStore, createStoreFrom } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
-import { answerOk, failed, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
+import { failedProbeResult, healthyProbeResult, NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 
 const CTRL_U = '\u0015';
 
@@ -22,8 +22,8 @@ const poll = (store: AppStore, failingService?: string, latencyMs = 5): void => 
         check: target.id,
         result:
           target.service === failingService && target.node === 'node02'
-            ? failed(nowMs, 'refused', 'refused')
-            : answerOk(target, nowMs, latencyMs),
+            ? failedProbeResult(nowMs, 'refused', 'refused')
+            : healthyProbeResult(target, nowMs, latencyMs),
       }),
     );
     store.dispatch({ kind: 'observed', observations, nowMs });

@@ -1,7 +1,7 @@
 /** Checks that a burst of log lines costs no more rendering than the rows that are seen. */
 import { expect, it } from 'vitest';
 import type { LogEntry } from '../../../src/logs/log-types.ts';
-import { hearLogs, logEntry } from '../../helpers/log-news.ts';
+import { dispatchLogBatches, logEntry } from '../../helpers/log-batches.ts';
 import { mount } from '../../helpers/mount.tsx';
 import { sampleStore } from '../../helpers/sample-cluster.ts';
 
@@ -21,7 +21,7 @@ it('renders only the visible lines, and each of them once', () => {
   screen.press('L');
   const receiveEntries = (entries: readonly LogEntry[]): string => {
     renderedLines.length = 0;
-    hearLogs(store, [{ node: 'node01', entries, shed: 0 }], { node01: { state: 'live' } });
+    dispatchLogBatches(store, [{ node: 'node01', entries, shed: 0 }], { node01: { state: 'live' } });
     return screen.text();
   };
 

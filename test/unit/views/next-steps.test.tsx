@@ -3,11 +3,11 @@
 import { expect, it } from 'vitest';
 import type { Observation } from '../../../src/model/observation.ts';
 import { NextSteps } from '../../../src/views/steps/steps-view.tsx';
-import { palette } from '../../helpers/keys.ts';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { mount, textOf } from '../../helpers/mount.tsx';
 import { NOW_MS, sampleStore } from '../../helpers/sample-cluster.ts';
 import { NEXT_LABEL, pattern, readLogStep, restartStep } from '../../helpers/screen-text.ts';
-import { fail, pass } from '../diagnose/world.ts';
+import { failingProbe, passingProbe } from '../diagnose/world.ts';
 
 it('shows the whole text of a long step without truncating it', () => {
   const store = sampleStore('quorum-lost');
@@ -33,19 +33,21 @@ it('explains that the last-resort step applies only when nothing else helps', ()
     const observations = targets.map((target): Observation => {
       const isSlow = target.instance === 'chainfire@node01';
       const result =
-        target.node === 'node02' ? fail(nowMs, 'timeout') : pass(target, nowMs, {}, isSlow ? 1400 : 4);
+        target.node === 'node02'
+          ? failingProbe(nowMs, 'timeout')
+          : passingProbe(target, nowMs, {}, isSlow ? 1400 : 4);
       return { kind: 'probe', check: target.id, result };
     });
     store.dispatch({ kind: 'observed', observations, nowMs });
   }
   const screen = mount(store);
-  screen.press(...palette('next steps'));
+  screen.press(...paletteKeys('next steps'));
   expect(screen.text()).toMatch(/ 2 steps.*\. The last resort is for when nothing else helps\./u);
 });
 
 it('offers the L key to open the log that a manual step refers to', () => {
   const screen = mount(sampleStore('quorum-lost'));
-  screen.press(...palette('next steps'));
+  screen.press(...paletteKeys('next steps'));
   expect(screen.text()).toMatch(/how +manual; L shows the log of chainfire@node02/u);
   expect(screen.text()).toMatch(/^ F fix {2}L logs /mu);
 });

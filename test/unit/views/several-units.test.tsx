@@ -6,8 +6,8 @@ import { type AppStore, createAppStore } from '../../../src/state/store.ts';
 import { SubjectPage } from '../../../src/views/detail/subject-page.tsx';
 import { textOf } from '../../helpers/mount.tsx';
 import { failedWithExit } from '../../helpers/screen-text.ts';
-import { failed, forgotten, poolTopology, poolUnits } from '../../helpers/worker-pool.ts';
-import { OPTIONS, START, worldOf } from '../diagnose/world.ts';
+import { FAILED_WORKER, poolTopology, poolUnits, UNLOADED_WORKER } from '../../helpers/worker-pool.ts';
+import { EVALUATION_OPTIONS, START_MS, worldWithNodes } from '../diagnose/world.ts';
 
 const workerLogLine = (id: number, atMs: number, text: string): LogLine => ({
   ...{ unit: `worker@${id}.service`, atMs, text, priority: 6, from: 'unit' },
@@ -15,20 +15,20 @@ const workerLogLine = (id: number, atMs: number, text: string): LogLine => ({
 
 const workerPoolStore = (): AppStore => {
   const topology = poolTopology();
-  const { inventory } = worldOf(1, undefined, topology);
+  const { inventory } = worldWithNodes(1, undefined, topology);
   const store = createAppStore({
-    ...{ topology, inventory, options: OPTIONS, nowMs: START, timeZone: 0 },
+    ...{ topology, inventory, options: EVALUATION_OPTIONS, nowMs: START_MS, timeZone: 0 },
     mode: { readOnly: false, source: 'live' },
   });
-  const units = poolUnits({ 'worker@2.service': failed, 'worker@10.service': forgotten });
-  const lines = [workerLogLine(2, START + 20, 'second'), workerLogLine(1, START + 10, 'first')];
+  const units = poolUnits({ 'worker@2.service': FAILED_WORKER, 'worker@10.service': UNLOADED_WORKER });
+  const lines = [workerLogLine(2, START_MS + 20, 'second'), workerLogLine(1, START_MS + 10, 'first')];
   const observations: readonly Observation[] = [
-    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START } },
-    { kind: 'feed', node: 'node01', feed: 'journal', state: { state: 'live', sinceMs: START } },
+    { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
+    { kind: 'feed', node: 'node01', feed: 'journal', state: { state: 'live', sinceMs: START_MS } },
     { kind: 'log', node: 'node01', lines, dropped: 0 },
-    { kind: 'units', node: 'node01', snapshot: { atMs: START, monotonicMs: 1_000_000, units } },
+    { kind: 'units', node: 'node01', snapshot: { atMs: START_MS, monotonicMs: 1_000_000, units } },
   ];
-  store.dispatch({ kind: 'observed', observations, nowMs: START });
+  store.dispatch({ kind: 'observed', observations, nowMs: START_MS });
   return store;
 };
 

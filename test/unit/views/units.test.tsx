@@ -11,7 +11,7 @@ import { customCommandTargets } from '../../../src/state/custom-commands.ts';
 import type { Effect } from '../../../src/state/effects.ts';
 import { createAppStore } from '../../../src/state/store.ts';
 import { mount } from '../../helpers/mount.tsx';
-import { worldOf } from '../diagnose/world.ts';
+import { worldWithNodes } from '../diagnose/world.ts';
 
 const MAX_UNITS = 2000;
 
@@ -41,7 +41,7 @@ const readList = (
 
 const openUnitsView = (
   lists: Readonly<Record<string, UnitList>>,
-  { topology, inventory, options } = worldOf(4),
+  { topology, inventory, options } = worldWithNodes(4),
 ) => {
   const store = createAppStore({
     ...{ topology, inventory, options, nowMs: Date.parse('2026-12-26T13:10:55Z'), timeZone: 0 },
@@ -123,7 +123,7 @@ it('targets only the nodes of the selected row, not all nodes of the service', a
 });
 
 it('refuses an action on a unit that is one of several units of a service', async () => {
-  const world = worldOf(4);
+  const world = worldWithNodes(4);
   const services = world.topology.services.map((one) =>
     one.name === 'iam' ? { ...one, moreUnits: ['backup.service'] } : one,
   );
@@ -136,7 +136,7 @@ it('refuses an action on a unit that is one of several units of a service', asyn
 });
 
 it('refuses an action on a unit that matches ignoreUnits', async () => {
-  const world = worldOf(4);
+  const world = worldWithNodes(4);
   const options = { ...world.options, ignoredUnits: ['back*.service'] };
   const { effects, press } = openUnitsView({ node01: await readList() }, { ...world, options });
   expect(press('r')).toContain('ignoreUnits');

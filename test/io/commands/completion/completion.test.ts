@@ -3,9 +3,9 @@
 import { spawnSync } from 'node:child_process';
 import { expect, it } from 'vitest';
 import { completionScripts } from '../../../../src/commands/completion.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 
-it.skipIf(toolOrSkip('bash') !== undefined)(
+it.skipIf(missingToolReason('bash') !== undefined)(
   'prints no error in a bash with set -u when there are no candidates',
   () => {
     const script = `

@@ -6,7 +6,7 @@ import { BusClient } from '../../../../src/observe/systemd/bus-client.ts';
 import type { Message } from '../../../../src/observe/systemd/dbus/message.ts';
 import { busLabel } from '../../../../src/observe/systemd/dbus/message.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
-import { ssh, startTestDemo } from '../demos.ts';
+import { runSsh, startTestDemo } from '../demos.ts';
 
 type ReceivedSignals = {
   /** The job signals, such as "JobRemoved iam.service done". */
@@ -60,7 +60,7 @@ const subscribeToBus = async (demo: Demo, node: string) => {
 test('the system bus reports a stop as a real systemd does', async () => {
   const demo = await startTestDemo();
   const { signals } = await subscribeToBus(demo, 'node02');
-  const stopCommand = ssh(demo, ['node02', 'sudo -n systemctl stop iam.service']);
+  const stopCommand = runSsh(demo, ['node02', 'sudo -n systemctl stop iam.service']);
   await waitFor(() => expect(signals.states.get('iam_2eservice')).toEqual(['deactivating/stop-sigterm']));
   demo.advanceTo(demo.world.nowMs + 1000);
   await stopCommand;
@@ -106,12 +106,12 @@ test('the bridge disconnects a client that does not speak D-Bus, and refuses an 
   const demo = await startTestDemo();
   const login = '\0AUTH EXTERNAL\r\nDATA\r\nBEGIN\r\n';
   expect(
-    await ssh(demo, ['node01', 'systemd-stdio-bridge'], `${login}GET / HTTP/1.1\r\n\r\nHost: node01\r\n`),
+    await runSsh(demo, ['node01', 'systemd-stdio-bridge'], `${login}GET / HTTP/1.1\r\n\r\nHost: node01\r\n`),
   ).toMatchObject({
     code: 1,
     out: expect.stringMatching(/^DATA\r\nOK [0-9a-f]{32}\r\n$/),
   });
-  expect(await ssh(demo, ['node01', 'systemd-stdio-bridge'], '\0AUTH KERBEROS\r\n')).toMatchObject({
+  expect(await runSsh(demo, ['node01', 'systemd-stdio-bridge'], '\0AUTH KERBEROS\r\n')).toMatchObject({
     code: 0,
     out: 'ERROR\r\n',
   });

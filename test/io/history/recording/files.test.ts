@@ -14,9 +14,9 @@ import { openRecording } from '../../../../src/history/recording/reader.ts';
 import type { FileSummaryCache } from '../../../../src/history/recording/spans.ts';
 import type { RecorderOptions } from '../../../../src/history/recording/writer.ts';
 import type { AppState } from '../../../../src/state/state.ts';
-import { START, type World, worldOf } from '../../../unit/diagnose/world.ts';
+import { START_MS, type World, worldWithNodes } from '../../../unit/diagnose/world.ts';
+import { comparableEvaluation } from '../../../unit/history/recording/record-batches.ts';
 import { recordingConsole } from '../../../unit/history/recording/recording-console.ts';
-import { judgementOf } from '../../../unit/history/recording/replayed.ts';
 
 let directory: string;
 beforeEach(() => {
@@ -33,7 +33,7 @@ const toArray = async <T>(items: AsyncIterable<T>): Promise<T[]> => {
   return collected;
 };
 const files = (): string[] => readdirSync(directory).sort();
-const timesOf = (moments: readonly Moment[]): number[] => moments.map(({ nowMs }) => nowMs - START);
+const timesOf = (moments: readonly Moment[]): number[] => moments.map(({ nowMs }) => nowMs - START_MS);
 
 describe('a recording on disk', () => {
   test('has mode 0600, and replays every moment and change, or the state at a given time', async () => {
@@ -44,16 +44,20 @@ describe('a recording on disk', () => {
     for (const name of files()) expect(statSync(join(directory, name)).mode & 0o777).toBe(0o600);
 
     const recording = await openRecording([directory]);
-    expect(recording).toMatchObject({ cluster: 'test', toMs: START + 25 * 60_000, problems: [] });
+    expect(recording).toMatchObject({ cluster: 'test', toMs: START_MS + 25 * 60_000, problems: [] });
     const moments = await toArray(recording.moments());
-    expect(moments.map(({ cluster }) => judgementOf(cluster))).toEqual(
-      states.map(({ cluster }) => judgementOf(cluster)),
+    expect(moments.map(({ cluster }) => comparableEvaluation(cluster))).toEqual(
+      states.map(({ cluster }) => comparableEvaluation(cluster)),
     );
     expect(await toArray(recording.changes())).toEqual(states.at(-1)?.events.toReversed());
-    const middle = await recording.at(START + 14.5 * 60_000);
-    expect(middle && judgementOf(middle.cluster)).toEqual(judgementOf((states[13] as AppState).cluster));
-    expect(await recording.at(START)).toBeUndefined();
-    const selection = await toArray(recording.moments({ fromMs: START + 600_000, toMs: START + 720_000 }));
+    const middle = await recording.at(START_MS + 14.5 * 60_000);
+    expect(middle && comparableEvaluation(middle.cluster)).toEqual(
+      comparableEvaluation((states[13] as AppState).cluster),
+    );
+    expect(await recording.at(START_MS)).toBeUndefined();
+    const selection = await toArray(
+      recording.moments({ fromMs: START_MS + 600_000, toMs: START_MS + 720_000 }),
+    );
     expect(timesOf(selection)).toEqual([600_000, 660_000, 720_000]);
   });
 
@@ -67,14 +71,16 @@ describe('a recording on disk', () => {
     }
     await close();
     const recording = await openRecording([directory]);
-    const changes = new Set((await toArray(recording.changes())).map(({ atMs }) => (atMs - START) / MINUTE));
+    const changes = new Set(
+      (await toArray(recording.changes())).map(({ atMs }) => (atMs - START_MS) / MINUTE),
+    );
     expect([...changes]).toEqual([1, 63, 64, 363, 364]);
-    const timeAtMinute = (minute: number): number => START + minute * MINUTE;
+    const timeAtMinute = (minute: number): number => START_MS + minute * MINUTE;
     const firstChangeMinute = async (
       selection: AsyncGenerator<{ readonly atMs: number }>,
     ): Promise<number | undefined> => {
       const atMs = (await selection.next()).value?.atMs;
-      return atMs === undefined ? undefined : (atMs - START) / MINUTE;
+      return atMs === undefined ? undefined : (atMs - START_MS) / MINUTE;
     };
     for (const minute of [0, 1, 30, 62, 63, 64, 200, 362, 363, 400, 480]) {
       const order = [...changes];
@@ -89,7 +95,7 @@ describe('a recording on disk', () => {
     for (const name of files().slice(20, 60)) writeFileSync(join(directory, name), gzipSync('not\nours\n'));
     const minutesNewestFirst: number[] = [];
     for await (const { atMs } of recording.changesNewestFirst(timeAtMinute(363)))
-      minutesNewestFirst.push((atMs - START) / MINUTE);
+      minutesNewestFirst.push((atMs - START_MS) / MINUTE);
     expect([...new Set(minutesNewestFirst)]).toEqual([363, 64, 63, 1]);
     expect(recording.problems).toEqual([]);
   });
@@ -122,7 +128,7 @@ describe('a recording on disk', () => {
 
   test("uses only one console's moments for a period that two consoles recorded", async () => {
     const first = openConsole();
-    const second = openConsole({ pid: 2 }, worldOf(), START + 3000);
+    const second = openConsole({ pid: 2 }, worldWithNodes(), START_MS + 3000);
     for (let count = 0; count < 3; count += 1) first.poll();
     for (let count = 0; count < 4; count += 1) second.poll();
     await Promise.all([first.close(), second.close()]);
@@ -132,7 +138,7 @@ describe('a recording on disk', () => {
 
   test('fills the gap of a suspended console with the moments of another console', async () => {
     const suspended = openConsole();
-    const second = openConsole({ pid: 2 }, worldOf(), START + 1000);
+    const second = openConsole({ pid: 2 }, worldWithNodes(), START_MS + 1000);
     suspended.poll();
     for (let count = 0; count < 4; count += 1) second.poll([], 600_000);
     suspended.poll([], 3_600_000);
@@ -148,7 +154,7 @@ describe('a recording on disk', () => {
     poll();
     await close();
     const recording = await openRecording([directory]);
-    expect(await toArray(recording.moments({ fromMs: START }))).toHaveLength(3);
+    expect(await toArray(recording.moments({ fromMs: START_MS }))).toHaveLength(3);
     expect(await toArray(recording.moments())).toHaveLength(5);
   });
 
@@ -167,15 +173,19 @@ describe('a recording on disk', () => {
     await pollIntoNewFile(-TEN_YEARS_MS);
     await pollIntoNewFile();
     await close();
-    const futureFiles = files().filter((name) => (readFileName(name)?.startMs ?? 0) >= START + TEN_YEARS_MS);
+    const futureFiles = files().filter(
+      (name) => (readFileName(name)?.startMs ?? 0) >= START_MS + TEN_YEARS_MS,
+    );
     expect([futureFiles.length, files().length]).toEqual([4, 8]);
-    const nowMs = START + 10 * 300_000;
+    const nowMs = START_MS + 10 * 300_000;
     const recording = await openRecording([directory], { nowMs });
     expect(recording.problems).toEqual([expect.stringContaining('the clock of this host was wrong')]);
     const times = timesOf(await toArray(recording.moments()));
     expect(times).toEqual([300_000, 600_000, 1_500_000, 1_800_000]);
     // If all files are in the future, the current clock may be the wrong one, so they are read.
-    expect((await openRecording([directory], { nowMs: START - TEN_YEARS_MS })).toMs).toBe(START + 1_800_000);
+    expect((await openRecording([directory], { nowMs: START_MS - TEN_YEARS_MS })).toMs).toBe(
+      START_MS + 1_800_000,
+    );
   });
 
   test('deletes files beyond the configured number of hours', async () => {
@@ -199,7 +209,7 @@ describe('a recording on disk', () => {
     poll([], -24 * 3_600_000);
     for (let count = 0; count < 12; count += 1) {
       poll([], 301_000);
-      const writtenMs = START + 1_204_000 - 24 * 3_600_000 + (count + 1) * 301_000;
+      const writtenMs = START_MS + 1_204_000 - 24 * 3_600_000 + (count + 1) * 301_000;
       const name = new Date(writtenMs).toISOString().replaceAll(':', '');
       await expect.poll(() => files().some((file) => file.startsWith(name))).toBe(true);
     }
@@ -272,7 +282,7 @@ describe('a damaged or foreign recording file', () => {
     const recording = await openRecording([path]);
     expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000]);
     expect(recording.problems).toEqual([expect.stringContaining('t: Invalid input')]);
-    expect((await recording.at(START + 8000))?.nowMs).toBe(START + 4000);
+    expect((await recording.at(START_MS + 8000))?.nowMs).toBe(START_MS + 4000);
   });
 
   test('has its control characters removed when read', async () => {
@@ -293,7 +303,7 @@ describe('a damaged or foreign recording file', () => {
     ['another name', { id: 'a', cluster: 'renamed' }, true],
     ['another id', { id: 'b' }, false],
   ])('is matched to its cluster by id, not by name: %s', async (_, change, isSame) => {
-    const world = worldOf();
+    const world = worldWithNodes();
     for (const [pid, identity] of [{ id: 'a' }, change].entries()) {
       const { poll, close } = openConsole(
         { pid },
@@ -308,7 +318,7 @@ describe('a damaged or foreign recording file', () => {
 
   test('is refused when it is from another cluster than the rest of the directory', async () => {
     await record();
-    const foreign = worldOf();
+    const foreign = worldWithNodes();
     const { poll, close } = openConsole(
       { pid: 2 },
       { ...foreign, inventory: { ...foreign.inventory, cluster: 'other' } },

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { fileName } from '../../../../src/history/recording/format.ts';
 import { openRecording } from '../../../../src/history/recording/reader.ts';
-import { START } from '../../../unit/diagnose/world.ts';
+import { START_MS } from '../../../unit/diagnose/world.ts';
 import { recordingConsole } from '../../../unit/history/recording/recording-console.ts';
 
 const MEGABYTE = 1_000_000;
@@ -43,7 +43,7 @@ const fillDisk = (directory: string): string => {
 
 /** Writes a 0.8 MB recording of this age, and returns its file name. */
 const writeOldRecording = (directory: string, minutesAgo: number): string => {
-  const startMs = START - minutesAgo * 60_000;
+  const startMs = START_MS - minutesAgo * 60_000;
   const name = fileName({ startMs, writer: 'old', number: 1000 - minutesAgo });
   writeFileSync(join(directory, name), Buffer.alloc(0.8 * MEGABYTE));
   utimesSync(join(directory, name), startMs / 1000, startMs / 1000);
@@ -55,11 +55,11 @@ test('a full disk deletes the oldest recordings, but keeps those of the last hou
   if (directory === undefined) return context.skip('only root can mount a small disk');
   const oldFiles = [300, 200, 30].map((minutes) => writeOldRecording(directory, minutes));
   fillDisk(directory);
-  const { poll, close, news, stopped } = recordingConsole({ directory });
+  const { poll, close, notices, stopped } = recordingConsole({ directory });
   await expect
     .poll(() => {
       poll();
-      return news;
+      return notices;
     })
     .toEqual(['the disk is full: the oldest recordings were deleted']);
   const files = readdirSync(directory);
@@ -78,12 +78,12 @@ test('recording pauses on a full disk if nothing can be deleted, and resumes whe
   if (directory === undefined) return context.skip('only root can mount a small disk');
   const recentFile = writeOldRecording(directory, 30);
   const filler = fillDisk(directory);
-  const { poll, close, news, stopped } = recordingConsole({ directory });
+  const { poll, close, notices, stopped } = recordingConsole({ directory });
   const pollUntil = (wanted: readonly string[]): Promise<void> =>
     expect
       .poll(() => {
         poll();
-        return news;
+        return notices;
       })
       .toEqual(wanted);
   const pausedNotice = 'the disk is full: recording waits until there is space';
@@ -94,7 +94,7 @@ test('recording pauses on a full disk if nothing can be deleted, and resumes whe
   await close();
   expect(stopped).toEqual([]);
   rmSync(join(directory, recentFile));
-  expect((await openRecording([directory])).toMs).toBeGreaterThan(START);
+  expect((await openRecording([directory])).toMs).toBeGreaterThan(START_MS);
 });
 
 test('a read-only disk is named as the reason why nothing is recorded', async (context) => {

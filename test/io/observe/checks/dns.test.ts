@@ -9,7 +9,7 @@ import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { readDnsResponse } from '../../../../src/observe/checks/dns.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { dnsSpec, target } from '../../../unit/observe/checks/target.ts';
+import { dnsSpec, loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const proberWith = (timeoutMs = 5000) =>
@@ -55,14 +55,14 @@ describe('the DNS probe', () => {
       },
       host === '::1' ? host : '127.0.0.1',
     );
-    const result = await probe(target(port, dnsSpec(), { host }));
+    const result = await probe(loopbackTarget(port, dnsSpec(), { host }));
     expect(result).toMatchObject({
       ok: true,
       response: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
     });
     expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
     expect(result.phases.dnsMs === undefined).toBe(host !== 'localhost');
-    for (let i = 0; i < 5; i += 1) await probe(target(port, dnsSpec(), { host }));
+    for (let i = 0; i < 5; i += 1) await probe(loopbackTarget(port, dnsSpec(), { host }));
     expect(ids.size).toBeGreaterThan(2);
   });
 
@@ -70,7 +70,7 @@ describe('the DNS probe', () => {
     const port = await startDnsServer((query) => [
       responseTo(query, [aRecord('127.0.0.1')], { questions: [{ type: 'A', name: 'HEALTH.Local' }] }),
     ]);
-    expect(failureOf(await probe(target(port, dnsSpec({ query: 'health.local.' }))))).toBe('none');
+    expect(failureOf(await probe(loopbackTarget(port, dnsSpec({ query: 'health.local.' }))))).toBe('none');
   });
 
   it.each([
@@ -81,38 +81,38 @@ describe('the DNS probe', () => {
     [11, 'RCODE_11'],
   ])('reports rcode %i as %s', async (rcode, name) => {
     const port = await startDnsServer((query) => [responseTo(query, [], { flags: rcode })]);
-    const result = await probe(target(port, dnsSpec()));
+    const result = await probe(loopbackTarget(port, dnsSpec()));
     expect(failureOf(result)).toBe(`status: ${name}`);
     expect(result.response).toEqual({ kind: 'dns', rcode: name, addresses: [] });
     const noQuestionPort = await startDnsServer((query) => [
       responseTo(query, [], { flags: rcode, questions: [] }),
     ]);
-    expect(failureOf(await probe(target(noQuestionPort, dnsSpec())))).toBe(`status: ${name}`);
+    expect(failureOf(await probe(loopbackTarget(noQuestionPort, dnsSpec())))).toBe(`status: ${name}`);
   });
 
   it('reports the returned records when the expected address is missing', async () => {
     const wrongAddressPort = await startDnsServer((query) => [
       responseTo(query, [aRecord('10.0.0.9'), aRecord('10.0.0.8')]),
     ]);
-    expect(failureOf(await probe(target(wrongAddressPort, dnsSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(wrongAddressPort, dnsSpec())))).toBe(
       'body: health.local is 10.0.0.9, 10.0.0.8, expected 127.0.0.1',
     );
     const noAddressPort = await startDnsServer((query) => [
       responseTo(query, [{ type: 'TXT', name: 'health.local', data: 'hi' }]),
     ]);
-    expect(failureOf(await probe(target(noAddressPort, dnsSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(noAddressPort, dnsSpec())))).toBe(
       'body: health.local is no address, expected 127.0.0.1',
     );
     const aliasPort = await startDnsServer((query) => [
       responseTo(query, [{ type: 'CNAME', name: 'health.local', data: 'h.\u001b[2Jlocal' }]),
     ]);
-    expect(failureOf(await probe(target(aliasPort, dnsSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(aliasPort, dnsSpec())))).toBe(
       'body: health.local is an alias without an address, h.·local, expected 127.0.0.1',
     );
     const truncatedPort = await startDnsServer((query) => [
       responseTo(query, [], { flags: TRUNCATED_RESPONSE }),
     ]);
-    expect(failureOf(await probe(target(truncatedPort, dnsSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(truncatedPort, dnsSpec())))).toBe(
       'body: health.local is no address, expected 127.0.0.1 (truncated answer)',
     );
   });
@@ -129,7 +129,7 @@ describe('the DNS probe', () => {
         responseTo(query, [aRecord('127.0.0.1')]),
       ];
     });
-    expect(failureOf(await probe(target(port, dnsSpec())))).toBe('none');
+    expect(failureOf(await probe(loopbackTarget(port, dnsSpec())))).toBe('none');
   });
 
   it('reports a protocol failure if no response matches the query', async () => {
@@ -137,7 +137,7 @@ describe('the DNS probe', () => {
       responseTo(query, [aRecord('127.0.0.1')], { id: ((decode(query).id ?? 0) + 1) & 0xffff }),
       Buffer.from('not DNS at all'),
     ]);
-    expect(failureOf(await probe(target(port, dnsSpec()), 300))).toBe(
+    expect(failureOf(await probe(loopbackTarget(port, dnsSpec()), 300))).toBe(
       'protocol: 2 answers, none to the question asked',
     );
   });
@@ -146,7 +146,7 @@ describe('the DNS probe', () => {
     const port = await startDnsServer((query) => [
       responseTo(query, [aRecord('127.0.0.1')]).subarray(0, -missing),
     ]);
-    expect(failureOf(await probe(target(port, dnsSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(port, dnsSpec())))).toBe(
       `protocol: an answer cut short after ${58 - missing} bytes`,
     );
   });
@@ -155,43 +155,51 @@ describe('the DNS probe', () => {
     const garbage = await startDnsServer((query) => [
       Buffer.concat([query.subarray(0, 2), Buffer.alloc(40, 0xff)]),
     ]);
-    expect(failureOf(await probe(target(garbage, dnsSpec())))).toBe('protocol: 42 bytes that are not DNS');
+    expect(failureOf(await probe(loopbackTarget(garbage, dnsSpec())))).toBe(
+      'protocol: 42 bytes that are not DNS',
+    );
     const echo = await startDnsServer((query) => [query]);
-    expect(failureOf(await probe(target(echo, dnsSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(echo, dnsSpec())))).toBe(
       'protocol: the query was echoed instead of answered',
     );
   });
 
   it('reports a refused connection at once if nothing listens', async () => {
     const port = await servers.closedPort();
-    expect(failureOf(await probe(target(port, dnsSpec()), 600_000))).toMatch(/^refused: .*ECONNREFUSED/);
+    expect(failureOf(await probe(loopbackTarget(port, dnsSpec()), 600_000))).toMatch(
+      /^refused: .*ECONNREFUSED/,
+    );
   });
 
   it('reports why an address is unreachable', async () => {
     // Linux does not connect to a broadcast address unless asked for broadcasts; elsewhere there is no route.
-    const result = await probe(target(53, dnsSpec(), { host: '255.255.255.255' }), 600_000);
+    const result = await probe(loopbackTarget(53, dnsSpec(), { host: '255.255.255.255' }), 600_000);
     expect(failureOf(result)).toMatch(/^(?:\w+): .*(?:EACCES|ENETUNREACH|EHOSTUNREACH)/);
   });
 
   it('gives up after its timeout, and at once when it is stopped', async () => {
     const controller = new AbortController();
     const { port } = await servers.udp(() => controller.abort());
-    expect(failureOf(await probe(target(port, dnsSpec()), 300))).toBe('timeout: no answer within 300 ms');
-    const checkTimeoutResult = await probe(target(port, dnsSpec({ timeoutMs: 250 })), 600_000);
+    expect(failureOf(await probe(loopbackTarget(port, dnsSpec()), 300))).toBe(
+      'timeout: no answer within 300 ms',
+    );
+    const checkTimeoutResult = await probe(loopbackTarget(port, dnsSpec({ timeoutMs: 250 })), 600_000);
     expect(failureOf(checkTimeoutResult)).toBe('timeout: no answer within 250 ms');
     const secondController = new AbortController();
     const other = await servers.udp(() => secondController.abort());
     const abortedResult = await proberWith(600_000).probe(
-      target(other.port, dnsSpec()),
+      loopbackTarget(other.port, dnsSpec()),
       secondController.signal,
     );
     expect(failureOf(abortedResult)).toBe('timeout: stopped before it was answered');
   });
 
   it('fails if the host has no address, or if the question is too long', async () => {
-    expect(failureOf(await probe(target(53, dnsSpec(), { host: 'no-such-host.invalid' })))).toMatch(/^dns: /);
+    expect(failureOf(await probe(loopbackTarget(53, dnsSpec(), { host: 'no-such-host.invalid' })))).toMatch(
+      /^dns: /,
+    );
     const port = await startDnsServer(() => []);
-    expect((await probe(target(port, dnsSpec({ query: 'x'.repeat(600) })), 300)).ok).toBe(false);
+    expect((await probe(loopbackTarget(port, dnsSpec({ query: 'x'.repeat(600) })), 300)).ok).toBe(false);
   });
 });
 

@@ -18,14 +18,14 @@ import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts';
-import { target } from '../../../unit/observe/checks/target.ts';
+import { createTestCa, type IssuedCertificate, type TestCa } from '../../../helpers/tls.ts';
+import { loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const cleanups: (() => void)[] = [];
 const signal = new AbortController().signal;
 let ca: TestCa;
-let validCertificate: Issued;
+let validCertificate: IssuedCertificate;
 let prober: Prober;
 
 beforeAll(async () => {
@@ -114,7 +114,7 @@ const respondWithError =
 describe('a gRPC health check', () => {
   it.each([false, true])('passes on SERVING, and reuses one connection (TLS: %s)', async (tls) => {
     const { port, requests, sessions } = await startGrpcServer(respondWithMessage('00000000020801'), tls);
-    const checkTarget = target(port, spec({ tls, service: 'shop.Cart' }));
+    const checkTarget = loopbackTarget(port, spec({ tls, service: 'shop.Cart' }));
     for (let polls = 0; polls < 3; polls += 1) {
       const result = await probe(checkTarget);
       expect(result).toMatchObject({ ok: true, response: { kind: 'grpc', state: 'SERVING' } });
@@ -134,7 +134,7 @@ describe('a gRPC health check', () => {
     ['00000000020803', 'SERVICE_UNKNOWN', false],
   ])('fails on the message %s with the state %s', async (hex, state, rejectsRequests) => {
     const { port } = await startGrpcServer(respondWithMessage(hex));
-    const result = await probe(target(port, spec()));
+    const result = await probe(loopbackTarget(port, spec()));
     expect(result).toMatchObject({
       ok: false,
       response: { kind: 'grpc', state },
@@ -151,13 +151,13 @@ describe('a gRPC health check', () => {
     ['14', 'no s3cr3t-t0k3n\u001b[31m', 'status: gRPC status 14: no ***'],
   ])('describes the gRPC error status %s in the failure', async (status, message, failure) => {
     const { port } = await startGrpcServer(respondWithError(status, encodeURI(message)));
-    const result = await probe(target(port, spec({ service: 'shop.Cart' })));
+    const result = await probe(loopbackTarget(port, spec({ service: 'shop.Cart' })));
     expect(result.ok ? '' : `${result.failure.kind}: ${result.failure.detail}`).toContain(failure);
   });
 
   it('fails against non-gRPC servers, malformed messages and closed ports', async () => {
     const detailOf = async (port: number, tls: boolean): Promise<string> => {
-      const result = await probe(target(port, spec({ tls })));
+      const result = await probe(loopbackTarget(port, spec({ tls })));
       return result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;
     };
     const web = await startGrpcServer((response) => response.end('hello'));

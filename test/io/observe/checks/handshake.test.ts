@@ -13,7 +13,7 @@ import type { Handshake } from '../../../../src/observe/checks/handshake.ts';
 import { createProber, type HandshakeCheck, handshakeOf } from '../../../../src/observe/checks/prober.ts';
 import { probeTcp } from '../../../../src/observe/checks/tcp.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { target } from '../../../unit/observe/checks/target.ts';
+import { loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 const dialler = createDialler({ tls: { insecure: false }, clock: systemClock, routeTo: () => undefined });
 const servers = createServers();
@@ -32,7 +32,7 @@ const probeAgainst = async (check: object, onConnection: (socket: Socket) => voi
   const prober = createProber({
     ...{ tls: { insecure: false }, timeoutMs, clock: systemClock, random: () => 0.5 },
   });
-  return prober.probe(target(port, checkSchema.parse(check)), new AbortController().signal);
+  return prober.probe(loopbackTarget(port, checkSchema.parse(check)), new AbortController().signal);
 };
 
 it('a line check sends its commands, half-closes, and reads until the server closes', async () => {
@@ -92,7 +92,7 @@ it('gives up on a response that arrives in more than 1000 chunks', async () => {
   };
   const options = { timeoutMs: 3_600_000, clock: systemClock, dialler, handshake };
   const { signal } = new AbortController();
-  expect(await probeTcp(target(port, checkSchema.parse(mongoCheck)), options, signal)).toMatchObject({
+  expect(await probeTcp(loopbackTarget(port, checkSchema.parse(mongoCheck)), options, signal)).toMatchObject({
     failure: { kind: 'too-large', detail: 'answer in more than 1000 pieces' },
   });
 });
@@ -107,7 +107,9 @@ it.each(['isComplete', 'replies', 'read'])(
     const handshake = { ...handshakeOf(checkSchema.parse(redisCheck) as HandshakeCheck), [method]: broken };
     const options = { timeoutMs: 3_600_000, clock: systemClock, dialler, handshake };
     const { signal } = new AbortController();
-    expect(await probeTcp(target(port, checkSchema.parse(redisCheck)), options, signal)).toMatchObject({
+    expect(
+      await probeTcp(loopbackTarget(port, checkSchema.parse(redisCheck)), options, signal),
+    ).toMatchObject({
       failure: { kind: 'internal-error', detail: 'its answer could not be read: out of range' },
     });
   },

@@ -18,13 +18,13 @@ import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { BODY_KEPT_CHARS } from '../../../../src/observe/checks/http-response.ts';
 import { createProber, type Prober, type ProberOptions } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts';
-import { jsonSpec, target, textSpec } from '../../../unit/observe/checks/target.ts';
+import { createTestCa, type IssuedCertificate, type TestCa } from '../../../helpers/tls.ts';
+import { jsonSpec, loopbackTarget, textSpec } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const probers: Prober[] = [];
 let ca: TestCa;
-let validCertificate: Issued;
+let validCertificate: IssuedCertificate;
 let defaultProber: Prober;
 
 const proberWith = (options: Partial<ProberOptions> = {}): Prober => {
@@ -69,7 +69,7 @@ describe('a healthy endpoint', () => {
         request.url === '/health' ? '{"status":"healthy","raft":"leader","cluster_size":3}' : 'lost',
       );
     });
-    const result = await probe(target(port, jsonSpec()));
+    const result = await probe(loopbackTarget(port, jsonSpec()));
     expect(result).toMatchObject({
       ok: true,
       response: { kind: 'http', status: 200, json: { status: 'healthy', raft: 'leader', cluster_size: 3 } },
@@ -94,7 +94,7 @@ describe('a healthy endpoint', () => {
       names.push((request.socket as tls.TLSSocket).servername);
       response.end(HEALTHY_BODY);
     });
-    const result = await probe(target(port, jsonSpec(), { host: 'localhost' }));
+    const result = await probe(loopbackTarget(port, jsonSpec(), { host: 'localhost' }));
     expect(failureOf(result)).toBe('none');
     expect(result.phases.dnsMs).toBeGreaterThanOrEqual(0);
     expect(names).toEqual(['localhost']);
@@ -106,7 +106,9 @@ describe('a healthy endpoint', () => {
       names.push((request.socket as tls.TLSSocket).servername, request.headers.host);
       response.end(HEALTHY_BODY);
     });
-    expect(failureOf(await probe(target(port, jsonSpec(), { serverName: 'localhost' })))).toBe('none');
+    expect(failureOf(await probe(loopbackTarget(port, jsonSpec(), { serverName: 'localhost' })))).toBe(
+      'none',
+    );
     expect(names).toEqual(['localhost', `localhost:${port}`]);
   });
 
@@ -115,17 +117,17 @@ describe('a healthy endpoint', () => {
     const server = createServer(({ headers }, response) => response.end(String(hosts.push(headers.host))));
     const { port } = await servers.tcp((socket) => server.emit('connection', socket));
     for (const host of [{}, { host: '127.0.0.1' }])
-      await probe(target(port, textSpec({ kind: 'http', ...host }), { serverName: 'node01' }));
+      await probe(loopbackTarget(port, textSpec({ kind: 'http', ...host }), { serverName: 'node01' }));
     expect(hosts).toEqual([`node01:${port}`, `127.0.0.1:${port}`]);
   });
 
   it('may answer with text, and white space around it is ignored', async () => {
     const { port } = await servers.https(validCertificate, (_request, response) => response.end('ok\n'));
-    expect(await probe(target(port, textSpec()))).toMatchObject({
+    expect(await probe(loopbackTarget(port, textSpec()))).toMatchObject({
       ok: true,
       response: { status: 200, body: 'ok\n' },
     });
-    expect(failureOf(await probe(target(port, textSpec({ text: 'fine' }))))).toBe(
+    expect(failureOf(await probe(loopbackTarget(port, textSpec({ text: 'fine' }))))).toBe(
       'body: expected "fine", got "ok"',
     );
   });
@@ -138,7 +140,7 @@ describe('a healthy endpoint', () => {
       );
       response.writeHead(302, { location: 'https://evil.example/%1b[31m' }).end();
     });
-    const result = await probe(target(port, jsonSpec()));
+    const result = await probe(loopbackTarget(port, jsonSpec()));
     expect(failureOf(result)).toBe('status: 302 Found, redirects to https://evil.example/%1b[31m');
     expect(requestLines).toEqual(['GET /health no encoding']);
   });
@@ -147,7 +149,7 @@ describe('a healthy endpoint', () => {
 describe('connections', () => {
   it('are kept alive: many probes use one connection, and its certificate stays known', async () => {
     const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
-    const checkTarget = target(server.port, jsonSpec());
+    const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
     const first = await probe(checkTarget, prober);
     const results = [];
@@ -163,10 +165,10 @@ describe('connections', () => {
 
   it('that the server closed while idle are replaced without a failure', async () => {
     const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
-    const checkTarget = target(server.port, jsonSpec());
+    const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
     await probe(checkTarget, prober);
-    server.cut();
+    server.dropConnections();
     expect(failureOf(await probe(checkTarget, prober))).toBe('none');
     expect(server.accepted()).toBe(2);
   });
@@ -178,7 +180,7 @@ describe('connections', () => {
       if (requests === 2) request.socket.destroy();
       else response.end(HEALTHY_BODY);
     });
-    const checkTarget = target(server.port, jsonSpec());
+    const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
     await probe(checkTarget, prober);
     expect(failureOf(await probe(checkTarget, prober))).toBe('none');
@@ -191,7 +193,7 @@ describe('connections', () => {
       requests += 1;
       request.socket.destroy();
     });
-    const result = await probe(target(server.port, jsonSpec()));
+    const result = await probe(loopbackTarget(server.port, jsonSpec()));
     expect(failureOf(result)).toBe('protocol: connection reset or closed without an answer');
     expect(requests).toBe(1);
   });
@@ -205,7 +207,7 @@ describe('connections', () => {
       activeMs: systemClock.activeMs,
     };
     const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
-    const checkTarget = target(server.port, jsonSpec());
+    const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith({ clock });
     await probe(checkTarget, prober);
     aheadMs = 1000;
@@ -220,7 +222,7 @@ describe('connections', () => {
     const reply = `HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${HEALTHY_BODY.length}\r\n\r\n${HEALTHY_BODY}`;
     const respond = (socket: Socket) => socket.once('data', () => socket.end(reply));
     const first = await servers.tls(validCertificate, respond);
-    const checkTarget = target(first.port, jsonSpec());
+    const checkTarget = loopbackTarget(first.port, jsonSpec());
     const renew = async (): Promise<string> => failureOf(await probe(checkTarget));
     expect(await renew()).toBe('none');
     await first.close();
@@ -236,7 +238,7 @@ describe('connections', () => {
       await ca.issue({ notAfter: new Date(endsAtMs) }),
       (_request, response) => response.end(HEALTHY_BODY),
     );
-    const checkTarget = target(server.port, jsonSpec());
+    const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
     expect(failureOf(await probe(checkTarget, prober))).toBe('none');
     // A certificate is valid during the whole of its last second (RFC 5280, 4.1.2.5), and OpenSSL counts in seconds.
@@ -250,7 +252,7 @@ describe('connections', () => {
     const server = await servers.https(validCertificate, (_request, response) => {
       pendingResponses.push(() => response.end(HEALTHY_BODY));
     });
-    const checkTarget = target(server.port, jsonSpec());
+    const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
     const both = [probe(checkTarget, prober), probe(checkTarget, prober)];
     await until(() => pendingResponses.length === 2);
@@ -268,9 +270,9 @@ describe('connections', () => {
       if (requests < 3) response.end(HEALTHY_BODY);
     });
     const prober = proberWith();
-    await probe(target(server.port, jsonSpec({ id: 'other' })), prober);
-    await probe(target(server.port, jsonSpec()), prober);
-    const hanging = probe(target(server.port, jsonSpec()), prober);
+    await probe(loopbackTarget(server.port, jsonSpec({ id: 'other' })), prober);
+    await probe(loopbackTarget(server.port, jsonSpec()), prober);
+    const hanging = probe(loopbackTarget(server.port, jsonSpec()), prober);
     await until(() => requests === 3);
     await prober.close();
     expect((await hanging).ok).toBe(false);
@@ -290,7 +292,7 @@ describe('an unhealthy response', () => {
     const { port } = await servers.https(validCertificate, (_request, response) =>
       response.writeHead(status, headers).end(body),
     );
-    return probe(target(port, spec));
+    return probe(loopbackTarget(port, spec));
   };
 
   it('with status 503 keeps its body and its fields', async () => {
@@ -357,7 +359,7 @@ describe('an unhealthy response', () => {
         );
       });
     });
-    const plain = await probe(target(raw.port, jsonSpec()));
+    const plain = await probe(loopbackTarget(raw.port, jsonSpec()));
     const field = await probeResponse(200, JSON.stringify({ [evil]: evil, status: `x${evil}y` }));
     for (const result of [plain, field]) {
       // JSON text escapes control characters itself, so look at the values.
@@ -378,7 +380,7 @@ describe('an unhealthy response', () => {
     const { port } = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\n{"status":'));
     });
-    const result = await probe(target(port, jsonSpec()));
+    const result = await probe(loopbackTarget(port, jsonSpec()));
     expect(failureOf(result)).toBe('body: cut short after 10 bytes');
     expect(result.response).toMatchObject({ status: 200, body: '{"status":' });
     const chunked = await servers.tls(validCertificate, (socket) => {
@@ -386,7 +388,9 @@ describe('an unhealthy response', () => {
         socket.end('HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n5\r\n{"a":\r\n'),
       );
     });
-    expect(failureOf(await probe(target(chunked.port, jsonSpec())))).toBe('body: cut short after 5 bytes');
+    expect(failureOf(await probe(loopbackTarget(chunked.port, jsonSpec())))).toBe(
+      'body: cut short after 5 bytes',
+    );
   });
 
   it.each([
@@ -398,27 +402,29 @@ describe('an unhealthy response', () => {
     const { port } = await servers.tls(validCertificate, (socket) =>
       socket.once('data', () => socket.write(text)),
     );
-    expect(failureOf(await probe(target(port, jsonSpec())))).toMatch(/^protocol: .+/);
+    expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toMatch(/^protocol: .+/);
   });
 
   it('is refused if its header is larger than 16 KiB', async () => {
     const { port } = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => socket.write(`HTTP/1.1 200 OK\r\nx-long: ${'y'.repeat(100_000)}\r\n`));
     });
-    expect(failureOf(await probe(target(port, jsonSpec())))).toBe('too-large: header larger than 16 KiB');
+    expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toBe(
+      'too-large: header larger than 16 KiB',
+    );
   });
 });
 
 describe('an unreachable or unresponsive endpoint', () => {
   it('is reported if it refuses the connection', async () => {
     const port = await servers.closedPort();
-    expect(failureOf(await probe(target(port, jsonSpec())))).toBe(
+    expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toBe(
       `refused: connect ECONNREFUSED 127.0.0.1:${port}`,
     );
   });
 
   it('is reported if its name does not resolve', async () => {
-    const result = await probe(target(1, jsonSpec(), { host: 'no-such-host.invalid' }));
+    const result = await probe(loopbackTarget(1, jsonSpec(), { host: 'no-such-host.invalid' }));
     expect(failureOf(result)).toMatch(/^dns: getaddrinfo (ENOTFOUND|EAI_AGAIN) no-such-host\.invalid$/);
   });
 
@@ -426,12 +432,14 @@ describe('an unreachable or unresponsive endpoint', () => {
     const { port } = await servers.tcp((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 400 Bad\r\n\r\n')),
     );
-    expect(failureOf(await probe(target(port, jsonSpec())))).toBe('no-tls: answers, but not with TLS');
+    expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toBe(
+      'no-tls: answers, but not with TLS',
+    );
   });
 
   it('is reported if it closes the connection during the TLS handshake', async () => {
     const { port } = await servers.tcp((socket) => socket.end());
-    expect(failureOf(await probe(target(port, jsonSpec())))).toMatch(/^protocol: /);
+    expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toMatch(/^protocol: /);
   });
 
   it('times out before TLS, before the answer or in the middle of the answer', async () => {
@@ -441,13 +449,13 @@ describe('an unreachable or unresponsive endpoint', () => {
     const partialResponseServer = await servers.https(validCertificate, (_request, response) =>
       response.write('{"status":'),
     );
-    expect(failureOf(await probe(target(noTlsServer.port, jsonSpec()), prober))).toBe(
+    expect(failureOf(await probe(loopbackTarget(noTlsServer.port, jsonSpec()), prober))).toBe(
       'timeout: connected, but no TLS within 300 ms',
     );
-    expect(failureOf(await probe(target(noResponseServer.port, jsonSpec()), prober))).toBe(
+    expect(failureOf(await probe(loopbackTarget(noResponseServer.port, jsonSpec()), prober))).toBe(
       'timeout: no answer within 300 ms',
     );
-    const halfway = await probe(target(partialResponseServer.port, jsonSpec()), prober);
+    const halfway = await probe(loopbackTarget(partialResponseServer.port, jsonSpec()), prober);
     expect(failureOf(halfway)).toBe('timeout: answer begun, but unfinished after 300 ms');
     expect(halfway.response).toMatchObject({ status: 200, body: '{"status":' });
     // None of the three leaves a connection behind.
@@ -459,7 +467,7 @@ describe('an unreachable or unresponsive endpoint', () => {
       response.end(HEALTHY_BODY);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
     });
-    const result = await probe(target(server.port, jsonSpec()), proberWith({ timeoutMs: 300 }));
+    const result = await probe(loopbackTarget(server.port, jsonSpec()), proberWith({ timeoutMs: 300 }));
     expect(failureOf(result)).toBe('none');
     expect(result.phases.lateMs).toBeGreaterThan(900);
     expect(result.phases.totalMs).toBeLessThan(result.phases.lateMs ?? 0);
@@ -468,9 +476,9 @@ describe('an unreachable or unresponsive endpoint', () => {
   it('times out after the timeout of its check, if the check has one', async () => {
     const noResponseServer = await servers.https(validCertificate, () => {});
     const prober = proberWith({ timeoutMs: 600_000 });
-    expect(failureOf(await probe(target(noResponseServer.port, jsonSpec({ timeoutMs: 250 })), prober))).toBe(
-      'timeout: no answer within 250 ms',
-    );
+    expect(
+      failureOf(await probe(loopbackTarget(noResponseServer.port, jsonSpec({ timeoutMs: 250 })), prober)),
+    ).toBe('timeout: no answer within 250 ms');
   });
 
   it('cannot extend the timeout by trickling single bytes', async () => {
@@ -478,7 +486,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     const { port } = await servers.https(validCertificate, (_request, response) => {
       timers.push(setInterval(() => response.write(' '), 20));
     });
-    const result = await probe(target(port, jsonSpec()), proberWith({ timeoutMs: 400 }));
+    const result = await probe(loopbackTarget(port, jsonSpec()), proberWith({ timeoutMs: 400 }));
     for (const timer of timers) clearInterval(timer);
     expect(failureOf(result)).toBe('timeout: answer begun, but unfinished after 400 ms');
   });
@@ -490,27 +498,30 @@ describe('an unreachable or unresponsive endpoint', () => {
     });
     const prober = proberWith({ timeoutMs: 600_000 });
     const controller = new AbortController();
-    const result = prober.probe(target(server.port, jsonSpec()), controller.signal);
+    const result = prober.probe(loopbackTarget(server.port, jsonSpec()), controller.signal);
     await until(() => hasRequest);
     controller.abort();
     expect(failureOf(await result)).toBe('timeout: stopped before it was answered');
     await until(() => server.open() === 0);
-    const aborted = await prober.probe(target(server.port, jsonSpec()), controller.signal);
+    const aborted = await prober.probe(loopbackTarget(server.port, jsonSpec()), controller.signal);
     expect(failureOf(aborted)).toBe('timeout: stopped before it was answered');
   });
 
   it('is an ordinary failure if its address or path is invalid', async () => {
-    expect((await probe(target(1, jsonSpec(), { host: 'not a host' }))).ok).toBe(false);
-    expect((await probe(target(1, jsonSpec({ path: 'no slash' })))).ok).toBe(false);
+    expect((await probe(loopbackTarget(1, jsonSpec(), { host: 'not a host' }))).ok).toBe(false);
+    expect((await probe(loopbackTarget(1, jsonSpec({ path: 'no slash' })))).ok).toBe(false);
   });
 });
 
 describe('certificate validation', () => {
-  const targetWithCertificate = async (certificate: Issued, options = {}): Promise<CheckTarget> => {
+  const targetWithCertificate = async (
+    certificate: IssuedCertificate,
+    options = {},
+  ): Promise<CheckTarget> => {
     const { port } = await servers.https({ ...certificate, ...options }, (_request, response) =>
       response.end(HEALTHY_BODY),
     );
-    return target(port, jsonSpec());
+    return loopbackTarget(port, jsonSpec());
   };
   const past = { notBefore: new Date('2020-01-01T00:00:00Z'), notAfter: new Date('2021-02-03T00:00:00Z') };
   const future = { notBefore: new Date('2090-01-01T00:00:00Z'), notAfter: new Date('2091-01-01T00:00:00Z') };
@@ -612,10 +623,12 @@ describe('certificate validation', () => {
       expect(result).toMatchObject({ ok: true, insecure: true, response: { status: 200 } });
       expect(result.certificate).toBeDefined();
     }
-    expect(await probe(target(await servers.closedPort(), jsonSpec()), insecureProber)).toMatchObject({
-      ok: false,
-      insecure: true,
-    });
+    expect(await probe(loopbackTarget(await servers.closedPort(), jsonSpec()), insecureProber)).toMatchObject(
+      {
+        ok: false,
+        insecure: true,
+      },
+    );
   });
 
   it('includes a client certificate if the node asks for one', async () => {
@@ -660,9 +673,9 @@ describe('per-service credentials', () => {
       credentials: new Map([['etcd', { headers, ca: other.cert, ...client }]]),
     });
     expect(
-      failureOf(await probe(target(mutualTlsServer.port, jsonSpec(), { service: 'etcd' }), prober)),
+      failureOf(await probe(loopbackTarget(mutualTlsServer.port, jsonSpec(), { service: 'etcd' }), prober)),
     ).toBe('none');
-    expect(failureOf(await probe(target(ordinaryServer.port, jsonSpec()), prober))).toBe('none');
+    expect(failureOf(await probe(loopbackTarget(ordinaryServer.port, jsonSpec()), prober))).toBe('none');
     expect(receivedHeaders).toMatchObject([headers, { accept: '*/*' }]);
     expect(receivedHeaders[1]).not.toHaveProperty('authorization');
   });
@@ -674,7 +687,7 @@ describe('per-service credentials', () => {
       response.end(JSON.stringify({ status: 'healthy', headers: request.headers, token }));
     });
     const credentials = new Map([['svc', { headers: { authorization: 'Bearer s3cr3t-t0k3n' } }]]);
-    const result = await probe(target(port, jsonSpec()), proberWith({ credentials }));
+    const result = await probe(loopbackTarget(port, jsonSpec()), proberWith({ credentials }));
     expect(JSON.stringify(result)).not.toContain('s3cr3t');
     expect(result).toMatchObject({
       failure: { detail: '302 Found, redirects to /login?token=***' },
@@ -689,7 +702,9 @@ describe('a body pattern that backtracks catastrophically', () => {
       response.end(`${'a'.repeat(60)}!`),
     );
     const spec = checkSchema.parse({ id: 'page', kind: 'https', port, matches: '^(a+)+$' });
-    expect(failureOf(await probe(target(port, spec)))).toMatch(/^unread: .* takes more than 500 ms$/u);
+    expect(failureOf(await probe(loopbackTarget(port, spec)))).toMatch(
+      /^unread: .* takes more than 500 ms$/u,
+    );
   });
 });
 
@@ -706,7 +721,7 @@ describe('repeated probing', () => {
     try {
       const prober = proberWith();
       const results = await Promise.all(
-        httpsServers.map(({ port }) => probe(target(port, jsonSpec()), prober)),
+        httpsServers.map(({ port }) => probe(loopbackTarget(port, jsonSpec()), prober)),
       );
       expect(results.map(({ ok }) => ok)).toEqual([true, true, true, true]);
       expect(spy).toHaveBeenCalledTimes(1);
@@ -723,8 +738,8 @@ describe('repeated probing', () => {
     });
     const prober = proberWith();
     for (let i = 0; i < 50; i += 1) {
-      await probe(target(server.port, jsonSpec()), prober);
-      await probe(target(server.port, jsonSpec({ path: '/cut' })), prober);
+      await probe(loopbackTarget(server.port, jsonSpec()), prober);
+      await probe(loopbackTarget(server.port, jsonSpec({ path: '/cut' })), prober);
     }
     // Nothing of a failed probe stays open.
     await until(() => server.open() === 0);

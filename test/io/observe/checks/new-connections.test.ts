@@ -11,7 +11,7 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import { ENTRY_POINT_SERVICE } from '../../../../src/model/topology.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
-import { jsonSpec, target } from '../../../unit/observe/checks/target.ts';
+import { jsonSpec, loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 it.each(['closes', 'ignores', 'refuses'])(
   'an HTTP check fails for as long as the server %s new connections',
@@ -36,7 +36,7 @@ it.each(['closes', 'ignores', 'refuses'])(
     });
     const poll = async (): Promise<string> => {
       const result = await prober.probe(
-        target(port, jsonSpec({ kind: 'http' })),
+        loopbackTarget(port, jsonSpec({ kind: 'http' })),
         new AbortController().signal,
       );
       return result.ok ? 'ok' : result.failure.kind;
@@ -73,7 +73,7 @@ it('opens a new connection for every probe of an entry point', async () => {
     server.close();
   });
   const entryPoint = {
-    ...target((server.address() as AddressInfo).port, jsonSpec({ kind: 'http' })),
+    ...loopbackTarget((server.address() as AddressInfo).port, jsonSpec({ kind: 'http' })),
     service: ENTRY_POINT_SERVICE,
   };
   const { signal } = new AbortController();
@@ -107,7 +107,7 @@ it.each(['the same', 'another'])(
       listener.close();
     });
     const { signal } = new AbortController();
-    const firstTarget = target(port, jsonSpec({ kind: 'http' }));
+    const firstTarget = loopbackTarget(port, jsonSpec({ kind: 'http' }));
     expect((await prober.probe(firstTarget, signal)).ok).toBe(true);
     if (blockingCheck === 'the same') aheadMs = RENEW_MS;
     const secondTarget =
@@ -116,7 +116,9 @@ it.each(['the same', 'another'])(
     // No connection is kept.
     await connectionQueue;
     // A redirect to a login page does not count as healthy.
-    expect(await prober.probe(target(port, jsonSpec({ kind: 'http', path: '/' })), signal)).toMatchObject({
+    expect(
+      await prober.probe(loopbackTarget(port, jsonSpec({ kind: 'http', path: '/' })), signal),
+    ).toMatchObject({
       ok: false,
       response: { status: 302 },
     });

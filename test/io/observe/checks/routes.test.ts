@@ -21,10 +21,10 @@ import { createRoutes } from '../../../../src/observe/checks/routes.ts';
 import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { createServers } from '../../../helpers/servers.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
-import { shop } from '../../../unit/discovery/shop.ts';
-import { jsonSpec, target } from '../../../unit/observe/checks/target.ts';
-import { serve } from '../../discovery/serve.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
+import { recordedShopNodes } from '../../../unit/discovery/shop.ts';
+import { jsonSpec, loopbackTarget } from '../../../unit/observe/checks/target.ts';
+import { serveHttpStatus } from '../../discovery/serve.ts';
 
 const servers = createServers();
 const cleanups: (() => unknown)[] = [];
@@ -86,7 +86,7 @@ const portCheckerFor =
   (prober: Prober) =>
   (port: number, { timeoutMs, ...overrides }: TargetOverrides = {}): Promise<ProbeResult> =>
     prober.probe(
-      target(port, { ...tcp, ...(timeoutMs && { timeoutMs }) }, overrides),
+      loopbackTarget(port, { ...tcp, ...(timeoutMs && { timeoutMs }) }, overrides),
       new AbortController().signal,
     );
 
@@ -116,7 +116,7 @@ const listenAt = (host: string, port: number) => servers.tcp((socket) => socket.
 const listenOnFreePort = async (host?: string): Promise<number> =>
   (await servers.tcp((socket) => socket.resume(), host)).port;
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump host', () => {
   it('is checked over ssh, from the first time on, if this host does not know its name', async () => {
     const checkPort = await setUpPortChecker();
     const port = await listenOnFreePort();
@@ -260,8 +260,8 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
   });
 
   it('has its checks discovered over ssh, without a host override in them', async () => {
-    const port = await serve((path) => (path === '/health' ? 200 : 404));
-    const [templateService] = draftOf(shop()).services;
+    const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
+    const [templateService] = draftOf(recordedShopNodes()).services;
     if (templateService === undefined) throw new Error('the shop has no services');
     const service = { ...templateService, software: undefined, ports: new Map([['node01', [port]]]) };
     const endpoint = { node: 'node01', host: UNRESOLVABLE_HOST };
@@ -282,75 +282,82 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a node behind a jump host', (
   });
 });
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a node that ssh reaches without a jump host', () => {
-  it('is detected as indirect after ProxyJump is added to ssh_config', async () => {
-    const { connections, configFile } = await createPool([]);
-    const connection = connections.connection('node01');
-    expect(await connection?.isIndirect()).toBe(false);
-    appendFileSync(configFile, 'Host node01\n  ProxyJump jump\n');
-    await connections.preflight({ interactive: false, write: () => {} });
-    expect(await connection?.isIndirect()).toBe(true);
-  });
+describe.skipIf(missingToolReason('sshd') !== undefined)(
+  'a node that ssh reaches without a jump host',
+  () => {
+    it('is detected as indirect after ProxyJump is added to ssh_config', async () => {
+      const { connections, configFile } = await createPool([]);
+      const connection = connections.connection('node01');
+      expect(await connection?.isIndirect()).toBe(false);
+      appendFileSync(configFile, 'Host node01\n  ProxyJump jump\n');
+      await connections.preflight({ interactive: false, write: () => {} });
+      expect(await connection?.isIndirect()).toBe(true);
+    });
 
-  it('gets a local-only failure for a filtered port if the same port of a peer is reachable', async () => {
-    const checkPort = await setUpPortChecker([]);
-    const port = await listenOnFreePort();
-    await dropConnections('127.0.0.2', port);
-    const checkFilteredPort = () => checkPort(port, { host: '127.0.0.2', timeoutMs: 1000 });
-    expect([await checkFilteredPort(), await checkFilteredPort()]).toMatchObject(
-      Array(2).fill({ failure: { kind: 'timeout' } }),
-    );
-    await checkPort(port, { node: 'node02', id: 'svc@node02#port' });
-    expect(await checkFilteredPort()).toMatchObject({ failure: { kind: 'remote-connections-fail' } });
-  });
+    it('gets a local-only failure for a filtered port if the same port of a peer is reachable', async () => {
+      const checkPort = await setUpPortChecker([]);
+      const port = await listenOnFreePort();
+      await dropConnections('127.0.0.2', port);
+      const checkFilteredPort = () => checkPort(port, { host: '127.0.0.2', timeoutMs: 1000 });
+      expect([await checkFilteredPort(), await checkFilteredPort()]).toMatchObject(
+        Array(2).fill({ failure: { kind: 'timeout' } }),
+      );
+      await checkPort(port, { node: 'node02', id: 'svc@node02#port' });
+      expect(await checkFilteredPort()).toMatchObject({ failure: { kind: 'remote-connections-fail' } });
+    });
 
-  it('reports a timeout without waiting for a login that is still in progress', async () => {
-    const silentSshd = await listenOnFreePort();
-    const { connections } = await createPool([`Port=${silentSshd}`]);
-    void connections.connection('node01')?.run(['true'], { timeoutMs: 5000 });
-    await expect.poll(() => connections.connection('node01')?.state().state).toBe('connecting');
-    const check = createRoutes(new WeakMap(), connections.connection, systemClock);
-    const routes: CheckTarget['via'][] = [];
-    const probe = async ({ node, via }: CheckTarget): Promise<ProbeResult> => {
-      routes.push(via);
-      const timing = { atMs: 0, phases: { totalMs: 0 } };
-      return node === 'node02'
-        ? { ...timing, ok: true, response: { kind: 'tcp' } }
-        : { ...timing, ok: false, failure: { kind: 'timeout', detail: '' } };
-    };
+    it('reports a timeout without waiting for a login that is still in progress', async () => {
+      const silentSshd = await listenOnFreePort();
+      const { connections } = await createPool([`Port=${silentSshd}`]);
+      void connections.connection('node01')?.run(['true'], { timeoutMs: 5000 });
+      await expect.poll(() => connections.connection('node01')?.state().state).toBe('connecting');
+      const check = createRoutes(new WeakMap(), connections.connection, systemClock);
+      const routes: CheckTarget['via'][] = [];
+      const probe = async ({ node, via }: CheckTarget): Promise<ProbeResult> => {
+        routes.push(via);
+        const timing = { atMs: 0, phases: { totalMs: 0 } };
+        return node === 'node02'
+          ? { ...timing, ok: true, response: { kind: 'tcp' } }
+          : { ...timing, ok: false, failure: { kind: 'timeout', detail: '' } };
+      };
 
-    for (const node of ['node02', 'node01', 'node01'])
-      await check(target(2380, tcp, { node, id: `svc@${node}#port` }), probe, new AbortController().signal);
-
-    expect(routes).toEqual([undefined, undefined, undefined]);
-  });
-
-  it('gets a loopback check from discovery only if the port is unreachable on its peers too', async () => {
-    const prober = (await proberFactory([]))();
-    const port = await serve((path) => (path === '/health' ? 200 : 404));
-    const [templateService] = draftOf(shop()).services;
-    if (templateService === undefined) throw new Error('the shop has no services');
-    const ports = new Map(['node01', 'node02'].map((node) => [node, [port]]));
-    const service = { ...templateService, software: undefined, ports, localPorts: [], peerPorts: [] };
-    const closed = { node: 'node01', host: '127.0.0.2' };
-    const hostsWith = async (host: string) =>
-      (
-        await chooseChecksAmongMembers(
-          service,
-          closed,
-          [closed, { node: 'node02', host }],
-          prober,
+      for (const node of ['node02', 'node01', 'node01'])
+        await check(
+          loopbackTarget(2380, tcp, { node, id: `svc@${node}#port` }),
+          probe,
           new AbortController().signal,
-        )
-      ).map(({ check }) => check.host);
-    expect(await hostsWith('127.0.0.1')).toEqual([undefined]);
-    expect(await hostsWith('127.0.0.3')).toEqual(['127.0.0.1']);
-  });
+        );
 
-  it('does not fall back to ssh when the direct check fails', async () => {
-    const checkPort = await setUpPortChecker([]);
-    const result = await checkPort(await listenOnFreePort(), { host: UNRESOLVABLE_HOST });
-    expect(result).toMatchObject({ failure: { kind: 'dns' } });
-    expect(result.fromNode).toBeUndefined();
-  });
-});
+      expect(routes).toEqual([undefined, undefined, undefined]);
+    });
+
+    it('gets a loopback check from discovery only if the port is unreachable on its peers too', async () => {
+      const prober = (await proberFactory([]))();
+      const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
+      const [templateService] = draftOf(recordedShopNodes()).services;
+      if (templateService === undefined) throw new Error('the shop has no services');
+      const ports = new Map(['node01', 'node02'].map((node) => [node, [port]]));
+      const service = { ...templateService, software: undefined, ports, localPorts: [], peerPorts: [] };
+      const closed = { node: 'node01', host: '127.0.0.2' };
+      const hostsWith = async (host: string) =>
+        (
+          await chooseChecksAmongMembers(
+            service,
+            closed,
+            [closed, { node: 'node02', host }],
+            prober,
+            new AbortController().signal,
+          )
+        ).map(({ check }) => check.host);
+      expect(await hostsWith('127.0.0.1')).toEqual([undefined]);
+      expect(await hostsWith('127.0.0.3')).toEqual(['127.0.0.1']);
+    });
+
+    it('does not fall back to ssh when the direct check fails', async () => {
+      const checkPort = await setUpPortChecker([]);
+      const result = await checkPort(await listenOnFreePort(), { host: UNRESOLVABLE_HOST });
+      expect(result).toMatchObject({ failure: { kind: 'dns' } });
+      expect(result.fromNode).toBeUndefined();
+    });
+  },
+);

@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { target } from '../../../unit/observe/checks/target.ts';
+import { loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const spec = { kind: 'tcp', id: 'raft', port: 2380 } as const;
@@ -21,7 +21,7 @@ afterEach(() => servers.closeAll());
 describe('the TCP probe', () => {
   it.each(['127.0.0.1', '::1'])('connects to %s and closes again', async (host) => {
     const server = await servers.tcp((socket) => socket.resume(), host);
-    const result = await prober.probe(target(server.port, spec, { host }), signal);
+    const result = await prober.probe(loopbackTarget(server.port, spec, { host }), signal);
     expect(result).toMatchObject({ ok: true, response: { kind: 'tcp' } });
     expect(result.phases.connectMs).toBeGreaterThanOrEqual(0);
     expect(result.phases.dnsMs).toBeUndefined();
@@ -40,13 +40,15 @@ describe('the TCP probe', () => {
       clock: clockWithoutTimers,
       random: () => 0.5,
     });
-    expect(await proberWithoutTimers.probe(target(server.port, spec), signal)).toMatchObject({ ok: true });
+    expect(await proberWithoutTimers.probe(loopbackTarget(server.port, spec), signal)).toMatchObject({
+      ok: true,
+    });
     expect(await greetingWrite.promise).toBeFalsy();
   });
 
   it('resolves a host name first', async () => {
     const server = await servers.tcp((socket) => socket.resume());
-    const result = await prober.probe(target(server.port, spec, { host: 'localhost' }), signal);
+    const result = await prober.probe(loopbackTarget(server.port, spec, { host: 'localhost' }), signal);
     expect(result.ok).toBe(true);
     expect(result.phases.dnsMs).toBeGreaterThanOrEqual(0);
   });
@@ -59,7 +61,7 @@ describe('the TCP probe', () => {
       clock: systemClock,
       random: () => 0.5,
     });
-    const pendingResult = shortTimeoutProber.probe(target(server.port, spec), signal);
+    const pendingResult = shortTimeoutProber.probe(loopbackTarget(server.port, spec), signal);
     // This process is blocked meanwhile and cannot read an answer, however early it arrives.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
     expect(await pendingResult).toMatchObject({ ok: true });
@@ -67,26 +69,26 @@ describe('the TCP probe', () => {
 
   it('reports a refused connection if nothing listens', async () => {
     const port = await servers.closedPort();
-    expect(await prober.probe(target(port, spec), signal)).toMatchObject({
+    expect(await prober.probe(loopbackTarget(port, spec), signal)).toMatchObject({
       ok: false,
       failure: { kind: 'refused', detail: `connect ECONNREFUSED 127.0.0.1:${port}` },
     });
-    const byName = await prober.probe(target(port, spec, { host: 'localhost' }), signal);
+    const byName = await prober.probe(loopbackTarget(port, spec, { host: 'localhost' }), signal);
     expect(byName).toMatchObject({ ok: false, failure: { kind: 'refused' } });
   });
 
   it('reports the broadcast address as unreachable, on any network', async () => {
-    const result = await prober.probe(target(9, spec, { host: '255.255.255.255' }), signal);
+    const result = await prober.probe(loopbackTarget(9, spec, { host: '255.255.255.255' }), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'unreachable' } });
   });
 
   it('reports a name that does not resolve', async () => {
-    const result = await prober.probe(target(1, spec, { host: 'no-such-host.invalid' }), signal);
+    const result = await prober.probe(loopbackTarget(1, spec, { host: 'no-such-host.invalid' }), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'dns' } });
   });
 
   it('returns a failure if it is stopped before it begins', async () => {
-    const result = await prober.probe(target(1, spec, { host: '127.0.0.1' }), AbortSignal.abort());
+    const result = await prober.probe(loopbackTarget(1, spec, { host: '127.0.0.1' }), AbortSignal.abort());
     expect(result).toMatchObject({
       ok: false,
       failure: { kind: 'timeout', detail: 'stopped before it was answered' },

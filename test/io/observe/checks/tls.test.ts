@@ -4,14 +4,14 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createProber, type Prober } from '../../../../src/observe/checks/prober.ts';
 import { createServers } from '../../../helpers/servers.ts';
-import { createTestCa, type Issued, type TestCa } from '../../../helpers/tls.ts';
-import { target } from '../../../unit/observe/checks/target.ts';
+import { createTestCa, type IssuedCertificate, type TestCa } from '../../../helpers/tls.ts';
+import { loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const spec = { kind: 'tcp', id: 'ldaps', port: 636, tls: true } as const;
 const signal = new AbortController().signal;
 let ca: TestCa;
-let validCertificate: Issued;
+let validCertificate: IssuedCertificate;
 let prober: Prober;
 
 beforeAll(async () => {
@@ -36,7 +36,7 @@ describe('the TLS probe', () => {
     const server = await servers.tls({ ...validCertificate, ALPNProtocols: ['mqtt'] }, (socket) =>
       socket.resume(),
     );
-    const result = await prober.probe(target(server.port, spec), signal);
+    const result = await prober.probe(loopbackTarget(server.port, spec), signal);
     expect(result).toMatchObject({
       ok: true,
       response: { kind: 'tcp' },
@@ -48,31 +48,31 @@ describe('the TLS probe', () => {
 
   it.each(['P-384', 'P-521'])('connects to a server that supports only the curve %s', async (ecdhCurve) => {
     const server = await servers.tls({ ...validCertificate, ecdhCurve }, (socket) => socket.resume());
-    expect(await prober.probe(target(server.port, spec), signal)).toMatchObject({ ok: true });
+    expect(await prober.probe(loopbackTarget(server.port, spec), signal)).toMatchObject({ ok: true });
   });
 
   it('keeps passing when the server restarts with a different ECDH curve', async () => {
     const firstServer = await servers.tls(validCertificate, (socket) => socket.resume());
-    expect(await prober.probe(target(firstServer.port, spec), signal)).toMatchObject({ ok: true });
+    expect(await prober.probe(loopbackTarget(firstServer.port, spec), signal)).toMatchObject({ ok: true });
     await firstServer.close();
     await servers.tls(
       { ...validCertificate, ecdhCurve: 'P-384' },
       (socket) => socket.resume(),
       firstServer.port,
     );
-    expect(await prober.probe(target(firstServer.port, spec), signal)).toMatchObject({ ok: true });
+    expect(await prober.probe(loopbackTarget(firstServer.port, spec), signal)).toMatchObject({ ok: true });
   });
 
   it('refuses a certificate of another authority', async () => {
     const untrustedCertificate = await (await createTestCa()).issue();
     const { port } = await servers.tls(untrustedCertificate, (socket) => socket.resume());
-    const result = await prober.probe(target(port, spec), signal);
+    const result = await prober.probe(loopbackTarget(port, spec), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'tls-untrusted' } });
   });
 
   it('rejects a certificate for another host name, and reports the expected name', async () => {
     const { port } = await servers.tls(validCertificate, (socket) => socket.resume());
-    const result = await prober.probe(target(port, spec, { serverName: 'ldap.example' }), signal);
+    const result = await prober.probe(loopbackTarget(port, spec, { serverName: 'ldap.example' }), signal);
     expect(result).toMatchObject({
       ok: false,
       failure: { kind: 'tls-name', detail: expect.stringContaining('not for ldap.example') },
@@ -81,13 +81,13 @@ describe('the TLS probe', () => {
 
   it('reports no-tls for a plaintext port, and a timeout for a silent port', async () => {
     const plain = await servers.tcp((socket) => socket.write('220 mail ready\r\n'));
-    expect(await prober.probe(target(plain.port, spec), signal)).toMatchObject({
+    expect(await prober.probe(loopbackTarget(plain.port, spec), signal)).toMatchObject({
       ok: false,
       failure: { kind: 'no-tls' },
     });
     const silent = await servers.tcp((socket) => socket.resume());
     const shortTimeoutSpec = { ...spec, timeoutMs: 200 };
-    expect(await prober.probe(target(silent.port, shortTimeoutSpec), signal)).toMatchObject({
+    expect(await prober.probe(loopbackTarget(silent.port, shortTimeoutSpec), signal)).toMatchObject({
       ok: false,
       failure: { kind: 'timeout' },
     });

@@ -19,9 +19,9 @@ import { createSshPool, type SshPool } from '../../../../src/observe/ssh/pool.ts
 import { createServers } from '../../../helpers/servers.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
 import { createTestCa } from '../../../helpers/tls.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
-import { dnsSpec, jsonSpec, target } from '../../../unit/observe/checks/target.ts';
+import { dnsSpec, jsonSpec, loopbackTarget } from '../../../unit/observe/checks/target.ts';
 
 const servers = createServers();
 const cleanups: (() => unknown)[] = [];
@@ -33,7 +33,7 @@ afterEach(async () => {
 const signal = new AbortController().signal;
 const tcp = { kind: 'tcp', id: 'raft', port: 2380 } as const;
 const sshTarget = (port: number, spec: CheckSpec, host = '127.0.0.1'): CheckTarget =>
-  target(port, spec, { host, via: 'ssh' });
+  loopbackTarget(port, spec, { host, via: 'ssh' });
 
 type Bench = {
   readonly connections: SshPool;
@@ -77,7 +77,7 @@ const startSshdConfig = async (...settings: readonly string[]): Promise<string> 
   return sshd.configFile;
 };
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () => {
   it('forwards the half-close of a line check', async () => {
     const { prober } = connect(await startSshdConfig());
     const { port } = await servers.tcp((socket) => {
@@ -114,7 +114,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
     const ca = await createTestCa();
     const { prober, connections, sshProcesses } = connect(await startSshdConfig('MaxSessions 2'), ca.cert);
     const certificate = await ca.issue({ names: ['127.0.0.1'] });
-    const { port, accepted, cut } = await servers.https(certificate, (_, response) => {
+    const { port, accepted, dropConnections } = await servers.https(certificate, (_, response) => {
       response.end('{"status":"healthy"}');
     });
     const checkTarget = sshTarget(port, jsonSpec());
@@ -129,7 +129,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
       connections.connection('node01')?.run(['echo', argument], { timeoutMs: 8000 }),
     );
     for (const result of await Promise.all(running)) expect(result).toMatchObject({ ok: true });
-    cut();
+    dropConnections();
     expect(await prober.probe(checkTarget, signal)).toMatchObject({ ok: true });
     await prober.close();
     await waitFor(() => expect(sshProcesses()).toHaveLength(1));
@@ -217,7 +217,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a check over ssh', () => {
 describe('a check over ssh of a node without ssh', () => {
   it('fails with "ssh is off" instead of a service failure', async () => {
     const { prober } = connect('/dev/null');
-    const result = await prober.probe(target(1, tcp, { via: 'ssh', node: 'node02' }), signal);
+    const result = await prober.probe(loopbackTarget(1, tcp, { via: 'ssh', node: 'node02' }), signal);
     expect(result).toMatchObject({
       failure: { kind: 'ssh', detail: expect.stringContaining('ssh, which is off') as unknown },
     });

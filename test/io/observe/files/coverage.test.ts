@@ -5,7 +5,7 @@
 
 import { chmodSync, lchownSync, symlinkSync, utimesSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { combinedLine, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
+import { combinedLogLine, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
 
 const ACCESS_LOG = '/var/log/nginx/access.log';
 
@@ -35,7 +35,7 @@ it.each([
 ])('reports a blind spot for an access log that %s', async (_, directive, expected) => {
   const node = loggingNode(nginxWith(directive, `log_format bare '$remote_addr "$request"';`));
   if (directive.includes(ACCESS_LOG))
-    node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 500)));
+    node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 500)));
   expect(await blindSpotsOf(node)).toEqual([expect.stringContaining(expected)]);
 });
 
@@ -48,7 +48,7 @@ it('has no blind spot for a log that is quiet, or that also has a copy on anothe
 
 it('reports a blind spot when a log buffer without a flush interval has written nothing for 90 s', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG} combined buffer=1m;`));
-  node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
+  node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 200)));
   expect(await blindSpotsOf(node)).toEqual([]);
   node.pass(90, () => {});
   expect(await blindSpotsOf(node)).toEqual([expect.stringContaining('stay in a buffer until it is full')]);
@@ -73,7 +73,7 @@ it.each([
 
 it('reports a symlink loop, and still reads the other logs', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG}; access_log /var/log/nginx/loop.log;`));
-  node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
+  node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 200)));
   symlinkSync('loop.log', `${node.root}/var/log/nginx/loop.log`);
   expect(await node.read()).toMatchObject({
     traffic: { workingPaths: ['/cart'] },
@@ -84,7 +84,7 @@ it('reports a symlink loop, and still reads the other logs', async () => {
 it('reports an unparsable configuration file, and uses the others', async () => {
   const setup = nginxWith(`access_log ${ACCESS_LOG};`, 'include ROOT/broken.conf;');
   const node = loggingNode({ ...setup, files: { ...setup.files, '/broken.conf': 'server { root "/srv;\n' } });
-  node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 200)));
+  node.pass(5, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 200)));
   expect(await node.read()).toMatchObject({
     traffic: { workingPaths: ['/cart'] },
     blindSpots: [{ subject: '/broken.conf' }],
@@ -114,7 +114,7 @@ it('reports a log file that is listed in the topology but does not exist', async
 
 it('reads a file of the topology even if many others are newer', async () => {
   const node = loggingNode({ command: '/opt/shop', service: 'logs: [/srv/visits.txt]' });
-  node.pass(5, (atMs) => node.write('/srv/visits.txt', combinedLine(atMs, '/cart', 200)));
+  node.pass(5, (atMs) => node.write('/srv/visits.txt', combinedLogLine(atMs, '/cart', 200)));
   node.pass(1, () => {
     for (let number = 0; number < 45; number += 1) node.write(`/var/log/nginx/${number}.log`, '');
   });
@@ -154,7 +154,7 @@ it('has no blind spot for a server that logs to the journal and gets no requests
 
 it('does not follow a configured log path that is a symlink not owned by root', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG};`));
-  node.write('/srv/other.txt', combinedLine(Date.now(), '/cart', 200));
+  node.write('/srv/other.txt', combinedLogLine(Date.now(), '/cart', 200));
   node.write('/var/log/nginx/error.log', '');
   symlinkSync(`${node.root}/srv/other.txt`, node.root + ACCESS_LOG);
   if (process.getuid?.() === 0) lchownSync(node.root + ACCESS_LOG, 33, 33);

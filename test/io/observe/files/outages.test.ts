@@ -6,7 +6,7 @@
 
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { combinedLine, commonTime, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
+import { combinedLogLine, commonLogTime, loggingNode, nginxWith } from '../../../helpers/logging-node.ts';
 
 type Node = ReturnType<typeof loggingNode>;
 type LineFormatter = (atMs: number, path: string, status: number) => string;
@@ -19,7 +19,7 @@ const OUTAGE = {
 };
 
 /** Three requests a second for each of two pages, of which /cart has the given status. */
-const trafficLines = (atMs: number, status: number, line: LineFormatter = combinedLine): string =>
+const trafficLines = (atMs: number, status: number, line: LineFormatter = combinedLogLine): string =>
   (line(atMs, '/news', 200) + line(atMs, '/cart', status)).repeat(3);
 
 /** What `status` finds after 20 s of good traffic and 25 s in which /cart fails. */
@@ -55,7 +55,7 @@ const haproxyLine = (
   timers = '0/0/0/1/1',
   flags = '----',
 ): string =>
-  `203.0.113.9:4711 [${commonTime(atMs).replace(' +0000', '.120')}] web web/a ${timers} ${status} 77 - - ${flags} 1/1/0/0/0 0/0 "GET ${path} HTTP/1.1"\n`;
+  `203.0.113.9:4711 [${commonLogTime(atMs).replace(' +0000', '.120')}] web web/a ${timers} ${status} 77 - - ${flags} 1/1/0/0/0 0/0 "GET ${path} HTTP/1.1"\n`;
 
 describe('an outage is found', () => {
   it.each([
@@ -98,7 +98,7 @@ describe('an outage is found', () => {
     const format = `log_format own '[$time_local] $remote_addr $status "$request" $request_time';`;
     const node = loggingNode(nginxWith('access_log /var/log/shop.example.log own;', format));
     const line: LineFormatter = (atMs, path, status) =>
-      `[${commonTime(atMs)}] 203.0.113.9 ${status} "GET ${path} HTTP/1.1" 0.004\n`;
+      `[${commonLogTime(atMs)}] 203.0.113.9 ${status} "GET ${path} HTTP/1.1" 0.004\n`;
     expect(
       await afterOutage(node, (text) => node.write('/var/log/shop.example.log', text), line),
     ).toMatchObject(OUTAGE);
@@ -106,7 +106,7 @@ describe('an outage is found', () => {
 
   it('in a log whose timestamps have the wrong time zone', async () => {
     const node = loggingNode(plainNginx);
-    const line: LineFormatter = (atMs, path, status) => combinedLine(atMs - 7_200_000, path, status);
+    const line: LineFormatter = (atMs, path, status) => combinedLogLine(atMs - 7_200_000, path, status);
     expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text), line)).toMatchObject(OUTAGE);
   });
 
@@ -130,7 +130,7 @@ describe('an outage is found', () => {
     const log = (status: number) => (atMs: number) =>
       node.write(
         ACCESS_LOG,
-        combinedLine(atMs, '/cart', status).repeat(8) + combinedLine(atMs, '/cart', 200, 'monitor'),
+        combinedLogLine(atMs, '/cart', status).repeat(8) + combinedLogLine(atMs, '/cart', 200, 'monitor'),
       );
     await node.watch(20, log(200));
     expect((await node.watch(20, log(503))).at(-1)).toMatchObject({ verdict: 'down' });
@@ -141,8 +141,8 @@ describe('an outage is found', () => {
     const log = (status: number) => (atMs: number) =>
       node.write(
         ACCESS_LOG,
-        (combinedLine(atMs, '/cart', status) + combinedLine(atMs, '/cart', 200)).repeat(4) +
-          combinedLine(atMs, '/cart', 200, 'monitor'),
+        (combinedLogLine(atMs, '/cart', status) + combinedLogLine(atMs, '/cart', 200)).repeat(4) +
+          combinedLogLine(atMs, '/cart', 200, 'monitor'),
       );
     await node.watch(20, log(200));
     expect((await node.watch(20, log(500))).at(-1)).toMatchObject({ verdict: 'down' });
@@ -150,8 +150,8 @@ describe('an outage is found', () => {
 
   it('when it began before the log did and only a crawler request succeeded, without naming the path', async () => {
     const node = loggingNode(plainNginx);
-    node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/cart', 500).repeat(4)));
-    node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLine(atMs, '/robots.txt', 200, 'robot')));
+    node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 500).repeat(4)));
+    node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/robots.txt', 200, 'robot')));
     expect(await node.read()).toMatchObject({
       verdict: 'down',
       sentence: expect.stringContaining('unfamiliar paths return 500'),
@@ -165,7 +165,7 @@ describe('an outage is found', () => {
       const node = loggingNode(nginxWith('access_log syslog:server=127.0.0.1:5140,tag=web01 ltsv;', format));
       node.write('/var/log/other/worker.log', 'started\n');
       const line: LineFormatter = (atMs, page, status) =>
-        `${new Date(atMs).toISOString()} node01 web01: time:${commonTime(atMs)}#011req:GET ${page} HTTP/1.1#011status:${status}\n`;
+        `${new Date(atMs).toISOString()} node01 web01: time:${commonLogTime(atMs)}#011req:GET ${page} HTTP/1.1#011status:${status}\n`;
       const log = (text: string) =>
         node.write(path, `${text}${'cron: a line of another program\n'.repeat(3)}`);
       expect(await afterOutage(node, log, line)).toMatchObject({ ...OUTAGE, blindSpots: [] });
@@ -244,10 +244,12 @@ describe('delayed access log lines', () => {
     ['without other requests', false],
   ])('count when timeouts are dated by the start of their request, %s', async (_, hasOthers) => {
     const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} combined`));
-    const others = (atMs: number): string => (hasOthers ? combinedLine(atMs, '/news', 200) : '');
+    const others = (atMs: number): string => (hasOthers ? combinedLogLine(atMs, '/news', 200) : '');
     node.pass(20, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs)));
-    node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs) + combinedLine(atMs - 30_000, '/cart', 502)));
+    node.pass(30, (atMs) =>
+      node.write(ACCESS_LOG, others(atMs) + combinedLogLine(atMs - 30_000, '/cart', 502)),
+    );
     expect(await node.read()).toMatchObject({
       verdict: 'down',
       sentence: expect.stringContaining('/cart returns 502'),
@@ -257,7 +259,7 @@ describe('delayed access log lines', () => {
   it('do not mask a stop in traffic when one long download is stamped with its start time', async () => {
     const node = loggingNode(plainNginx);
     await node.watch(35, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
-    node.write(ACCESS_LOG, combinedLine(Date.now() - 290_000, '/film', 200));
+    node.write(ACCESS_LOG, combinedLogLine(Date.now() - 290_000, '/film', 200));
     await node.watch(5, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     expect((await node.watch(30, () => {})).at(-1)?.sentence).toContain('has logged no request since');
   });
@@ -375,7 +377,7 @@ describe('a single misbehaving client raises no alarm', () => {
     return results;
   };
   const singleClientRequests = (path: string, status: number) => (atMs: number) =>
-    combinedLine(atMs, path, status, 'stranger').repeat(6);
+    combinedLogLine(atMs, path, status, 'stranger').repeat(6);
 
   it.each([
     ['a redirect and then 404, as the only client', false, 301, 404],
@@ -396,7 +398,7 @@ describe('a single misbehaving client raises no alarm', () => {
     const rotatingAgentRequests = (status: number) => (atMs: number) =>
       [1, 2, 3]
         .map((number) =>
-          combinedLine(atMs, '/call-me', status, `${atMs + number}`).replace('113.9', '113.66'),
+          combinedLogLine(atMs, '/call-me', status, `${atMs + number}`).replace('113.9', '113.66'),
         )
         .join('');
     const results = await watchVisitor(true, rotatingAgentRequests(200), rotatingAgentRequests(404));

@@ -9,7 +9,12 @@ import { addRequests, newRequestHistory, trafficOf } from '../../../../src/logs/
 import { type LogFile, RANGE_BYTES, rangesToRead } from '../../../../src/observe/files/follow.ts';
 import { configuredFormats } from '../../../../src/observe/files/log-formats.ts';
 import { parseRanges } from '../../../../src/observe/files/read-ranges.ts';
-import { CONSOLE, fileWith, outputOf, readLog } from '../../../helpers/count-requests.ts';
+import {
+  CONSOLE_ADDRESS,
+  countScriptOutput,
+  readLog,
+  temporaryLogFile,
+} from '../../../helpers/count-requests.ts';
 
 const combinedLine = (target: string, status: number, rest = '"-" "Mozilla/5.0"'): string =>
   `203.0.113.9 - - [05/Jan/2026:11:00:07 +0100] "GET ${target} HTTP/1.1" ${status} 512 ${rest}\n`;
@@ -177,7 +182,9 @@ it('does not output request lines of an unknown format, whatever the file name',
     'http 2026-01-05T10:00:07Z 203.0.113.9:4711 200 "GET http://shop.example/?mail=ada@example.org HTTP/1.1"',
   ];
   const text = `${lines.join('\n')}\n`;
-  expect(outputOf([{ source: fileWith(text), from: 0, bytes: text.length }])).not.toMatch(/203\.0|ada/u);
+  expect(countScriptOutput([{ source: temporaryLogFile(text), from: 0, bytes: text.length }])).not.toMatch(
+    /203\.0|ada/u,
+  );
   expect(readLog(text)).toMatchObject({ requests: [], unknown: 3 });
 });
 
@@ -187,7 +194,7 @@ it('leaves out the requests of the console and of other monitors', () => {
     combinedLine('/healthz', 200, '"-" "kube-probe/1.31"'),
     combinedLine('/health.php', 200, '"-" "-"'),
     combinedLine('/live', 200),
-    haproxyLine(CONSOLE, '0/0/1/2/3', 200, '/'),
+    haproxyLine(CONSOLE_ADDRESS, '0/0/1/2/3', 200, '/'),
     haproxyLine('127.0.0.1', '0/0/0/0/0', 200, '/haproxy?stats;csv').replace('web/web1', 'stats/<STATS>'),
     combinedLine('/health-insurance', 200),
   ];
@@ -205,8 +212,8 @@ it('does not output client addresses, query strings or ids', () => {
     combinedLine('/9f3e21c4', 200),
     '203.0.113.9 - - [05/Jan/2026:10:00:07 +0100] "not a request?token=hush" 400 157 "-" "-"\n',
   ].join('');
-  const ranges = [{ source: fileWith(lines), from: 0, bytes: lines.length }];
-  const output = outputOf(ranges);
+  const ranges = [{ source: temporaryLogFile(lines), from: 0, bytes: lines.length }];
+  const output = countScriptOutput(ranges);
   expect(output).not.toMatch(/203\.0|hush|a81f3c|ada|9f3e/u);
   expect(
     parseRanges(output, ranges)[0]
@@ -232,19 +239,19 @@ it('reads only complete lines', () => {
 
 it('continues after binary data and after a deleted file', () => {
   const junk = Buffer.from(Array.from({ length: 100_000 }, (_, index) => (index * 131) % 256));
-  const source = fileWith(
+  const source = temporaryLogFile(
     Buffer.concat([junk, Buffer.from(`\nplasmatop:range\n${combinedLine('/cart', 500)}`)]),
   );
   const range = { source, from: 0, bytes: statSync(source).size };
   const ranges = [{ ...range, source: `${source}.gone` }, range];
-  expect(parseRanges(outputOf(ranges, ['mawk']), ranges)).toMatchObject([
+  expect(parseRanges(countScriptOutput(ranges, ['mawk']), ranges)).toMatchObject([
     { bytes: 0, requests: [] },
     { bytes: range.bytes, requests: [{ path: '/cart', outcome: '500' }] },
   ]);
 });
 
 it('reads a bounded part of a log of 5 GB, with a bounded number of paths', () => {
-  const path = fileWith('');
+  const path = temporaryLogFile('');
   truncateSync(path, 5 * 1024 ** 3);
   const name = (index: number): string =>
     index.toString(26).replaceAll(/\d/gu, (digit) => 'qrstuvwxyz'[Number(digit)] ?? '');
@@ -254,7 +261,7 @@ it('reads a bounded part of a log of 5 GB, with a bounded number of paths', () =
   );
   const file = { id: '1:1', path, bytes: statSync(path).size, isReadable: true } as LogFile;
   const ranges = rangesToRead([file], undefined);
-  const output = outputOf(ranges, ['mawk']);
+  const output = countScriptOutput(ranges, ['mawk']);
   expect(ranges.reduce((sum, { bytes }) => sum + bytes, 0)).toBeLessThan(2 * RANGE_BYTES);
   expect(output.length).toBeLessThan(20_000);
   const requestCount = parseRanges(output, ranges)

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { configuredFormats, knownServer } from '../../../../src/observe/files/log-formats.ts';
 import type { RangeContent } from '../../../../src/observe/files/read-ranges.ts';
-import { fileWith, readRanges } from '../../../helpers/count-requests.ts';
+import { readRanges, temporaryLogFile } from '../../../helpers/count-requests.ts';
 
 type Recording = {
   readonly server: string;
@@ -88,7 +88,13 @@ it.each(fixtureNames)('classifies the requests of %s', (name) => {
   const formats = syntax && configuredFormats(syntax, format ?? '');
   const ranges = cases.map(({ lines }) => {
     const text = lines.map((line) => `${line}\n`).join('');
-    return { source: fileWith(text), from: 0, bytes: Buffer.byteLength(text), formats, isDated: true };
+    return {
+      source: temporaryLogFile(text),
+      from: 0,
+      bytes: Buffer.byteLength(text),
+      formats,
+      isDated: true,
+    };
   });
   const contents = readRanges(ranges);
   const outcomes = Object.fromEntries(

@@ -11,10 +11,10 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
 import { createPrometheusClient } from '../../../../src/observe/prometheus/client.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
-import { topologyOf } from '../../../unit/diagnose/shop.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
+import { topologyFromYaml } from '../../../unit/diagnose/shop.ts';
 
-const topology = topologyOf(
+const topology = topologyFromYaml(
   '{name: shop, services: [{name: api, unit: api.service, checks: [{id: h, kind: https, port: 443, path: /health}]}]}',
 );
 
@@ -42,7 +42,7 @@ const startPrometheus = async (): Promise<string> => {
   return `http://${/"Listening on".* address=(\S+)/u.exec(log)?.[1]}`;
 };
 
-it.skipIf(toolOrSkip('prometheus'))(
+it.skipIf(missingToolReason('prometheus'))(
   'reports the failed service under each of four labelling schemes',
   async () => {
     const url = await startPrometheus();

@@ -21,7 +21,7 @@ import {
   unmatchedProbesQuery,
   type WatchedFleet,
 } from '../../../../src/observe/prometheus/queries.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 
 const fleetWith = (node: string, select: string): WatchedFleet => ({
   prometheus: { job: 'node', node, group: 'rack', select, scrapeMs: 15_000 },
@@ -40,7 +40,7 @@ const promtoolErrors = (rules: string): string => {
   return status === 0 ? '' : `${stdout}${stderr}`;
 };
 
-describe.skipIf(toolOrSkip('promtool'))('the Prometheus queries', () => {
+describe.skipIf(missingToolReason('promtool'))('the Prometheus queries', () => {
   it.each([
     ['instance', ''],
     ['host', 'cluster="prod",region=~"eu-.*"'],

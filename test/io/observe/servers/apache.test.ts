@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { configurationOf, file } from '../../../helpers/configured-node.ts';
+import { configurationOf, fileDestination } from '../../../helpers/configured-node.ts';
 
 const MODULES = ['mpm_event', 'authz_core', 'ssl', 'macro', 'alias', 'env', 'proxy', 'proxy_balancer']
   .map((name) => `LoadModule ${name}_module /usr/lib/apache2/modules/mod_${name}.so`)
@@ -74,8 +74,8 @@ it('expands macros and variables, including those of envvars', async () => {
   expect(problems).toEqual([]);
   expect(errorLogs).toEqual(['/var/log/apache2/error.log']);
   expect(accessLogs).toEqual([
-    { site: 'a.example', destination: file('/var/log/apache2/a-one.log'), format: '%h' },
-    { site: 'b.example', destination: file('/var/log/apache2/b-two.log'), format: '%h' },
+    { site: 'a.example', destination: fileDestination('/var/log/apache2/a-one.log'), format: '%h' },
+    { site: 'b.example', destination: fileDestination('/var/log/apache2/b-two.log'), format: '%h' },
   ]);
 });
 
@@ -91,10 +91,23 @@ it('resolves LogFormat nicknames by scope, and inherits global logs only in site
     ].join('\n'),
   );
   expect(accessLogs).toEqual([
-    { site: 'inherits.example', destination: file('ROOT/logs/all.log'), format: String.raw`%h "%r"\t%>s` },
-    { site: 'own.example', destination: file('ROOT/own.log'), format: '%D %>s', isConditional: true },
-    { site: 'transfer.example', destination: file('ROOT/transfer.log'), format: '%h %l %u %t "%r" %>s %b' },
-    { site: 'unknown.example', destination: file('ROOT/unknown.log') },
+    {
+      site: 'inherits.example',
+      destination: fileDestination('ROOT/logs/all.log'),
+      format: String.raw`%h "%r"\t%>s`,
+    },
+    {
+      site: 'own.example',
+      destination: fileDestination('ROOT/own.log'),
+      format: '%D %>s',
+      isConditional: true,
+    },
+    {
+      site: 'transfer.example',
+      destination: fileDestination('ROOT/transfer.log'),
+      format: '%h %l %u %t "%r" %>s %b',
+    },
+    { site: 'unknown.example', destination: fileDestination('ROOT/unknown.log') },
   ]);
 });
 
@@ -103,8 +116,8 @@ it('adds GlobalLog to the logs of a site, and notes BufferedLogs', async () => {
     `BufferedLogs On\nGlobalLog all.log %h\n${virtualHost('a.example', 'LogFormat %D\nTransferLog a.log')}`,
   );
   expect(accessLogs).toMatchObject([
-    { destination: file('ROOT/a.log'), format: '%D', flushMs: Number.POSITIVE_INFINITY },
-    { destination: file('ROOT/all.log'), format: '%h', flushMs: Number.POSITIVE_INFINITY },
+    { destination: fileDestination('ROOT/a.log'), format: '%D', flushMs: Number.POSITIVE_INFINITY },
+    { destination: fileDestination('ROOT/all.log'), format: '%h', flushMs: Number.POSITIVE_INFINITY },
   ]);
 });
 
@@ -116,10 +129,13 @@ it('reports a site without a log as off, unless it only redirects', async () => 
 });
 
 it.each([
-  ['|/usr/bin/rotatelogs -l -p /bin/secret /var/log/a.%Y-%m-%d.log 86400', file('/var/log/a.*-*-*.log')],
-  ['||rotatelogs logs/a.log 5M', file('ROOT/logs/a.log*')],
-  ['|/usr/bin/cronolog -S /var/log/now /var/log/%Y%m/a.log', file('/var/log/*/a.log')],
-  ['|$/usr/bin/tee -a /var/log/a.log | ship --key secret', file('/var/log/a.log')],
+  [
+    '|/usr/bin/rotatelogs -l -p /bin/secret /var/log/a.%Y-%m-%d.log 86400',
+    fileDestination('/var/log/a.*-*-*.log'),
+  ],
+  ['||rotatelogs logs/a.log 5M', fileDestination('ROOT/logs/a.log*')],
+  ['|/usr/bin/cronolog -S /var/log/now /var/log/%Y%m/a.log', fileDestination('/var/log/*/a.log')],
+  ['|$/usr/bin/tee -a /var/log/a.log | ship --key secret', fileDestination('/var/log/a.log')],
   ['|/usr/bin/logger -t secret', { kind: 'journal' }],
   ['|/usr/bin/logger -n 192.0.2.9 -t secret', { kind: 'elsewhere', description: 'a syslog server' }],
   ['|$KEY=secret /opt/ship /secret', { kind: 'elsewhere', description: 'the program ship' }],

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { configurationOf, configuredNode, shownUnit } from '../../../helpers/configured-node.ts';
+import { configurationOf, configuredNode, systemctlShowOutput } from '../../../helpers/configured-node.ts';
 
 const JOURNAL = { kind: 'journal' };
 const HTTP_LOG_FORMAT = expect.stringMatching(/^%ci:%cp \[%tr\] .* %ST .* %\{\+Q\}r$/u);
@@ -149,7 +149,10 @@ it('reads only the first branch of an .if block, and reports that as a problem',
 });
 
 it("expands the unit's variables in its command if the process is hidden", async () => {
-  const unitProperties = shownUnit('haproxy -Ws -f $CONFIG', 'Environment=CONFIG=ROOT/a.cfg "KEY=a secret"');
+  const unitProperties = systemctlShowOutput(
+    'haproxy -Ws -f $CONFIG',
+    'Environment=CONFIG=ROOT/a.cfg "KEY=a secret"',
+  );
   const node = configuredNode(unitProperties, { 'a.cfg': 'listen a\n' });
   expect((await node.configuration())?.listeners).toMatchObject([{ name: 'a' }]);
   expect(node.traffic.output).not.toMatch(/\t.*secret/u);

@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { configurationOf, file } from '../../../helpers/configured-node.ts';
+import { configurationOf, fileDestination } from '../../../helpers/configured-node.ts';
 
 const COMBINED = expect.stringMatching(/^\$remote_addr - \$remote_user .*"\$http_user_agent"$/u);
 
@@ -46,7 +46,7 @@ it('joins the strings of a format, and resolves their quotes and escapes', async
     server { access_log logs/a.log json; }`);
   expect(accessLogs).toEqual([
     {
-      destination: file('ROOT/logs/a.log'),
+      destination: fileDestination('ROOT/logs/a.log'),
       format: `{"status":$status,"time":"$request_time"}#;\t100%25 '\\`,
     },
   ]);
@@ -54,7 +54,7 @@ it('joins the strings of a format, and resolves their quotes and escapes', async
 
 it('applies the default log, and lets each level replace the logs above it', async () => {
   expect(await readNginxConfig('server {}')).toMatchObject({
-    accessLogs: [{ destination: file('/var/log/nginx/access.log'), format: COMBINED }],
+    accessLogs: [{ destination: fileDestination('/var/log/nginx/access.log'), format: COMBINED }],
     errorLogs: ['/var/log/nginx/error.log'],
   });
   const { accessLogs, errorLogs } = await readNginxConfig(
@@ -65,9 +65,9 @@ it('applies the default log, and lets each level replace the logs above it', asy
     'error_log stderr;',
   );
   expect(accessLogs.map(({ site, destination }) => [site, destination])).toEqual([
-    ['a.example', file('ROOT/all.log')],
-    ['a.example', file('ROOT/api.log')],
-    ['b.example', file('ROOT/b.log')],
+    ['a.example', fileDestination('ROOT/all.log')],
+    ['a.example', fileDestination('ROOT/api.log')],
+    ['b.example', fileDestination('ROOT/b.log')],
   ]);
   expect(errorLogs).toEqual(['ROOT/b-error.log']);
 });
@@ -92,7 +92,7 @@ it.each([
   ['a.log combined buffer=32k', { flushMs: Number.POSITIVE_INFINITY }],
   ['a.log combined buffer=32k flush=1m30s', { flushMs: 90_000 }],
   ['a.log combined if=$arg_secret', { isConditional: true }],
-  [`logs/\${host}-$server_port.log`, { destination: file('ROOT/logs/*-*.log') }],
+  [`logs/\${host}-$server_port.log`, { destination: fileDestination('ROOT/logs/*-*.log') }],
   ['/dev/stdout', { destination: { kind: 'journal' } }],
   ['syslog:server=unix:/dev/log,tag=secret', { destination: { kind: 'journal' } }],
   [
@@ -106,7 +106,7 @@ it.each([
   ['a.log unknown', { format: undefined }],
 ])('parses access_log %s', async (directive, expected) => {
   const { accessLogs } = await readNginxConfig(`server { access_log ${directive}; }`);
-  expect(accessLogs).toEqual([{ destination: file('ROOT/a.log'), format: COMBINED, ...expected }]);
+  expect(accessLogs).toEqual([{ destination: fileDestination('ROOT/a.log'), format: COMBINED, ...expected }]);
 });
 
 it('applies the buffer of a file to all servers that write to it', async () => {
@@ -134,7 +134,7 @@ it('ignores map and Lua blocks, and reads only upstreams from the stream block',
   );
   expect(problems).toEqual([]);
   expect(sites).toEqual([{ names: [], port: 8080, isTls: false }]);
-  expect(accessLogs).toMatchObject([{ destination: file('/var/log/nginx/access.log') }]);
+  expect(accessLogs).toMatchObject([{ destination: fileDestination('/var/log/nginx/access.log') }]);
   expect(upstreams).toEqual([
     { host: '10.0.0.4', port: 5432 },
     { host: '10.0.0.2', port: 8081 },
@@ -148,6 +148,6 @@ it('uses the paths with which the executable was compiled', async () => {
     'sbin/openresty': '\0\x01configure arguments: --prefix=ROOT/own --error-log-path=/var/log/own.log\0',
     'own/conf/nginx.conf': 'http { server {} }',
   });
-  expect(accessLogs).toMatchObject([{ destination: file('ROOT/own/logs/access.log') }]);
+  expect(accessLogs).toMatchObject([{ destination: fileDestination('ROOT/own/logs/access.log') }]);
   expect(errorLogs).toEqual(['/var/log/own.log']);
 });

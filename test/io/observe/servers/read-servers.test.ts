@@ -11,7 +11,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { readServers } from '../../../../src/observe/servers/read-servers.ts';
 import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
-import { configuredNode, shownUnit, UNIT } from '../../../helpers/configured-node.ts';
+import { configuredNode, systemctlShowOutput, UNIT } from '../../../helpers/configured-node.ts';
 
 it.each([
   ['/srv/venv/bin/gunicorn app:app', 'gunicorn'],
@@ -19,13 +19,13 @@ it.each([
   ['/bin/sh -c exec caddy run', 'caddy'],
   ['/usr/bin/docker run nginx', 'docker'],
 ])('names the program of %s with a single command', async (command, program) => {
-  const node = configuredNode(shownUnit(command));
+  const node = configuredNode(systemctlShowOutput(command));
   expect(await readServers(node.shellWith(), [UNIT])).toEqual(new Map([[UNIT, { program }]]));
   expect(node.traffic.lines).toHaveLength(1);
 });
 
 it('leaves out a unit that is not running', async () => {
-  const node = configuredNode(shownUnit('/usr/sbin/nginx').replace('=active', '=failed'));
+  const node = configuredNode(systemctlShowOutput('/usr/sbin/nginx').replace('=active', '=failed'));
   expect(await readServers(node.shellWith(), [UNIT])).toEqual(new Map());
 });
 
@@ -44,13 +44,13 @@ it("prefers the running process's command line to the unit's", async () => {
     await once(child, 'close');
   });
   await once(child, 'spawn');
-  node.write('.shown', shownUnit('nginx -c ROOT/edited.conf', `MainPID=${child.pid}`));
+  node.write('.shown', systemctlShowOutput('nginx -c ROOT/edited.conf', `MainPID=${child.pid}`));
   expect(await node.configuration()).toMatchObject({ sites: [{ port: 81 }], problems: [] });
 });
 
 it('reports each bad file, and uses the others', async () => {
   const site = (name: string) => `server { server_name ${name}.example; }\n`;
-  const node = configuredNode(shownUnit('nginx -c ROOT/nginx.conf'), {
+  const node = configuredNode(systemctlShowOutput('nginx -c ROOT/nginx.conf'), {
     'nginx.conf':
       'http { include sites/*; include closed/*; include absent.conf; include "$(echo secret >&2)"; }',
     'sites/a\nplasmatop:end': site('odd'),
@@ -86,7 +86,7 @@ it('reports each bad file, and uses the others', async () => {
 });
 
 it('reports an included folder that links to itself instead of looping', async () => {
-  const node = configuredNode(shownUnit('httpd -f ROOT/conf/httpd.conf'), {
+  const node = configuredNode(systemctlShowOutput('httpd -f ROOT/conf/httpd.conf'), {
     'conf/httpd.conf': 'Include sites',
     'sites/z': 'Listen 81',
   });
@@ -98,7 +98,7 @@ it('reports an included folder that links to itself instead of looping', async (
 });
 
 it('uses truncated output, and reports the configuration as incomplete', async () => {
-  const node = configuredNode(shownUnit('haproxy -f ROOT/a.cfg'), {
+  const node = configuredNode(systemctlShowOutput('haproxy -f ROOT/a.cfg'), {
     'a.cfg': 'listen a\nbind :80\nbind :8080\n',
   });
   const runLine = async (line: string) => {

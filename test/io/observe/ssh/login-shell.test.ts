@@ -1,20 +1,20 @@
 /** Runs commands through a login shell that is no POSIX shell, with the real ssh, sshd and fish. */
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished } from 'vitest';
-import { linksTo } from '../../../helpers/open-links.ts';
+import { openSshPool } from '../../../helpers/ssh-pool.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 
 const RUN_OPTIONS = { timeoutMs: 30_000 };
 /** Between single quotes, fish reads two backslashes as one. */
 const TRICKY_ARGUMENT = "it's a\\\\b!";
 
-const canRun = ['sshd', 'fish'].every((name) => toolOrSkip(name) === undefined);
+const canRun = ['sshd', 'fish'].every((name) => missingToolReason(name) === undefined);
 
 it.runIf(canRun)('passes arguments and stdin unchanged when the login shell is fish', async () => {
   const sshd = await startSshd('ForceCommand SHELL=/usr/bin/fish exec fish -N -c "$SSH_ORIGINAL_COMMAND"');
   onTestFinished(sshd.close);
-  const { connection } = linksTo(sshd.configFile);
+  const { connection } = openSshPool(sshd.configFile);
   const command = ['sh', '-c', 'printf %s "$0"; cat; exit 3', TRICKY_ARGUMENT];
   expect(await connection.run(command, { ...RUN_OPTIONS, input: ' input' })).toMatchObject({
     stdout: `${TRICKY_ARGUMENT} input`,

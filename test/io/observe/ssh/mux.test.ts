@@ -16,7 +16,7 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import { createMux } from '../../../../src/observe/ssh/mux.ts';
 import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { freePort, startSshd } from '../../../helpers/sshd.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 
 const RUN_OPTIONS = { timeoutMs: 20_000 };
 const MIB = 1024 * 1024;
@@ -75,7 +75,7 @@ const startEchoServer = async (port: number) => {
   await once(server, 'listening');
 };
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a real ssh ControlMaster', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMaster', () => {
   it('is the only process for commands, feeds and connections', async () => {
     const { connection, open, processes } = await connect();
     const port = await freePort();

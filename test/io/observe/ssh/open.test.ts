@@ -12,7 +12,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import type { OpenCommand, SshConnection } from '../../../../src/observe/ssh/types.ts';
-import { answer, type Exec, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
+import { type Exec, finishCommand, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
 const cleanups: (() => unknown)[] = [];
@@ -63,7 +63,7 @@ const collectText = (stdout: Readable): (() => string) => {
 describe('a streaming command', () => {
   it('is quoted, and exchanges data while other commands run', async () => {
     const { server, connection } = await connect((command, channel) =>
-      command === 'true' ? answer(channel, 0) : echo(command, channel),
+      command === 'true' ? finishCommand(channel, 0) : echo(command, channel),
     );
     const command = await openCommand(connection);
     const output = collectText(command.stdout);
@@ -94,7 +94,7 @@ describe('a streaming command', () => {
 
   it('returns its exit code and its stderr without escape codes', async () => {
     const { connection } = await connect((_command, channel) =>
-      answer(channel, 127, '', 'not\u001b[31m found'),
+      finishCommand(channel, 127, '', 'not\u001b[31m found'),
     );
     const { ended } = await openCommand(connection);
     const end = await ended;

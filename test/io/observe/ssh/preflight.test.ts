@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { afterEach, expect, it } from 'vitest';
-import { behindJump } from '../../../helpers/jump-host.ts';
+import { startNodeBehindJumpHost } from '../../../helpers/jump-host.ts';
 import { type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
 
@@ -67,7 +67,7 @@ it('the preflight asks about an unknown host key, and commands run after a yes',
 });
 
 it('the preflight asks once for the code of a jump host, for all nodes behind it', async () => {
-  const { configFile, jump, node } = await behindJump({ code: '123456' });
+  const { configFile, jump, node } = await startNodeBehindJumpHost({ code: '123456' });
   const { terminal, screen, ended } = await startUntilPrompt(
     configFile,
     ['node01', 'node02', 'node03'],
@@ -77,7 +77,7 @@ it('the preflight asks once for the code of a jump host, for all nodes behind it
   await ended;
   expect(screen()).toContain('"stdout":"hello\\n"');
   expect(screen().match(/\w+(?=: ssh may prompt you now)/gu)).toEqual(['jump']);
-  expect([jump.answers(), node.connections()]).toEqual([['123456'], 3]);
+  expect([jump.enteredCodes(), node.connections()]).toEqual([['123456'], 3]);
 });
 
 it('the preflight skips the remaining nodes after Ctrl-C at a prompt', async () => {

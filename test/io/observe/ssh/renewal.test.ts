@@ -5,11 +5,11 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { SshPool } from '../../../../src/observe/ssh/pool.ts';
 import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
-import { behindJump } from '../../../helpers/jump-host.ts';
-import { linksTo } from '../../../helpers/open-links.ts';
+import { startNodeBehindJumpHost } from '../../../helpers/jump-host.ts';
 import { createServers } from '../../../helpers/servers.ts';
+import { openSshPool } from '../../../helpers/ssh-pool.ts';
 import { freePort, startSshd } from '../../../helpers/sshd.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 
 const RUN_OPTIONS = { timeoutMs: 30_000 };
 const NEVER_ABORTED = new AbortController().signal;
@@ -17,7 +17,7 @@ const NEVER_ABORTED = new AbortController().signal;
 const connect = async (...settings: readonly string[]) => {
   const sshd = await startSshd(...settings);
   onTestFinished(sshd.close);
-  const pool = linksTo(sshd.configFile);
+  const pool = openSshPool(sshd.configFile);
   expect(await pool.connection.run(['true'], RUN_OPTIONS)).toMatchObject({ ok: true });
   const countInSshdLog = (text: string): number => sshd.log().split(text).length - 1;
   return { ...pool, countInSshdLog, directory: dirname(sshd.configFile) };
@@ -44,7 +44,7 @@ const removeDirectory = (runtimeDir: string): void => {
   for (const name of readdirSync(runtimeDir)) rmSync(join(runtimeDir, name), { recursive: true });
 };
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a connection to a real sshd', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('a connection to a real sshd', () => {
   it.each([1, 2])('detects MaxSessions %i, uses all sessions, and requests no more', async (sessions) => {
     const { connection, countInSshdLog, directory } = await connect(`MaxSessions ${sessions}`);
     const burst = async (): Promise<void> => {
@@ -134,8 +134,8 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a connection to a real sshd',
 });
 
 it('a connection through a jump host is replaced when the directory of both sockets is removed', async () => {
-  const { configFile, jump, node } = await behindJump({});
-  const { connections, connection, runtimeDir, states } = linksTo(configFile);
+  const { configFile, jump, node } = await startNodeBehindJumpHost({});
+  const { connections, connection, runtimeDir, states } = openSshPool(configFile);
   await connectionIdOf(connection);
   removeDirectory(runtimeDir);
   while (!hasSocket(connections)) await connectionIdOf(connection);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { afterEach, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
-import { answer, type Exec, realShell, startSshServer } from '../../../helpers/ssh-server.ts';
+import { type Exec, finishCommand, realShell, startSshServer } from '../../../helpers/ssh-server.ts';
 
 const cleanups: (() => unknown)[] = [];
 afterEach(async () => {
@@ -80,7 +80,7 @@ it('the shared shell truncates output at maxBytes and stays usable', async () =>
 
 it('falls back to one session per command after the node refuses the shared shell once', async () => {
   const { server, run } = await connect((command, channel) => {
-    if (command.startsWith('sh ')) answer(channel, 126, '', 'only read-only commands are allowed\n');
+    if (command.startsWith('sh ')) finishCommand(channel, 126, '', 'only read-only commands are allowed\n');
     else realShell(command, channel);
   });
   for (let attempt = 0; attempt < 3; attempt += 1)

@@ -11,11 +11,11 @@ import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { effectiveSsh } from '../../../../src/observe/ssh/effective-config.ts';
-import { behindJump } from '../../../helpers/jump-host.ts';
-import { linksTo } from '../../../helpers/open-links.ts';
+import { startNodeBehindJumpHost } from '../../../helpers/jump-host.ts';
 import { createServers } from '../../../helpers/servers.ts';
+import { openSshPool } from '../../../helpers/ssh-pool.ts';
 import { startSshd } from '../../../helpers/sshd.ts';
-import { toolOrSkip, toolPath } from '../../../helpers/tool.ts';
+import { missingToolReason, toolPath } from '../../../helpers/tool.ts';
 
 const RUN_OPTIONS = { timeoutMs: 30_000 };
 /** Less than any of the slow logins here needs. */
@@ -40,7 +40,7 @@ const writeTunnel = (file: string, script: string): string => {
   return `ProxyCommand bash ${file} %h %p`;
 };
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('ConnectTimeout', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('ConnectTimeout', () => {
   it('is taken from the ssh options, or else from ssh_config', async () => {
     const { configFile, configure } = await setUpSshd();
     const timeoutMs = async (...options: readonly string[]) => {
@@ -71,24 +71,24 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('ConnectTimeout', () => {
       onTestFinished(() => clearTimeout(timer));
     });
     writeFileSync(configFile, `Port ${port}\n${line}\n${config}`);
-    const { connection } = linksTo(configFile, ['node01'], SHORT_MS);
+    const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
     expect(await connection.run(['true'], { timeoutMs: 1.5 * SHORT_MS })).toMatchObject(result);
   });
 });
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () => {
   it('gets more time than a plain connection, and the first command waits for it', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure(writeTunnel(path('tunnel'), 'sleep 4'));
-    const { connection } = linksTo(configFile, ['node01'], SHORT_MS);
+    const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
     expect(await connection.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
     expect(readFileSync(path('starts'), 'utf8')).toBe('\n');
   });
 
   it('also gets the longer timeout when it leads to a jump host', async () => {
-    const { configFile, jump } = await behindJump({});
+    const { configFile, jump } = await startNodeBehindJumpHost({});
     appendFileSync(configFile, `  ${writeTunnel(join(jump.directory, 'tunnel'), 'sleep 4')}\n`);
-    const { connection } = linksTo(configFile, ['node01'], SHORT_MS);
+    const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
     expect(await connection.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
   });
 
@@ -96,7 +96,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     const { configFile, configure, path } = await setUpSshd();
     // The child keeps the stderr of ssh open until the test's directory is removed.
     configure(writeTunnel(path('tunnel'), 'while [ -e starts ]; do sleep 0.2; done >/dev/null &'));
-    const login = await linksTo(configFile).connections.testLogin('node01', NEVER_ABORTED);
+    const login = await openSshPool(configFile).connections.testLogin('node01', NEVER_ABORTED);
     expect([login.isAuthenticated, login.failure]).toEqual([true, undefined]);
   });
 
@@ -111,7 +111,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
         `${SIGN_ON}; until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done`,
       ),
     );
-    const { connection } = linksTo(configFile, ['node01'], 1000);
+    const { connection } = openSshPool(configFile, ['node01'], 1000);
     const first = connection.run(['true'], RUN_OPTIONS);
     await expect.poll(connection.state).toMatchObject({ failure: { kind: 'approval' } });
     writeFileSync(path('token'), '');
@@ -126,7 +126,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     const { configFile, configure, path } = await setUpSshd();
     const waitLoop = 'until [ -e late ]; do sleep 0.1; kill -0 $PPID || exit; done';
     configure(writeTunnel(path('tunnel'), `[ -e token ] || { ${printCommand}; ${waitLoop}; exit 1; }`));
-    const { connection, connections } = linksTo(configFile);
+    const { connection, connections } = openSshPool(configFile);
     void connection.run(['true'], RUN_OPTIONS);
     await expect.poll(connection.state).toMatchObject({ failure: { kind: 'approval' } });
     writeFileSync(path('late'), '');
@@ -148,7 +148,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');
     configure(writeTunnel(path('tunnel'), 'until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done'));
-    const { connection, connections } = linksTo(configFile, ['node01'], 1000);
+    const { connection, connections } = openSshPool(configFile, ['node01'], 1000);
     await connection.run(['true'], RUN_OPTIONS);
     expect(connection.state()).toMatchObject({
       failure: { kind: 'timeout', mayAwaitSignOn: true, remedy: expect.stringContaining(':log in') },
@@ -167,7 +167,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
     writeFileSync(path('nc'), `#!/usr/bin/env bash\n${readFileSync(path('nc'), 'utf8')}`);
     chmodSync(path('nc'), 0o700);
     configure(`ProxyCommand ${path('nc')} %h %p`);
-    const { connection } = linksTo(configFile, ['node01'], 1000);
+    const { connection } = openSshPool(configFile, ['node01'], 1000);
     expect(await connection.run(['true'], RUN_OPTIONS)).toMatchObject({ failure: { kind: 'timeout' } });
     await expect.poll(connection.state).toMatchObject({ state: 'up' });
   });
@@ -182,7 +182,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('a ProxyCommand', () => {
   });
 });
 
-describe.skipIf(toolOrSkip('sshd') !== undefined)('an ssh agent', () => {
+describe.skipIf(missingToolReason('sshd') !== undefined)('an ssh agent', () => {
   const SIGN_REQUEST = 13;
   const FAILURE = Buffer.of(0, 0, 0, 1, 5);
 
@@ -229,7 +229,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('an ssh agent', () => {
   it('that signs one request at a time gets the logins one after the other', async () => {
     const { configFile, requests } = await agentWithToken((isBusy) => isBusy);
     const names = ['a', 'b', 'c', 'd', 'e'];
-    const { connections } = linksTo(configFile, names);
+    const { connections } = openSshPool(configFile, names);
     const results = await Promise.all(
       names.map((name) => connections.connection(name)?.run(['true'], { timeoutMs: 4000 })),
     );
@@ -239,7 +239,7 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('an ssh agent', () => {
 
   it('that always refuses is reported as the cause after only two signing requests', async () => {
     const { configFile, requests } = await agentWithToken(() => true);
-    const { connection, connections } = linksTo(configFile);
+    const { connection, connections } = openSshPool(configFile);
     const failure = { kind: 'agent', detail: expect.stringContaining('agent refused operation') as unknown };
     expect(await connection.run(['true'], RUN_OPTIONS)).toMatchObject({ failure });
     expect([requests(), connections.hasGivenUp()]).toEqual([2, true]);
@@ -247,13 +247,13 @@ describe.skipIf(toolOrSkip('sshd') !== undefined)('an ssh agent', () => {
   });
 });
 
-it.skipIf(toolOrSkip('sshd') ?? toolOrSkip('tinysshd'))(
+it.skipIf(missingToolReason('sshd') ?? missingToolReason('tinysshd'))(
   'reports a tinyssh server as unsupported, both for commands and in the login test',
   async () => {
     const { configFile, configure, path } = await setUpSshd();
     execFileSync(toolPath('tinysshd-makekey') ?? '', ['-q', path('keys')]);
     configure(`ProxyCommand ${toolPath('tinysshd')} -q ${path('keys')}`);
-    const { connection, connections } = linksTo(configFile);
+    const { connection, connections } = openSshPool(configFile);
     const failure = { kind: 'unsupported', detail: expect.stringContaining('tinyssh') as unknown };
     expect(await connection.run(['true'], RUN_OPTIONS)).toMatchObject({ failure });
     expect(await connections.testLogin('node01', NEVER_ABORTED)).toMatchObject({ failure });

@@ -15,7 +15,7 @@ import {
 } from '../../../../src/observe/processes/limits.ts';
 import { measureFlows, parseConnections } from '../../../../src/observe/sockets/connections.ts';
 import { WAIT_PARTS } from '../../../../src/observe/sockets/waits.ts';
-import { toolOrSkip } from '../../../helpers/tool.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
 
 /** Connects to a server that answers only `PING`, and exchanges one such message. */
 const openConnection = async () => {
@@ -56,7 +56,7 @@ const openConnection = async () => {
   return { client, sockets, timer, flowKinds };
 };
 
-describe.runIf(toolOrSkip('ss') === undefined)('socket timers', () => {
+describe.runIf(missingToolReason('ss') === undefined)('socket timers', () => {
   it('reveal a pending request, a slow response, and a client that gives up', async () => {
     const { client, sockets, timer, flowKinds } = await openConnection();
     await expect.poll(() => timer('lastrcv')).toBeGreaterThan(20);
@@ -82,7 +82,7 @@ describe.runIf(toolOrSkip('ss') === undefined)('socket timers', () => {
   });
 });
 
-it.runIf(toolOrSkip('flock') === undefined)(
+it.runIf(missingToolReason('flock') === undefined)(
   'names the holder of a file lock, unless it is in the same unit',
   async () => {
     const lock = () => spawn('flock', ['--no-fork', import.meta.filename, 'sh', '-c', 'echo; exec cat']);

@@ -4,8 +4,16 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { bareDesk, type Desk, type Node, nodes, onHost, shown, statusSays } from '../../hosts.ts';
-import { ownLab } from '../../script.ts';
+import {
+  type Node,
+  nodes,
+  type OperatorHost,
+  onHost,
+  operatorWithoutConfig,
+  unitProperty,
+  waitForStatusHeadline,
+} from '../../hosts.ts';
+import { workerLabEnv } from '../../script.ts';
 
 /** The ids of two events in test/lab/archive/README.md. */
 const MOVE_TO_OTHER_NODE = 'B1';
@@ -16,17 +24,17 @@ const faultsScript = fileURLToPath(new URL('../../archive/faults.sh', import.met
 
 /** Stages an event of the archive's README. */
 const stage = async (name: string): Promise<void> => {
-  await execa(faultsScript, ['stage', name], { env: ownLab() });
+  await execa(faultsScript, ['stage', name], { env: workerLabEnv() });
 };
 
 /** The nodes on which archive-web runs. */
 const activeNodes = async (): Promise<readonly Node[]> => {
-  const states = await Promise.all(nodes.map((node) => shown(node, 'archive-web', 'ActiveState')));
+  const states = await Promise.all(nodes.map((node) => unitProperty(node, 'archive-web', 'ActiveState')));
   return nodes.filter((_, index) => states[index] === 'active');
 };
 
 /** The plan of a dry run. */
-const dryRunPlan = async ({ run }: Desk, ...args: readonly string[]): Promise<unknown> =>
+const dryRunPlan = async ({ run }: OperatorHost, ...args: readonly string[]): Promise<unknown> =>
   (await run(...args, '--dry-run', '--json')).stdout
     .split('\n')
     .map((line) => JSON.parse(line) as { readonly kind: string })
@@ -41,7 +49,7 @@ const webNodes = async (): Promise<{ readonly activeNode: Node; readonly standby
 describe('a unit that Pacemaker places', () => {
   it('stays healthy when it moves, and a start or restart requires its name to be typed', async () => {
     const { activeNode, standbyNode } = await webNodes();
-    const operator = bareDesk();
+    const operator = operatorWithoutConfig();
     const screen = await operator.open(120);
     await screen.until(new RegExp(`on ${activeNode}, by Pacemaker`));
 
@@ -69,8 +77,8 @@ describe('a unit that Pacemaker places', () => {
   });
 
   it('is down when it runs on no node, and no automatic fix is offered', async () => {
-    const operator = bareDesk();
-    await statusSays(operator, healthyHeadline);
+    const operator = operatorWithoutConfig();
+    await waitForStatusHeadline(operator, healthyHeadline);
     await stage(RUN_ON_NO_NODE);
     await expect.poll(activeNodes).toEqual([]);
 
@@ -84,6 +92,9 @@ describe('a unit that Pacemaker places', () => {
   it('is reported when a second copy is started manually', async () => {
     const { standbyNode } = await webNodes();
     await onHost(standbyNode, 'systemctl', 'start', 'archive-web');
-    await statusSays(bareDesk(), /archive-web runs more than once: on node01 and node02/);
+    await waitForStatusHeadline(
+      operatorWithoutConfig(),
+      /archive-web runs more than once: on node01 and node02/,
+    );
   });
 });

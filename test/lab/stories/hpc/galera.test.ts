@@ -1,7 +1,16 @@
 /** Tests the advice for a real Galera cluster that is down on all three members, and follows that advice. */
 
 import { expect, it } from 'vitest';
-import { bareDesk, confirm, type Desk, type Node, nodes, onHost, sh, shown } from '../../hosts.ts';
+import {
+  type Node,
+  nodes,
+  type OperatorHost,
+  onHost,
+  operatorWithoutConfig,
+  pressAndConfirm,
+  sh,
+  unitProperty,
+} from '../../hosts.ts';
 
 const FIND_MEMBER = /find the most advanced Galera member/u;
 const BOOTSTRAP_STEPS = [
@@ -48,19 +57,19 @@ const stopInOrder = async (): Promise<void> => {
 };
 
 /** Returns the next steps that `status --json` advises. */
-const advisedSteps = async ({ run }: Desk): Promise<readonly { readonly message: string }[]> =>
+const advisedSteps = async ({ run }: OperatorHost): Promise<readonly { readonly message: string }[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
 
 it('advises a Galera bootstrap after an orderly stop, with or without saved state, and F then starts the other members', async () => {
   await formGalera();
   await sql('node01', 'create user plasmatop');
-  const operatorWithState = bareDesk();
+  const operatorWithState = operatorWithoutConfig();
   await expect.poll(async () => (await operatorWithState.run('status')).stdout).toMatch(/^mariadb +ok/mu);
   await stopInOrder();
-  for (const operator of [operatorWithState, bareDesk()])
+  for (const operator of [operatorWithState, operatorWithoutConfig()])
     await expect.poll(() => advisedSteps(operator)).toMatchObject(BOOTSTRAP_STEPS);
 
-  const operatorWithoutState = bareDesk();
+  const operatorWithoutState = operatorWithoutConfig();
   const screen = await operatorWithoutState.open();
   await screen.until(FIND_MEMBER);
   await screen.press('F');
@@ -72,23 +81,23 @@ it('advises a Galera bootstrap after an orderly stop, with or without saved stat
   await onHost('node03', 'galera_new_cluster');
   // The step is shown at once, but F runs it only when the first member has proved healthy.
   await screen.until(/next +restart mariadb on node01.*F fix/u);
-  await confirm(screen, 'F', 'Fix the cluster?');
+  await pressAndConfirm(screen, 'F', 'Fix the cluster?');
   await untilClusterSize(3);
   expect(await sql('node01', 'show databases')).toContain('written_on_node03');
 });
 
 it('advises a Galera bootstrap after a crash, while two members hang in their start and one has failed', async () => {
   await formGalera();
-  const screen = await bareDesk().open();
+  const screen = await operatorWithoutConfig().open();
   await screen.until(/▸ mariadb +● ok/u);
   // node03 loses the record of its last view, so it gives up, while the others wait for it.
   await onAllHosts('pkill -STOP -x mariadbd');
   await sh('node03', 'rm /var/lib/mysql/gvwstate.dat');
   await onAllHosts('systemctl kill -s KILL mariadb');
-  await expect.poll(() => shown('node03', 'mariadb', 'ActiveState')).toBe('failed');
-  expect(await shown('node01', 'mariadb', 'ActiveState')).toBe('activating');
+  await expect.poll(() => unitProperty('node03', 'mariadb', 'ActiveState')).toBe('failed');
+  expect(await unitProperty('node01', 'mariadb', 'ActiveState')).toBe('activating');
   await screen.until(FIND_MEMBER);
-  await expect.poll(() => advisedSteps(bareDesk())).toMatchObject(BOOTSTRAP_STEPS);
+  await expect.poll(() => advisedSteps(operatorWithoutConfig())).toMatchObject(BOOTSTRAP_STEPS);
 
   await onAllHosts(
     'systemctl stop --no-block mariadb; systemctl kill -s KILL mariadb; systemctl stop mariadb',
@@ -96,14 +105,14 @@ it('advises a Galera bootstrap after a crash, while two members hang in their st
   for (const position of await onAllHosts('galera_recovery')) expect(position).toMatch(/position=\S+:\d+/u);
   await sh('node02', `sed -i 's/safe_to_bootstrap: 0/safe_to_bootstrap: 1/' ${GRASTATE}; galera_new_cluster`);
   await screen.until((text) => !FIND_MEMBER.test(text) && /restart mariadb on node0[13].*F fix/u.test(text));
-  await confirm(screen, 'F', 'Fix the cluster?');
+  await pressAndConfirm(screen, 'F', 'Fix the cluster?');
   await untilClusterSize(3);
 });
 
 it('advises no Galera bootstrap for standalone MariaDB servers', async () => {
   await installServers();
   await onAllHosts('systemctl start mariadb; systemctl stop mariadb');
-  const advice = (await advisedSteps(bareDesk())).map((step) => step.message).join('\n');
+  const advice = (await advisedSteps(operatorWithoutConfig())).map((step) => step.message).join('\n');
   expect(advice).toContain('mariadb on node01');
   expect(advice).not.toContain('Galera');
 });

@@ -4,7 +4,7 @@
  */
 
 import { describe, expect, it } from 'vitest';
-import { palette } from '../../../helpers/keys.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
 import {
   downOn,
   healthyPattern,
@@ -13,31 +13,40 @@ import {
   pattern,
   RECOVERED_IN,
 } from '../../../helpers/screen-text.ts';
-import { bareDesk, type Desk, lab, onHost, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+import {
+  lab,
+  type OperatorHost,
+  onHost,
+  operatorWithoutConfig,
+  operatorWithServices,
+  sh,
+  unitProperty,
+  waitForStatusHeadline,
+} from '../../hosts.ts';
 import { allUnitsRules, exactRules, installSudoers, namedUnitsRules } from '../../sudoers.ts';
 
 const NODE = 'node01';
-const operatorFor = (login = NODE): Desk => bareDesk(['--nodes', login]);
+const operatorFor = (login = NODE): OperatorHost => operatorWithoutConfig(['--nodes', login]);
 
-const restart = (operator: Desk) => operator.run('restart', `api@${NODE}`, '--confirm', 'api');
+const restart = (operator: OperatorHost) => operator.run('restart', `api@${NODE}`, '--confirm', 'api');
 
 /** Asserts that plasmatop reads the status and the log of `api`, detects its kill, and restarts it. */
-const expectBasicCommandsWork = async (operator: Desk): Promise<void> => {
-  await statusSays(operator, pattern`api on 1 node ${IS_HEALTHY}`);
+const expectBasicCommandsWork = async (operator: OperatorHost): Promise<void> => {
+  await waitForStatusHeadline(operator, pattern`api on 1 node ${IS_HEALTHY}`);
   expect((await operator.run('logs', '--grep', 'serving http')).stdout).toContain('Serving HTTP on');
   await onHost(NODE, 'systemctl', 'kill', '-s', 'KILL', 'api');
-  await statusSays(operator, pattern`${downOn('api', 'node01', `failed, ${KILLED}`)}`);
+  await waitForStatusHeadline(operator, pattern`${downOn('api', 'node01', `failed, ${KILLED}`)}`);
   expect(await restart(operator)).toMatchObject({
     exitCode: 0,
     stdout: expect.stringContaining(RECOVERED_IN),
   });
-  expect(await shown(NODE, 'api', 'ActiveState')).toBe('active');
+  expect(await unitProperty(NODE, 'api', 'ActiveState')).toBe('active');
 };
 
 type Finding = Readonly<Record<'check' | 'state' | 'message' | 'remedy', string>>;
 
 /** Returns the findings of `plasmatop doctor` that are not ok. */
-const doctorProblems = async ({ run }: Desk): Promise<readonly Finding[]> =>
+const doctorProblems = async ({ run }: OperatorHost): Promise<readonly Finding[]> =>
   JSON.parse((await run('doctor', '--json')).stdout).nodes[0].findings.filter(
     ({ state }: Finding) => state !== 'ok',
   );
@@ -63,8 +72,8 @@ describe('a host with alternative tools', () => {
     expect((await doctorProblems(operatorFor())).filter(({ check }) => check !== 'sudo')).toEqual([]);
 
     const checks = [{ id: 'ask', kind: 'command', run: ['sleep', '60'], timeout: '1s' }];
-    await statusSays(
-      servicesDesk(NODE, [{ name: 'api', unit: 'api.service', checks }]),
+    await waitForStatusHeadline(
+      operatorWithServices(NODE, [{ name: 'api', unit: 'api.service', checks }]),
       pattern`${downOn('api', 'node01', 'timeout')}`,
     );
   });
@@ -178,7 +187,7 @@ describe('a host with restricted visibility', () => {
     expect((await operator.run('logs', 'api')).exitCode).not.toBe(0);
     const screen = await operator.open(120);
     await screen.until(/\d blind spot/);
-    await screen.press(...palette('blind spots'));
+    await screen.press(...paletteKeys('blind spots'));
     await screen.until(/errors in the logs on node01: /);
   });
 });

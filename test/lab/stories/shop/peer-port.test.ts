@@ -4,7 +4,7 @@
  */
 
 import { expect, it } from 'vitest';
-import { configDesk, EXIT_NOT_CONFIRMED, onHost, plain, sh } from '../../hosts.ts';
+import { EXIT_NOT_CONFIRMED, onHost, operatorWithConfig, sh, unwrapText } from '../../hosts.ts';
 
 const topology = `name: group
 services:
@@ -15,11 +15,11 @@ services:
 `;
 
 it("refuses to restart a member with --yes while another member's peer port is closed", async () => {
-  const operator = configDesk('nodes: [node01, node02, node03]\ntopology: ./group.yaml', {
+  const operator = operatorWithConfig('nodes: [node01, node02, node03]\ntopology: ./group.yaml', {
     'group.yaml': topology,
   });
   const healthyDryRun = await operator.run('restart', 'store@node01', '--dry-run');
-  expect(plain(healthyDryRun.stdout)).toContain('why safe');
+  expect(unwrapText(healthyDryRun.stdout)).toContain('why safe');
 
   await sh(
     'node03',
@@ -27,6 +27,6 @@ it("refuses to restart a member with --yes while another member's peer port is c
   );
   expect(await onHost('node03', 'ss', '-Hltn', 'sport', ':2380')).toContain('127.0.0.1:2380');
   const { exitCode, stdout } = await operator.run('restart', 'store@node01', '--yes');
-  expect(plain(stdout)).toContain('store may stop working without this instance');
+  expect(unwrapText(stdout)).toContain('store may stop working without this instance');
   expect({ exitCode, audit: operator.audit() }).toEqual({ exitCode: EXIT_NOT_CONFIRMED, audit: [] });
 });

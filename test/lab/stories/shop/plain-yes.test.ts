@@ -6,15 +6,15 @@
 import { describe, expect, it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
 import {
-  bareDesk,
   EXIT_NOT_CONFIRMED,
   lab,
   type Node,
   nodes,
   onHost,
+  operatorWithoutConfig,
   sh,
-  shown,
-  statusSays,
+  unitProperty,
+  waitForStatusHeadline,
 } from '../../hosts.ts';
 
 const healthyHeadline = healthyPattern({ nodes: 3 });
@@ -52,8 +52,8 @@ describe('a restart confirmed only with --yes', () => {
       'create table if not exists orders (at timestamptz); insert into orders values (now())',
     );
 
-    const operator = bareDesk();
-    const { headline } = await statusSays(operator, /^Patroni(?!.* logs new errors)/iu);
+    const operator = operatorWithoutConfig();
+    const { headline } = await waitForStatusHeadline(operator, /^Patroni(?!.* logs new errors)/iu);
     expect(headline.cause).toContain(`replica lacks writes of ${leader}`);
     const { exitCode, stdout } = await operator.run('restart', `patroni@${leader}`, '--yes');
     expect(stdout).toContain(`writes that only ${leader} has may be lost`);
@@ -63,8 +63,8 @@ describe('a restart confirmed only with --yes', () => {
   });
 
   it('is allowed for a primary whose replicas are up to date', async () => {
-    const operator = bareDesk();
-    await statusSays(operator, healthyHeadline);
+    const operator = operatorWithoutConfig();
+    await waitForStatusHeadline(operator, healthyHeadline);
     const { stdout } = await operator.run(
       'restart',
       `patroni@${await waitForPrimary()}`,
@@ -77,14 +77,19 @@ describe('a restart confirmed only with --yes', () => {
   it('stops after the first HAProxy if a changed configuration closes its port', async () => {
     for (const node of ['node01', 'node02'] as const)
       await sh(node, "sed -i 's/bind \\*:5000/bind *:5001/' /etc/haproxy/haproxy.cfg");
-    const invocationBefore = await shown('node02', 'haproxy', 'InvocationID');
-    const { exitCode, stdout } = await bareDesk().run('restart', 'haproxy', '--rolling', '--yes');
+    const invocationBefore = await unitProperty('node02', 'haproxy', 'InvocationID');
+    const { exitCode, stdout } = await operatorWithoutConfig().run(
+      'restart',
+      'haproxy',
+      '--rolling',
+      '--yes',
+    );
     expect(stdout).toContain('/etc/haproxy/haproxy.cfg is newer than the running process on node01, node02');
     expect(stdout).toMatch(
       /none done; node01: restarted, but it no longer listens on port 5000; not started node02/u,
     );
     expect(exitCode).toBe(1);
-    expect(await shown('node02', 'haproxy', 'InvocationID')).toBe(invocationBefore);
+    expect(await unitProperty('node02', 'haproxy', 'InvocationID')).toBe(invocationBefore);
     await lab('use');
   });
 });

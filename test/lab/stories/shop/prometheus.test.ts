@@ -4,10 +4,18 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { palette } from '../../../helpers/keys.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
 import { pattern, RECOVERED_IN, restartTitle } from '../../../helpers/screen-text.ts';
-import { configDesk, confirm, dropIn, lab, onHost, ownDirectory, sh } from '../../hosts.ts';
-import { labScript, ownLab } from '../../script.ts';
+import {
+  addDropIn,
+  lab,
+  onHost,
+  operatorWithConfig,
+  pressAndConfirm,
+  sh,
+  temporaryDirectory,
+} from '../../hosts.ts';
+import { labScript, workerLabEnv } from '../../script.ts';
 
 const TOPOLOGY = `
 name: shop
@@ -37,12 +45,12 @@ const ALL_WORKING = /All 3 services on 3 nodes work/;
 
 /** Starts Prometheus and its prober beside the hosts. They end with the story. */
 const startMonitoring = () => {
-  const directory = ownDirectory();
+  const directory = temporaryDirectory();
   const startDaemon = (name: string, config: string, ...flags: readonly string[]) => {
     const file = join(directory, `${name}.yml`);
     writeFileSync(file, config);
     const child = execa(labScript, ['jump', name, `--config.file=${file}`, ...flags], {
-      env: ownLab(),
+      env: workerLabEnv(),
       stdio: 'ignore',
       reject: false,
     });
@@ -64,7 +72,7 @@ const startMonitoring = () => {
   const config =
     'cluster: shop\ntopology: topology.yaml\nprometheus: { url: "http://127.0.0.1:9090", group: rack, scrape: 1s }';
   return {
-    operator: configDesk(config, { 'topology.yaml': TOPOLOGY }),
+    operator: operatorWithConfig(config, { 'topology.yaml': TOPOLOGY }),
     stopPrometheus: start(),
     startPrometheus: start,
   };
@@ -100,7 +108,7 @@ describe('a cluster that Prometheus watches', () => {
   it('stays healthy while a unit reloads', async () => {
     const { operator } = startMonitoring();
     await expect.poll(async () => (await operator.run('status')).stdout).toMatch(ALL_WORKING);
-    await dropIn(
+    await addDropIn(
       'node01',
       'nginx',
       '[Service]\nExecReload=\nExecReload=sleep infinity\nTimeoutStartSec=infinity',
@@ -136,10 +144,10 @@ describe('a cluster that Prometheus watches', () => {
     await session.until(/✖ node02 .*NGINX is stopped/);
     await session.press('enter');
     await session.until(/Node node02[\s\S]*nginx +down +.*stopped/);
-    await confirm(session, 'r', restartTitle('nginx', 'node02'));
+    await pressAndConfirm(session, 'r', restartTitle('nginx', 'node02'));
     await session.until(pattern`restart nginx@node02 +succeeded|${RECOVERED_IN}`);
     await session.until(/Node node02[\s\S]*nginx +ok/);
-    await session.press(...palette('blind spots'));
+    await session.press(...paletteKeys('blind spots'));
     await session.until(/etcd ●●● 3 of 3 votes/);
     const outcomes = operator.audit().filter(({ phase }) => phase === 'outcome');
     expect(outcomes).toMatchObject([{ verb: 'restart', target: 'nginx@node02', outcome: 'succeeded' }]);

@@ -1,8 +1,16 @@
 /** Tests the rolling reboot on a real etcd. */
 import { expect, it } from 'vitest';
-import { sayYes } from '../../../e2e/answer.ts';
-import { palette } from '../../../helpers/keys.ts';
-import { bareDesk, type Node, nodes, onHost, plain, sh, untilConnected } from '../../hosts.ts';
+import { confirmDialog } from '../../../e2e/confirm.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
+import {
+  type Node,
+  nodes,
+  onHost,
+  operatorWithoutConfig,
+  sh,
+  untilConnected,
+  unwrapText,
+} from '../../hosts.ts';
 
 /** When etcd began to stop before the reboot, and when it was ready after it, by the host's journal, in seconds. */
 const downtimeOn = async (node: Node): Promise<readonly number[]> => {
@@ -18,22 +26,22 @@ const bootIds = () =>
 it('reboots the three members of etcd in turn, each after the one before it is back', async () => {
   const rule = 'echo "ops ALL=(root) NOPASSWD: /usr/bin/systemctl reboot" >/etc/sudoers.d/reboot';
   await Promise.all(nodes.map((node) => sh(node, rule)));
-  const operator = bareDesk();
+  const operator = operatorWithoutConfig();
   const bootIdsBefore = await bootIds();
   const screen = await operator.open();
   await screen.until(/▸ etcd +● ok, leader/);
 
   await untilConnected(screen);
-  await screen.press(...palette('reboot all'));
+  await screen.press(...paletteKeys('reboot all'));
   // The only Redis runs on node03. Apart from that, the idle hosts have nothing to warn of.
-  const confirmation = plain(
+  const confirmation = unwrapText(
     await screen.until(
       (text) =>
         /last working instance of redis.*Type node03/su.test(text) && !/hazard|not been checked/u.test(text),
     ),
   );
   await screen.press(...'node03');
-  await sayYes(screen);
+  await confirmDialog(screen);
   expect(confirmation).toMatch(/etcd.*: 3 votes now, 2 during the action/);
   const rolloutEnd = () => operator.audit().find(({ phase }) => phase === 'rollout-end');
   const outcomeCount = () => operator.audit().filter(({ phase }) => phase === 'outcome').length;
@@ -53,7 +61,7 @@ it('reboots the three members of etcd in turn, each after the one before it is b
 });
 
 it('the reboot confirmation warns of each service that may not start again', async () => {
-  const screen = await bareDesk().open(180, 70);
+  const screen = await operatorWithoutConfig().open(180, 70);
   await screen.until(/▸ etcd +● ok, leader/);
   await untilConnected(screen);
   await sh('node03', 'echo no-such-setting 1 >>/etc/redis/redis-cart.conf');
@@ -61,7 +69,7 @@ it('the reboot confirmation warns of each service that may not start again', asy
     await sh(node, 'echo no-such-setting >>/etc/haproxy/haproxy.cfg; systemctl disable nginx');
   await sh('node01', 'systemctl disable etcd; systemctl enable --runtime etcd');
 
-  await screen.press(...palette('reboot all'));
+  await screen.press(...paletteKeys('reboot all'));
   const warnings = [
     /haproxy\.cfg is newer than the running process/u,
     /redis\S* on node03 would start with changed files/u,
@@ -70,5 +78,5 @@ it('the reboot confirmation warns of each service that may not start again', asy
     /etcd on node01 may not come back after the reboot: it is enabled only until then/u,
     /Type \S+ to continue/u,
   ];
-  await expect.poll(() => warnings.filter((warning) => !warning.test(plain(screen.text())))).toEqual([]);
+  await expect.poll(() => warnings.filter((warning) => !warning.test(unwrapText(screen.text())))).toEqual([]);
 });

@@ -1,11 +1,18 @@
 /** Tests faults of a real Redis in which no unit fails: a second primary, and a reboot that leaves it stopped. */
 
 import { expect, it } from 'vitest';
-import { bareDesk, type Desk, lab, type Node, onHost, statusSays } from '../../hosts.ts';
+import {
+  lab,
+  type Node,
+  type OperatorHost,
+  onHost,
+  operatorWithoutConfig,
+  waitForStatusHeadline,
+} from '../../hosts.ts';
 
 const UNIT = 'redis-server@cart';
 const REDIS_OK = /▸ redis-server +● ok/u;
-const untilRedisIsOk = (operator: Desk) =>
+const untilRedisIsOk = (operator: OperatorHost) =>
   expect.poll(async () => (await operator.run('status')).stdout).toMatch(/^redis-server +ok/mu);
 const redis = (node: Node, ...args: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...args);
 
@@ -13,12 +20,12 @@ it('distinguishes two primaries of one replication group from independent server
   const file = '/etc/redis/redis-cart.conf';
   const install = `echo "$1" >"$0"; systemctl enable -q --now ${UNIT}`;
   await onHost('node02', 'sh', '-c', install, file, await onHost('node03', 'cat', file));
-  await untilRedisIsOk(bareDesk());
+  await untilRedisIsOk(operatorWithoutConfig());
 
   await redis('node02', 'replicaof', '10.77.0.13', '6390');
   await expect.poll(() => redis('node02', 'info', 'replication')).toContain('master_link_status:up');
   await redis('node02', 'replicaof', 'no', 'one');
-  expect(await bareDesk().run('status')).toMatchObject({
+  expect(await operatorWithoutConfig().run('status')).toMatchObject({
     exitCode: 2,
     stdout: expect.stringContaining('Redis has two primaries: node02 and node03.'),
   });
@@ -26,12 +33,12 @@ it('distinguishes two primaries of one replication group from independent server
 
 it('reports a disabled service as down after a reboot, but drops it after a deliberate stop', async () => {
   const redisDown = /Redis is down on node03: stopped, disabled at boot/u;
-  const consoleOperator = bareDesk();
-  const statusOperator = bareDesk();
+  const consoleOperator = operatorWithoutConfig();
+  const statusOperator = operatorWithoutConfig();
   const consoleBeforeDisable = await consoleOperator.open(160, 40);
   await consoleBeforeDisable.until(REDIS_OK);
   await onHost('node03', 'systemctl', 'disable', UNIT);
-  const consoleAfterDisable = await bareDesk().open(160, 40);
+  const consoleAfterDisable = await operatorWithoutConfig().open(160, 40);
   await consoleAfterDisable.until(REDIS_OK);
   await untilRedisIsOk(statusOperator);
 
@@ -41,7 +48,7 @@ it('reports a disabled service as down after a reboot, but drops it after a deli
   await expect.poll(bootId).not.toBe(firstBoot);
   await expect.poll(() => onHost('node03', 'systemctl', 'is-system-running')).toBe('running');
   for (const operator of [consoleOperator, statusOperator])
-    expect((await statusSays(operator, redisDown)).verdict).toBe('down');
+    expect((await waitForStatusHeadline(operator, redisDown)).verdict).toBe('down');
   for (const session of [consoleBeforeDisable, consoleAfterDisable]) await session.until(redisDown);
   expect(await statusOperator.run('status')).toMatchObject({ exitCode: 2 });
 

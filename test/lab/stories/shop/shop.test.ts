@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { palette } from '../../../helpers/keys.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
 import {
   ARE_HEALTHY,
   CAUSE_LABEL,
@@ -20,16 +20,16 @@ import {
   pattern,
 } from '../../../helpers/screen-text.ts';
 import {
-  bareDesk,
-  confirm,
   lab,
   type Node,
   nodes,
   onHost,
-  ownDirectory,
+  operatorWithoutConfig,
+  pressAndConfirm,
   sh,
-  shown,
-  statusSays,
+  temporaryDirectory,
+  unitProperty,
+  waitForStatusHeadline,
 } from '../../hosts.ts';
 
 const healthyHeadline = healthyPattern({ nodes: 3 });
@@ -68,9 +68,9 @@ const showsDependencyOrder = (text: string): boolean => {
 
 /** Runs `plasmatop discover`, and returns the directory that holds its files. */
 const runDiscover = async (): Promise<string> => {
-  const directory = ownDirectory();
+  const directory = temporaryDirectory();
   const args = ['discover', '--nodes', nodes.join(','), '--out', join(directory, 'plasmatop')];
-  const session = await bareDesk(args, directory).open();
+  const session = await operatorWithoutConfig(args, directory).open();
   await session.until(/next: review and correct the files/);
   return directory;
 };
@@ -86,7 +86,7 @@ const addCapabilities = (file: string): void => {
 
 describe('the console on a cluster without a topology file', () => {
   it('orders the discovered services by their dependencies', async () => {
-    const operator = bareDesk();
+    const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until(showsDependencyOrder);
     await session.until(/▸ etcd +● ok, leader node0[123]/);
@@ -95,10 +95,10 @@ describe('the console on a cluster without a topology file', () => {
   });
 
   it('discovers the services, as commands do, if the configuration lists only the nodes', async () => {
-    const directory = ownDirectory();
+    const directory = temporaryDirectory();
     mkdirSync(join(directory, 'plasmatop'));
     writeFileSync(join(directory, 'plasmatop', 'plasmatop.yaml'), `nodes: [${nodes.join(', ')}]\n`);
-    const operator = bareDesk([], directory);
+    const operator = operatorWithoutConfig([], directory);
     const session = await operator.open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const { headline, services } = await operator.status();
@@ -109,18 +109,18 @@ describe('the console on a cluster without a topology file', () => {
   });
 
   it('resumes a suspended process with F, and does not restart it', async () => {
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
-    const invocationId = await shown('node02', 'nginx', 'InvocationID');
+    const invocationId = await unitProperty('node02', 'nginx', 'InvocationID');
     await onHost('node02', 'systemctl', 'kill', '-s', 'STOP', 'nginx');
     await session.until(pattern`${FIRST_STEP}thaw nginx on node02`);
-    await confirm(session, 'F', 'Fix the cluster');
+    await pressAndConfirm(session, 'F', 'Fix the cluster');
     await session.until(/1 step done in .*nothing is down/);
-    expect(await shown('node02', 'nginx', 'InvocationID')).toBe(invocationId);
+    expect(await unitProperty('node02', 'nginx', 'InvocationID')).toBe(invocationId);
   });
 
   it('detects a stopped service on a node whose D-Bus feed hangs', async () => {
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until(healthyHeadline);
     // Once discovery has finished, it starts no new D-Bus feed.
     await session.until(showsDependencyOrder);
@@ -131,11 +131,11 @@ describe('the console on a cluster without a topology file', () => {
   });
 
   it('reports that no node can be read when the ssh user is wrong, and sends no alert', async () => {
-    const directory = ownDirectory();
+    const directory = temporaryDirectory();
     const file = join(directory, 'plasmatop.yaml');
     const alertMarker = join(directory, 'paged');
     writeFileSync(file, `ssh: { user: nobody }\nnotify: { command: [touch, ${alertMarker}] }\n`);
-    const operator = bareDesk(['--config', file, '--nodes', nodes.join(',')], directory);
+    const operator = operatorWithoutConfig(['--config', file, '--nodes', nodes.join(',')], directory);
     const session = await operator.open(80, 24);
     await session.until(/No node can be read over ssh: login refused[\s\S]*nobody@.*Permission denied/);
     expect(await operator.run('status')).toMatchObject({
@@ -150,21 +150,21 @@ describe('the console on a cluster without a topology file', () => {
     const file = '/lib/systemd/system/batchd.service';
     const unit = '[Service]\\nExecStart=/bin/false\\n';
     await sh('node02', `printf '${unit}' >${file}; systemctl start batchd`);
-    const operator = bareDesk();
+    const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until(pattern`${downOn('batchd', 'node02', 'failed')}`);
     expect(session.output()).not.toMatch(pattern`${ARE_HEALTHY}`);
-    expect((await statusSays(operator, pattern`${downOn('batchd', 'node02', 'failed')}`)).verdict).toBe(
-      'degraded',
-    );
+    expect(
+      (await waitForStatusHeadline(operator, pattern`${downOn('batchd', 'node02', 'failed')}`)).verdict,
+    ).toBe('degraded');
     await lab('cut', 'node03');
     // The cluster is remembered, so it is known what ran there.
-    await statusSays(operator, pattern`${downOn('Redis', 'node03', 'node unreachable')}`);
+    await waitForStatusHeadline(operator, pattern`${downOn('Redis', 'node03', 'node unreachable')}`);
   });
 
   it('adds a newly installed service, and reports it as down when it stops', async () => {
     const file = '/etc/systemd/system/late-pages.service';
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const unit = '[Service]\\nExecStart=/usr/bin/python3 -m http.server 9777\\n';
     await sh('node02', `printf '${unit}' >${file}; systemctl start late-pages`);
@@ -175,13 +175,13 @@ describe('the console on a cluster without a topology file', () => {
 
   it('reports a healthy cluster with the unedited files of plasmatop discover', async () => {
     const directory = await runDiscover();
-    const { headline, services } = await bareDesk([], directory).status();
+    const { headline, services } = await operatorWithoutConfig([], directory).status();
     expect(headline.summary).toMatch(healthyHeadline);
     expect(services.map(({ name }) => name)).toContain('patroni');
   });
 
   it('reports PostgreSQL as read-only when etcd loses its quorum, and restarts the stopped members', async () => {
-    const operator = bareDesk();
+    const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     for (const node of ['node02', 'node03'] as const) await onHost(node, 'systemctl', 'stop', 'etcd');
@@ -189,13 +189,13 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(/PostgreSQL is read-only/);
     const readOnlyFlags = () => Promise.all(['10.77.0.11', '10.77.0.12', '10.77.0.13'].map(isReadOnly));
     await expect.poll(readOnlyFlags).toEqual(['t', 't', 't']);
-    expect(await statusSays(operator, pattern`${lostQuorum('etcd')}`)).toMatchObject({
+    expect(await waitForStatusHeadline(operator, pattern`${lostQuorum('etcd')}`)).toMatchObject({
       verdict: 'down',
       headline: { userImpact: expect.stringContaining('PostgreSQL is read-only') as unknown },
     });
 
     await session.press('/', 'etcd', 'enter', 'g');
-    await confirm(session, 'r', 'Start etcd on 2 nodes');
+    await pressAndConfirm(session, 'r', 'Start etcd on 2 nodes');
     await session.until(/start etcd on 2 nodes[\s\S]*2 of 2 done in/);
     await session.until(healthyHeadline);
     await untilReplicated();
@@ -210,7 +210,7 @@ describe('the console on a cluster without a topology file', () => {
   it("keeps etcd's lost quorum as the headline while dependent services fail", async () => {
     const directory = await runDiscover();
     addCapabilities(join(directory, 'plasmatop', 'topology.yaml'));
-    const session = await bareDesk([], directory).open();
+    const session = await operatorWithoutConfig([], directory).open();
     await session.until(healthyHeadline);
     for (const node of ['node02', 'node03'] as const) await onHost(node, 'systemctl', 'stop', 'etcd');
     const quorumLostHeader = pattern`${lostQuorum('etcd')}[\s\S]*${CAUSE_LABEL} +etcd on node02, node03`;
@@ -221,11 +221,14 @@ describe('the console on a cluster without a topology file', () => {
       return /haproxy .*blocked/.test(text);
     });
     expect([...unexpectedFrames]).toEqual([]);
-    expect((await statusSays(bareDesk([], directory), pattern`^${lostQuorum('etcd')}`)).verdict).toBe('down');
+    expect(
+      (await waitForStatusHeadline(operatorWithoutConfig([], directory), pattern`^${lostQuorum('etcd')}`))
+        .verdict,
+    ).toBe('down');
   });
 
   it('raises no alarm when another PostgreSQL becomes the primary as planned', async () => {
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const before = await primary();
     const alarms = new Set<string>();
@@ -244,7 +247,7 @@ describe('the console on a cluster without a topology file', () => {
   });
 
   it('reports that writes fail when the primary is stopped while Patroni is paused', async () => {
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const node = (await primary()) as Node;
     await patronictl('pause', '--wait');
@@ -259,7 +262,7 @@ describe('the console on a cluster without a topology file', () => {
 
   it('reports a failed backup with its error, reruns it with r, and reports its stopped timer', async () => {
     const dump = '/var/lib/postgresql/shop.sql';
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && /▸ shop-backup +● ok/.test(text));
     await sh('node03', `rm -f ${dump}; mkdir ${dump}; systemctl start shop-backup || true`);
     await session.until(
@@ -267,7 +270,7 @@ describe('the console on a cluster without a topology file', () => {
     );
     await onHost('node03', 'rmdir', dump);
     await session.press('/', 'shop-b', 'enter');
-    await confirm(session, 'r', 'Run shop-backup on node03 now');
+    await pressAndConfirm(session, 'r', 'Run shop-backup on node03 now');
     await session.until(/rerun shop-backup@node03 +done in/);
     await session.until(healthyHeadline);
     await onHost('node03', 'systemctl', 'stop', 'shop-backup.timer');
@@ -286,7 +289,7 @@ describe('the console on a cluster without a topology file', () => {
       `rm -rf ${dump}; install -m 600 /dev/null ${dump}; mkdir -p ${settings}
       printf '[Timer]\\nOnCalendar=*:*:0/3\\nAccuracySec=100ms\\n' >${settings}/often.conf; ${reloadTimer}`,
     );
-    const session = await bareDesk().open(80, 24);
+    const session = await operatorWithoutConfig().open(80, 24);
     const permissionError = pattern`${downOn('shop-backup', 'node03', 'it has no permission for a file')}`;
     await session.until(permissionError);
     const runs = new Set<string>();
@@ -300,7 +303,7 @@ describe('the console on a cluster without a topology file', () => {
     await expect.poll(countRuns).toBeGreaterThanOrEqual(3);
     await frameWatcher;
     expect([...unexpectedFrames]).toEqual([]);
-    await session.press(...palette('next steps'));
+    await session.press(...paletteKeys('next steps'));
     await session.until(/^ check its access to \S+shop\.sql: shop-backup on node03 *\n +why /m);
     await onHost('node03', 'chown', 'postgres', dump);
     await session.until(healthyHeadline);
@@ -312,7 +315,7 @@ describe('the console on a cluster without a topology file', () => {
       for (const node of ['node01', 'node02'] as const)
         await sh(node, `sed -i '${change}' ${settings}; systemctl reload haproxy`);
     };
-    const session = await bareDesk().open();
+    const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     await reload('s/port 8008/port 8009/');
     await session.until(
@@ -324,13 +327,13 @@ describe('the console on a cluster without a topology file', () => {
   });
 
   it('ranks an outage of the entry point HAProxy above an outage of Redis', async () => {
-    const operator = bareDesk();
+    const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     await onHost('node03', 'systemctl', 'stop', 'redis-server@cart');
     await session.until(/Redis is down/);
     for (const node of ['node01', 'node02'] as const) await onHost(node, 'systemctl', 'stop', 'haproxy');
     await session.until(pattern`HAProxy is ${DOWN_ON} (?:all 2|both) nodes`);
-    expect((await statusSays(operator, /^HAProxy is down/)).verdict).toBe('down');
+    expect((await waitForStatusHeadline(operator, /^HAProxy is down/)).verdict).toBe('down');
   });
 });

@@ -4,21 +4,21 @@
  */
 
 import { expect, it } from 'vitest';
-import { sayYes } from '../../../e2e/answer.ts';
+import { confirmDialog } from '../../../e2e/confirm.ts';
 import type { Session } from '../../../e2e/driver.ts';
-import { palette } from '../../../helpers/keys.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
 import { healthyPattern, NEXT_LABEL, pattern, READY_FOR_YES } from '../../../helpers/screen-text.ts';
 import {
-  bareDesk,
-  dropIn,
+  addDropIn,
   EXIT_NOT_CONFIRMED,
   lab,
   type Node,
   nodes,
   onHost,
-  plain,
+  operatorWithoutConfig,
   sh,
-  shown,
+  unitProperty,
+  unwrapText,
 } from '../../hosts.ts';
 
 const healthyHeadline = healthyPattern({ nodes: 3 });
@@ -36,14 +36,14 @@ const findPrimary = async (): Promise<Node> => {
 /** Waits until the console counts the votes of all three members. Ends in the tree. */
 const untilAllVote = async (session: Session): Promise<void> => {
   await session.until(healthyHeadline);
-  await session.press(...palette('blind spots'));
+  await session.press(...paletteKeys('blind spots'));
   await session.until((text) => healthyHeadline.test(text) && /patroni ●●● 3 of 3 votes/iu.test(text));
   await session.press('1');
 };
 
 /** Opens a console, stops both replicas, and then places orders that only the primary has. */
 const withStaleReplicas = async () => {
-  const operator = bareDesk();
+  const operator = operatorWithoutConfig();
   const session = await operator.open(160, 40);
   await untilAllVote(session);
   const leader = await findPrimary();
@@ -60,7 +60,7 @@ it('the fix starts the last primary before its stale replicas, and loses no writ
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(new RegExp(`${NEXT_LABEL}  .* patroni on ${leader} .*F fix`, 'u'));
   await session.press('F');
-  await sayYes(session);
+  await confirmDialog(session);
   for (const steps of [1, 2, 3])
     await expect
       .poll(() => operator.audit().filter(({ phase }) => phase === 'outcome').length)
@@ -80,17 +80,19 @@ it('starts no stale replica while the primary has no power, also from a console 
   const { operator, session, leader, replicas } = await withStaleReplicas();
   await lab('yank', leader);
   await session.until(new RegExp(`${NEXT_LABEL}  .*check power and network of ${leader}`, 'u'));
-  await session.press(...palette(`start patroni ${replicas[0]}`));
-  expect(plain(await session.until(/Type patroni/u))).toContain(`${leader} was the last primary of patroni`);
+  await session.press(...paletteKeys(`start patroni ${replicas[0]}`));
+  expect(unwrapText(await session.until(/Type patroni/u))).toContain(
+    `${leader} was the last primary of patroni`,
+  );
   await session.press('esc', 'F');
   await session.until(new RegExp(`needs your decision: ${leader} was the last primary`, 'u'));
-  const { exitCode, stdout } = await bareDesk().run('start', `patroni@${replicas[0]}`, '--yes');
+  const { exitCode, stdout } = await operatorWithoutConfig().run('start', `patroni@${replicas[0]}`, '--yes');
   expect({ exitCode, stdout }).toEqual({
     exitCode: EXIT_NOT_CONFIRMED,
     stdout: expect.stringContaining('last primary of patroni is not known'),
   });
   expect(operator.audit()).toEqual([]);
-  for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
+  for (const node of replicas) expect(await unitProperty(node, PATRONI, 'ActiveState')).toBe('inactive');
 });
 
 it("requires the typed name to run a timer's job that would start a stale replica through Requires=", async () => {
@@ -106,13 +108,15 @@ it("requires the typed name to run a timer's job that would start a stale replic
   await session.press('3', '/', ...'dump.timer', 'enter');
   await session.until(/dump\.timer +next/u);
   await session.press('r');
-  expect(plain(await session.until(/Type dump/u))).toContain(`${leader} was the last primary of patroni`);
+  expect(unwrapText(await session.until(/Type dump/u))).toContain(
+    `${leader} was the last primary of patroni`,
+  );
   expect(operator.audit()).toEqual([]);
-  for (const node of replicas) expect(await shown(node, PATRONI, 'ActiveState')).toBe('inactive');
+  for (const node of replicas) expect(await unitProperty(node, PATRONI, 'ActiveState')).toBe('inactive');
 });
 
 it('requires the typed name to start the former primary after a replica took over without its writes', async () => {
-  const session = await bareDesk().open(160, 40);
+  const session = await operatorWithoutConfig().open(160, 40);
   await untilAllVote(session);
   const leader = await findPrimary();
   const sql = (query: string) =>
@@ -125,14 +129,16 @@ it('requires the typed name to start the former primary after a replica took ove
   await session.until(/patroni .*1 of 3/iu);
   await onHost(leader, 'systemctl', 'stop', PATRONI);
   await session.until(/patroni .*2 of 3/iu);
-  await session.press(...palette(`start patroni ${leader}`));
-  expect(plain(await session.until(/Type patroni/u))).toContain(`without the latest writes of ${leader}`);
+  await session.press(...paletteKeys(`start patroni ${leader}`));
+  expect(unwrapText(await session.until(/Type patroni/u))).toContain(
+    `without the latest writes of ${leader}`,
+  );
 });
 
 it('does not start a Redis primary that would empty its replica', async () => {
   const redis = (node: Node, ...args: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...args);
   const file = '/etc/redis/redis-cart.conf';
-  await dropIn('node03', 'redis-server@cart', '[Service]\nRestart=no');
+  await addDropIn('node03', 'redis-server@cart', '[Service]\nRestart=no');
   await sh(
     'node03',
     `printf 'save ""\\nrepl-diskless-sync-delay 0\\n' >>${file}; systemctl restart redis-server@cart`,
@@ -151,8 +157,8 @@ it('does not start a Redis primary that would empty its replica', async () => {
   await lab('kill', 'node03', 'redis-server@cart');
   await expect.poll(() => redis('node02', 'info', 'replication')).toContain('master_link_status:down');
 
-  const { exitCode, stdout } = await bareDesk().run('restart', 'redis-server@node03', '--yes');
-  expect(plain(stdout)).toContain('may start with less data than its replica on node02, or with none');
+  const { exitCode, stdout } = await operatorWithoutConfig().run('restart', 'redis-server@node03', '--yes');
+  expect(unwrapText(stdout)).toContain('may start with less data than its replica on node02, or with none');
   expect({ exitCode, keys: await redis('node02', 'dbsize') }).toEqual({
     exitCode: EXIT_NOT_CONFIRMED,
     keys: '1',
@@ -160,11 +166,11 @@ it('does not start a Redis primary that would empty its replica', async () => {
 });
 
 it('refuses to restart an etcd member if another member hangs just before the confirmation', async () => {
-  const operator = bareDesk();
+  const operator = operatorWithoutConfig();
   const session = await operator.open(160, 40);
   await session.until(healthyHeadline);
-  const invocationBefore = await shown('node02', 'etcd', 'InvocationID');
-  const pid = await shown('node03', 'etcd', 'MainPID');
+  const invocationBefore = await unitProperty('node02', 'etcd', 'InvocationID');
+  const pid = await unitProperty('node03', 'etcd', 'MainPID');
   const failureModes = [
     {
       die: () => onHost('node03', 'kill', '-STOP', pid),
@@ -174,12 +180,12 @@ it('refuses to restart an etcd member if another member hangs just before the co
   ];
   for (const { die, revive } of failureModes) {
     await session.until(/etcd .*ok, leader/u);
-    await session.press(...palette('restart etcd node02'));
+    await session.press(...paletteKeys('restart etcd node02'));
     await session.until(pattern`${READY_FOR_YES}`);
     await die();
     await session.press('ctrl-y');
     await session.until((text) => /refused.*quorum/u.test(text) && /etcd .*2 of 3/u.test(text));
-    expect({ run: await shown('node02', 'etcd', 'InvocationID'), audit: operator.audit() }).toEqual({
+    expect({ run: await unitProperty('node02', 'etcd', 'InvocationID'), audit: operator.audit() }).toEqual({
       run: invocationBefore,
       audit: [],
     });

@@ -5,12 +5,20 @@
 
 import { expect, it } from 'vitest';
 import { downOn, pattern } from '../../../helpers/screen-text.ts';
-import { bareDesk, EXIT_NOT_CONFIRMED, onHost, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+import {
+  EXIT_NOT_CONFIRMED,
+  onHost,
+  operatorWithoutConfig,
+  operatorWithServices,
+  sh,
+  unitProperty,
+  waitForStatusHeadline,
+} from '../../hosts.ts';
 
 const REMOVAL_MESSAGE = 'the member has been permanently removed from the cluster';
 
 it('trusts a "member removed" message in the log of etcd, but not when a client injects it into that of PostgreSQL', async () => {
-  const operator = bareDesk();
+  const operator = operatorWithoutConfig();
   await operator.status();
   // A stopped primary would have a headline of its own.
   await sh('node01', 'patronictl -c /etc/patroni/15-shop.yml switchover --candidate node01 --force');
@@ -33,21 +41,24 @@ it('trusts a "member removed" message in the log of etcd, but not when a client 
   await expect.poll(logAfterLogin).toContain(REMOVAL_MESSAGE);
   await sh('node03', 'systemctl stop patroni@15-shop');
   expect(
-    JSON.stringify(await statusSays(operator, pattern`${downOn('Patroni', 'node03', 'stopped')}`)),
+    JSON.stringify(await waitForStatusHeadline(operator, pattern`${downOn('Patroni', 'node03', 'stopped')}`)),
   ).not.toContain('removed');
 
   await sh('node03', 'systemctl start patroni@15-shop');
   const remove = 'etcdctl member remove $(etcdctl member list | grep node03 | cut -d, -f1)';
   await expect.poll(() => sh('node01', remove)).toContain('removed');
-  await statusSays(operator, pattern`${downOn('etcd', 'node03', 'its log says that it was removed')}`);
+  await waitForStatusHeadline(
+    operator,
+    pattern`${downOn('etcd', 'node03', 'its log says that it was removed')}`,
+  );
 });
 
 it('masks a logged password, and restarts with --confirm despite a forged lease of another console', async () => {
   const url = 'postgres://billing:MARKER1234@db/shop';
   await sh('node01', `echo 'echo "ERROR cannot connect to ${url}"; exit 1' >/run/billing`);
   await sh('node01', 'systemd-run --unit billing sh /run/billing');
-  const billingOperator = servicesDesk('node01', [{ name: 'billing', unit: 'billing.service' }]);
-  await statusSays(billingOperator, /billing/i);
+  const billingOperator = operatorWithServices('node01', [{ name: 'billing', unit: 'billing.service' }]);
+  await waitForStatusHeadline(billingOperator, /billing/i);
   for (const command of [
     ['status', '--json'],
     ['logs', 'billing'],
@@ -68,10 +79,10 @@ it('masks a logged password, and restarts with --confirm despite a forged lease 
     'echo "$0" >/run/forge; systemd-run --uid nobody sh /run/forge',
     forgeScript,
   );
-  const operator = bareDesk();
-  const invocationBefore = await shown('node02', 'nginx', 'InvocationID');
+  const operator = operatorWithoutConfig();
+  const invocationBefore = await unitProperty('node02', 'nginx', 'InvocationID');
   expect((await operator.run('restart', 'nginx@node02', '--yes')).exitCode).toBe(EXIT_NOT_CONFIRMED);
   const { exitCode, stdout } = await operator.run('restart', 'nginx@node02', '--confirm', 'nginx');
   expect(exitCode, stdout).toBe(0);
-  expect(await shown('node02', 'nginx', 'InvocationID')).not.toBe(invocationBefore);
+  expect(await unitProperty('node02', 'nginx', 'InvocationID')).not.toBe(invocationBefore);
 });

@@ -2,16 +2,16 @@
 
 import { describe, expect, it } from 'vitest';
 import {
-  bareDesk,
-  configDesk,
-  type Desk,
   EXIT_NOT_CONFIRMED,
   lab,
   nodes,
+  type OperatorHost,
   onHost,
+  operatorWithConfig,
+  operatorWithoutConfig,
   sh,
-  shown,
   sshConfig,
+  unitProperty,
 } from '../../hosts.ts';
 
 const etcdctl = (...args: readonly string[]): Promise<string> => onHost('node01', 'etcdctl', ...args);
@@ -28,21 +28,21 @@ const untilHealthyMembers = (count: number): Promise<void> => {
 };
 
 /** Asserts that a restart of etcd on node02 is refused with only --yes. Returns the plan's quorum forecast. */
-const forecastOfRefusedRestart = async (operator: Desk): Promise<unknown> => {
-  const invocationBefore = await shown('node02', 'etcd', 'InvocationID');
+const forecastOfRefusedRestart = async (operator: OperatorHost): Promise<unknown> => {
+  const invocationBefore = await unitProperty('node02', 'etcd', 'InvocationID');
   const { exitCode, stdout } = await operator.run('restart', 'etcd@node02', '--yes', '--json');
   const plan = JSON.parse(stdout.split('\n')[0] ?? '');
   expect({ exitCode, plan }).toMatchObject({
     exitCode: EXIT_NOT_CONFIRMED,
     plan: { confirmationText: 'etcd', risk: { kind: 'quorum' } },
   });
-  expect(await shown('node02', 'etcd', 'InvocationID')).toBe(invocationBefore);
+  expect(await unitProperty('node02', 'etcd', 'InvocationID')).toBe(invocationBefore);
   return plan.quorum[0];
 };
 
 describe('a restart of one member of etcd', () => {
   it('requires no typed name while all three members are healthy', async () => {
-    const { stdout } = await bareDesk().run('restart', 'etcd@node02', '--dry-run', '--json');
+    const { stdout } = await operatorWithoutConfig().run('restart', 'etcd@node02', '--dry-run', '--json');
     const plan = JSON.parse(stdout.split('\n')[0] ?? '');
     expect(plan).toMatchObject({ refusals: [], quorum: [{ now: 3, during: 2, expected: 3 }] });
     expect(plan).not.toHaveProperty('confirmationText');
@@ -53,22 +53,33 @@ describe('a restart of one member of etcd', () => {
     const metrics = () => lab('jump', 'curl', '-s', 'http://10.77.0.13:2379/metrics');
     await expect.poll(metrics).toContain('etcd_server_has_leader 0');
     await untilHealthyMembers(2);
-    expect(await forecastOfRefusedRestart(bareDesk())).toMatchObject({ now: 2, during: 1, expected: 3 });
+    expect(await forecastOfRefusedRestart(operatorWithoutConfig())).toMatchObject({
+      now: 2,
+      during: 1,
+      expected: 3,
+    });
   });
 
   it('requires the typed name if another member already hangs during discovery', async () => {
     await lab('kill', 'node01', 'etcd.service', 'STOP');
     await untilHealthyMembers(2);
-    expect(await forecastOfRefusedRestart(bareDesk())).toMatchObject({ now: 2, during: 1, expected: 3 });
+    expect(await forecastOfRefusedRestart(operatorWithoutConfig())).toMatchObject({
+      now: 2,
+      during: 1,
+      expected: 3,
+    });
   });
 
   it('requires the typed name while a fourth member is on an unreachable node', async () => {
     // etcd takes a new member only after all have been connected for five seconds.
     const add = () => etcdctl('member', 'add', 'node04', '--peer-urls=http://10.77.0.14:2380');
     await expect.poll(add).toMatch(/^Member/);
-    const operator = configDesk(`nodes: [${nodes.join(', ')}, { name: node04, address: 10.77.0.14 }]`, {
-      ssh_config: `Host node04\n  HostName 10.77.0.14\n${sshConfig()}`,
-    });
+    const operator = operatorWithConfig(
+      `nodes: [${nodes.join(', ')}, { name: node04, address: 10.77.0.14 }]`,
+      {
+        ssh_config: `Host node04\n  HostName 10.77.0.14\n${sshConfig()}`,
+      },
+    );
     expect(await forecastOfRefusedRestart(operator)).toMatchObject({
       now: 3,
       during: 2,

@@ -2,12 +2,12 @@
 
 import { it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { bareDesk, confirm, sh } from '../../hosts.ts';
+import { operatorWithoutConfig, pressAndConfirm, sh } from '../../hosts.ts';
 
 it('finds the busy process, runs the job of a timer, and shows the failed requests', async () => {
   // Without Type=, the job is a simple service, as on many hosts.
   await sh('node01', 'systemd-run -q --unit backup --on-calendar yearly touch /run/backup-done');
-  const session = await bareDesk().open(120, 50);
+  const session = await operatorWithoutConfig().open(120, 50);
   await session.until(healthyPattern({ nodes: 3 }));
 
   await sh('node01', 'systemd-run -q --unit report sha256sum /dev/zero');
@@ -17,7 +17,7 @@ it('finds the busy process, runs the job of a timer, and shows the failed reques
 
   await session.press('3', '/', 'backup.timer', 'enter');
   await session.until(/backup\.timer +next in /u);
-  await confirm(session, 'r', 'Run backup on node01 now');
+  await pressAndConfirm(session, 'r', 'Run backup on node01 now');
   await session.until(/backup@node01 +done in/u);
   await sh('node01', 'test -e /run/backup-done');
 
@@ -32,7 +32,7 @@ it('finds the busy process, runs the job of a timer, and shows the failed reques
 it('shows versions, and finds what needs a restart, a reload or a reboot after an update', async () => {
   for (const node of ['node01', 'node02'] as const) await sh(node, 'touch /usr/sbin/php-fpm8.2');
   await sh('node02', 'echo >>/etc/nginx/nginx.conf && touch /run/reboot-required');
-  const session = await bareDesk().open(140, 50);
+  const session = await operatorWithoutConfig().open(140, 50);
   await session.until(/postgresql +● primary on node03 .* 15\.\d+/u);
   await session.until(/nginx +● needs a restart .* 1\.22\.1/u);
   await session.until(/A reboot is needed on node02/u);
@@ -43,12 +43,12 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   await session.press('r');
   // No instance has started with the new program yet, so the restart needs the name.
   await session.until(/Type php8\.2-fpm to continue.*after the name/su);
-  await confirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');
+  await pressAndConfirm(session, 'php8.2-fpm', 'php8.2-fpm on 2 nodes');
   await session.until(/No row matches.*2 of 2 done/su);
 });
 
 it("shows a balancer's backends and requests, and finds the clients of a port", async () => {
-  const session = await bareDesk().open(120, 90);
+  const session = await operatorWithoutConfig().open(120, 90);
   await session.until(healthyPattern({ nodes: 3 }));
   await session.press(':', 'haproxy node01', 'enter', 'enter');
   await session.until(/BACKEND +SERVER +STATE *\n.*● UP/u);

@@ -3,17 +3,27 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { palette } from '../../../helpers/keys.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { configDesk, EXIT_NOT_CONFIRMED, nodes, onHost, ownDirectory, plain, shown } from '../../hosts.ts';
+import {
+  EXIT_NOT_CONFIRMED,
+  nodes,
+  onHost,
+  operatorWithConfig,
+  temporaryDirectory,
+  unitProperty,
+  unwrapText,
+} from '../../hosts.ts';
 
 const UNIT = 'postgresql@15-main';
 const TWO_PRIMARIES = 'PostgreSQL has two primaries: node02 and node03.';
 
 it('refuses to start the former primary with --yes, and reports two primaries as an outage', async () => {
-  const alertsFile = join(ownDirectory(), 'alerts');
+  const alertsFile = join(temporaryDirectory(), 'alerts');
   const command = ['/bin/sh', '-c', `echo "$PLASMATOP_VERDICT $PLASMATOP_SUMMARY" >>${alertsFile}`];
-  const operator = configDesk(`nodes: [${nodes}]\ntopology: found\nnotify: ${JSON.stringify({ command })}`);
+  const operator = operatorWithConfig(
+    `nodes: [${nodes}]\ntopology: found\nnotify: ${JSON.stringify({ command })}`,
+  );
   const session = await operator.open(200, 40);
   await session.until(healthyPattern({ nodes: 3 }));
 
@@ -23,13 +33,13 @@ it('refuses to start the former primary with --yes, and reports two primaries as
   await session.until(/PostgreSQL is down on node03/u);
   await session.press('F');
   await session.until(/needs your decision: postgresql on node03 was a primary/u);
-  await session.press('esc', ...palette('start postgresql node03'));
-  expect(plain(await session.until(/Type postgresql/u))).toContain('second primary beside node02');
+  await session.press('esc', ...paletteKeys('start postgresql node03'));
+  expect(unwrapText(await session.until(/Type postgresql/u))).toContain('second primary beside node02');
   await session.press('esc');
   expect(await operator.run('start', 'postgresql@node03', '--yes')).toMatchObject({
     exitCode: EXIT_NOT_CONFIRMED,
   });
-  expect(await shown('node03', UNIT, 'ActiveState')).toBe('inactive');
+  expect(await unitProperty('node03', UNIT, 'ActiveState')).toBe('inactive');
 
   await onHost('node03', 'systemctl', 'start', UNIT);
   await session.until((text) => text.includes(TWO_PRIMARIES));

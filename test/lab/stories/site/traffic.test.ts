@@ -2,12 +2,12 @@
 
 import { expect, it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
-import { bareDesk, lab, nodes, sh, statusSays } from '../../hosts.ts';
+import { lab, nodes, operatorWithoutConfig, sh, waitForStatusHeadline } from '../../hosts.ts';
 
 const healthyHeadline = healthyPattern({ nodes: 3 });
 
 it('reports the error rate of a page that fails on one node, in the console and in status, until it recovers', async () => {
-  const operator = bareDesk();
+  const operator = operatorWithoutConfig();
   const session = await operator.open(120, 40);
   await session.until(healthyHeadline);
   const page = '/srv/www/current/public/index.php';
@@ -19,7 +19,7 @@ it('reports the error rate of a page that fails on one node, in the console and 
     /\d+ % of requests fail since \d\d:\d\d(?: or earlier)?: \/product returns 500 \(nginx on node02\)/u;
   await session.until(failureHeadline);
   // `status` divides the log into other intervals than the console, so it may need a few more failures as evidence.
-  await statusSays(operator, failureHeadline);
+  await waitForStatusHeadline(operator, failureHeadline);
   await sh('node02', `cp ${page}.good ${page}`);
   await session.until(healthyHeadline);
 });
@@ -29,7 +29,7 @@ it('names a slow external API as the cause when all PHP workers wait for it', as
   const paymentCall = `\\$call = curl_init('https://api.payments.example/'); curl_setopt(\\$call, CURLOPT_POSTFIELDS, '{}'); curl_exec(\\$call);`;
   for (const node of nodes.slice(0, 2))
     await sh(node, `sed -i "s#case '/product':#& ${paymentCall}#" /srv/www/current/public/index.php`);
-  const session = await bareDesk().open(160, 40);
+  const session = await operatorWithoutConfig().open(160, 40);
   await session.until(/php8\.2-fpm on node01.* connections wait for api\.payments\.example .*accept queue/su);
   await session.until(/which is outside this cluster/u);
 });

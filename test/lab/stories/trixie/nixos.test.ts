@@ -2,7 +2,17 @@
 
 import { beforeEach, expect, it } from 'vitest';
 import { KILLED, pattern } from '../../../helpers/screen-text.ts';
-import { allActiveOn, desk, healthy, lab, onHost, servicesDesk, sh, shown, statusSays } from '../../hosts.ts';
+import {
+  HEALTHY_HEADLINE,
+  lab,
+  onHost,
+  operatorHost,
+  operatorWithServices,
+  sh,
+  unitProperty,
+  untilAllActiveOn,
+  waitForStatusHeadline,
+} from '../../hosts.ts';
 
 const NODE = 'node02';
 const WORKING_PROGRAM = 'exec sleep infinity';
@@ -13,7 +23,7 @@ const declareService = (name: string, ...lines: readonly string[]) =>
   onHost(NODE, 'sh', '-c', `printf '%s\\n' "$@" >/etc/nixos/${name}.nix`, 'sh', ...lines);
 const rebuild = (args: string) => sh(NODE, `nixos-rebuild ${args}`);
 const shopOperator = () =>
-  servicesDesk(
+  operatorWithServices(
     NODE,
     ['shop', 'cart'].map((name) => ({ name, unit: `${name}.service` })),
   );
@@ -40,14 +50,14 @@ beforeEach(async () => {
 });
 
 it('reads the status, searches logs and restarts a service on NixOS', async () => {
-  const operator = desk();
-  await allActiveOn(NODE);
-  await statusSays(operator, healthy);
+  const operator = operatorHost();
+  await untilAllActiveOn(NODE);
+  await waitForStatusHeadline(operator, HEALTHY_HEADLINE);
   expect((await operator.run('logs', NODE, '--grep', 'started iam')).stdout).toContain('Started iam.service');
 
-  const invocationBefore = await shown(NODE, 'fiberlb', 'InvocationID');
+  const invocationBefore = await unitProperty(NODE, 'fiberlb', 'InvocationID');
   expect(await operator.run('restart', `fiberlb@${NODE}`, '--yes')).toMatchObject({ exitCode: 0 });
-  expect(await shown(NODE, 'fiberlb', 'InvocationID')).not.toBe(invocationBefore);
+  expect(await unitProperty(NODE, 'fiberlb', 'InvocationID')).not.toBe(invocationBefore);
 });
 
 it('reports nixos-rebuild switch as one change, and advises a rollback', async () => {
@@ -86,7 +96,7 @@ it('names a generation from nixos-rebuild boot as the cause only after the reboo
   await rebuild('boot');
   await lab('kill', NODE, 'shop');
   const operator = shopOperator();
-  await statusSays(operator, pattern`${KILLED}`);
+  await waitForStatusHeadline(operator, pattern`${KILLED}`);
   expect((await operator.run('status')).stdout).not.toMatch(/to 3|generation 3|shop\.nix/u);
   await lab('reboot', NODE);
   expect(await followUndoAdvice('NixOS went from generation 2 to 3 (changed shop)')).toBe(

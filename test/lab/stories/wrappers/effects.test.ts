@@ -1,22 +1,22 @@
 /** Acts on programs whose exit code hides a failure, and on Docker, whose containers no unit dependency shows. */
 import { expect, it } from 'vitest';
-import { bareDesk, type Desk, lab, onHost, sh, shown } from '../../hosts.ts';
+import { lab, type OperatorHost, onHost, operatorWithoutConfig, sh, unitProperty } from '../../hosts.ts';
 
 const NODE = 'node01';
-const newOperator = (): Desk => bareDesk(['--nodes', NODE]);
+const newOperator = (): OperatorHost => operatorWithoutConfig(['--nodes', NODE]);
 
 /** Writes a file on the host. */
 const writeHostFile = (path: string, ...lines: readonly string[]): Promise<string> =>
   onHost(NODE, 'sh', '-c', 'mkdir -p "$(dirname "$0")"; printf "%s\\n" "$@" >"$0"', path, ...lines);
 
 /** Runs an action, and returns the first and the last object of its JSON: the plan and the end. */
-const runAction = async (operator: Desk, ...args: readonly string[]) => {
+const runAction = async (operator: OperatorHost, ...args: readonly string[]) => {
   const lines = (await operator.run(...args, '--json')).stdout.split('\n');
   return { plan: JSON.parse(lines[0] ?? ''), end: JSON.parse(lines.at(-1) ?? '') };
 };
 
 /** Reloads a service, and returns the final JSON object of the command. */
-const reload = async (operator: Desk, name: string) =>
+const reload = async (operator: OperatorHost, name: string) =>
   (await runAction(operator, 'systemctl', 'reload', `${name}@${NODE}`, '--confirm', name)).end;
 
 const fetchPage = (): Promise<string> => onHost(NODE, 'curl', '-s', 'localhost');
@@ -60,7 +60,7 @@ it('distinguishes a successful HAProxy reload from one that cannot bind its port
     exitCode: 1,
     message: expect.stringContaining('Reload failed!'),
   });
-  expect(await shown(NODE, 'haproxy', 'ReloadResult')).toBe('success');
+  expect(await unitProperty(NODE, 'haproxy', 'ReloadResult')).toBe('success');
 });
 
 it('reports no success for a reload that nginx ignores, or that terminates Apache', async () => {
@@ -90,7 +90,7 @@ it('reports no success for a reload that nginx ignores, or that terminates Apach
   await holdPort();
   await sh(NODE, 'echo Listen 8090 >>/etc/apache2/ports.conf');
   expect(await reload(secondOperator, 'apache2')).toMatchObject({ exitCode: 1 });
-  expect(await shown(NODE, 'apache2', 'ActiveState')).toBe('failed');
+  expect(await unitProperty(NODE, 'apache2', 'ActiveState')).toBe('failed');
 });
 
 it('lists the containers that a restart of Docker stops, and requires the typed name', async () => {
@@ -134,7 +134,7 @@ it('quotes the error of cloud-init, and refuses a rerun that would have no effec
     'rm /etc/cloud/cloud-init.disabled; systemctl mask systemd-networkd-wait-online; systemctl enable nginx',
   );
   await lab('reboot', NODE);
-  await expect.poll(() => shown(NODE, 'cloud-init-main', 'ActiveState')).toBe('failed');
+  await expect.poll(() => unitProperty(NODE, 'cloud-init-main', 'ActiveState')).toBe('failed');
   const operator = newOperator();
   const { stdout } = await operator.run('status');
   expect(stdout).toContain('token has expired');
@@ -168,7 +168,7 @@ it('treats a stop that times out on an open request as successful, and starts a 
   await expect.poll(() => sh(NODE, 'ss -Htp dport :8090')).toContain('caddy');
   const operator = newOperator();
   const { end } = await runAction(operator, 'stop', `caddy@${NODE}`, '--confirm', 'caddy');
-  expect(await shown(NODE, 'caddy', 'Result')).toBe('timeout');
+  expect(await unitProperty(NODE, 'caddy', 'Result')).toBe('timeout');
   expect(end).toMatchObject({ outcome: 'succeeded', exitCode: 0 });
   const { stdout } = await operator.run('status');
   expect(stdout).toContain('maintenance until');

@@ -1,7 +1,7 @@
 /** Tests what is concluded from the configurations and logs of real web servers, with only the name of the node. */
 import { expect, it } from 'vitest';
-import { palette } from '../../../helpers/keys.ts';
-import { bareDesk, onHost, sh, statusSays } from '../../hosts.ts';
+import { paletteKeys } from '../../../helpers/keys.ts';
+import { onHost, operatorWithoutConfig, sh, waitForStatusHeadline } from '../../hosts.ts';
 
 const NODE = 'node01';
 
@@ -29,9 +29,9 @@ it('detects failing requests in a buffered access log with a custom format, in a
     '  location / { return 200; } }',
   );
   await startVisitors();
-  const session = await bareDesk(['--nodes', NODE]).open(120, 40);
+  const session = await operatorWithoutConfig(['--nodes', NODE]).open(120, 40);
   await session.until(/healthy\. +[\d.]+ req\/s +0 % errors/u);
-  await session.press(...palette('blind spots'));
+  await session.press(...paletteKeys('blind spots'));
   await session.until(/nginx answers [\d.]+ requests a second without server errors/u);
   await sh(NODE, 'touch /run/broken');
   await session.until(/% of requests fail .*\/cart returns 500/u);
@@ -41,10 +41,10 @@ it('detects failing requests in a buffered access log with a custom format, in a
 
 it('reports a disabled access log as a blind spot in the console, in status and in doctor', async () => {
   await startNginx('server { listen 80; access_log off; root /var/www/html; }');
-  const operator = bareDesk(['--nodes', NODE]);
+  const operator = operatorWithoutConfig(['--nodes', NODE]);
   const session = await operator.open(120, 40);
   await session.until(/\d blind spot/u);
-  await session.press(...palette('blind spots'));
+  await session.press(...paletteKeys('blind spots'));
   await session.until(/the requests of nginx on node01: they are not logged\s.*set access_log/su);
   for (const command of ['status', 'doctor'])
     expect((await operator.run(command)).stdout).toMatch(
@@ -70,7 +70,7 @@ it('checks the certificate of a site whose listen directive is in an included fi
     site('www.example', 'listen 443 ssl default_server'),
     site('pay.example', 'include snippets/tls.conf'),
   );
-  await statusSays(bareDesk(['--nodes', NODE]), /certificate.* expired/u);
+  await waitForStatusHeadline(operatorWithoutConfig(['--nodes', NODE]), /certificate.* expired/u);
 });
 
 it('quotes why the only server of a backend is down, long after HAProxy has logged it', async () => {
@@ -81,5 +81,8 @@ it('quotes why the only server of a backend is down, long after HAProxy has logg
     SYSTEMCTL_SKIP_SYSV=1 systemctl enable -q --now haproxy
     curl -s 'http://127.0.0.1/news?[1-3000]' >/dev/null`,
   );
-  await statusSays(bareDesk(['--nodes', NODE]), /no server for shop.*Connection refused/u);
+  await waitForStatusHeadline(
+    operatorWithoutConfig(['--nodes', NODE]),
+    /no server for shop.*Connection refused/u,
+  );
 });

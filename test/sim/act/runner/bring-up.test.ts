@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, TWO_LEADERS } from '../../../helpers/screen-text.ts';
-import { type Bench, bench, waitFor } from './bench.ts';
+import { type RunnerSetUp, setUpRunner, waitFor } from './set-up-runner.ts';
 
 const bringUp: ActionRequest = { verb: 'bring-up', target: { kind: 'node', node: 'node02' } };
 const JOIN = 'flaredb-cluster-join.service';
@@ -22,8 +22,8 @@ const allUnitsIn = (facts: Partial<UnitFacts>): Record<string, Partial<UnitFacts
   Object.fromEntries(STOPPED_UNITS.map((unit) => [unit, facts]));
 
 /** On node02, flaredb, iam and a first-boot step are down. */
-const setUpStoppedUnits = async (changes: Parameters<typeof bench>[0] = {}): Promise<Bench> => {
-  const fixture = await bench({ units: allUnitsIn(DEAD), ...changes });
+const setUpStoppedUnits = async (changes: Parameters<typeof setUpRunner>[0] = {}): Promise<RunnerSetUp> => {
+  const fixture = await setUpRunner({ units: allUnitsIn(DEAD), ...changes });
   fixture.poller.down = ['flaredb@node02', 'iam@node02'];
   return fixture;
 };
@@ -46,7 +46,7 @@ describe('the plan of a bring-up', () => {
   });
 
   it('is refused when nothing is down', async () => {
-    const { server, runner, planOf } = await bench();
+    const { server, runner, planOf } = await setUpRunner();
     expect(planOf(bringUp).refusals).toEqual(['nothing is down on node02']);
     expect(await runner.execute(planOf(bringUp))).toMatchObject({ outcome: 'refused' });
     expect(server.commands()).toEqual([]);
@@ -55,7 +55,7 @@ describe('the plan of a bring-up', () => {
 
 describe('a bring-up', () => {
   it('ends when every unit is active and every service is healthy', async () => {
-    const { server, runner, planOf, poller, actions, audited } = await setUpStoppedUnits();
+    const { server, runner, planOf, poller, actions, auditRecords } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       poller.units = allUnitsIn({ ...DEAD, job: 3 });
       reply(0);
@@ -76,7 +76,7 @@ describe('a bring-up', () => {
     expect([...(action.runs ?? [])]).toEqual(STOPPED_UNITS.map((unit) => [unit, 'after']));
     const counts = new Set(actions.flatMap(({ message }) => /^\d of 3/u.exec(message) ?? []));
     expect([...counts]).toEqual(expect.arrayContaining(['0 of 3', '2 of 3']));
-    expect(audited()).toMatchObject([
+    expect(auditRecords()).toMatchObject([
       {
         phase: 'intent',
         verb: 'bring-up',
@@ -90,7 +90,7 @@ describe('a bring-up', () => {
   it('succeeds when a restored member is a second leader, and reports both leaders', async () => {
     const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
-      world.lead('node01', 'node02');
+      world.setLeaders('node01', 'node02');
       poller.units = allUnitsIn(UP);
       poller.down = [];
       reply(0);

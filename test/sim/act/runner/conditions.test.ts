@@ -8,7 +8,7 @@ import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { type Bench, bench } from './bench.ts';
+import { type RunnerSetUp, setUpRunner } from './set-up-runner.ts';
 
 const node = 'node02';
 const restart = (service: string): ActionRequest => ({
@@ -21,7 +21,7 @@ const SKIPPED: Partial<UnitFacts> = {
   ...{ condition: false, conditionMs: 90_000 },
 };
 
-const observeUnmetCondition = ({ world }: Pick<Bench, 'world'>, ...units: readonly string[]): void =>
+const observeUnmetCondition = ({ world }: Pick<RunnerSetUp, 'world'>, ...units: readonly string[]): void =>
   world.observe(
     [{ kind: 'conditions', node, asked: units, unmet: new Map(units.map((unit) => [unit, CONDITION])) }],
     Date.now(),
@@ -29,7 +29,7 @@ const observeUnmetCondition = ({ world }: Pick<Bench, 'world'>, ...units: readon
 
 describe('the restart plan of a unit with an unmet condition', () => {
   it('is treated as a stop, and requires typing the service name', async () => {
-    const fixture = await bench();
+    const fixture = await setUpRunner();
     const before = fixture.planOf(restart('chainfire'));
     expect(before).not.toHaveProperty('confirmationText');
     observeUnmetCondition(fixture, 'chainfire.service');
@@ -51,7 +51,7 @@ describe('the restart plan of a unit with an unmet condition', () => {
   });
 
   it('ignores the unmet condition of a dependent first-boot step, which only means that the step is done', async () => {
-    const fixture = await bench();
+    const fixture = await setUpRunner();
     observeUnmetCondition(fixture, 'chainfire-cluster-join.service');
     expect(fixture.planOf(restart('chainfire'))).not.toHaveProperty('skips');
   });
@@ -60,7 +60,7 @@ describe('the restart plan of a unit with an unmet condition', () => {
 describe('a restart whose start is skipped', () => {
   it('is refused if the condition became unmet after the confirmation', async () => {
     const queriedUnits: string[] = [];
-    const fixture: Bench = await bench({
+    const fixture: RunnerSetUp = await setUpRunner({
       readObstacles: async ({ unit }) => {
         queriedUnits.push(unit);
         observeUnmetCondition(fixture, 'fiberlb.service');
@@ -83,7 +83,7 @@ describe('a restart whose start is skipped', () => {
       'a unit that it requires',
     ],
   ])('fails at once when %s', async (_name, unitAfter, expectedMessage) => {
-    const { server, runner, plan, poller } = await bench({ minWatchMs: 60_000 });
+    const { server, runner, plan, poller } = await setUpRunner({ minWatchMs: 60_000 });
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.units = { 'fiberlb.service': unitAfter };
@@ -96,7 +96,7 @@ describe('a restart whose start is skipped', () => {
   });
 
   it('names the unmet condition in its result if the plan already had it', async () => {
-    const fixture = await bench({ minWatchMs: 60_000 });
+    const fixture = await setUpRunner({ minWatchMs: 60_000 });
     const { server, runner, planOf, poller } = fixture;
     observeUnmetCondition(fixture, 'fiberlb.service');
     server.handle((_command, reply) => {

@@ -7,7 +7,7 @@
 import { expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { bench } from './bench.ts';
+import { setUpRunner } from './set-up-runner.ts';
 
 const UNIT = 'fiberlb.service';
 const RELOADABLE = { canReload: true };
@@ -22,7 +22,7 @@ it.each<[Verb, string, Facts, Facts]>([
   ['thaw', 'succeeded', { isFrozen: true }, {}],
   ['kill', 'succeeded', {}, { active: 'failed', sub: 'failed', result: 'signal' }],
 ])('%s has the outcome %s when the unit changes from %j to %j', async (verb, outcome, before, after) => {
-  const { server, runner, planOf, poller } = await bench({
+  const { server, runner, planOf, poller } = await setUpRunner({
     units: { [UNIT]: { invocation: 'before', ...before } },
     minWatchMs: 20_000,
   });
@@ -49,7 +49,7 @@ it.each<[Verb, string, Facts, string]>([
 ])(
   'when %s exits with 1 and prints "%s", the unit state %j gives the outcome %s',
   async (verb, message, after, outcome) => {
-    const { server, runner, planOf, poller, audited } = await bench({
+    const { server, runner, planOf, poller, auditRecords } = await setUpRunner({
       units: { [UNIT]: { invocation: 'before' } },
       minWatchMs: 1000,
     });
@@ -66,12 +66,12 @@ it.each<[Verb, string, Facts, string]>([
       message: expect.stringContaining(`exit 1: ${message.split('\n')[0]}`),
     });
     expect(action.message).not.toContain('ssh connection');
-    expect(audited().at(-1)).toMatchObject({ exitCode: 1 });
+    expect(auditRecords().at(-1)).toMatchObject({ exitCode: 1 });
   },
 );
 
 it('a reboot command succeeds after a soft reboot, although the boot ID is unchanged', async () => {
-  const { server, runner, planOf, world } = await bench();
+  const { server, runner, planOf, world } = await setUpRunner();
   const customCommand = {
     name: 'soft',
     services: [],

@@ -8,8 +8,8 @@ import { expect, it } from 'vitest';
 import type { LogLine } from '../../../../src/model/observation.ts';
 import type { Inspection } from '../../../../src/observe/processes/inspect.ts';
 import { openSimulated, simulate } from '../../harness/simulated.ts';
-import { sayYes, untilUnit } from '../helpers.ts';
-import { bench } from './bench.ts';
+import { confirmDialog, untilUnitState } from '../helpers.ts';
+import { setUpRunner } from './set-up-runner.ts';
 
 /** Command lines by PID. Process 1 is the unit's main process. */
 type Processes = Readonly<Record<number, string>>;
@@ -41,7 +41,7 @@ const inspection = (processes: Processes, ...texts: readonly string[]): Inspecti
 /** Reloads a unit, and returns the outcome. The first inspection is read before the command; the last one repeats. */
 const reloadOutcome = async (inspections: Inspection[], statusText = 'Ready.') => {
   const facts = { invocation: 'before', canReload: true, mainPid: 1, statusText: 'Ready.' };
-  const { server, runner, planOf, poller } = await bench({
+  const { server, runner, planOf, poller } = await setUpRunner({
     units: { [UNIT]: facts },
     inspect: async () => (inspections.length > 1 ? inspections.shift() : inspections[0]) as Inspection,
   });
@@ -95,7 +95,7 @@ it.each([
   [[], 'succeeded'],
 ])('a step that logs %j and exits with 0 ends as %s', async (lines, outcome) => {
   const step = 'flaredb-cluster-join';
-  const { server, runner, planOf, poller } = await bench({
+  const { server, runner, planOf, poller } = await setUpRunner({
     units: { [`${step}.service`]: { type: 'oneshot', active: 'failed', sub: 'failed', result: 'exit-code' } },
     inspect: async () => inspection({}, ...lines),
   });
@@ -125,7 +125,7 @@ it.each(['_SYSTEMD_INVOCATION_ID', 'OTHER'])(
   async (field) => {
     const simulation = await openSimulated({ scenario: 'join-failure', speed: 10 });
     const { screen, fakeSsh, clock, audit } = simulation;
-    await untilUnit(simulation, 'node03', 'flaredb-cluster-join', 'failed');
+    await untilUnitState(simulation, 'node03', 'flaredb-cluster-join', 'failed');
     await screen.until(/F fix/u);
     fakeSsh.rewrite = (out, { line }) =>
       /journalctl.*flaredb-cluster-join/u.test(line)
@@ -134,7 +134,7 @@ it.each(['_SYSTEMD_INVOCATION_ID', 'OTHER'])(
             .replaceAll('_SYSTEMD_INVOCATION_ID', field)
         : out;
     await screen.press('F');
-    await sayYes(screen);
+    await confirmDialog(screen);
     await clock.until(() => expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end' }), 300_000);
     expect(audit().at(-1)?.message).toMatch(/node03: exited with 0, but its last log line is an error/u);
   },
@@ -148,7 +148,7 @@ it.each([
   'a timer-triggered Type=simple service in the state %j after a rerun has the outcome %s',
   async (after, outcome, expectedMessage) => {
     const job = { type: 'simple', triggers: [{ unit: 'fiberlb.timer', active: 'active', sub: 'waiting' }] };
-    const { server, runner, planOf, poller } = await bench({
+    const { server, runner, planOf, poller } = await setUpRunner({
       units: { [UNIT]: { ...job, active: 'inactive', sub: 'dead' } },
       minCommandMs: 5000,
     });

@@ -7,7 +7,7 @@
 import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { bench, waitFor } from './bench.ts';
+import { setUpRunner, waitFor } from './set-up-runner.ts';
 
 const STEP = 'flaredb-cluster-join.service';
 const RESET = `sudo -n systemctl reset-failed -- ${STEP}`;
@@ -27,12 +27,12 @@ const oneshotUnit = (changes: Partial<UnitFacts>): Partial<UnitFacts> => ({
 const FAILED = oneshotUnit({ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
 const DONE = oneshotUnit({ invocation: 'after', inactiveExitMs: 1000, activeEnterMs: 4000 });
 
-const setUpFailedStep = (changes: Parameters<typeof bench>[0] = {}) =>
-  bench({ units: { [STEP]: FAILED }, ...changes });
+const setUpFailedStep = (changes: Parameters<typeof setUpRunner>[0] = {}) =>
+  setUpRunner({ units: { [STEP]: FAILED }, ...changes });
 
 describe('a rerun that works', () => {
   it('resets the failed state, restarts the step, tracks the new run and audits every command', async () => {
-    const { server, runner, planOf, poller, audited, actions } = await setUpFailedStep();
+    const { server, runner, planOf, poller, auditRecords, actions } = await setUpFailedStep();
     server.handle((command, reply) => {
       reply(0);
       if (command !== RESTART) return;
@@ -52,7 +52,7 @@ describe('a rerun that works', () => {
     expect(server.commands()).toEqual([RESET, RESTART]);
     const stages = actions.map(({ stage }) => stage);
     expect(stages).toEqual(expect.arrayContaining([`${STEP} queued by systemd`, `${STEP} activating`]));
-    expect(audited()).toMatchObject([
+    expect(auditRecords()).toMatchObject([
       {
         phase: 'intent',
         verb: 'rerun',
@@ -83,7 +83,7 @@ describe('a rerun that works', () => {
   it('names a dependent that stays stopped', async () => {
     const EARLIER_STEP = 'chainfire-cluster-join.service';
     const dead = oneshotUnit({ active: 'inactive', sub: 'dead', activeEnterMs: 500 });
-    const { server, runner, planOf, poller } = await bench({
+    const { server, runner, planOf, poller } = await setUpRunner({
       units: { [EARLIER_STEP]: FAILED, [STEP]: dead, 'iam-initial-setup.service': dead },
     });
     server.handle((_command, reply) => {
@@ -104,7 +104,7 @@ describe('a rerun that works', () => {
   it('ends for a service instance when the instance is healthy', async () => {
     const UNIT = 'fiberlb.service';
     const failed: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
-    const { server, runner, planOf, poller } = await bench({ units: { [UNIT]: failed } });
+    const { server, runner, planOf, poller } = await setUpRunner({ units: { [UNIT]: failed } });
     poller.down = ['fiberlb@node02'];
     server.handle((command, reply) => {
       if (command.includes('restart')) {
@@ -142,7 +142,7 @@ describe('a rerun that fails', () => {
     ],
     ['is refused by the start limit', FAILED, /too often/u],
   ])('reports that the step %s', async (_name, unitAfter, expectedMessage) => {
-    const { server, runner, planOf, poller, audited } = await setUpFailedStep();
+    const { server, runner, planOf, poller, auditRecords } = await setUpFailedStep();
     server.handle((_command, reply) => {
       poller.units = { [STEP]: unitAfter };
       reply(0);
@@ -151,7 +151,7 @@ describe('a rerun that fails', () => {
       outcome: 'failed',
       message: expect.stringMatching(expectedMessage),
     });
-    expect(audited().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
+    expect(auditRecords().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
   });
 
   it('reports the last log line of the failed run', async () => {
@@ -186,7 +186,7 @@ describe('a rerun that fails', () => {
   });
 
   it('times out when no new run starts', async () => {
-    const { runner, planOf } = await bench({ units: { [STEP]: oneshotUnit({}) }, minCommandMs: 3000 });
+    const { runner, planOf } = await setUpRunner({ units: { [STEP]: oneshotUnit({}) }, minCommandMs: 3000 });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'timeout',
     });

@@ -8,7 +8,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { pattern, RECOVERED_IN, TWO_LEADERS } from '../../../helpers/screen-text.ts';
 import { options } from '../../../unit/act/world.ts';
-import { bench, type Reply, waitFor } from './bench.ts';
+import { type Reply, setUpRunner, waitFor } from './set-up-runner.ts';
 
 /** The commands of one restart. */
 const RESTART_COMMANDS = [
@@ -18,10 +18,10 @@ const RESTART_COMMANDS = [
 
 describe('a restart that works', () => {
   it('is audited, runs, waits until the instance stays healthy, and is audited again', async () => {
-    const { server, runner, plan, poller, audited, actions } = await bench();
+    const { server, runner, plan, poller, auditRecords, actions } = await setUpRunner();
     let auditedBefore: unknown[] = [];
     server.handle((_command, reply) => {
-      auditedBefore = audited().map((record) => record.phase);
+      auditedBefore = auditRecords().map((record) => record.phase);
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
       reply(0);
@@ -36,7 +36,7 @@ describe('a restart that works', () => {
     });
     expect(auditedBefore).toEqual(['intent']);
     expect(server.commands()).toEqual(RESTART_COMMANDS);
-    expect(audited()).toMatchObject([
+    expect(auditRecords()).toMatchObject([
       {
         phase: 'intent',
         id: action.id,
@@ -53,7 +53,7 @@ describe('a restart that works', () => {
 
   it('requests polls while the instance is not healthy', async () => {
     const polledNodes: string[] = [];
-    const { server, runner, plan, poller } = await bench({
+    const { server, runner, plan, poller } = await setUpRunner({
       pollNow: (node) => polledNodes.push(node),
       minWatchMs: 20_000,
     });
@@ -71,8 +71,8 @@ describe('a restart that works', () => {
 });
 
 it('the restart of one of two leaders succeeds, and reports that two leaders remain', async () => {
-  const { server, runner, plan, poller, world, audited } = await bench();
-  world.lead('node01', 'node02');
+  const { server, runner, plan, poller, world, auditRecords } = await setUpRunner();
+  world.setLeaders('node01', 'node02');
   await waitFor(() => expect(world.cluster().instances.get('chainfire@node02')?.split).toBe('two-leaders'));
   server.handle((_command, reply) => {
     poller.units = { 'chainfire.service': { invocation: 'after' } };
@@ -83,11 +83,11 @@ it('the restart of one of two leaders succeeds, and reports that two leaders rem
     outcome: 'succeeded',
     message: expect.stringMatching(pattern`^${RECOVERED_IN} .*; ${TWO_LEADERS} still: node01, node02$`),
   });
-  expect(audited().at(-1)).toMatchObject({ outcome: 'succeeded', message: action.message });
+  expect(auditRecords().at(-1)).toMatchObject({ outcome: 'succeeded', message: action.message });
 });
 
 it('a restart is verified by the health check alone when there is no systemd data', async () => {
-  const { runner, plan } = await bench({ looks: false });
+  const { runner, plan } = await setUpRunner({ hasSnapshots: false });
   expect(await runner.execute(plan())).toMatchObject({ outcome: 'succeeded' });
 });
 
@@ -96,7 +96,7 @@ const SHORT_WATCH = { minWatchMs: 1500 };
 
 describe('a restart without a recovery', () => {
   it('has an unknown outcome when the last health check is older than the restart', async () => {
-    const { server, runner, plan, poller } = await bench(SHORT_WATCH);
+    const { server, runner, plan, poller } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.on = false;
       reply(0);
@@ -107,7 +107,7 @@ describe('a restart without a recovery', () => {
   });
 
   it('is not healthy while the endpoint refuses connections', async () => {
-    const { server, runner, plan, poller, audited } = await bench(SHORT_WATCH);
+    const { server, runner, plan, poller, auditRecords } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
       poller.invocation = 'after';
@@ -115,11 +115,11 @@ describe('a restart without a recovery', () => {
     });
     const action = await runner.execute(plan());
     expect(action).toMatchObject({ outcome: 'not-healthy', message: expect.stringContaining('refused') });
-    expect(audited().at(-1)).toMatchObject({ outcome: 'not-healthy', exitCode: 0 });
+    expect(auditRecords().at(-1)).toMatchObject({ outcome: 'not-healthy', exitCode: 0 });
   });
 
   it('has failed when the unit has failed, even if the endpoint answers', async () => {
-    const { server, runner, plan, poller } = await bench(SHORT_WATCH);
+    const { server, runner, plan, poller } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.active = 'failed';
       poller.invocation = 'after';
@@ -131,14 +131,14 @@ describe('a restart without a recovery', () => {
   });
 
   it('is not healthy while systemd still shows the old invocation', async () => {
-    const { runner, plan } = await bench(SHORT_WATCH);
+    const { runner, plan } = await setUpRunner(SHORT_WATCH);
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'not-healthy',
     });
   });
 
   it('is not healthy while the health check passes and fails in turn', async () => {
-    const { server, runner, plan, poller } = await bench({ ...SHORT_WATCH, stableMs: () => 20_000 });
+    const { server, runner, plan, poller } = await setUpRunner({ ...SHORT_WATCH, stableMs: () => 20_000 });
     server.handle((_command, reply) => {
       poller.invocation = 'after';
       reply(0);
@@ -153,7 +153,7 @@ describe('a restart without a recovery', () => {
 
 describe('a command that fails', () => {
   it('is reported as not sent when the ssh session was refused', async () => {
-    const { server, runner, plan } = await bench();
+    const { server, runner, plan } = await setUpRunner();
     server.refuseSessions();
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'failed',
@@ -162,20 +162,20 @@ describe('a command that fails', () => {
   });
 
   it('is reported with the message of sudo and a remedy', async () => {
-    const { server, runner, plan, audited } = await bench();
+    const { server, runner, plan, auditRecords } = await setUpRunner();
     server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     const action = await runner.execute(plan());
     expect(action).toMatchObject({
       outcome: 'failed',
       message: expect.stringContaining('allow it in sudoers'),
     });
-    expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', exitCode: 1 });
+    expect(auditRecords().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', exitCode: 1 });
   });
 });
 
 describe('a restart whose command does not return', () => {
   it('succeeds after a lost connection when the unit recovers with a new invocation', async () => {
-    const { server, runner, plan, poller } = await bench();
+    const { server, runner, plan, poller } = await setUpRunner();
     server.handle(() => {
       poller.invocation = 'after';
       server.drop();
@@ -187,23 +187,23 @@ describe('a restart whose command does not return', () => {
   });
 
   it('has an unknown outcome after a lost connection when the unit shows no restart', async () => {
-    const { server, runner, plan, audited } = await bench(SHORT_WATCH);
+    const { server, runner, plan, auditRecords } = await setUpRunner(SHORT_WATCH);
     server.handle(() => server.drop());
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'unknown',
     });
-    expect(audited().at(-1)).toMatchObject({ outcome: 'unknown' });
-    expect(audited().at(-1)).not.toHaveProperty('exitCode');
+    expect(auditRecords().at(-1)).toMatchObject({ outcome: 'unknown' });
+    expect(auditRecords().at(-1)).not.toHaveProperty('exitCode');
   });
 
   it('has an unknown outcome without systemd data, even if the endpoint is healthy', async () => {
-    const { server, runner, plan } = await bench({ ...SHORT_WATCH, looks: false });
+    const { server, runner, plan } = await setUpRunner({ ...SHORT_WATCH, hasSnapshots: false });
     server.handle(() => server.drop());
     expect(await runner.execute(plan())).toMatchObject({ outcome: 'unknown' });
   });
 
   it('times out when the connection stays up', async () => {
-    const { server, runner, plan } = await bench({ ...SHORT_WATCH, minCommandMs: 3000 });
+    const { server, runner, plan } = await setUpRunner({ ...SHORT_WATCH, minCommandMs: 3000 });
     server.handle(() => {});
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'timeout',
@@ -213,7 +213,7 @@ describe('a restart whose command does not return', () => {
 
 describe('a confirmed action', () => {
   it('is refused when the console is read-only', async () => {
-    const { server, runner, plan, audited, actions } = await bench({ readOnly: true });
+    const { server, runner, plan, auditRecords, actions } = await setUpRunner({ readOnly: true });
     const action = await runner.execute(plan());
     expect(action).toMatchObject({
       phase: 'done',
@@ -222,23 +222,23 @@ describe('a confirmed action', () => {
     });
     expect(actions).toEqual([action]);
     expect(server.commands()).toEqual([]);
-    expect(audited()).toEqual([]);
+    expect(auditRecords()).toEqual([]);
   });
 
   it('is refused if the ssh connection has gone since the confirmation', async () => {
-    const { server, runner, plan, world, audited } = await bench();
+    const { server, runner, plan, world, auditRecords } = await setUpRunner();
     const confirmed = plan();
-    world.connection(Date.now(), 'node02', { state: 'none' });
+    world.setConnection(Date.now(), 'node02', { state: 'none' });
     expect(await runner.execute(confirmed)).toMatchObject({
       outcome: 'refused',
       message: 'there is no ssh connection to node02 yet',
     });
     expect(server.commands()).toEqual([]);
-    expect(audited()).toEqual([]);
+    expect(auditRecords()).toEqual([]);
   });
 
   it('is refused when it would now break a quorum that it did not break when confirmed', async () => {
-    const { server, runner, plan, poller, world } = await bench();
+    const { server, runner, plan, poller, world } = await setUpRunner();
     const confirmed = plan('chainfire@node02');
     expect(confirmed.confirmationText).toBeUndefined();
     poller.down = ['chainfire@node03'];
@@ -251,9 +251,9 @@ describe('a confirmed action', () => {
   });
 
   it('is allowed on older poll data when this host is too busy to poll more often', async () => {
-    const { server, runner, plan, poller, world } = await bench();
+    const { server, runner, plan, poller, world } = await setUpRunner();
     poller.on = false;
-    world.judgeBy({ ...options, lag: { slackMs: 60_000, stretch: 3, isCpuBound: false } });
+    world.setEvaluationOptions({ ...options, lag: { slackMs: 60_000, stretch: 3, isCpuBound: false } });
     world.observe([], Date.now() + 10 * options.intervalMs);
     const confirmed = plan('chainfire@node02');
     expect(confirmed).toMatchObject({ refusals: [], quorum: [{ now: 3, during: 2 }, {}] });
@@ -264,7 +264,7 @@ describe('a confirmed action', () => {
   });
 
   it('is refused when it would now break a quorum, even after a typed confirmation of a lower risk', async () => {
-    const { server, runner, planOf, poller, world } = await bench();
+    const { server, runner, planOf, poller, world } = await setUpRunner();
     const confirmed = planOf({
       verb: 'stop',
       target: { kind: 'instance', service: 'chainfire', node: 'node02' },
@@ -280,7 +280,7 @@ describe('a confirmed action', () => {
   });
 
   it('is refused when it would now break capabilities that its confirmation did not list', async () => {
-    const { server, runner, planOf, poller, world } = await bench();
+    const { server, runner, planOf, poller, world } = await setUpRunner();
     poller.down = ['novanet@node01', 'novanet@node03'];
     await waitFor(() => expect(world.cluster().instances.get('novanet@node03')?.verdict).toBe('down'));
     const target = { kind: 'instance', service: 'novanet', node: 'node02' } as const;
@@ -300,7 +300,7 @@ describe('a confirmed action', () => {
 
   it('to start or reset a node is still allowed after more units have failed', async () => {
     const failedUnit = { active: 'failed', sub: 'failed', result: 'exit-code' };
-    const { runner, planOf, poller, world } = await bench({ units: { 'iam.service': failedUnit } });
+    const { runner, planOf, poller, world } = await setUpRunner({ units: { 'iam.service': failedUnit } });
     const target = { kind: 'node', node: 'node02' } as const;
     const confirmed = (['start', 'reset-failed'] as const).map((verb) => planOf({ verb, target }));
     poller.units = { 'iam.service': failedUnit, 'flashdns.service': failedUnit };
@@ -316,7 +316,7 @@ describe('a confirmed action', () => {
   });
 
   it('is refused when it would break the quorum together with a restart that has begun since', async () => {
-    const { server, runner, plan } = await bench();
+    const { server, runner, plan } = await setUpRunner();
     const first = plan('chainfire@node01');
     const second = plan('chainfire@node02');
     server.handle(() => {});
@@ -332,7 +332,7 @@ describe('a confirmed action', () => {
   });
 
   it('is refused when it cannot be audited', async () => {
-    const { server, runner, plan } = await bench({ auditFile: '/dev/full' });
+    const { server, runner, plan } = await setUpRunner({ auditFile: '/dev/full' });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
       message: expect.stringMatching(/^nothing ran: .*no space left on device.*free space/u),
@@ -341,7 +341,7 @@ describe('a confirmed action', () => {
   });
 
   it('is refused while another action runs on the node', async () => {
-    const { server, runner, plan, poller } = await bench();
+    const { server, runner, plan, poller } = await setUpRunner();
     let release = (): void => {};
     server.handle((_command, reply) => {
       poller.invocation = 'after';
@@ -363,7 +363,7 @@ describe('a confirmed action', () => {
 describe('an action submitted while an earlier action awaits recovery', () => {
   /** Starts a restart that does not recover yet, and queues a second restart of the same instance. */
   const queueSecondRestart = async () => {
-    const fixture = await bench();
+    const fixture = await setUpRunner();
     const { runner, plan, poller, actions } = fixture;
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
@@ -379,9 +379,9 @@ describe('an action submitted while an earlier action awaits recovery', () => {
   const phases = (audited: () => Record<string, unknown>[]) => audited().map(({ id, phase }) => [id, phase]);
 
   it('is sent and audited after the earlier action has ended', async () => {
-    const { server, poller, audited, first, second } = await queueSecondRestart();
+    const { server, poller, auditRecords, first, second } = await queueSecondRestart();
     expect(server.commands()).toEqual(RESTART_COMMANDS);
-    expect(audited()).toHaveLength(1);
+    expect(auditRecords()).toHaveLength(1);
     server.handle((_command, reply) => {
       poller.invocation = 'again';
       reply(0);
@@ -391,7 +391,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
     const [one, other] = await Promise.all([first, second]);
     expect([one.outcome, other.outcome]).toEqual(['succeeded', 'succeeded']);
     expect(server.commands()).toEqual([...RESTART_COMMANDS, ...RESTART_COMMANDS]);
-    expect(phases(audited)).toEqual([
+    expect(phases(auditRecords)).toEqual([
       [one.id, 'intent'],
       [one.id, 'outcome'],
       [other.id, 'intent'],
@@ -400,7 +400,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
   });
 
   it('can be cancelled: it is not sent, not audited and not reported as still running', async () => {
-    const { server, runner, audited, first, second } = await queueSecondRestart();
+    const { server, runner, auditRecords, first, second } = await queueSecondRestart();
     runner.cancel(runner.running()[1]?.id ?? '');
     expect(await second).toMatchObject({ outcome: 'cancelled', message: 'cancelled: nothing was sent' });
     const third = runner.execute((await second).plan);
@@ -408,7 +408,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
     expect(unfinished).toEqual([await first]);
     expect(await third).toMatchObject({ outcome: 'cancelled' });
     expect(server.commands()).toEqual(RESTART_COMMANDS);
-    expect(audited()).toHaveLength(2);
+    expect(auditRecords()).toHaveLength(2);
   });
 
   it.each([
@@ -416,7 +416,9 @@ describe('an action submitted while an earlier action awaits recovery', () => {
     ['the console is read-only by then', 'read-only', 'read-only'],
   ])('is refused when its turn comes and %s', async (_, change, expectedMessage) => {
     let isReadOnly = false;
-    const { server, runner, plan, poller, actions, audited } = await bench({ isReadOnly: () => isReadOnly });
+    const { server, runner, plan, poller, actions, auditRecords } = await setUpRunner({
+      isReadOnly: () => isReadOnly,
+    });
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
@@ -432,11 +434,11 @@ describe('an action submitted while an earlier action awaits recovery', () => {
       message: expect.stringContaining(expectedMessage),
     });
     expect(server.commands()).toEqual(RESTART_COMMANDS);
-    expect(audited()).toHaveLength(2);
+    expect(auditRecords()).toHaveLength(2);
   });
 
   it('runs in turn with another queued action, and neither is refused', async () => {
-    const { server, runner, plan, planOf, poller, actions } = await bench();
+    const { server, runner, plan, planOf, poller, actions } = await setUpRunner();
     poller.down = ['fiberlb@node02', 'novanet@node02'];
     const nodeRestart = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
@@ -463,7 +465,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
   });
 
   it('is sent at once when it concerns another service of the node', async () => {
-    const { server, runner, plan, poller, actions } = await bench();
+    const { server, runner, plan, poller, actions } = await setUpRunner();
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
@@ -476,7 +478,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
 
 describe('cancelling an action', () => {
   it('ends its command and says that systemd continues', async () => {
-    const { server, runner, plan, audited } = await bench();
+    const { server, runner, plan, auditRecords } = await setUpRunner();
     server.handle(() => {});
     const running = runner.execute(plan());
     await waitFor(() => expect(server.commands()).toEqual(RESTART_COMMANDS));
@@ -485,21 +487,21 @@ describe('cancelling an action', () => {
       outcome: 'cancelled',
       message: expect.stringContaining('systemd continues'),
     });
-    expect(audited().at(-1)).toMatchObject({ outcome: 'cancelled' });
+    expect(auditRecords().at(-1)).toMatchObject({ outcome: 'cancelled' });
   });
 
   it('by closing the console audits it, and returns it as unfinished', async () => {
-    const { server, runner, plan, audited } = await bench();
+    const { server, runner, plan, auditRecords } = await setUpRunner();
     server.handle(() => {});
     const running = runner.execute(plan());
     await waitFor(() => expect(server.commands()).toEqual(RESTART_COMMANDS));
     expect(await runner.close()).toEqual([await running]);
-    expect(audited().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'cancelled' });
+    expect(auditRecords().at(-1)).toMatchObject({ phase: 'outcome', outcome: 'cancelled' });
     expect(await runner.close()).toEqual([]);
   });
 
   it('ends the watch for its recovery', async () => {
-    const { runner, plan, actions } = await bench({ minWatchMs: 20_000 });
+    const { runner, plan, actions } = await setUpRunner({ minWatchMs: 20_000 });
     const running = runner.execute(plan());
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
     for (const action of runner.running()) runner.cancel(action.id);
@@ -509,7 +511,7 @@ describe('cancelling an action', () => {
 });
 
 it('reports in the outcome text that the outcome could not be audited', async () => {
-  const { server, runner, plan, poller, auditFile } = await bench();
+  const { server, runner, plan, poller, auditFile } = await setUpRunner();
   server.handle((_command, reply) => {
     rmSync(auditFile);
     mkdirSync(auditFile);

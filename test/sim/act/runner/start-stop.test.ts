@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import type { ActionRequest } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { topology } from '../../../unit/act/world.ts';
-import { bench, waitFor } from './bench.ts';
+import { setUpRunner, waitFor } from './set-up-runner.ts';
 
 const node = 'node02';
 const instanceRequest = (verb: ActionRequest['verb'], service: string): ActionRequest => ({
@@ -29,7 +29,7 @@ const allServicesIn = (changes: Partial<UnitFacts>): Record<string, Partial<Unit
 
 describe('a stop', () => {
   it('ends when the unit and its dependents are down, and names the dependents', async () => {
-    const { server, runner, planOf, poller, audited, actions } = await bench();
+    const { server, runner, planOf, poller, auditRecords, actions } = await setUpRunner();
     server.handle((_command, reply) => {
       poller.units = { [IAM]: { active: 'deactivating', sub: 'stop-sigterm' }, [SETUP]: DEAD };
       poller.down = ['iam@node02'];
@@ -43,7 +43,7 @@ describe('a stop', () => {
     expect(action.message).toMatch(/^stopped in (?:<1|\d+) s; iam-initial-setup stopped with it$/);
     expect(actions.map(({ message }) => message)).toContainEqual(expect.stringContaining('stop-sigterm'));
     expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${IAM}`]);
-    expect(audited()).toMatchObject([
+    expect(auditRecords()).toMatchObject([
       { phase: 'intent', verb: 'stop', target: 'iam@node02', unit: IAM, units: [IAM] },
       { phase: 'outcome', outcome: 'succeeded', units: [IAM], message: action.message, exitCode: 0 },
     ]);
@@ -53,7 +53,7 @@ describe('a stop', () => {
     ['timeout', 'succeeded', /; iam reached systemd's stop timeout$/u],
     ['core-dump', 'failed', /^iam: stopped, but failed/u],
   ])('of a unit that ends with Result=%s has the outcome %s', async (result, outcome, expectedMessage) => {
-    const { server, runner, planOf, poller } = await bench();
+    const { server, runner, planOf, poller } = await setUpRunner();
     server.handle((_command, reply) => {
       poller.units = { [IAM]: { ...FAILED, result }, [SETUP]: DEAD };
       reply(0);
@@ -65,7 +65,7 @@ describe('a stop', () => {
   });
 
   it('times out when the unit stays active', async () => {
-    const { runner, planOf } = await bench({ minCommandMs: 3000 });
+    const { runner, planOf } = await setUpRunner({ minCommandMs: 3000 });
     expect(await runner.execute(planOf(instanceRequest('stop', 'fiberlb')))).toMatchObject({
       outcome: 'timeout',
     });
@@ -75,7 +75,7 @@ describe('a stop', () => {
     ['stop', {}],
     ['reset-failed', { [IAM]: FAILED }],
   ] as const)('has an unknown outcome when a snapshot lacks its unit (%s)', async (verb, units) => {
-    const { handleAll, runner, planOf, poller, world } = await bench({
+    const { handleAll, runner, planOf, poller, world } = await setUpRunner({
       units,
       minCommandMs: 3000,
       minWatchMs: 1500,
@@ -95,7 +95,7 @@ describe('a stop', () => {
   });
 
   it('takes its outcome from the unit when the connection ends first', async () => {
-    const { server, runner, planOf, poller, world } = await bench();
+    const { server, runner, planOf, poller, world } = await setUpRunner();
     server.handle(() => {
       server.drop();
       poller.later(() => {
@@ -110,7 +110,7 @@ describe('a stop', () => {
   });
 
   it('has an unknown outcome when the connection ended and the unit did not change', async () => {
-    const { server, runner, planOf } = await bench({ minCommandMs: 3000 });
+    const { server, runner, planOf } = await setUpRunner({ minCommandMs: 3000 });
     server.handle(() => server.drop());
     expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
       outcome: 'unknown',
@@ -118,7 +118,7 @@ describe('a stop', () => {
   });
 
   it('of a whole node succeeds when all its services and steps are down', async () => {
-    const { server, runner, planOf, poller } = await bench();
+    const { server, runner, planOf, poller } = await setUpRunner();
     const steps = { ...allServicesIn(DEAD), 'chainfire-cluster-join.service': DEAD, [SETUP]: DEAD };
     server.handle((_command, reply) => {
       poller.active = 'inactive';
@@ -135,7 +135,9 @@ describe('a stop', () => {
   });
 
   it('is refused when it would stop more units than the plan showed', async () => {
-    const { server, runner, planOf, poller, world } = await bench({ units: { [IAM]: DEAD, [SETUP]: DEAD } });
+    const { server, runner, planOf, poller, world } = await setUpRunner({
+      units: { [IAM]: DEAD, [SETUP]: DEAD },
+    });
     const plan = planOf(instanceRequest('stop', 'flaredb'));
     expect(plan.propagatesTo).not.toContain(IAM);
     poller.units = {};
@@ -158,7 +160,7 @@ describe('a start', () => {
   const START = `sudo -n systemctl start -- ${IAM}`;
 
   it('ends when the instance is healthy and stable, not when it is active', async () => {
-    const { server, runner, planOf, poller } = await bench({ units: { [IAM]: DEAD } });
+    const { server, runner, planOf, poller } = await setUpRunner({ units: { [IAM]: DEAD } });
     poller.down = ['iam@node02'];
     server.handle((_command, reply) => {
       poller.units = { [IAM]: UP };
@@ -175,7 +177,10 @@ describe('a start', () => {
   });
 
   it('is reported as not healthy when the instance never becomes healthy', async () => {
-    const { server, runner, planOf, poller } = await bench({ units: { [IAM]: DEAD }, minWatchMs: 1500 });
+    const { server, runner, planOf, poller } = await setUpRunner({
+      units: { [IAM]: DEAD },
+      minWatchMs: 1500,
+    });
     poller.down = ['iam@node02'];
     server.handle((_command, reply) => {
       poller.units = { [IAM]: UP };
@@ -187,7 +192,7 @@ describe('a start', () => {
   });
 
   it('advises reset-failed when the start limit is hit and sudo does not allow clearing it', async () => {
-    const { server, handleAll, runner, planOf } = await bench({
+    const { server, handleAll, runner, planOf } = await setUpRunner({
       units: { [IAM]: { ...FAILED, result: 'start-limit-hit' } },
     });
     handleAll((command, reply) =>
@@ -203,7 +208,7 @@ describe('a start', () => {
   });
 
   it('ends when the stopped dependencies are active as well', async () => {
-    const { server, runner, planOf, poller } = await bench({
+    const { server, runner, planOf, poller } = await setUpRunner({
       units: { [IAM]: DEAD, 'flaredb.service': DEAD, [SETUP]: DEAD },
     });
     server.handle((_command, reply) => {
@@ -220,7 +225,7 @@ describe('a start', () => {
   });
 
   it('of a first-boot step succeeds when the step has finished', async () => {
-    const { server, runner, planOf, poller } = await bench({ units: { [SETUP]: DEAD } });
+    const { server, runner, planOf, poller } = await setUpRunner({ units: { [SETUP]: DEAD } });
     server.handle((_command, reply) => {
       poller.units = { [SETUP]: { ...UP, sub: 'exited', execMainCode: 1, exitCode: 0 } };
       reply(0);
@@ -233,7 +238,7 @@ describe('a start', () => {
   });
 
   it('of a whole node reports which services are not up', async () => {
-    const { server, runner, planOf, poller } = await bench({
+    const { server, runner, planOf, poller } = await setUpRunner({
       units: { [IAM]: DEAD, 'novanet.service': DEAD },
       minWatchMs: 1500,
     });
@@ -260,7 +265,7 @@ describe('a start', () => {
     ],
     ['no such unit', 5, `Failed to start ${IAM}: Unit ${IAM} not found.\n`, /check the unit name/],
   ])('reports a remedy when there is %s', async (_name, code, stderr, expectedMessage) => {
-    const { server, runner, planOf } = await bench({ units: { [IAM]: DEAD } });
+    const { server, runner, planOf } = await setUpRunner({ units: { [IAM]: DEAD } });
     server.handle((_command, reply) => reply(code, '', stderr));
     expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
       outcome: 'failed',
@@ -271,7 +276,7 @@ describe('a start', () => {
 
 describe('a restart of a node', () => {
   it('ends when every service has restarted and is healthy', async () => {
-    const { server, runner, planOf, poller } = await bench();
+    const { server, runner, planOf, poller } = await setUpRunner();
     server.handle((_command, reply) => {
       poller.invocation = 'after';
       poller.units = { ...allServicesIn(UP), 'chainfire.service': { active: 'activating', sub: 'start' } };
@@ -287,7 +292,7 @@ describe('a restart of a node', () => {
   });
 
   it('is reported as not healthy when a service has not restarted', async () => {
-    const { runner, planOf } = await bench({ minWatchMs: 1500 });
+    const { runner, planOf } = await setUpRunner({ minWatchMs: 1500 });
     expect(await runner.execute(planOf(nodeRequest('restart')))).toMatchObject({
       outcome: 'not-healthy',
     });
@@ -296,7 +301,7 @@ describe('a restart of a node', () => {
 
 describe('a reset-failed', () => {
   it('ends when the unit is no longer failed', async () => {
-    const { server, handleAll, runner, planOf, poller } = await bench({ units: { [IAM]: FAILED } });
+    const { server, handleAll, runner, planOf, poller } = await setUpRunner({ units: { [IAM]: FAILED } });
     handleAll((_command, reply) => {
       reply(0);
       poller.later(() => {
@@ -310,7 +315,7 @@ describe('a reset-failed', () => {
   });
 
   it('is reported as failed when the unit stays failed', async () => {
-    const { handleAll, runner, planOf } = await bench({ units: { [IAM]: FAILED }, minWatchMs: 1500 });
+    const { handleAll, runner, planOf } = await setUpRunner({ units: { [IAM]: FAILED }, minWatchMs: 1500 });
     handleAll((_command, reply) => reply(0));
     expect(await runner.execute(planOf(instanceRequest('reset-failed', 'iam')))).toMatchObject({
       outcome: 'failed',

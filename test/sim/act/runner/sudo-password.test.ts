@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { createSudoPassword } from '../../../../src/act/run/sudo-password.ts';
 import type { ActionRequest } from '../../../../src/model/action.ts';
-import { bench } from './bench.ts';
+import { setUpRunner } from './set-up-runner.ts';
 
 const restart: ActionRequest = {
   verb: 'restart',
@@ -21,7 +21,7 @@ const setUpWithPasswords = async (...passwords: (string | undefined)[]) => {
     prompts.push(prompt);
     return passwords.shift();
   });
-  const fixture = await bench({ password, sudoNeedsPassword: true });
+  const fixture = await setUpRunner({ password, sudoNeedsPassword: true });
   fixture.handleAll((command, reply, input) => {
     if (input !== 'secret\n') return reply(1, '', WRONG_PASSWORD_ERROR);
     if (command.includes(' restart '))
@@ -32,7 +32,7 @@ const setUpWithPasswords = async (...passwords: (string | undefined)[]) => {
 };
 
 it('prompts once for two actions, and passes the password only to the standard input of sudo', async () => {
-  const { runner, planOf, server, audited, actions, prompts } = await setUpWithPasswords('secret');
+  const { runner, planOf, server, auditRecords, actions, prompts } = await setUpWithPasswords('secret');
   const plan = planOf(restart);
   expect(plan.commandLines.at(-1)).toBe('ssh -t node02 -- sudo systemctl restart -- fiberlb.service');
   for (let times = 0; times < 2; times += 1) {
@@ -44,18 +44,18 @@ it('prompts once for two actions, and passes the password only to the standard i
     `${SUDO_PREFIX} systemctl restart -- fiberlb.service`,
   ];
   expect(server.commands()).toEqual([`${SUDO_PREFIX} -v`, ...restartCommands, ...restartCommands]);
-  expect(audited()[0]).toMatchObject({ commands: restartCommands.map((command) => command.split(' ')) });
-  expect(JSON.stringify([audited(), actions, server.commands()])).not.toContain('secret');
+  expect(auditRecords()[0]).toMatchObject({ commands: restartCommands.map((command) => command.split(' ')) });
+  expect(JSON.stringify([auditRecords(), actions, server.commands()])).not.toContain('secret');
 });
 
 it('tries a wrong password once, sends nothing else, and asks again at the next action', async () => {
-  const { runner, planOf, server, audited, prompts } = await setUpWithPasswords('guess', 'secret');
+  const { runner, planOf, server, auditRecords, prompts } = await setUpWithPasswords('guess', 'secret');
   expect(await runner.execute(planOf(restart))).toMatchObject({
     outcome: 'refused',
     message: 'sudo on node02 refused the password; nothing was sent',
   });
   expect(server.commands()).toEqual([`${SUDO_PREFIX} -v`]);
-  expect(audited()).toEqual([]);
+  expect(auditRecords()).toEqual([]);
   expect(await runner.execute(planOf(restart))).toMatchObject({ outcome: 'succeeded' });
   expect(prompts).toHaveLength(2);
 });

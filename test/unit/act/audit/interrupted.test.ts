@@ -6,9 +6,9 @@
 import { expect, it } from 'vitest';
 import { interruptedRollout, remainingTargetsText } from '../../../../src/act/audit/interrupted.ts';
 import { readAudit } from '../../../../src/act/audit/read.ts';
-import { START, worldOf } from '../../diagnose/world.ts';
+import { START_MS, worldWithNodes } from '../../diagnose/world.ts';
 
-const { inventory } = worldOf(3);
+const { inventory } = worldWithNodes(3);
 const ALL_TARGETS = ['iam@node02', 'iam@node03', 'iam@node01'];
 const DEAD_PID = 41;
 const LIVE_PID = 42;
@@ -18,7 +18,7 @@ const auditLine = (id: string, phase: string, fields: object = {}): string =>
     v: 1,
     id,
     phase,
-    ts: new Date(START).toISOString(),
+    ts: new Date(START_MS).toISOString(),
     cluster: inventory.cluster,
     verb: 'restart',
     pid: DEAD_PID,
@@ -36,7 +36,7 @@ const stepLines = (target: string, outcome?: string): readonly string[] => [
   auditLine(target, 'intent', { target }),
   ...(outcome === undefined ? [] : [auditLine(target, 'outcome', { target, outcome })]),
 ];
-const findInterrupted = (lines: readonly string[], nowMs = START + 1000) =>
+const findInterrupted = (lines: readonly string[], nowMs = START_MS + 1000) =>
   interruptedRollout(readAudit(lines).entries, inventory, nowMs, ({ pid }) => pid === DEAD_PID);
 
 it('lists the remaining targets of a killed console, including a step without a success', () => {
@@ -65,7 +65,7 @@ it('ignores a rollout that is still running, targets other nodes or another clus
   expect(findInterrupted([beginLine({ pid: LIVE_PID })])).toBeUndefined();
   expect(findInterrupted([beginLine({ targets: ['iam@web1'] })])).toBeUndefined();
   expect(findInterrupted([beginLine({ cluster: 'other' })])).toBeUndefined();
-  expect(findInterrupted([beginLine()], START + 24 * 3_600_000)).toBeUndefined();
+  expect(findInterrupted([beginLine()], START_MS + 24 * 3_600_000)).toBeUndefined();
 });
 
 it('ignores a rollout whose targets were all restarted since, or that a later rollout has taken over', () => {

@@ -7,8 +7,8 @@
  * - `failover`: asynchronous replicas, of which the most recent running one replaces a lost primary, as with Patroni.
  * - `replicas`: asynchronous replicas that keep their role until an operator changes it, as with plain PostgreSQL.
  */
-export const KINDS = ['single', 'stateless', 'quorum', 'failover', 'replicas'] as const;
-export type Kind = (typeof KINDS)[number];
+export const GROUP_KINDS = ['single', 'stateless', 'quorum', 'failover', 'replicas'] as const;
+export type GroupKind = (typeof GROUP_KINDS)[number];
 
 /**
  * - `failing`: passes its health check, votes and replicates, but fails most requests.
@@ -22,7 +22,7 @@ export type Condition =
 export type Role = 'member' | 'primary' | 'replica' | 'former primary';
 
 export type Member = { readonly role: Role; readonly condition: Condition };
-export type Group = { readonly kind: Kind; readonly members: readonly Member[] };
+export type Group = { readonly kind: GroupKind; readonly members: readonly Member[] };
 
 /** What happens to the process of a member. A restart also starts a member that was down. */
 export type Operation = 'none' | 'start' | 'stop' | 'restart' | 'thaw';
@@ -39,25 +39,25 @@ const hasCondition =
 
 const isHealthy = hasCondition('healthy');
 /** The member votes and replicates. */
-export const takesPart = hasCondition('healthy', 'failing');
-export const answers = hasCondition('healthy', 'failing', 'isolated', 'stale');
+export const participates = hasCondition('healthy', 'failing');
+export const respondsToClients = hasCondition('healthy', 'failing', 'isolated', 'stale');
 export const isDown = hasCondition('stopped', 'failed');
 
 const isWriter = ({ role }: Member): boolean => role === 'primary' || role === 'former primary';
 
 /** A replica that does not take part has missed writes. */
 const hasAllData = (member: Member): boolean =>
-  member.role === 'primary' || (member.role === 'replica' && takesPart(member));
+  member.role === 'primary' || (member.role === 'replica' && participates(member));
 
-const offersAllData = (member: Member): boolean => answers(member) && hasAllData(member);
+const offersAllData = (member: Member): boolean => respondsToClients(member) && hasAllData(member);
 
 export const hasQuorum = (members: readonly Member[]): boolean =>
-  members.filter(takesPart).length > members.length / 2;
+  members.filter(participates).length > members.length / 2;
 
 /** Returns the members that clients can use for all their requests, after a failover if there is one. */
-const usableMembers = (kind: Kind, members: readonly Member[]): readonly Member[] => {
+const usableMembers = (kind: GroupKind, members: readonly Member[]): readonly Member[] => {
   if (kind === 'quorum' && !hasQuorum(members)) return [];
-  return members.filter((member) => takesPart(member) && (kind !== 'replicas' || isWriter(member)));
+  return members.filter((member) => participates(member) && (kind !== 'replicas' || isWriter(member)));
 };
 
 const isStoppedBy = (member: Member, operation?: Operation): boolean =>
@@ -75,7 +75,7 @@ const harmOfStops = ({ kind, members }: Group, during: readonly Member[], after:
     kind === 'failover' &&
     members.some(offersAllData) &&
     !during.some(offersAllData) &&
-    during.some(answers)
+    during.some(respondsToClients)
   )
     return 'data lost';
   const serving = usableMembers(kind, members);
@@ -88,16 +88,16 @@ const harmOfStops = ({ kind, members }: Group, during: readonly Member[], after:
 };
 
 /** The start of a member that did not answer before. It may be faster than all other starts of its batch. */
-const harmOfStart = (kind: Kind, member: Member, operation: Operation, others: readonly Member[]) => {
+const harmOfStart = (kind: GroupKind, member: Member, operation: Operation, others: readonly Member[]) => {
   // With automatic failover, a new process asks who the primary is. A thawed process just continues.
   const keepsRole = kind === 'replicas' || operation === 'thaw';
-  if (keepsRole && isWriter(member) && others.some((other) => isWriter(other) && answers(other)))
+  if (keepsRole && isWriter(member) && others.some((other) => isWriter(other) && respondsToClients(other)))
     return 'two primaries';
   if (keepsRole && member.role === 'former primary') return 'data lost';
   return kind === 'failover' && !hasAllData(member) && !others.some(offersAllData) ? 'data lost' : undefined;
 };
 
-const afterStart = (kind: Kind, { role }: Member): Member => ({
+const afterStart = (kind: GroupKind, { role }: Member): Member => ({
   role: kind === 'failover' && role === 'former primary' ? 'replica' : role,
   condition: 'healthy',
 });
@@ -117,7 +117,7 @@ export const harmOf = (group: Group, [batch, ...laterBatches]: readonly Batch[])
   );
   const harmsOfStarts = members.map((member, index) => {
     const operation = batch.get(index) ?? 'none';
-    return isStartedBy(member, operation) && !answers(member)
+    return isStartedBy(member, operation) && !respondsToClients(member)
       ? harmOfStart(kind, member, operation, during.toSpliced(index, 1))
       : undefined;
   });
@@ -142,7 +142,7 @@ const combinations = (from: readonly Member[], count: number): readonly (readonl
       );
 
 /** Returns every state of a group of this kind, in one order of its members. */
-export const statesOf = (kind: Kind): readonly (readonly Member[])[] => {
+export const statesOf = (kind: GroupKind): readonly (readonly Member[])[] => {
   if (kind === 'single') return combinations(withRole('member', CONDITIONS), 1);
   if (kind === 'stateless') return combinations(withRole('member', CONDITIONS), 3);
   if (kind === 'quorum') return combinations(withRole('member', [...CONDITIONS, 'isolated']), 3);

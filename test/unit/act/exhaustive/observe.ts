@@ -6,28 +6,28 @@
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Observation, ProbeResult, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
-  fail,
-  judged,
+  afterPoll,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   nodeName,
-  pass,
-  round,
-  START,
-  seen,
-  unit,
+  passingProbe,
+  START_MS,
   type World,
-  worldOf,
+  withObservations,
+  worldWithNodes,
 } from '../../diagnose/world.ts';
 import {
-  answers,
   type Condition,
   type Group,
+  type GroupKind,
   hasQuorum,
   isDown,
-  type Kind,
   type Member,
-  takesPart,
+  participates,
+  respondsToClients,
 } from './model.ts';
 
 export const MEMBER_UNIT = 'app.service';
@@ -48,7 +48,7 @@ const REPLICATION_CHECK = {
 };
 
 const topologyWith = (service: object) =>
-  topologyOf(
+  topologyFromYaml(
     JSON.stringify({
       name: 'test',
       services: [
@@ -65,7 +65,7 @@ const TOPOLOGIES = {
   quorum: topologyWith({ checks: [ROLE_CHECK, { id: 'peer', kind: 'tcp', port: 81 }], quorum: {} }),
   failover: topologyWith({ checks: [REPLICATION_CHECK], quorum: { votes: 1 }, replication: 'async' }),
   replicas: topologyWith({ checks: [ROLE_CHECK], replication: 'async' }),
-} satisfies Record<Kind, unknown>;
+} satisfies Record<GroupKind, unknown>;
 
 const POLL_MS = 5000;
 /** A phase lasts long enough for a replica to count as stalled. */
@@ -73,7 +73,7 @@ const POLLS_PER_PHASE = 7;
 const PHASE_MS = POLL_MS * POLLS_PER_PHASE;
 const UPTIME_MS = 86_400_000;
 
-const toNodeMonotonicMs = (atMs: number): number => UPTIME_MS + atMs - START;
+const toNodeMonotonicMs = (atMs: number): number => UPTIME_MS + atMs - START_MS;
 
 /**
  * Returns the three phases that lead to a state. At first all members are healthy. Then the replicas and the former
@@ -92,7 +92,8 @@ const phasesOf = (members: readonly Member[]): readonly (readonly Member[])[] =>
   ];
 };
 
-const faultTimeOf = (member: Member): number => START + PHASE_MS * (member.role === 'primary' ? 2 : 1) + 1000;
+const faultTimeOf = (member: Member): number =>
+  START_MS + PHASE_MS * (member.role === 'primary' ? 2 : 1) + 1000;
 
 const UNIT_STATES: Partial<Record<Condition, Partial<UnitFacts>>> = {
   stopped: { active: 'inactive', sub: 'dead' },
@@ -103,7 +104,7 @@ const UNIT_STATES: Partial<Record<Condition, Partial<UnitFacts>>> = {
 const unitsOf = (member: Member): readonly UnitFacts[] => {
   const endedMs = toNodeMonotonicMs(faultTimeOf(member));
   return [
-    unit(MEMBER_UNIT, {
+    makeUnit(MEMBER_UNIT, {
       unitFile: 'enabled',
       canReload: true,
       invocation: 'first',
@@ -112,13 +113,13 @@ const unitsOf = (member: Member): readonly UnitFacts[] => {
       ...(isDown(member) ? { activeExitMs: endedMs, inactiveEnterMs: endedMs } : { mainPid: 100 }),
       ...UNIT_STATES[member.condition],
     }),
-    unit(JOB_UNIT, {
+    makeUnit(JOB_UNIT, {
       ...UNIT_STATES.stopped,
       type: 'oneshot',
       unitFile: 'static',
       triggers: [{ unit: TIMER, active: 'active' }],
     }),
-    unit(BOOT_TARGET, { sub: 'active', activeEnterMs: 3000 }),
+    makeUnit(BOOT_TARGET, { sub: 'active', activeEnterMs: 3000 }),
   ];
 };
 
@@ -128,7 +129,7 @@ const trafficOf = (node: string, member: Member, atMs: number): Observation => {
     member.condition === 'failing'
       ? { failedShare: 0.6, failures: [{ ...failure, sinceMs: faultTimeOf(member), lastMs: atMs }] }
       : { failedShare: 0, failures: [] };
-  const response = answers(member)
+  const response = respondsToClients(member)
     ? [{ unit: MEMBER_UNIT, atMs, perSecond: 5, workingPaths: [], ...requests }]
     : [];
   return { kind: 'traffic', node, response };
@@ -143,7 +144,7 @@ const sshObservations = (node: string, member: Member, atMs: number): readonly O
   }
   const system = { bootId: 'first', systemdVersion: '257', systemState: 'running', jobs: [] };
   return [
-    { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+    { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
     {
       kind: 'units',
       node,
@@ -187,24 +188,25 @@ const preConfirmationObservations = (node: string, member: Member, atMs: number)
 const reportedRole = ({ kind, members }: Group, member: Member): string => {
   if (kind === 'quorum') {
     if (!hasQuorum(members)) return 'candidate';
-    return member === members.find(takesPart) ? 'leader' : 'follower';
+    return member === members.find(participates) ? 'leader' : 'follower';
   }
   if (member.role === 'primary') return 'leader';
   // Redis reports a broken link to its primary. Patroni shows it only by a position that does not advance.
-  const isReceivingData = takesPart(member) && members.some((one) => one.role === 'primary' && answers(one));
+  const isReceivingData =
+    participates(member) && members.some((one) => one.role === 'primary' && respondsToClients(one));
   return isReceivingData || kind === 'failover' ? 'follower' : 'candidate';
 };
 
 const probe = (group: Group, target: CheckTarget, atMs: number): ProbeResult => {
   const { members } = group;
   const member = members.find((_, index) => nodeName(index + 1) === target.node) as Member;
-  if (!answers(member)) return fail(atMs, isDown(member) ? 'refused' : 'timeout');
-  if (member.condition === 'isolated' && target.spec.id === 'peer') return fail(atMs, 'timeout');
+  if (!respondsToClients(member)) return failingProbe(atMs, isDown(member) ? 'refused' : 'timeout');
+  if (member.condition === 'isolated' && target.spec.id === 'peer') return failingProbe(atMs, 'timeout');
   const source = member.condition === 'stale' ? member : members.find((one) => one.role === 'primary');
-  const replicas = members.filter((one) => one.role === 'replica' && takesPart(one)).length;
-  return pass(target, atMs, {
+  const replicas = members.filter((one) => one.role === 'replica' && participates(one)).length;
+  return passingProbe(target, atMs, {
     role: reportedRole(group, member),
-    position: source === undefined || takesPart(source) ? atMs : faultTimeOf(source),
+    position: source === undefined || participates(source) ? atMs : faultTimeOf(source),
     replicas: member.role === 'primary' ? replicas : 0,
   });
 };
@@ -216,7 +218,7 @@ const afterPhase = (before: World, group: Group): World => {
     const observations = group.members.flatMap((member, index) =>
       sshObservations(nodeName(index + 1), member, atMs),
     );
-    world = round(seen(world, observations), (target) => probe(group, target, atMs), POLL_MS);
+    world = afterPoll(withObservations(world, observations), (target) => probe(group, target, atMs), POLL_MS);
   }
   return world;
 };
@@ -224,7 +226,7 @@ const afterPhase = (before: World, group: Group): World => {
 /** Caches the world after each sequence of phases, because many states begin with the same phases. */
 const worldCache = new Map<string, World>();
 
-const afterPhases = (kind: Kind, phases: readonly (readonly Member[])[], initialWorld: World): World => {
+const afterPhases = (kind: GroupKind, phases: readonly (readonly Member[])[], initialWorld: World): World => {
   const members = phases.at(-1);
   if (members === undefined) return initialWorld;
   const earlier = phases.slice(0, -1);
@@ -235,20 +237,20 @@ const afterPhases = (kind: Kind, phases: readonly (readonly Member[])[], initial
 };
 
 /** Whether the console was opened before or after the faults. */
-export type Opened = 'before' | 'after';
+export type ConsoleOpened = 'before' | 'after';
 
 /** Returns the cluster as the console sees it when it shows a confirmation. Member 0 runs on node01. */
-export const observed = ({ kind, members }: Group, opened: Opened): Cluster => {
-  const empty = worldOf(members.length, undefined, TOPOLOGIES[kind]);
+export const observedCluster = ({ kind, members }: Group, opened: ConsoleOpened): Cluster => {
+  const empty = worldWithNodes(members.length, undefined, TOPOLOGIES[kind]);
   const options = { ...empty.options, intervalMs: POLL_MS };
   const world =
     opened === 'before'
       ? afterPhases(kind, phasesOf(members), { ...empty, options })
-      : afterPhases(kind, [members], { ...empty, options, nowMs: START + 3 * PHASE_MS });
+      : afterPhases(kind, [members], { ...empty, options, nowMs: START_MS + 3 * PHASE_MS });
   const collectorResults = members.flatMap((member, index) =>
     member.condition === 'unreachable'
       ? []
       : preConfirmationObservations(nodeName(index + 1), member, world.nowMs),
   );
-  return judged(seen(world, collectorResults));
+  return evaluateWorld(withObservations(world, collectorResults));
 };

@@ -10,9 +10,17 @@ import { ALL_VERBS } from '../../../../src/model/actions/verbs.ts';
 import type { RolloutPlan } from '../../../../src/model/rollout.ts';
 import { isQuick } from '../../../helpers/cases.ts';
 import { nodeName } from '../../diagnose/world.ts';
-import { type Group, type Harm, harmOf, KINDS, type Kind, type Member, statesOf } from './model.ts';
-import { type Opened, observed } from './observe.ts';
-import { batchesOf, type Case, casesFor, OPERATIONS } from './requests.ts';
+import {
+  GROUP_KINDS,
+  type Group,
+  type GroupKind,
+  type Harm,
+  harmOf,
+  type Member,
+  statesOf,
+} from './model.ts';
+import { type ConsoleOpened, observedCluster } from './observe.ts';
+import { batchesOf, casesFor, OPERATIONS, type RequestCase } from './requests.ts';
 
 const isPlainYes = ({ refusals, confirmationText }: RolloutPlan): boolean =>
   refusals.length === 0 && confirmationText === undefined;
@@ -23,7 +31,7 @@ const describeMembers = (members: readonly Member[]): string =>
 const nodesOf = ({ members }: Group): readonly string[] => members.map((_, index) => nodeName(index + 1));
 
 /** Plans are slow, so a request is not planned if the model finds it harmless whatever the plan is. */
-const mayHarm = (group: Group, { scope, operation }: Case): boolean => {
+const mayHarm = (group: Group, { scope, operation }: RequestCase): boolean => {
   const isRollout = scope.startsWith('all');
   if (isRollout && (operation === 'stop' || operation === 'restart')) return true;
   return nodesOf(group).some(
@@ -36,23 +44,23 @@ const isHealthyOrStopped = ({ condition }: Member): boolean =>
   condition === 'healthy' || condition === 'stopped';
 
 /** Whether `npm test` includes the state: most of its members must be healthy or stopped. */
-const isQuickState = (members: readonly Member[], opened: Opened): boolean =>
+const isQuickState = (members: readonly Member[], opened: ConsoleOpened): boolean =>
   members.length === 1 || members.filter(isHealthyOrStopped).length >= (opened === 'before' ? 2 : 3);
 
 /** Whether `npm test` includes the request: all on a single node, and the most common rollouts. */
-const isQuickCase = ({ form, scope, operation }: Case): boolean =>
+const isQuickCase = ({ form, scope, operation }: RequestCase): boolean =>
   scope.startsWith('node') ||
   (scope === 'all' && (operation === 'start' || ['fix', 'restart member', 'reboot node'].includes(form)));
 
 /** Names decide the order of otherwise equal steps, so every other state has its members in reverse order. */
-const groupsOf = (kind: Kind, opened: Opened): readonly Group[] =>
+const groupsOf = (kind: GroupKind, opened: ConsoleOpened): readonly Group[] =>
   statesOf(kind)
     .map((members, index) => ({ kind, members: index % 2 === 0 ? members : members.toReversed() }))
     .filter(({ members }) => !isQuick || isQuickState(members, opened));
 
 /** Returns the requests whose plan does harm, each with whether a plain yes would run it. */
-const harmfulCases = (group: Group, opened: Opened) => {
-  const cluster = observed(group, opened);
+const harmfulCases = (group: Group, opened: ConsoleOpened) => {
+  const cluster = observedCluster(group, opened);
   const nodes = nodesOf(group);
   return casesFor(nodes)
     .filter((one) => (!isQuick || isQuickCase(one)) && mayHarm(group, one))
@@ -65,15 +73,15 @@ const harmfulCases = (group: Group, opened: Opened) => {
     });
 };
 
-const planOf = (form: string, scope: string, kind: Kind, state: string): RolloutPlan => {
+const planOf = (form: string, scope: string, kind: GroupKind, state: string): RolloutPlan => {
   const group = { kind, members: statesOf(kind).find((one) => describeMembers(one) === state) ?? [] };
   const requestCase = casesFor(nodesOf(group)).find((one) => one.form === form && one.scope === scope);
   if (requestCase === undefined) throw new Error(`no case "${form}" on ${scope}`);
-  return planRequest({ ...requestCase.request, cluster: observed(group, 'before'), sudo: false });
+  return planRequest({ ...requestCase.request, cluster: observedCluster(group, 'before'), sudo: false });
 };
 
 /** A harm that the model must find for each kind, which shows that the search is not vacuous. */
-const TYPICAL_HARM: Readonly<Record<Kind, Harm>> = {
+const TYPICAL_HARM: Readonly<Record<GroupKind, Harm>> = {
   single: 'last working instance lost',
   stateless: 'last working instance lost',
   quorum: 'quorum lost',
@@ -85,8 +93,8 @@ it('the reference model has an operation for every verb', () => {
   expect(Object.keys(OPERATIONS).toSorted()).toEqual(ALL_VERBS.toSorted());
 });
 
-describe.each<Opened>(['before', 'after'])('in a console that was opened %s the faults', (opened) => {
-  it.each(KINDS)('every harmful plan for a %s group is refused or requires a typed name', (kind) => {
+describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened %s the faults', (opened) => {
+  it.each(GROUP_KINDS)('every harmful plan for a %s group is refused or requires a typed name', (kind) => {
     const harmful = groupsOf(kind, opened).flatMap((group) => harmfulCases(group, opened));
     const violations = Map.groupBy(
       harmful.filter(({ runs }) => runs),
@@ -102,12 +110,12 @@ describe.each<Opened>(['before', 'after'])('in a console that was opened %s the 
 });
 
 // The tests above would prove nothing if the guard refused a verb because of how these clusters are built.
-it.each(KINDS)('each verb is allowed in at least one state of a %s group', (kind) => {
+it.each(GROUP_KINDS)('each verb is allowed in at least one state of a %s group', (kind) => {
   const verbsNotYetAllowed = new Set<string>(ALL_VERBS);
   for (const members of statesOf(kind)) {
     if (verbsNotYetAllowed.size === 0) break;
     const group = { kind, members };
-    const cluster = observed(group, 'before');
+    const cluster = observedCluster(group, 'before');
     for (const { request } of casesFor(nodesOf(group))) {
       if (
         verbsNotYetAllowed.has(request.verb) &&
@@ -124,7 +132,7 @@ describe('no typed name is required', () => {
   const REPLICATING = 'healthy primary, healthy replica, healthy replica';
 
   // biome-ignore format: one case in a line
-  it.each<[form: string, scope: string, kind: Kind, state: string]>([
+  it.each<[form: string, scope: string, kind: GroupKind, state: string]>([
     ['restart member', 'all', 'quorum', HEALTHY],
     ['restart member', 'all', 'stateless', HEALTHY],
     ['restart member', 'all', 'failover', REPLICATING],

@@ -59,7 +59,7 @@ const formsOf = (verb: Verb): readonly Form[] =>
         .map((on) => ({ verb, on }));
 
 /** `form` is like "restart member" or "reboot node". `scope` is a node, "all", or "all, 2 at a time". */
-export type Case = {
+export type RequestCase = {
   readonly form: string;
   readonly scope: string;
   readonly request: PlanRequest;
@@ -68,7 +68,7 @@ export type Case = {
 };
 
 /** Returns the fix, and every verb on every kind of target, both on each node and on all nodes. */
-export const casesFor = (nodes: readonly string[]): readonly Case[] => [
+export const casesFor = (nodes: readonly string[]): readonly RequestCase[] => [
   { form: 'fix', scope: 'all', request: { verb: 'fix' }, operation: 'restart' },
   ...ALL_VERBS.flatMap(formsOf).flatMap(({ on, ...action }) => {
     const form = `${action.customCommand?.name ?? action.verb} ${on}`;

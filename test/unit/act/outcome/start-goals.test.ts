@@ -5,7 +5,7 @@ import type { SentAction } from '../../../../src/act/outcome/goal.ts';
 import { healthGoal } from '../../../../src/act/outcome/start-goals.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
-import { unit } from '../../diagnose/world.ts';
+import { makeUnit } from '../../diagnose/world.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
 const NOW = 1_800_000_000_000;
@@ -17,7 +17,7 @@ const statusAfterRestart = (units: readonly string[], facts?: Partial<UnitFacts>
   const plan = planRestart({ cluster, instance: 'fiberlb@node01', sudo: true });
   const options = { ...cluster, cluster: () => cluster, stableMs: () => 0 };
   const goal = healthGoal({ options, plan } as unknown as SentAction, units, 'recovered');
-  const snapshot = facts && { atMs: NOW, units: [unit('fiberlb', facts)] };
+  const snapshot = facts && { atMs: NOW, units: [makeUnit('fiberlb', facts)] };
   return goal.statusOf(UNIT, { cluster, snapshot, sinceMs: 0 });
 };
 

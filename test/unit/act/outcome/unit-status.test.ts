@@ -24,7 +24,7 @@ describe('the health of a service after a command', () => {
   it('is a success for a healthy member of a group with two leaders', () => {
     const id = 'chainfire@node02';
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.lead('node01', 'node02');
+    world.setLeaders('node01', 'node02');
     for (const afterMs of [1000, 3000, 5000]) world.poll(COMMAND_RETURNED_MS + afterMs);
     expect(world.cluster().instances.get(id)).toMatchObject({ verdict: 'degraded', split: 'two-leaders' });
     expect(healthOnNode02(world, 'chainfire').outcome).toBe('succeeded');

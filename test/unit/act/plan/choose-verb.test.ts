@@ -30,8 +30,8 @@ const nodeTarget = (name = 'node02'): ActionTarget => ({ kind: 'node', node: nam
 /** Returns a healthy cluster of three nodes, with these unit states on node02 and node03. */
 const clusterWith = (node02: Units, node03: Units = {}): Cluster => {
   const world = healthyWorld(inventoryOf(3), NOW, []);
-  world.look(NOW, 'node02', node02);
-  world.look(NOW, 'node03', node03);
+  world.snapshotUnits(NOW, 'node02', node02);
+  world.snapshotUnits(NOW, 'node03', node03);
   return { ...world.cluster(), facts: world.facts() };
 };
 

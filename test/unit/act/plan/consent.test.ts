@@ -7,9 +7,9 @@ import { expect, it } from 'vitest';
 import { coversPlan } from '../../../../src/act/plan/consent.ts';
 import type { Plan } from '../../../../src/model/action.ts';
 import type { RolloutPlan } from '../../../../src/model/rollout.ts';
-import { rolling } from '../rollout/rolling.ts';
+import { simulateRollouts } from '../rollout/simulation.ts';
 
-const CONFIRMED_PLAN = rolling({ nodes: 3 }).plan();
+const CONFIRMED_PLAN = simulateRollouts({ nodes: 3 }).plan();
 const COMMAND = CONFIRMED_PLAN.steps[1]?.plan.commands.at(-1) ?? [];
 
 const withSecondStep = (change: Partial<Plan>): Partial<RolloutPlan> => ({

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { eligibility, isOffered, REQUIRED_STATES } from '../../../../src/act/plan/eligibility.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { unit } from '../../diagnose/world.ts';
+import { makeUnit } from '../../diagnose/world.ts';
 
 const stopped = { active: 'inactive', sub: 'dead' };
 const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
@@ -39,7 +39,7 @@ const VERBS: readonly Verb[] = ['restart', 'start', 'stop', 'reset-failed', 'rel
 const eligibilityOf = (verb: Verb, state: State) =>
   eligibility(
     { verb, target: { kind: 'instance', service: 'web', node: 'node01' } },
-    unit('web', STATES[state]),
+    makeUnit('web', STATES[state]),
   );
 
 it.each<[State, string]>([
@@ -58,7 +58,9 @@ it.each<[State, string]>([
   ['a running job', 'stop kill'],
   ['a failed job', 'reset-failed'],
 ])('a unit that is %s is offered "%s"', (state, offeredVerbs) => {
-  expect(VERBS.filter((verb) => isOffered(verb, unit('web', STATES[state]))).join(' ')).toBe(offeredVerbs);
+  expect(VERBS.filter((verb) => isOffered(verb, makeUnit('web', STATES[state]))).join(' ')).toBe(
+    offeredVerbs,
+  );
 });
 
 it('a unit without data is offered only a restart and a stop', () => {
@@ -67,7 +69,7 @@ it('a unit without data is offered only a restart and a stop', () => {
 
 it('a daemon-reload is offered unless systemd cannot show the unit', () => {
   expect(
-    ['loaded', 'unreadable'].map((load) => REQUIRED_STATES.known.matches(unit('web', { load }))),
+    ['loaded', 'unreadable'].map((load) => REQUIRED_STATES.known.matches(makeUnit('web', { load }))),
   ).toEqual([true, false]);
 });
 

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { holdsVote } from '../../../../src/act/plan/forecast.ts';
 import type { Risk, Verb } from '../../../../src/model/action.ts';
-import { reporting, underWay, unmetCondition, WITH_ROLES } from './situations.ts';
+import { reportingRoles, runningAction, unmetCondition, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const QUORUM_SERVICE = { ...WITH_ROLES, quorum: {} };
@@ -11,7 +11,7 @@ const QUORUM_SERVICE = { ...WITH_ROLES, quorum: {} };
 const groupWithRoles = (...roles: readonly (string | undefined)[]): Setup => ({
   services: { app: QUORUM_SERVICE },
   nodes: roles.length,
-  answers: reporting(...roles),
+  responses: reportingRoles(...roles),
   units: Object.fromEntries(
     roles.map((role, index) => [`app@node0${index + 1}`, role === 'down' ? STOPPED : {}]),
   ),
@@ -83,10 +83,10 @@ it('subtracts votes only for unfinished actions on the same service', () => {
   const cluster = smallCluster({ ...HEALTHY_GROUP, services: { app: QUORUM_SERVICE, web: {} } });
   const restartOf = (name: string) => planOn(cluster, 'restart', name);
   const running = [
-    underWay(restartOf('app@node02')),
-    underWay(restartOf('web@node02')),
-    underWay(restartOf('app@node03'), { phase: 'done' }),
-    underWay(restartOf('web@node03')),
+    runningAction(restartOf('app@node02')),
+    runningAction(restartOf('web@node02')),
+    runningAction(restartOf('app@node03'), { phase: 'done' }),
+    runningAction(restartOf('web@node03')),
   ];
   expect(planOn(cluster, 'restart', 'app@node01', { running }).quorum).toMatchObject([
     { during: 1, away: ['node02'] },

@@ -89,18 +89,18 @@ describe('the guard', () => {
   it('refuses an action without an ssh connection, with the reason and a remedy', () => {
     const world = createWorld(inventoryOf(3), NOW);
     expect(restartRefusals(world)).toEqual(['there is no ssh connection to node02 yet']);
-    world.connection(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
+    world.setConnection(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
     expect(restartRefusals(world)).toEqual(['ssh to node02 is still connecting']);
     const failure = {
       kind: 'auth',
       detail: 'Permission denied (publickey).',
       remedy: 'check the key',
     } as const;
-    world.connection(NOW, 'node02', { state: 'connecting', sinceMs: NOW, after: failure });
+    world.setConnection(NOW, 'node02', { state: 'connecting', sinceMs: NOW, after: failure });
     expect(restartRefusals(world)).toEqual([
       'no ssh to node02: Permission denied (publickey). – check the key',
     ]);
-    world.connection(NOW, 'node02', { state: 'failed', sinceMs: NOW, failure });
+    world.setConnection(NOW, 'node02', { state: 'failed', sinceMs: NOW, failure });
     expect(restartRefusals(world)).toEqual([
       'no ssh to node02: Permission denied (publickey). – check the key',
     ]);
@@ -138,7 +138,7 @@ describe('the guard', () => {
     expect(world.cluster().nodes.get('node02')?.reachable).toBe(false);
     expect(restartRefusals(world)).toEqual([]);
     const failure = { kind: 'timeout', detail: 'timed out', remedy: 'check the network' } as const;
-    world.connection(NOW + 4000, 'node02', { state: 'failed', sinceMs: NOW, failure });
+    world.setConnection(NOW + 4000, 'node02', { state: 'failed', sinceMs: NOW, failure });
     expect(restartRefusals(world)).toEqual([
       'node02 is unreachable',
       'no ssh to node02: timed out – check the network',
@@ -147,9 +147,9 @@ describe('the guard', () => {
 
   it('refuses a unit that does not exist or is masked', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.look(NOW, 'node02', { 'fiberlb.service': { load: 'not-found', active: 'inactive' } });
+    world.snapshotUnits(NOW, 'node02', { 'fiberlb.service': { load: 'not-found', active: 'inactive' } });
     expect(restartRefusals(world)).toEqual(['fiberlb.service does not exist on node02']);
-    world.look(NOW + 1, 'node02', { 'fiberlb.service': { load: 'masked', active: 'inactive' } });
+    world.snapshotUnits(NOW + 1, 'node02', { 'fiberlb.service': { load: 'masked', active: 'inactive' } });
     expect(restartRefusals(world)).toEqual([
       'fiberlb.service is masked on node02: systemctl unmask it first',
     ]);

@@ -5,8 +5,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import { silentOn } from '../../diagnose/world.ts';
-import { groupOf, reporting, unmetCondition, WITH_ROLES } from './situations.ts';
+import { refuseConnections } from '../../diagnose/world.ts';
+import { clusterWithMembers, reportingRoles, unmetCondition, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, settingsOf, smallCluster } from './small-cluster.ts';
 
 const hazardsOf = (setup: Setup, verb: Verb = 'restart') => planOn(smallCluster(setup), verb).hazards ?? [];
@@ -26,7 +26,7 @@ describe('the hazard of losing writes', () => {
     ['kill', 'healthy primary, stopped replica, stopped replica', []],
     ['kill', 'healthy replica, healthy primary, stale replica', []],
   ])('a %s of the first member of [%s] has the hazards %j', (verb, state, expected) => {
-    expect(planOn(groupOf('failover', state), verb).hazards ?? []).toEqual(containing(...expected));
+    expect(planOn(clusterWithMembers('failover', state), verb).hazards ?? []).toEqual(containing(...expected));
   });
 
   // biome-ignore format: one case in a line
@@ -38,7 +38,7 @@ describe('the hazard of losing writes', () => {
     ['has lost its primary', MANUAL_FAILOVER, ['candidate', 'down'], ['may hold the only copy']],
     ['waits for an election', AUTO_FAILOVER, ['candidate', 'follower'], []],
   ])('is assessed for a member that %s', (_, app, roles, expected) => {
-    const setup = { services: { app }, nodes: roles.length, answers: reporting(...roles) };
+    const setup = { services: { app }, nodes: roles.length, responses: reportingRoles(...roles) };
     expect(hazardsOf(setup, 'stop')).toEqual(containing(...expected));
   });
 
@@ -58,7 +58,7 @@ it.each<[label: string, app: object, down: string[], isHazard: boolean]>([
     services: { store: { ...WITH_ROLES, quorum: {} }, dns: {}, app: { ...app, needs: ['store', 'dns'] } },
     nodes: 3,
     units: Object.fromEntries(down.map((id) => [id, FAILED])),
-    answers: silentOn(...down),
+    responses: refuseConnections(...down),
   });
   expect(planOn(cluster, 'stop', 'app@node02').hazards).toEqual(
     isHazard ? containing('app runs without store') : undefined,
@@ -85,7 +85,7 @@ describe('a restart with a changed file', () => {
     ['a service that is part of it', { settings: withPart('web.service') }, true],
     ['a target that is part of it', { settings: withPart('a.target') }, false],
     ['a failed peer', { units: { 'app@node02': FAILED } }, true],
-    ['a fault that the file may repair', { services: { app: { checks: [{ id: 'port', kind: 'tcp', port: 80 }] } }, answers: silentOn('app@node01') }, false],
+    ['a fault that the file may repair', { services: { app: { checks: [{ id: 'port', kind: 'tcp', port: 80 }] } }, responses: refuseConnections('app@node01') }, false],
   ])('is a hazard only if a failed start would cause an outage: %s', (_, setup, isHazard) => {
     expect(hazardsOf({ services: { app: {}, web: {} }, ...setup, observations: [changedAppFile] })).toEqual(
       isHazard ? containing('app on node01 would start with changed files') : [],

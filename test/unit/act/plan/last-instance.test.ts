@@ -6,10 +6,18 @@ import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
-import { judged, looked, nodeName, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
+import {
+  evaluateWorld,
+  makeUnit,
+  nodeName,
+  type World,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
 
-const topology = topologyOf(`
+const topology = topologyFromYaml(`
 name: x
 services:
   - { name: app, unit: app.service }
@@ -26,19 +34,19 @@ const worldWith = (...nodes: readonly UnitStates[]): World =>
   nodes.reduce(
     (world, changes, index) => {
       const node = nodeName(index + 1);
-      const connectedWorld = seen(world, [
+      const connectedWorld = withObservations(world, [
         { kind: 'connection', node, connection: { state: 'up', sinceMs: world.nowMs } },
       ]);
-      return looked(
+      return withSnapshot(
         connectedWorld,
         node,
-        topology.services.map(({ name }) => unit(name, changes[name])),
+        topology.services.map(({ name }) => makeUnit(name, changes[name])),
       );
     },
-    worldOf(nodes.length, undefined, topology),
+    worldWithNodes(nodes.length, undefined, topology),
   );
 
-const planInputOf = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
+const planInputOf = (world: World) => ({ ...world, cluster: evaluateWorld(world), sudo: false });
 const planOnNode01 = (verb: Verb, service: string, world: World): Plan =>
   planAction({ ...planInputOf(world), verb, target: { kind: 'instance', service, node: 'node01' } });
 
@@ -133,7 +141,7 @@ describe('an action that systemd would reject', () => {
       expect(refusalText(verb, 'app', { app: frozenUnit })).toBe(
         'app.service on node01: unit is frozen – systemctl thaw app.service',
       );
-    expect(judged(worldWith({ app: frozenUnit })).instances.get('app@node01')).toMatchObject({
+    expect(evaluateWorld(worldWith({ app: frozenUnit })).instances.get('app@node01')).toMatchObject({
       verdict: 'down',
       label: 'frozen',
     });

@@ -10,7 +10,7 @@ import type { Action, Plan } from '../../../../src/model/action.ts';
 import { verbCommands, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { InstanceId, Inventory } from '../../../../src/model/inventory.ts';
 import { expectedStartupMs } from '../../../../src/model/topology/graph.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 import { instanceTarget, planRestart } from '../../../helpers/plan-restart.ts';
 import { CONTROL_PLANE_FAILS, notAffected } from '../../../helpers/screen-text.ts';
 import { createWorld, healthyWorld, inventoryOf, topology, type World } from '../world.ts';
@@ -26,7 +26,9 @@ const restartPlan = (world: World, instance: InstanceId, sudo = true): Plan =>
 describe('the plan of a restart', () => {
   it('does not count a member that is stopping, although its last check passed', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.look(NOW, 'node01', { 'chainfire.service': { active: 'deactivating', sub: 'stop-sigterm' } });
+    world.snapshotUnits(NOW, 'node01', {
+      'chainfire.service': { active: 'deactivating', sub: 'stop-sigterm' },
+    });
     const plan = restartPlan(world, 'chainfire@node02');
     expect(plan.quorum[0]).toMatchObject({ now: 3, during: 1, breaks: true, away: ['node01'] });
     expect(plan).toMatchObject({ risk: { kind: 'quorum' }, confirmationText: 'chainfire' });
@@ -71,7 +73,7 @@ describe('the plan of a restart', () => {
 
   it('counts no vote for a learner, neither lost nor regained', () => {
     const world = createWorld(inventoryOf(5), NOW - 6000, 3);
-    world.learn('node04', 'node05');
+    world.setLearners('node04', 'node05');
     const down = ['chainfire@node03', 'chainfire@node05'] as const;
     for (const atMs of [NOW - 4000, NOW - 2000]) world.poll(atMs);
     for (const atMs of [NOW - 1000, NOW]) world.poll(atMs, down);
@@ -388,7 +390,7 @@ describe('the plan of a restart', () => {
           expect(plan.confirmationText !== undefined).toBe(takesNeededVote);
         },
       ),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 });

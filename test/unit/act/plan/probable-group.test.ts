@@ -10,10 +10,18 @@ import { dueFixStep, planRequest } from '../../../../src/act/rollout/fix.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
-import { judged, looked, rounds, seen, silentOn, unit, worldOf } from '../../diagnose/world.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  refuseConnections,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
 
-const topology = topologyOf(`
+const topology = topologyFromYaml(`
 name: site
 services:
   - { name: db, unit: db.service, ports: [{ port: 4567, name: peers }], checks: [{ id: port, kind: tcp, port: 3306 }] }
@@ -26,16 +34,20 @@ const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'e
 type Faults = { readonly dead?: string[]; readonly hung?: string[]; readonly suspended?: string };
 
 const clusterOf = (nodes: number, { dead = [], hung = [], suspended }: Faults = {}): Cluster => {
-  const polledWorld = rounds(rounds(worldOf(nodes, undefined, topology), 8), 3, silentOn(...dead, ...hung));
-  return judged(
+  const polledWorld = afterPolls(
+    afterPolls(worldWithNodes(nodes, undefined, topology), 8),
+    3,
+    refuseConnections(...dead, ...hung),
+  );
+  return evaluateWorld(
     polledWorld.inventory.nodes.reduce((world, { name: node }) => {
       const units = ['db', 'web'].map((name) =>
-        unit(name, { invocation: 'a1', ...(dead.includes(`${name}@${node}`) && FAILED) }),
+        makeUnit(name, { invocation: 'a1', ...(dead.includes(`${name}@${node}`) && FAILED) }),
       );
       const processes =
         node === suspended ? [{ unit: 'db.service', invocation: 'a1', fault: 'suspended' as const }] : [];
-      return looked(
-        seen(world, [
+      return withSnapshot(
+        withObservations(world, [
           { kind: 'connection', node, connection: { state: 'up', sinceMs: 0 } },
           { kind: 'processStats', node, response: { processes, addresses: [], unanswered: [] } },
         ]),

@@ -12,8 +12,18 @@ import { baselineOf, whyGateIsClosed } from '../../../../src/act/rollout/health-
 import type { Verb } from '../../../../src/model/action.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
-import { fail, judged, pass, round, START, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
+import {
+  afterPoll,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
+  START_MS,
+  type World,
+  withObservations,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
 
 const ROLE_CHECK = { id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] };
 const REPLICATION_CHECK = {
@@ -55,10 +65,10 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
     { name: 'db', unit: 'db.service', ...PROGRAMS[program] },
     ...(program === 'withPositions' ? [store] : []),
   ];
-  let world = worldOf(3, undefined, topologyOf(JSON.stringify({ name: 'x', services })));
-  const nodeMonotonicMs = (): number => 1_000_000 + world.nowMs - START;
+  let world = worldWithNodes(3, undefined, topologyFromYaml(JSON.stringify({ name: 'x', services })));
+  const nodeMonotonicMs = (): number => 1_000_000 + world.nowMs - START_MS;
   const units = new Map(
-    NODES.map((node) => [node, unit('db', { activeEnterMs: 1000, unitFile: 'enabled' })]),
+    NODES.map((node) => [node, makeUnit('db', { activeEnterMs: 1000, unitFile: 'enabled' })]),
   );
   const observationsOf = (node: string, state: State): readonly Observation[] => {
     const sinceMs = world.nowMs;
@@ -81,11 +91,11 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
     const hasChanged = (state === 'stopped') === (before.active === 'active');
     const currentUnit =
       state === 'rebooted'
-        ? unit('db', { active: 'inactive', sub: 'dead' })
+        ? makeUnit('db', { active: 'inactive', sub: 'dead' })
         : { ...before, ...(hasChanged && (state === 'stopped' ? stopped : started)) };
     units.set(node, currentUnit);
     return [
-      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
       {
         kind: 'units',
         node,
@@ -97,17 +107,17 @@ const simulate = (program: keyof typeof PROGRAMS, ...phases: readonly (readonly 
     const stateOf = (node: string): State => states[NODES.indexOf(node)] ?? 'off';
     const replicas = NODES.filter((node) => stateOf(node) === 'follower').length;
     for (let polls = 0; polls < 10; polls += 1) {
-      world = seen(
+      world = withObservations(
         world,
         NODES.flatMap((node) => observationsOf(node, stateOf(node))),
       );
-      world = round(world, (target, atMs) => {
+      world = afterPoll(world, (target, atMs) => {
         const state = target.service === 'store' ? (states[3] ?? 'follower') : stateOf(target.node);
-        if (state === 'stalled') return pass(target, atMs, { role: 'follower', position: 1 });
-        if (state === 'stopped' || state === 'rebooted') return fail(atMs, 'refused');
+        if (state === 'stalled') return passingProbe(target, atMs, { role: 'follower', position: 1 });
+        if (state === 'stopped' || state === 'rebooted') return failingProbe(atMs, 'refused');
         return state === 'off' || state === 'hung'
-          ? fail(atMs, 'timeout')
-          : pass(target, atMs, { role: state, position: world.nowMs, replicas });
+          ? failingProbe(atMs, 'timeout')
+          : passingProbe(target, atMs, { role: state, position: world.nowMs, replicas });
       });
     }
   }
@@ -126,8 +136,8 @@ const worldAfter: typeof simulate = (...history) => {
 
 const dbTarget = (node: string) => ({ kind: 'instance', service: 'db', node }) as const;
 const planOnDb = (world: World, node: string, verb: Verb = 'start') =>
-  planAction({ cluster: judged(world), sudo: false, verb, target: dbTarget(node) });
-const fixPlan = (world: World) => planRequest({ verb: 'fix', cluster: judged(world), sudo: false });
+  planAction({ cluster: evaluateWorld(world), sudo: false, verb, target: dbTarget(node) });
+const fixPlan = (world: World) => planRequest({ verb: 'fix', cluster: evaluateWorld(world), sudo: false });
 
 const HEALTHY: readonly State[] = ['follower', 'follower', 'leader'];
 const ONLY_PRIMARY_UP: readonly State[] = ['stopped', 'stopped', 'leader'];
@@ -372,7 +382,7 @@ describe('the start of a member', () => {
     expect([
       planOnDb(world, 'node01', 'restart').hazards,
       planOnDb(world, 'node02', 'restart').hazards,
-      planAction({ cluster: judged(world), sudo: false, verb: 'bring-up', target }).hazards,
+      planAction({ cluster: evaluateWorld(world), sudo: false, verb: 'bring-up', target }).hazards,
     ]).toEqual(
       Array(3).fill(expect.arrayContaining([expect.stringContaining('node03 was the last primary')])),
     );
@@ -422,7 +432,7 @@ describe('starting the consensus store of a database that has no primary', () =>
     ],
     ['the store works', [HEALTHY, REPLICAS_STALLED, REPLICAS_STALLED, ['stalled', 'stalled', 'off']], false],
   ])('has a hazard only if a stale replica could be elected: %s', (_, phases, isHazard) => {
-    const cluster = judged(worldAfter('withPositions', ...phases));
+    const cluster = evaluateWorld(worldAfter('withPositions', ...phases));
     const target = { ...dbTarget('node01'), service: 'store' };
     expect(planAction({ cluster, sudo: false, verb: 'start', target }).hazards).toEqual(
       isHazard ? [expect.stringContaining('the writes that only node03 has')] : undefined,
@@ -448,7 +458,9 @@ describe('the fix of a group whose members are all stopped', () => {
     const replicaSteps = fix.steps.slice(1).map((step) => ({ ...step, state: 'waiting' }) as const);
     const dueStepWhenPrimaryIs = (state: State) =>
       dueFixStep(
-        judged(worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED, ['stopped', 'stopped', state])),
+        evaluateWorld(
+          worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED, ['stopped', 'stopped', state]),
+        ),
         replicaSteps,
         [],
       );
@@ -464,7 +476,7 @@ describe('the fix of a group whose members are all stopped', () => {
       target: dbTarget('node01'),
       why: expect.stringMatching(LAST_PRIMARY_HAZARD),
     });
-    expect(plannedSteps(judged(world))[0]?.nodes).toEqual(['node03']);
+    expect(plannedSteps(evaluateWorld(world))[0]?.nodes).toEqual(['node03']);
   });
 });
 
@@ -475,7 +487,7 @@ describe('a start of all members', () => {
       targets: NODES.map(dbTarget),
       name: 'db',
       batch: 1,
-      cluster: judged(world),
+      cluster: evaluateWorld(world),
       sudo: false,
     });
 
@@ -485,7 +497,7 @@ describe('a start of all members', () => {
     expect({ gated, confirmationText }).toEqual({ gated: true });
     expect(steps.map((step) => step.plan.target.node)).toEqual(['node03', 'node01', 'node02']);
     const isGateOpen = (state: State, service = 'db') => {
-      const cluster = judged(
+      const cluster = evaluateWorld(
         worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED, ['stopped', 'stopped', state]),
       );
       return (

@@ -2,7 +2,7 @@
 
 import { expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { fail, pass } from '../../diagnose/world.ts';
+import { failingProbe, passingProbe } from '../../diagnose/world.ts';
 import { WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, smallCluster } from './small-cluster.ts';
 
@@ -30,8 +30,8 @@ it.each([
         app: { quorum: {}, checks: [...WITH_ROLES.checks, { id: 'peer', kind: 'tcp', port: 81 }] },
       },
       nodes,
-      answers: ({ node, spec }, atMs) =>
-        node === 'node03' && spec.id === 'peer' ? fail(atMs, 'timeout') : undefined,
+      responses: ({ node, spec }, atMs) =>
+        node === 'node03' && spec.id === 'peer' ? failingProbe(atMs, 'timeout') : undefined,
     });
     const { quorum, changes } = planOn(cluster, 'restart');
     expect([quorum[0]?.uncertainty, changes[0]?.reason]).toEqual([
@@ -58,7 +58,8 @@ it.each([
     const cluster = smallCluster({
       services: { app: { quorum: {}, checks } },
       nodes: 3,
-      answers: (target, atMs) => pass(target, atMs, target.node === 'node03' ? { state: 'stopped' } : {}),
+      responses: (target, atMs) =>
+        passingProbe(target, atMs, target.node === 'node03' ? { state: 'stopped' } : {}),
     });
     expect(planOn(cluster, 'restart').quorum.map((one) => one.uncertainty)).toEqual([uncertainty]);
   },
@@ -82,7 +83,7 @@ it.each([
     const cluster = smallCluster({
       services: { app: { checks: [{ id: 'state', kind: 'http', port: 80, fields }] } },
       nodes: 1,
-      answers: (target, atMs) => pass(target, atMs, { disk: 'full' }),
+      responses: (target, atMs) => passingProbe(target, atMs, { disk: 'full' }),
     });
     expect(planOn(cluster, 'restart').risk?.kind).toBe(kind);
   },

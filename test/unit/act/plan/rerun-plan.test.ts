@@ -20,7 +20,7 @@ const planRerun = (
   hasSnapshot = true,
 ) => {
   const world = healthyWorld(inventoryOf(3), NOW);
-  if (hasSnapshot) world.look(NOW, node, units);
+  if (hasSnapshot) world.snapshotUnits(NOW, node, units);
   return planAction({
     verb: 'rerun',
     target,

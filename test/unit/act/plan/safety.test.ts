@@ -13,9 +13,9 @@ import type { Plan, Verb } from '../../../../src/model/action.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitSettings } from '../../../../src/model/observation.ts';
-import { pass, silentOn } from '../../diagnose/world.ts';
-import type { Kind } from '../exhaustive/model.ts';
-import { groupOf, maintenanceOf } from './situations.ts';
+import { passingProbe, refuseConnections } from '../../diagnose/world.ts';
+import type { GroupKind } from '../exhaustive/model.ts';
+import { clusterWithMembers, maintenanceOf } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const safetyLabels = ({ changes }: Plan): readonly string[] =>
@@ -23,7 +23,7 @@ const safetyLabels = ({ changes }: Plan): readonly string[] =>
 
 describe('an action on the first member of a group', () => {
   // biome-ignore format: one case in a line
-  it.each<[verb: Verb, kind: Kind, state: string, expected: string]>([
+  it.each<[verb: Verb, kind: GroupKind, state: string, expected: string]>([
     ['restart', 'stateless', 'healthy, failing, healthy', 'safe: a healthy instance remains on node03'],
     ['restart', 'stateless', 'healthy, failing, unreachable', 'unproved: no other instance is known'],
     ['restart', 'stateless', 'failing, failing, stopped', 'unproved: no other instance is known'],
@@ -48,14 +48,14 @@ describe('an action on the first member of a group', () => {
     ['daemon-reload', 'single', 'healthy', 'safe: no process starts or stops'],
     ['reset-failed', 'single', 'failed', 'safe: no process starts or stops'],
   ])('a %s in a %s group of [%s] is assessed as "%s"', (verb, kind, state, expected) => {
-    const plan = planOn(groupOf(kind, state), verb);
+    const plan = planOn(clusterWithMembers(kind, state), verb);
     expect(safetyLabels(plan)[0]).toContain(expected);
     if (expected.startsWith('unproved')) expect(plan.confirmationText).toBe('app');
   });
 
   it('thawing a former primary has the hazard of a second primary, but thawing a replica does not', () => {
     const thawHazards = (state: string) =>
-      planOn(groupOf('failover', `${state}, healthy primary, healthy replica`), 'thaw').hazards;
+      planOn(clusterWithMembers('failover', `${state}, healthy primary, healthy replica`), 'thaw').hazards;
     expect(thawHazards('frozen former primary')).toContainEqual(
       expect.stringContaining('second primary beside node02'),
     );
@@ -148,7 +148,7 @@ describe('the restart of a watched service', () => {
     const cluster = smallCluster({
       nodes: 1,
       services: { app: { checks: [{ id: 'state', kind: 'http', port: 80, fields }] } },
-      answers: (target, atMs) => pass(target, atMs, { role: 'leader', disk: 'full' }),
+      responses: (target, atMs) => passingProbe(target, atMs, { role: 'leader', disk: 'full' }),
     });
     expect(cluster.instances.get('app@node01')?.verdict).toBe('degraded');
     expect(safetyLabels(planOn(cluster, 'restart'))).toEqual([
@@ -173,7 +173,11 @@ describe('the restart of a watched service', () => {
     ],
     [
       'it hangs',
-      { services: { app: withPortCheck }, units: { 'app@node02': FAILED }, answers: silentOn('app@node01') },
+      {
+        services: { app: withPortCheck },
+        units: { 'app@node02': FAILED },
+        responses: refuseConnections('app@node01'),
+      },
       'safe: it serves no',
     ],
     [
@@ -228,7 +232,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     });
 
   it('begins with the member whose requests fail, and continues only when it is repaired', () => {
-    const cluster = groupOf('stateless', 'healthy, failing, stopped');
+    const cluster = clusterWithMembers('stateless', 'healthy, failing, stopped');
     const { steps, confirmationText } = planRollingRestart(cluster, 2);
     const [first, second] = steps.map(({ plan }) => plan) as [Plan, Plan];
     expect([confirmationText, first.target.node, safetyLabels(second)]).toEqual([
@@ -245,12 +249,12 @@ describe('a rolling restart of a group with a faulty member', () => {
   });
 
   it('does not wait for a repair that no step needs', () => {
-    const cluster = groupOf('stateless', 'healthy, failing, healthy');
+    const cluster = clusterWithMembers('stateless', 'healthy, failing, healthy');
     expect(unrepairedObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
   });
 
   it('reboots the node with the faulty member first, and that of the primary last', () => {
-    const cluster = groupOf('replicas', 'healthy primary, healthy replica, failing replica');
+    const cluster = clusterWithMembers('replicas', 'healthy primary, healthy replica, failing replica');
     const nodes = targets.map(({ node }) => ({ kind: 'node', node }) as const);
     const { steps } = planRollout({
       cluster,
@@ -265,7 +269,10 @@ describe('a rolling restart of a group with a faulty member', () => {
   });
 
   it('counts a vote that an earlier step restores', () => {
-    const { steps, confirmationText } = planRollingRestart(groupOf('quorum', 'healthy, healthy, failed'), 3);
+    const { steps, confirmationText } = planRollingRestart(
+      clusterWithMembers('quorum', 'healthy, healthy, failed'),
+      3,
+    );
     expect(confirmationText).toBeUndefined();
     expect(steps.flatMap(({ plan }) => safetyLabels(plan))[1]).toContain('safe: the quorum holds once');
   });
@@ -276,12 +283,12 @@ describe('a rolling restart of a group with a faulty member', () => {
   ])(
     'requires a typed name only if it would break a quorum that it has just restored: [%s]',
     (state, typedName) => {
-      expect(planRollingRestart(groupOf('quorum', state), 3).confirmationText).toBe(typedName);
+      expect(planRollingRestart(clusterWithMembers('quorum', state), 3).confirmationText).toBe(typedName);
     },
   );
 
   it('is not proved safe if it restarts only the two healthy voters', () => {
-    const { steps } = planRollingRestart(groupOf('quorum', 'healthy, healthy, failed'), 2);
+    const { steps } = planRollingRestart(clusterWithMembers('quorum', 'healthy, healthy, failed'), 2);
     expect(steps.map(({ plan }) => plan.changes[0]?.isSafe)).toEqual([false, false]);
   });
 });

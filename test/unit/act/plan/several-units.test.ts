@@ -6,8 +6,8 @@
 import { describe, expect, it } from 'vitest';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
-import { failed, forgotten, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
-import { judged } from '../../diagnose/world.ts';
+import { FAILED_WORKER, poolWorld, STOPPED_WORKER, UNLOADED_WORKER } from '../../../helpers/worker-pool.ts';
+import { evaluateWorld } from '../../diagnose/world.ts';
 
 const planOnNode01 = (
   verb: Verb,
@@ -20,15 +20,15 @@ const planOnNode01 = (
     target: { kind: 'instance', service, node: 'node01' },
     sudo: false,
 
-    cluster: judged(world),
+    cluster: evaluateWorld(world),
   });
 const ALL_WORKERS = ['worker@1.service', 'worker@2.service', 'worker@3.service', 'worker@10.service'];
 
 describe('an action on a service of several units', () => {
   it('restarts only the units that are down, without user impact', () => {
     const plan = planOnNode01('restart', 'worker', {
-      'worker@2.service': failed,
-      'worker@3.service': stopped,
+      'worker@2.service': FAILED_WORKER,
+      'worker@3.service': STOPPED_WORKER,
     });
     expect(plan).toMatchObject({
       units: ['worker@2.service', 'worker@3.service'],
@@ -48,7 +48,7 @@ describe('an action on a service of several units', () => {
   });
 
   it('applies start to inactive units, stop to running units and reset-failed to failed units', () => {
-    const units = { 'worker@2.service': failed, 'worker@3.service': stopped };
+    const units = { 'worker@2.service': FAILED_WORKER, 'worker@3.service': STOPPED_WORKER };
     expect(planOnNode01('start', 'worker', units).units).toEqual(['worker@2.service', 'worker@3.service']);
     expect(planOnNode01('stop', 'worker', units).units).toEqual(['worker@1.service', 'worker@10.service']);
     expect(planOnNode01('reset-failed', 'worker', units).units).toEqual(['worker@2.service']);
@@ -56,7 +56,7 @@ describe('an action on a service of several units', () => {
   });
 
   it('includes a unit that systemd has unloaded in a start, but not in a restart', () => {
-    const units = { 'worker@2.service': forgotten };
+    const units = { 'worker@2.service': UNLOADED_WORKER };
     const otherWorkers = ALL_WORKERS.filter((name) => name !== 'worker@2.service');
     expect(planOnNode01('start', 'worker', units)).toMatchObject({
       units: ['worker@2.service'],
@@ -79,7 +79,7 @@ describe('an action on a service of several units', () => {
   });
 
   it('reruns only the failed units', () => {
-    const units = { 'worker@1.service': stopped, 'worker@2.service': failed };
+    const units = { 'worker@1.service': STOPPED_WORKER, 'worker@2.service': FAILED_WORKER };
     expect(planOnNode01('rerun', 'worker', units)).toMatchObject({
       units: ['worker@2.service'],
       refusals: [],
@@ -95,7 +95,7 @@ describe('an action on a service of several units', () => {
   });
 
   it('propagates the restart of a socket to the service unit that requires it', () => {
-    const plan = planOnNode01('restart', 'web', { 'web.socket': failed });
+    const plan = planOnNode01('restart', 'web', { 'web.socket': FAILED_WORKER });
     expect(plan).toMatchObject({ units: ['web.socket'], propagatesTo: ['web.service'] });
   });
 

@@ -33,7 +33,7 @@ const networkFacts = (node: string, addresses: readonly string[], sshClient?: st
 
 const clusterWith = (...observations: readonly Observation[]): Cluster => {
   const world = healthyWorld(inventory, NOW);
-  for (const { name } of inventory.nodes) world.look(NOW, name);
+  for (const { name } of inventory.nodes) world.snapshotUnits(NOW, name);
   world.observe([...inventory.nodes.map(({ name }) => shutdownFacts(name)), ...observations], NOW);
   return world.cluster();
 };

@@ -11,8 +11,8 @@ import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
 import { readUnitSettings } from '../../../../src/observe/systemd/unit-settings.ts';
-import { poolUnits, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
-import { judged, seen } from '../../diagnose/world.ts';
+import { poolUnits, poolWorld, STOPPED_WORKER } from '../../../helpers/worker-pool.ts';
+import { evaluateWorld, withObservations } from '../../diagnose/world.ts';
 
 /** Lines of `systemctl show`, by unit. null: systemctl cannot show it. */
 type ShowOutputs = Readonly<Record<string, string | null>>;
@@ -57,7 +57,7 @@ const planOnDb = async (
   const db = {
     canReload: true,
     unitFile: 'enabled',
-    ...((verb === 'start' || verb === 'bring-up') && stopped),
+    ...((verb === 'start' || verb === 'bring-up') && STOPPED_WORKER),
     ...setup.db,
   };
   const world = poolWorld({ db });
@@ -67,8 +67,8 @@ const planOnDb = async (
     showOutputs &&
     (await readUnitSettings({ shell: shellOn(fakeConnection(showOutputs, setup)), snapshot }, watchedUnits));
   const node = 'node01';
-  const cluster = judged(
-    seen(world, [
+  const cluster = evaluateWorld(
+    withObservations(world, [
       { kind: 'units', node, snapshot },
       ...(response === undefined ? [] : [{ kind: 'unitSettings', node, response } as const]),
     ]),
@@ -169,7 +169,7 @@ describe('the side effects of unit settings in a plan', () => {
 
   it('includes the user impact of units that a start stops through Conflicts=', async () => {
     const workers = [1, 2, 3, 10].map((id) => `worker@${id}.service`).join(' ');
-    const plan = await planOnDb('start', { 'db.service': `Conflicts=${workers}` }, { db: stopped });
+    const plan = await planOnDb('start', { 'db.service': `Conflicts=${workers}` }, { db: STOPPED_WORKER });
     expect(plan.risk).toMatchObject({ kind: 'capability' });
   });
 

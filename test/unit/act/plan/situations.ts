@@ -3,20 +3,20 @@
 import type { Action, Plan } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
-import { type Answers, fail, pass } from '../../diagnose/world.ts';
-import type { Condition, Kind, Role } from '../exhaustive/model.ts';
-import { observed } from '../exhaustive/observe.ts';
+import { type CheckResponder, failingProbe, passingProbe } from '../../diagnose/world.ts';
+import type { Condition, GroupKind, Role } from '../exhaustive/model.ts';
+import { observedCluster } from '../exhaustive/observe.ts';
 import { targetOf } from '../rollout/three-services.ts';
 
 const groupCache = new Map<string, Cluster>();
 
 /** Builds a group from a text such as "healthy primary, stopped replica". That takes many polls, so it is cached. */
-export const groupOf = (kind: Kind, state: string): Cluster => {
+export const clusterWithMembers = (kind: GroupKind, state: string): Cluster => {
   const members = state.split(', ').map((text) => {
     const [condition, ...role] = text.split(' ');
     return { condition: condition as Condition, role: (role.join(' ') || 'member') as Role };
   });
-  const cluster = groupCache.get(`${kind} ${state}`) ?? observed({ kind, members }, 'before');
+  const cluster = groupCache.get(`${kind} ${state}`) ?? observedCluster({ kind, members }, 'before');
   groupCache.set(`${kind} ${state}`, cluster);
   // The planner caches its steps by the cluster object, and tests must not share those.
   return { ...cluster };
@@ -28,15 +28,15 @@ export const WITH_ROLES = {
 };
 
 /** The members report these roles, from node01 on. A member that is `down` refuses connections. */
-export const reporting =
-  (...roles: readonly (string | undefined)[]): Answers =>
+export const reportingRoles =
+  (...roles: readonly (string | undefined)[]): CheckResponder =>
   (target, atMs) => {
     const role = roles[Number(target.node.slice(-2)) - 1];
-    return role === 'down' ? fail(atMs, 'refused') : pass(target, atMs, { role });
+    return role === 'down' ? failingProbe(atMs, 'refused') : passingProbe(target, atMs, { role });
   };
 
 /** An action that has been running since time 0. */
-export const underWay = (plan: Plan, fields: Partial<Action> = {}): Action => ({
+export const runningAction = (plan: Plan, fields: Partial<Action> = {}): Action => ({
   id: `${plan.unit} ${plan.target.node}`,
   plan,
   phase: 'running',

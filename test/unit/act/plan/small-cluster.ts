@@ -4,8 +4,17 @@ import { type PlanInput, planAction } from '../../../../src/act/plan/plan.ts';
 import type { Plan, Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Observation, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
-import { type Answers, judged, nodeName, rounds, START, seen, unit, worldOf } from '../../diagnose/world.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  makeUnit,
+  nodeName,
+  START_MS,
+  withObservations,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
 
 export const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 } as const;
 export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 } as const;
@@ -32,24 +41,31 @@ export type Setup = {
   readonly units?: Readonly<Record<string, Partial<UnitFacts>>>;
   /** The settings on every node. The services' units have none unless they are listed. */
   readonly settings?: readonly UnitSettings[];
-  readonly answers?: Answers;
+  readonly responses?: CheckResponder;
   readonly observations?: readonly Observation[];
 };
 
 /** Returns the evaluated cluster after a few polls, with ssh up and one systemd snapshot on every node. */
 export const smallCluster = (setup: Setup = {}): Cluster => {
-  const { services = { app: {} }, nodes = 2, units = {}, settings = [], answers, observations = [] } = setup;
+  const {
+    services = { app: {} },
+    nodes = 2,
+    units = {},
+    settings = [],
+    responses,
+    observations = [],
+  } = setup;
   const serviceDefinitions = Object.entries(services).map(([name, fields]) => ({
     name,
     unit: `${name}.service`,
     ...fields,
   }));
-  const topology = topologyOf(JSON.stringify({ name: 'small', services: serviceDefinitions }));
-  let world = rounds(rounds(worldOf(nodes, undefined, topology), 1), 3, answers);
+  const topology = topologyFromYaml(JSON.stringify({ name: 'small', services: serviceDefinitions }));
+  let world = afterPolls(afterPolls(worldWithNodes(nodes, undefined, topology), 1), 3, responses);
   for (let index = 1; index <= nodes; index += 1) {
     const node = nodeName(index);
     const facts = serviceDefinitions.map((service) =>
-      unit(service.name, {
+      makeUnit(service.name, {
         unit: service.unit,
         unitFile: 'enabled',
         invocation: 'first',
@@ -57,9 +73,9 @@ export const smallCluster = (setup: Setup = {}): Cluster => {
         ...units[`${service.name}@${node}`],
       }),
     );
-    world = seen(world, [
+    world = withObservations(world, [
       { kind: 'units', node, snapshot: { atMs: world.nowMs, bootId: 'first', units: facts } },
-      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
       {
         kind: 'unitSettings',
         node,
@@ -72,7 +88,7 @@ export const smallCluster = (setup: Setup = {}): Cluster => {
       },
     ]);
   }
-  return judged(seen(world, observations));
+  return evaluateWorld(withObservations(world, observations));
 };
 
 /** Plans the verb for a target such as `app@node01` or `node01`. */

@@ -4,8 +4,8 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import type { ActionTarget, Verb } from '../../../../src/model/action.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { remoteCommand } from '../../../../src/model/text/shell-quote.ts';
-import { run } from '../../demo/shells.ts';
-import { worldOf } from '../../demo/worlds.ts';
+import { runScriptOn } from '../../demo/shells.ts';
+import { simulatedWorld } from '../../demo/worlds.ts';
 import { healthyWorld, inventoryOf } from '../world.ts';
 
 /** More than the five starts that systemd allows by default. */
@@ -23,7 +23,7 @@ const plannedCommands = (
   units: Readonly<Record<string, Partial<UnitFacts>>> = {},
 ): readonly string[] => {
   const world = healthyWorld(inventoryOf(3), NOW);
-  world.look(NOW, node, units);
+  world.snapshotUnits(NOW, node, units);
   return planAction({
     verb,
     target,
@@ -64,9 +64,9 @@ it.each<[label: string, commands: readonly string[], units: readonly string[]]>(
     ['flaredb.service', 'iam.service'],
   ],
 ])('a repeated %s does not hit the start limit of systemd', (_name, commands, units) => {
-  const world = worldOf('steady');
+  const world = simulatedWorld('steady');
   for (let times = 0; times < REPETITIONS; times += 1) {
-    for (const command of commands) run(world, node, command);
+    for (const command of commands) runScriptOn(world, node, command);
     world.advance(world.nowMs + 10_000);
   }
   world.advance(world.nowMs + 30_000);

@@ -32,7 +32,7 @@ type Setup = {
 const planVerb = (verb: Verb, target: ActionTarget, setup: Setup = {}): Plan => {
   const { units = {}, down = [], nodes = 3, jobs, hasSnapshot = true, services } = setup;
   const world = healthyWorld(inventoryOf(nodes, services), NOW, down);
-  if (hasSnapshot) world.look(NOW, node, units);
+  if (hasSnapshot) world.snapshotUnits(NOW, node, units);
   const snapshot = world.facts().units.get(node);
   const facts =
     jobs === undefined || snapshot === undefined
@@ -466,9 +466,9 @@ it('includes no indirect dependents when the node lacks the service between them
 
 it('allows only a bring-up on a node whose systemd does not respond, and assumes its services are down', () => {
   const world = healthyWorld(inventoryOf(3), NOW);
-  world.look(NOW, node, { 'novanet.service': { load: 'masked' } });
+  world.snapshotUnits(NOW, node, { 'novanet.service': { load: 'masked' } });
   const failure = { kind: 'no-systemd', detail: 'rescue mode', remedy: 'bring it up' } as const;
-  world.connection(NOW, node, { state: 'failed', sinceMs: NOW, failure });
+  world.setConnection(NOW, node, { state: 'failed', sinceMs: NOW, failure });
   const planned = (verb: Verb, target: ActionTarget): Plan =>
     planAction({
       verb,

@@ -14,34 +14,34 @@ import type { JsonScalar } from '../../../../src/model/checks/check-kind.ts';
 import { fieldsOf } from '../../../../src/model/checks/kinds.ts';
 import type { ProbeResult } from '../../../../src/model/observation.ts';
 import { forecastEntry } from '../../../../src/views/confirm/confirm-entries.ts';
-import { known } from '../../../helpers/known.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
+import { knownSoftwareNamed } from '../../../helpers/known-software.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  rounds,
-  seen,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../../diagnose/world.ts';
 
-const etcd = known('etcd');
-const mongodb = known('mongod');
-const patroni = known('patroni');
-const vault = known('vault');
+const etcd = knownSoftwareNamed('etcd');
+const mongodb = knownSoftwareNamed('mongod');
+const patroni = knownSoftwareNamed('patroni');
+const vault = knownSoftwareNamed('vault');
 
 type Values = Readonly<Record<string, JsonScalar>>;
 /** The response fields of each member, from node01 on. An undefined member refuses connections. */
 type Members = readonly (Values | undefined)[];
 
 const probeResponses =
-  (members: Members): Answers =>
+  (members: Members): CheckResponder =>
   ({ node, spec }, atMs): ProbeResult => {
     const values = members[Number(node.slice(-2)) - 1];
-    if (values === undefined) return fail(atMs, 'refused');
+    if (values === undefined) return failingProbe(atMs, 'refused');
     const json = Object.fromEntries(
       fieldsOf(spec).flatMap(({ name }) => (name in values ? [[name, values[name] ?? null]] : [])),
     );
@@ -55,8 +55,8 @@ const probeResponses =
 
 const groupOf = (checks: readonly CheckDefinition[], members: Members, quorum: object = {}): World => {
   const services = [{ name: 'db', unit: 'db.service', quorum, checks }];
-  const topology = topologyOf(stringify({ name: 'x', services }));
-  return rounds(worldOf(members.length, undefined, topology), 7, probeResponses(members));
+  const topology = topologyFromYaml(stringify({ name: 'x', services }));
+  return afterPolls(worldWithNodes(members.length, undefined, topology), 7, probeResponses(members));
 };
 
 /** Adds a node whose services have not been discovered. */
@@ -65,7 +65,7 @@ const withEmptyNode = (world: World): World => {
   return { ...world, inventory: { ...world.inventory, nodes: [...world.inventory.nodes, node] } };
 };
 
-const planInputOf = (world: World) => ({ ...world, cluster: judged(world), sudo: false });
+const planInputOf = (world: World) => ({ ...world, cluster: evaluateWorld(world), sudo: false });
 const targetOn = (node: string) => ({ kind: 'instance', service: 'db', node }) as const;
 const planOnMember = (world: World, node = 'node02', verb: Verb = 'restart'): Plan =>
   planAction({ ...planInputOf(world), verb, target: targetOn(node) });
@@ -139,7 +139,7 @@ describe('a member has no vote', () => {
 
   it('while it is cut off from its peers', () => {
     const world = groupOf(etcd.checks, [leader, follower, candidate]);
-    expect(judged(world).services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
+    expect(evaluateWorld(world).services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
     expect(planOnMember(world)).toMatchObject({
       ...BREAKS_QUORUM,
       quorum: [{ now: 2, during: 1, expected: 3 }],
@@ -172,7 +172,7 @@ describe('a member has no vote', () => {
       vaultMember(true, true),
       vaultMember(true, true),
     ]);
-    expect(judged(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, status: 'lost' });
+    expect(evaluateWorld(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, status: 'lost' });
   });
 
   it('once it was removed from its MongoDB replica set', () => {
@@ -246,7 +246,7 @@ describe('the quorum forecast is marked as uncertain', () => {
 });
 
 describe('a running member that reports no role, in a group with one healthy and one dead member', () => {
-  const withUnitRunningOnNode02 = (world: World): World => looked(world, 'node02', [unit('db')]);
+  const withUnitRunningOnNode02 = (world: World): World => withSnapshot(world, 'node02', [makeUnit('db')]);
 
   it('requires a typed name to restart, because the leader may depend on its vote', () => {
     const world = groupOf(etcd.checks, [leader, undefined, undefined]);
@@ -268,15 +268,17 @@ describe('a running member that reports no role, in a group with one healthy and
 
 it('does not promise that a restart brings back the vote of a member whose certificate has expired', () => {
   const members = [{}, {}, {}];
-  const world = rounds(groupOf(HEALTH_CHECKS, members), 5, (target, atMs) =>
-    target.node === 'node02' ? fail(atMs, 'tls-expired') : probeResponses(members)(target, atMs),
+  const world = afterPolls(groupOf(HEALTH_CHECKS, members), 5, (target, atMs) =>
+    target.node === 'node02' ? failingProbe(atMs, 'tls-expired') : probeResponses(members)(target, atMs),
   );
   const restart = planOnMember(
-    seen(world, [{ kind: 'connection', node: 'node02', connection: { state: 'up', sinceMs: world.nowMs } }]),
+    withObservations(world, [
+      { kind: 'connection', node: 'node02', connection: { state: 'up', sinceMs: world.nowMs } },
+    ]),
   );
   expect(restart.refusals).toEqual([]);
   expect(restart.quorum.map((one) => forecastEntry(one).text)).toEqual([
     expect.stringContaining('2 votes now and 3 if this helps'),
   ]);
-  expect(startWarning([restart], judged(world))).toContain('helps only if the file was renewed');
+  expect(startWarning([restart], evaluateWorld(world))).toContain('helps only if the file was renewed');
 });

@@ -13,7 +13,7 @@ import {
 import type { Verb } from '../../../../src/model/action.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { FAILED, planOn, type Setup, settingsOf, smallCluster } from '../plan/small-cluster.ts';
-import { rolloutAt, targetOf } from './three-services.ts';
+import { rolloutWithProgress, targetOf } from './three-services.ts';
 
 const BOTH_INSTANCES = ['app@node01', 'app@node02'];
 const allFailed = { units: { 'app@node01': FAILED, 'app@node02': FAILED } };
@@ -94,7 +94,7 @@ it('refuses a rollout without targets', () => {
 });
 
 it('a rollout blocks other rollouts on its nodes until it has ended', () => {
-  const running = rolloutAt(rolloutPlan({}, 'restart'), 'running');
+  const running = rolloutWithProgress(rolloutPlan({}, 'restart'), 'running');
   expect(conflictingRollout([targetOf('node02')], [running])).toEqual(['restart all is still running']);
   expect(conflictingRollout([targetOf('node03')], [running])).toEqual([]);
   expect(conflictingRollout([targetOf('node02')], [{ ...running, state: 'done' }])).toEqual([]);

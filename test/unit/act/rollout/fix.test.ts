@@ -14,13 +14,13 @@ import {
 import type { Plan } from '../../../../src/model/action.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { RolloutPlan } from '../../../../src/model/rollout.ts';
-import { fail, START } from '../../diagnose/world.ts';
+import { failingProbe, START_MS } from '../../diagnose/world.ts';
 import {
   FAILED,
   type Faults,
-  failingUntil,
   RETRYING,
-  rolloutAt,
+  requestsFailingUntil,
+  rolloutWithProgress,
   STARTING,
   STOPPED,
   targetOf,
@@ -119,7 +119,7 @@ describe('a confirmed step of a fix', () => {
     const { steps } = fix();
     poll({ 'web@node03': FAILED });
     observe([
-      { kind: 'rights', node: 'node03', response: { by: 'account', atMs: START, privilege: 'none' } },
+      { kind: 'rights', node: 'node03', response: { by: 'account', atMs: START_MS, privilege: 'none' } },
     ]);
     expect(steps.map(({ plan }) => fixStepObstacle(cluster(), plan))).toEqual([
       'not needed at present',
@@ -129,7 +129,7 @@ describe('a confirmed step of a fix', () => {
 
   it('runs in parallel only with steps of its stage on other nodes, and only if it stops no unit', () => {
     const { cluster, fix, poll } = threeServices(QUORUM_LOST);
-    const { steps } = rolloutAt(fix());
+    const { steps } = rolloutWithProgress(fix());
     const dueStepLabel = (waitingIndex: number, ...runningIndexes: number[]) =>
       planLabel(
         dueFixStep(
@@ -146,7 +146,7 @@ describe('a confirmed step of a fix', () => {
     ]);
 
     poll({ 'db@node02': FAILED, 'db@node03': FAILED });
-    const sameStageSteps = rolloutAt(fix()).steps.map((step) => ({ ...step, stage: 1 }));
+    const sameStageSteps = rolloutWithProgress(fix()).steps.map((step) => ({ ...step, stage: 1 }));
     expect(dueFixStep(cluster(), sameStageSteps.slice(1, 2), sameStageSteps.slice(0, 1))).toBeUndefined();
     expect(planLabel(dueFixStep(cluster(), sameStageSteps.slice(1, 2), []))).toBe('rerun db@node03');
   });
@@ -159,7 +159,7 @@ describe('a confirmed step of a fix', () => {
     'propagates to a previously stopped dependant only if its start is now queued: %s',
     (_, app, propagatesTo) => {
       const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
-      const { steps } = rolloutAt(fix());
+      const { steps } = rolloutWithProgress(fix());
       poll({ 'db@node02': RETRYING, ...app });
       expect(dueFixStep(cluster(), steps, [])).toMatchObject({ verb: 'rerun', propagatesTo });
     },
@@ -171,7 +171,7 @@ describe('a confirmed step of a fix', () => {
       'app@node02': STOPPED,
       'web@node02': STOPPED,
     });
-    const steps = rolloutAt(fix()).steps.filter(({ plan }) => plan.verb === 'bring-up');
+    const steps = rolloutWithProgress(fix()).steps.filter(({ plan }) => plan.verb === 'bring-up');
     poll({ 'app@node03': STOPPED });
     expect(dueFixStep(cluster(), steps, [])).toBeUndefined();
     poll({ 'app@node02': STOPPED });
@@ -197,7 +197,7 @@ describe('the outage', () => {
 
   it('has not ended while requests fail', () => {
     const { cluster, readLog, now } = threeServices();
-    readLog(failingUntil(now()));
+    readLog(requestsFailingUntil(now()));
     expect(hasOutageEnded(cluster(), [])).toBe(false);
   });
 
@@ -214,15 +214,15 @@ describe('the outage', () => {
     [['web@node02'], true],
   ])('with steps on %j, counts as ended although app receives no requests: %s', (targets, hasEnded) => {
     const { cluster, readLog, plan } = threeServices();
-    readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START, perSecond: 5 } });
-    expect(hasOutageEnded(cluster(), rolloutAt(plan('restart', targets)).steps)).toBe(hasEnded);
+    readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START_MS, perSecond: 5 } });
+    expect(hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps)).toBe(hasEnded);
   });
 
   it('has not ended while a degraded instance still has a step of the fix', () => {
     const { cluster, poll, plan } = threeServices();
     const hasEndedWithStepsOn = (...targets: string[]) =>
-      hasOutageEnded(cluster(), rolloutAt(plan('restart', targets)).steps);
-    poll({}, ({ instance }, atMs) => (instance === 'web@node02' ? fail(atMs, 'body') : undefined));
+      hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps);
+    poll({}, ({ instance }, atMs) => (instance === 'web@node02' ? failingProbe(atMs, 'body') : undefined));
     expect([hasEndedWithStepsOn('web@node01'), hasEndedWithStepsOn('web@node01', 'web@node02')]).toEqual([
       true,
       false,

@@ -8,9 +8,15 @@ import { type Baseline, baselineOf, whyGateIsClosed } from '../../../../src/act/
 import { subjectName } from '../../../../src/model/finding.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
-import { pass } from '../../diagnose/world.ts';
+import { passingProbe } from '../../diagnose/world.ts';
 import { healthyWorld, inventoryOf, topology, type World } from '../world.ts';
-import { FAILED, failingUntil, type ThreeServices, targetOf, threeServices } from './three-services.ts';
+import {
+  FAILED,
+  requestsFailingUntil,
+  type ThreeServices,
+  targetOf,
+  threeServices,
+} from './three-services.ts';
 
 const NOW = 1_800_000_000_000;
 const NODES = ['node01', 'node02', 'node03'] as const;
@@ -66,7 +72,7 @@ describe('the gate between two batches', () => {
 
   it('does not wait for the vote of a learner', () => {
     const world = healthyWorld(inventoryOf(4), NOW, [], 3);
-    world.learn('node04');
+    world.setLearners('node04');
     world.poll(NOW + 1000);
     const target = { kind: 'instance', service: 'chainfire', node: 'node04' } as const;
     const baseline = baselineOf(world.cluster(), baselineOf(world.cluster()), [target]);
@@ -99,7 +105,7 @@ describe('the gate between two batches', () => {
 
   /** Makes the members that are up answer 503, as members without a leader do. */
   const pollWithoutLeader = (world: World, atMs: number, down: readonly InstanceId[]): void => {
-    world.lead();
+    world.setLeaders();
     world.poll(atMs, down);
     const checks = [...world.facts().checks.values()].filter(
       ({ target }) => target.spec.kind === 'https' && target.spec.json && !down.includes(target.instance),
@@ -140,7 +146,7 @@ describe('the gate between two batches', () => {
     const steps = topology.firstBoot.steps.map(({ unit }) => unit);
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 };
     const snapshotWithChainfire = (chainfire: Partial<UnitFacts>): void =>
-      world.look(NOW, 'node02', {
+      world.snapshotUnits(NOW, 'node02', {
         ...Object.fromEntries(steps.map((unit) => [unit, dead])),
         'chainfire.service': chainfire,
       });
@@ -178,12 +184,12 @@ describe('the gate between two batches', () => {
 
   it('waits for units that start on the nodes of the batch, and not for those on other nodes', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const baseline = baselineOf(world.cluster());
     const starting = { active: 'activating', sub: 'start', job: 7 };
     for (const atMs of [NOW + 2000, NOW + 4000]) {
       world.poll(atMs, ['iam@node02']);
-      world.look(atMs, 'node02', { 'iam.service': starting });
+      world.snapshotUnits(atMs, 'node02', { 'iam.service': starting });
     }
     const reason = gateObjection(world, baseline, NOW, [], ['node02']);
     expect(reason).toMatch(/^waiting for iam on node02: starting/u);
@@ -194,7 +200,7 @@ describe('the gate between two batches', () => {
   it('waits for ssh to the nodes of the next batch only', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
-    world.connection(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
+    world.setConnection(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
     expect(gateObjection(world, baseline, NOW, NODES)).toEqual('waiting for ssh to node03');
     expect(gateObjection(world, baseline, NOW, ['node02'])).toBeUndefined();
   });
@@ -206,10 +212,10 @@ describe('the gate, while every check passes,', () => {
 
   it('waits for requests that fail far more often than before the rollout', () => {
     const world = threeServices();
-    world.readLog(failingUntil(world.now()));
+    world.readLog(requestsFailingUntil(world.now()));
     const baseline = baselineOf(world.cluster());
     expect(objection(world, baseline)).toBeUndefined();
-    world.readLog({ ...failingUntil(world.now()), failedShare: 1 });
+    world.readLog({ ...requestsFailingUntil(world.now()), failedShare: 1 });
     expect(objection(world, baselineOf(world.cluster(), baseline))).toMatch(
       /^waiting for requests to succeed/u,
     );
@@ -226,7 +232,7 @@ describe('the gate, while every check passes,', () => {
   it('waits for a leader of a group that had one', () => {
     const world = threeServices();
     const baseline = baselineOf(world.cluster());
-    world.poll({}, (target, atMs) => pass(target, atMs, { role: 'candidate' }));
+    world.poll({}, (target, atMs) => passingProbe(target, atMs, { role: 'candidate' }));
     expect(objection(world, baselineOf(world.cluster(), baseline))).toMatch(/db has no (?:leader|quorum)$/u);
   });
 });

@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 import { orderSummary, roleOf, stagesOf } from '../../../../src/act/rollout/order.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { StepRole } from '../../../../src/model/rollout.ts';
-import { reporting, WITH_ROLES } from '../plan/situations.ts';
+import { reportingRoles, WITH_ROLES } from '../plan/situations.ts';
 import { FAILED, planOn, smallCluster } from '../plan/small-cluster.ts';
 import { targetOf } from './three-services.ts';
 
@@ -34,7 +34,7 @@ it.each<[name: string, fields: object, roles: string[], role: StepRole]>([
   '%s, in a service with %j whose members report %j, has the rollout role %s',
   (name, fields, roles, role) => {
     const services = { app: { ...WITH_ROLES, ...fields }, web: {} };
-    const cluster = smallCluster({ services, nodes: roles.length, answers: reporting(...roles) });
+    const cluster = smallCluster({ services, nodes: roles.length, responses: reportingRoles(...roles) });
     expect(roleOf(cluster, { target: targetOf(name) })).toBe(role);
   },
 );

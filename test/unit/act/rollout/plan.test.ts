@@ -57,7 +57,7 @@ describe('the order of a rollout', () => {
       { active: 'activating', sub: 'auto-restart', result: 'exit-code' },
     ];
     for (const [index, { name }] of inventory.nodes.slice(1).entries()) {
-      world.look(NOW, name, { 'chainfire.service': states[index % 2] ?? {} });
+      world.snapshotUnits(NOW, name, { 'chainfire.service': states[index % 2] ?? {} });
     }
     return { world, down };
   };
@@ -139,7 +139,7 @@ describe('the impact of a rollout', () => {
 
   it('counts all stopped members as away together, and requires a typed name for each step', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { verb: 'stop' });
     expect(plan).toMatchObject({
       gated: false,
@@ -160,7 +160,7 @@ describe('the impact of a rollout', () => {
 
   it('includes what users lose through all stops together, even when two of them share a node', () => {
     const world = healthyWorld(inventoryOf(2), NOW);
-    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const both = ['novanet@node01', 'novanet@node02'] as const;
     const { users } = rolloutPlan(world, both, { verb: 'stop' });
     expect(users).toHaveLength(1);
@@ -174,7 +174,7 @@ describe('the impact of a rollout', () => {
 
   it('names every capability that any of its steps takes away', () => {
     const world = healthyWorld(inventoryOf(1), NOW);
-    world.look(NOW, 'node01');
+    world.snapshotUnits(NOW, 'node01');
     const lostCapabilities = (...instances: readonly InstanceId[]) => {
       const { risk } = rolloutPlan(world, instances, { verb: 'stop' });
       return risk?.kind === 'capability' ? risk.titles : [];
@@ -199,7 +199,7 @@ describe('the impact of a rollout', () => {
   it('includes the votes after the whole rollout, not after its worst step', () => {
     const down = ['chainfire@node02', 'chainfire@node03', 'flaredb@node02', 'flaredb@node03'] as const;
     const world = healthyWorld(inventoryOf(3), NOW, down);
-    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const both = ['chainfire@node02', 'chainfire@node03'] as const;
     expect(rolloutPlan(world, both).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
     expect(rolloutPlan(world, both, { batch: 2 }).quorum[0]).toMatchObject({ now: 1, during: 1, after: 3 });
@@ -218,7 +218,7 @@ describe('the impact of a rollout', () => {
 
   it('includes stopped members as votes that stay lost', () => {
     const world = healthyWorld(inventoryOf(5), NOW);
-    for (const { name } of world.inventory.nodes) world.look(NOW, name);
+    for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const plan = rolloutPlan(world, ['chainfire@node02', 'chainfire@node03'], { verb: 'stop' });
     expect(plan.quorum[0]).toMatchObject({ now: 5, during: 3, after: 3 });
   });
@@ -234,7 +234,7 @@ describe('the impact of a rollout', () => {
 describe('the refusal of a rollout', () => {
   it('has the reason of a step that is refused', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.connection(NOW, 'node03', { state: 'none' });
+    world.setConnection(NOW, 'node03', { state: 'none' });
     expect(rolloutPlan(world, instancesOf(world, 'fiberlb')).refusals).toEqual([
       'there is no ssh connection to node03 yet',
     ]);
@@ -279,8 +279,8 @@ describe('a rollout leaves out', () => {
 
   it('a refused target if its steps do not wait for each other', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
-    world.connection(NOW, 'node03', { state: 'none' });
-    world.look(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });
+    world.setConnection(NOW, 'node03', { state: 'none' });
+    world.snapshotUnits(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });
     const plan = rolloutPlan(world, [], {
       verb: 'bring-up',
       targets: [

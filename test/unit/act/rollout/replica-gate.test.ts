@@ -3,12 +3,12 @@
 import { expect, it } from 'vitest';
 import { baselineOf, whyGateIsClosed } from '../../../../src/act/rollout/health-gate.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import { groupOf } from '../plan/situations.ts';
+import { clusterWithMembers } from '../plan/situations.ts';
 import { targetOf } from './three-services.ts';
 
 /** A healthy group with its primary on node01, in which the replicas on these nodes are not proved to be current. */
 const clusterWithUnprovedReplicas = (nodes: readonly string[]): Cluster => {
-  const cluster = groupOf('failover', 'healthy primary, healthy replica, healthy replica');
+  const cluster = clusterWithMembers('failover', 'healthy primary, healthy replica, healthy replica');
   const instances = new Map(cluster.instances);
   for (const instance of instances.values()) {
     if (instance.replica && nodes.includes(instance.node))
@@ -39,7 +39,7 @@ it.each<[label: string, unprovedBefore: string[], target: string, unprovedAfter:
 });
 
 it('does not wait for a replica that has become the primary', () => {
-  const promoted = groupOf('failover', 'healthy replica, healthy primary, healthy replica');
+  const promoted = clusterWithMembers('failover', 'healthy replica, healthy primary, healthy replica');
   expect(
     whyGateIsClosed(baselineOf(clusterWithUnprovedReplicas([])), promoted, 0, new Set(), []),
   ).toBeUndefined();

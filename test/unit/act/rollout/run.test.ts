@@ -8,16 +8,20 @@ import { describe, expect, it } from 'vitest';
 import { actionCountText } from '../../../../src/act/plan/rollout-text.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { Rollout } from '../../../../src/model/rollout.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { type Rolling, rolling } from './rolling.ts';
+import { caseCount } from '../../../helpers/cases.ts';
+import { type RolloutSimulation, simulateRollouts } from './simulation.ts';
 
-const reportedStates = ({ told }: Rolling): readonly string[] => told.map(({ state }) => state);
+const reportedStates = ({ reports }: RolloutSimulation): readonly string[] =>
+  reports.map(({ state }) => state);
 /** The state of each step, or its outcome once it has ended, by target. */
 const progressOf = ({ steps }: Rollout) =>
   steps.map(({ plan, state, action }) => [targetName(plan.target), action?.outcome ?? state]);
-const waitForReport = async (cluster: Rolling, matches: (rollout: Rollout) => boolean): Promise<Rollout> => {
+const waitForReport = async (
+  cluster: RolloutSimulation,
+  matches: (rollout: Rollout) => boolean,
+): Promise<Rollout> => {
   for (;;) {
-    const found = cluster.told.findLast(matches);
+    const found = cluster.reports.findLast(matches);
     if (found !== undefined) return found;
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -25,7 +29,7 @@ const waitForReport = async (cluster: Rolling, matches: (rollout: Rollout) => bo
 
 describe('a rolling restart', () => {
   it('restarts one member after the other, the leader last, and says how long it took', async () => {
-    const cluster = rolling({ nodes: 3 });
+    const cluster = simulateRollouts({ nodes: 3 });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
     expect(result.state).toBe('done');
@@ -35,7 +39,7 @@ describe('a rolling restart', () => {
 
   it('reorders the remaining steps when the leadership moves', async () => {
     const restarts: string[] = [];
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
       // The first restart moves the leadership to the member that would be next.
       onRestart: () => restarts.push('restart'),
@@ -51,7 +55,7 @@ describe('a rolling restart', () => {
   });
 
   it('stops at the first member that does not recover, and lists the steps done and not started', async () => {
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
       outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
     });
@@ -65,7 +69,7 @@ describe('a rolling restart', () => {
   });
 
   it('goes on with the other nodes after a failure if the steps do not wait for each other', async () => {
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
       services: ['chainfire', 'fiberlb', 'novanet'],
       outcome: (node) => (node === 'node02' ? 'failed' : 'succeeded'),
@@ -80,7 +84,7 @@ describe('a rolling restart', () => {
   });
 
   it('continues in a group that has two leaders throughout', async () => {
-    const cluster = rolling({ nodes: 3, rivals: ['node01', 'node03'] });
+    const cluster = simulateRollouts({ nodes: 3, rivalLeaders: ['node01', 'node03'] });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.world.cluster().instances.get('chainfire@node03')?.split).toBe('two-leaders');
     expect(result.state).toBe('done');
@@ -90,10 +94,10 @@ describe('a rolling restart', () => {
   it('waits at the health gate until all votes are back', async () => {
     const votesAtSecondRestart: number[] = [];
     let polls = 0;
-    const flapping = rolling({
+    const flapping = simulateRollouts({
       nodes: 3,
       // The member has recovered, but fails again for a while before the next restart.
-      onLook: ({ restarted, down }) => {
+      onPoll: ({ restarted, down }) => {
         if (restarted.length !== 1) return;
         polls += 1;
         if (polls === 4) down.add('node02');
@@ -109,21 +113,24 @@ describe('a rolling restart', () => {
 
   it('stops when the health gate does not open in time', async () => {
     let polls = 0;
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
-      onLook: ({ restarted, down }) => {
+      onPoll: ({ restarted, down }) => {
         polls += restarted.length;
         if (polls === 4) down.add('node02');
       },
     });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(result.state).toBe('stopped');
-    expect(result.message).toContain(cluster.told.findLast(({ state }) => state === 'gate')?.message);
+    expect(result.message).toContain(cluster.reports.findLast(({ state }) => state === 'gate')?.message);
     expect(cluster.restarted).toEqual(['node02']);
   });
 
   it('runs nothing and writes no record when its first step would be refused', async () => {
-    const cluster = rolling({ nodes: 3, refuses: ['read-only: nothing is changed from this console'] });
+    const cluster = simulateRollouts({
+      nodes: 3,
+      objections: ['read-only: nothing is changed from this console'],
+    });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(result).toMatchObject({
       state: 'stopped',
@@ -134,7 +141,7 @@ describe('a rolling restart', () => {
   });
 
   it('writes its own audit records before and after its steps', async () => {
-    const cluster = rolling({ nodes: 3 });
+    const cluster = simulateRollouts({ nodes: 3 });
     const result = await cluster.rollouts.execute(cluster.plan());
     const common = { id: result.id, verb: 'restart', target: 'chainfire on 3 nodes', batch: 1 };
     const targets = ['chainfire@node02', 'chainfire@node03', 'chainfire@node01'];
@@ -147,7 +154,7 @@ describe('a rolling restart', () => {
 
 describe('a rollout with one target', () => {
   it('has the id of its action, and neither a gate nor audit records of its own', async () => {
-    const cluster = rolling({ nodes: 3 });
+    const cluster = simulateRollouts({ nodes: 3 });
     const target = { kind: 'instance', service: 'chainfire', node: 'node02' } as const;
     const result = await cluster.rollouts.execute(cluster.plan(1, { targets: [target] }));
     expect(progressOf(result)).toEqual([['chainfire@node02', 'succeeded']]);
@@ -158,12 +165,12 @@ describe('a rollout with one target', () => {
 
 describe('the count of finished actions', () => {
   it('begins at 0 when several steps start together, and never falls', async () => {
-    const cluster = rolling({ nodes: 5 });
+    const cluster = simulateRollouts({ nodes: 5 });
     await cluster.rollouts.execute(cluster.plan(2));
-    const twoRunning = cluster.told.find(({ steps }) => steps[1]?.state === 'running');
+    const twoRunning = cluster.reports.find(({ steps }) => steps[1]?.state === 'running');
     expect(twoRunning?.steps[0]?.state).toBe('running');
     expect(twoRunning && actionCountText(twoRunning)).toBe('0 of 5 done');
-    const countTexts = cluster.told.map(actionCountText);
+    const countTexts = cluster.reports.map(actionCountText);
     expect(countTexts).toEqual(countTexts.toSorted());
     expect(countTexts.at(-1)).toBe('5 of 5 done');
   });
@@ -171,16 +178,16 @@ describe('the count of finished actions', () => {
 
 describe('the end of a rollout that cannot be audited', () => {
   it('is reported with the reason in the outcome text', async () => {
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
-      audited: ({ phase }) =>
+      auditResult: ({ phase }) =>
         phase === 'rollout-end'
           ? { ok: false, problem: 'the disk is full', remedy: 'free it' }
           : { ok: true },
     });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(result.message).toMatch(/^3 of 3 done in .* \(not in the audit: the disk is full\)$/u);
-    expect(cluster.told.at(-1)).toEqual(result);
+    expect(cluster.reports.at(-1)).toEqual(result);
   });
 });
 
@@ -191,7 +198,7 @@ describe('a running rollout', () => {
   const services = ['chainfire', 'flaredb', 'iam', 'fiberlb'];
 
   it('drops steps of the current batch that wait for their node when it is aborted', async () => {
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
       services,
       onRestart: () => cluster.rollouts.steer(rolloutId(), 'abort'),
@@ -207,7 +214,7 @@ describe('a running rollout', () => {
   });
 
   it('holds steps of the current batch that wait for their node while it is paused', async () => {
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
       services,
       onRestart: () => cluster.restarted.length === 0 && cluster.rollouts.steer(rolloutId(), 'pause'),
@@ -222,7 +229,7 @@ describe('a running rollout', () => {
   });
 
   it('pauses after the present step, and continues when resumed', async () => {
-    const cluster = rolling({
+    const cluster = simulateRollouts({
       nodes: 3,
       onRestart: (node) => node === 'node02' && cluster.rollouts.steer(rolloutId(), 'pause'),
     });
@@ -230,7 +237,7 @@ describe('a running rollout', () => {
     const completion = cluster.rollouts.execute(cluster.plan());
     const paused = await waitForReport(cluster, ({ state }) => state === 'paused');
     expect(paused).toMatchObject({ message: 'paused; node03 next', pendingRequest: 'pause' });
-    for (let polls = 0; polls < 5; polls += 1) cluster.look();
+    for (let polls = 0; polls < 5; polls += 1) cluster.poll();
     expect(cluster.restarted).toEqual(['node02']);
     cluster.rollouts.steer(rolloutId(), 'resume');
     expect(await completion).toMatchObject({ state: 'done' });
@@ -238,7 +245,10 @@ describe('a running rollout', () => {
   });
 
   it('ends after the present step when it is aborted', async () => {
-    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.steer(rolloutId(), 'abort') });
+    const cluster = simulateRollouts({
+      nodes: 3,
+      onRestart: () => cluster.rollouts.steer(rolloutId(), 'abort'),
+    });
     const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(result.state).toBe('stopped');
@@ -247,7 +257,10 @@ describe('a running rollout', () => {
   });
 
   it('ends when the console closes during a pause, and ignores a pause in its last step', async () => {
-    const cluster = rolling({ nodes: 3, onRestart: () => cluster.rollouts.steer(rolloutId(), 'pause') });
+    const cluster = simulateRollouts({
+      nodes: 3,
+      onRestart: () => cluster.rollouts.steer(rolloutId(), 'pause'),
+    });
     const rolloutId = (): string => cluster.rollouts.running()[0]?.id ?? '';
     const completion = cluster.rollouts.execute(cluster.plan());
     await waitForReport(cluster, ({ state }) => state === 'paused');
@@ -255,7 +268,7 @@ describe('a running rollout', () => {
     expect(await completion).toMatchObject({ state: 'stopped' });
     expect(cluster.records.at(-1)).toMatchObject({ phase: 'rollout-end', interrupted: true });
 
-    const last = rolling({
+    const last = simulateRollouts({
       nodes: 3,
       onRestart: (node) =>
         node === 'node01' && last.rollouts.steer(last.rollouts.running()[0]?.id ?? '', 'pause'),
@@ -282,7 +295,7 @@ describe('a rolling restart of any group', () => {
           const nextRandom = (): number => stream.next().value ?? 0;
           const needed = Math.floor(nodes / 2) + 1;
           let extraFailures = 0;
-          const cluster = rolling({
+          const cluster = simulateRollouts({
             nodes,
             down: dead,
             elect: (up, before) => {
@@ -291,7 +304,7 @@ describe('a rolling restart of any group', () => {
               return keepsLeader ? before : up[roll % Math.max(1, up.length)];
             },
             outcome: () => (nextRandom() < 90 ? 'succeeded' : 'not-healthy'),
-            onLook: ({ down }) => {
+            onPoll: ({ down }) => {
               if (extraFailures > 1 || nextRandom() < 95) return;
               // Another member fails by itself and is not restarted.
               extraFailures += 1;
@@ -308,7 +321,7 @@ describe('a rolling restart of any group', () => {
           expect(['done', 'stopped']).toContain(result.state);
         },
       ),
-      { numRuns: cases(60, 6) },
+      { numRuns: caseCount(60, 6) },
     );
   });
 });

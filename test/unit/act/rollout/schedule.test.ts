@@ -12,7 +12,7 @@ import {
   endedAction,
   FAILED,
   type Faults,
-  failingUntil,
+  requestsFailingUntil,
   STARTING,
   STOPPED,
   type ThreeServices,
@@ -235,7 +235,7 @@ describe('a rolling restart', () => {
 
   it('does not restart the last healthy instance while the restarted instance still fails requests', async () => {
     const world = threeServices({ 'web@node03': FAILED });
-    world.readLog({ ...failingUntil(world.now() + 9000), atMs: world.now() + 9000 });
+    world.readLog({ ...requestsFailingUntil(world.now() + 9000), atMs: world.now() + 9000 });
     const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES.slice(0, 2)));
     await rollout.end('web@node01');
     await rollout.poll({ 'web@node03': FAILED });

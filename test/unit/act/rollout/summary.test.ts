@@ -16,7 +16,7 @@ import {
 } from '../../../../src/act/rollout/summary.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Rollout, RolloutPlan } from '../../../../src/model/rollout.ts';
-import { FAILED, rolloutAt, targetOf, threeServices } from './three-services.ts';
+import { FAILED, rolloutWithProgress, targetOf, threeServices } from './three-services.ts';
 
 const WEB_INSTANCES = [1, 2, 3, 4, 5, 6].map((number) => `web@node0${number}`);
 const TWO_FAILED = { 'web@node02': FAILED, 'web@node03': FAILED };
@@ -56,69 +56,81 @@ describe('the name of a rollout', () => {
 });
 
 describe('the progress of a rollout', () => {
-  it.each<[text: string, progress: Parameters<typeof rolloutAt>[1][], overrides: Partial<Rollout>]>([
-    ['starting', [], {}],
-    ['working on node02', ['failed', 'running'], {}],
-    ['working on node01, node02, node03', ['running', 'running', 'running'], {}],
-    ['working on 4 steps', ['running', 'running', 'running', 'running'], {}],
-    ['working on node01, then pausing', ['running'], { pendingRequest: 'pause' }],
-    ['working on node01, then stopping; a note', ['running'], { pendingRequest: 'abort', message: 'a note' }],
-    ['node03 is next, waiting', ['succeeded', 'succeeded'], { state: 'gate', message: 'waiting' }],
-    [RECOVERING, ['succeeded'], { state: 'gate', message: RECOVERING }],
-    ['paused', ['succeeded'], { state: 'paused', message: 'paused' }],
-  ])('is described as "%s"', (text, progress, overrides) => {
-    const rollout = { ...rolloutAt(restartPlan, ...progress), ...overrides };
+  it.each<[text: string, progress: Parameters<typeof rolloutWithProgress>[1][], overrides: Partial<Rollout>]>(
+    [
+      ['starting', [], {}],
+      ['working on node02', ['failed', 'running'], {}],
+      ['working on node01, node02, node03', ['running', 'running', 'running'], {}],
+      ['working on 4 steps', ['running', 'running', 'running', 'running'], {}],
+      ['working on node01, then pausing', ['running'], { pendingRequest: 'pause' }],
+      [
+        'working on node01, then stopping; a note',
+        ['running'],
+        { pendingRequest: 'abort', message: 'a note' },
+      ],
+      ['node03 is next, waiting', ['succeeded', 'succeeded'], { state: 'gate', message: 'waiting' }],
+      [RECOVERING, ['succeeded'], { state: 'gate', message: RECOVERING }],
+      ['paused', ['succeeded'], { state: 'paused', message: 'paused' }],
+    ],
+  )('is described as "%s"', (text, progress, overrides) => {
+    const rollout = { ...rolloutWithProgress(restartPlan, ...progress), ...overrides };
     expect(rolloutText(rollout)).toBe(text);
   });
 
   it('counts only the successful actions as done', () => {
-    expect(actionCountText(rolloutAt(restartPlan, 'running', 'running'))).toBe('0 of 6 done');
-    expect(actionCountText(rolloutAt(restartPlan, 'succeeded', 'failed', 'running'))).toBe(
+    expect(actionCountText(rolloutWithProgress(restartPlan, 'running', 'running'))).toBe('0 of 6 done');
+    expect(actionCountText(rolloutWithProgress(restartPlan, 'succeeded', 'failed', 'running'))).toBe(
       '1 of 6 done, 1 unsuccessful',
     );
   });
 
   it('names a step of a fix that has not helped', () => {
     const fix = threeServices({ 'web@node02': FAILED, 'web@node03': { isFrozen: true } }).fix();
-    expect(rolloutText(rolloutAt(fix, 'failed', 'running'))).toBe(
+    expect(rolloutText(rolloutWithProgress(fix, 'failed', 'running'))).toBe(
       'thaw web@node03 did not help; working on restart web@node02',
     );
-    expect(rolloutText(rolloutAt(fix, 'succeeded', 'running'))).toBe('working on restart web@node02');
+    expect(rolloutText(rolloutWithProgress(fix, 'succeeded', 'running'))).toBe(
+      'working on restart web@node02',
+    );
   });
 
   it('shows the message of the action if there is only one step', () => {
     const plan = sixNodes.plan('restart', ['web@node01']);
-    expect(rolloutText({ ...rolloutAt(plan, 'refused'), message: 'no ssh' })).toBe('refused: no ssh');
-    expect(rolloutText({ ...rolloutAt(plan, 'failed'), message: 'exit 1' })).toBe('exit 1');
+    expect(rolloutText({ ...rolloutWithProgress(plan, 'refused'), message: 'no ssh' })).toBe(
+      'refused: no ssh',
+    );
+    expect(rolloutText({ ...rolloutWithProgress(plan, 'failed'), message: 'exit 1' })).toBe('exit 1');
   });
 });
 
 describe('the summary of a rollout', () => {
   it('lists at most four names and four failures', () => {
     const summary = (rollout: Rollout): string => stoppedSummary('aborted', rollout, sixNodes.cluster());
-    expect(summary(rolloutAt(restartPlan, 'succeeded', 'unverified'))).toBe(
+    expect(summary(rolloutWithProgress(restartPlan, 'succeeded', 'unverified'))).toBe(
       'aborted; done node01, node02; node02: unverified; not started node03, node04, node05, node06',
     );
-    expect(summary(rolloutAt(restartPlan))).toMatch(
+    expect(summary(rolloutWithProgress(restartPlan))).toMatch(
       /^aborted; none done; not started node01, .* and \d \w+$/u,
     );
     expect(
-      summary(rolloutAt(restartPlan, ...WEB_INSTANCES.map(() => 'failed' as const))).match(/failed/gu),
+      summary(rolloutWithProgress(restartPlan, ...WEB_INSTANCES.map(() => 'failed' as const))).match(
+        /failed/gu,
+      ),
     ).toHaveLength(4);
   });
 
   it('lists skipped and omitted steps with reasons for a fix, but no omitted targets for a restart', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
-    const rollout = rolloutAt({ ...fix(), leftOut }, 'succeeded');
+    const rollout = rolloutWithProgress({ ...fix(), leftOut }, 'succeeded');
     expect(skippedStepsText(rollout, rollout.steps, cluster())).toBe('');
     poll();
     expect(stoppedSummary('aborted', rollout, cluster())).toBe(
       'aborted; done restart web@node02; not started restart web@node03 (no longer needed); left out app@node01 (no ssh)',
     );
-    expect(doneSummary(rolloutAt({ ...restartPlan, leftOut }), sixNodes.cluster(), 1000)).not.toContain(
-      'left out',
-    );
+    expect(
+      doneSummary(rolloutWithProgress({ ...restartPlan, leftOut }), sixNodes.cluster(), 1000),
+    ).not.toContain('left out');
   });
 
   it('says "something is still down" if an unfinished fix has no known cause', () => {

@@ -5,21 +5,21 @@ import type { Action, ActionOutcome, ActionTarget, Plan, Verb } from '../../../.
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
 import type { Rollout, RolloutPlan, RolloutStep } from '../../../../src/model/rollout.ts';
 import type { UnitTraffic } from '../../../../src/model/traffic.ts';
-import { topologyOf } from '../../diagnose/shop.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  pass,
-  round,
-  rounds,
-  START,
-  seen,
-  unit,
-  worldOf,
+  afterPoll,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
+  START_MS,
+  withObservations,
+  worldWithNodes,
 } from '../../diagnose/world.ts';
 
-const topology = topologyOf(`
+const topology = topologyFromYaml(`
 name: small
 services:
   - { name: db, unit: db.service, quorum: {}, checks: [{ id: role, kind: http, port: 1, fields: [{ name: role, role: raft }] }] }
@@ -43,58 +43,60 @@ export const targetOf = (name: string): ActionTarget => {
 
 /** Every node runs `db`, which has a quorum, `app`, which requires it, and `web`, which is independent. */
 export const threeServices = (initialFaults: Faults = {}, nodes = 3) => {
-  let world = worldOf(nodes, undefined, topology);
+  let world = worldWithNodes(nodes, undefined, topology);
   const nodeNames = world.inventory.nodes.map(({ name }) => name);
   const observe = (observations: readonly Observation[]): void => {
-    world = seen(world, observations);
-    world = { ...world, previous: judged(world) };
+    world = withObservations(world, observations);
+    world = { ...world, previous: evaluateWorld(world) };
   };
   const snapshotOf = (node: string, faults: Faults): Observation => {
     const units = topology.services.map(({ name }) =>
-      unit(name, { unitFile: 'enabled', activeEnterMs: 1000, ...faults[`${name}@${node}`] }),
+      makeUnit(name, { unitFile: 'enabled', activeEnterMs: 1000, ...faults[`${name}@${node}`] }),
     );
     const snapshot = {
       atMs: world.nowMs,
-      monotonicMs: 1_000_000 + world.nowMs - START,
+      monotonicMs: 1_000_000 + world.nowMs - START_MS,
       bootId: 'first',
       units,
     };
     return { kind: 'units', node, snapshot };
   };
   /** Replaces all faults, and polls twice in 4 s. */
-  const poll = (faults: Faults = {}, responseOverride?: Answers): void => {
+  const poll = (faults: Faults = {}, responseOverride?: CheckResponder): void => {
     const leader = nodeNames.find((node) => faults[`db@${node}`] === undefined);
-    const defaultResponse: Answers = (target, atMs) =>
+    const defaultResponse: CheckResponder = (target, atMs) =>
       faults[target.instance]
-        ? fail(atMs, 'refused')
-        : pass(target, atMs, { role: target.node === leader ? 'leader' : 'follower' });
+        ? failingProbe(atMs, 'refused')
+        : passingProbe(target, atMs, { role: target.node === leader ? 'leader' : 'follower' });
     for (let polls = 0; polls < 2; polls += 1) {
-      world = seen(
+      world = withObservations(
         world,
         nodeNames.map((node) => snapshotOf(node, faults)),
       );
-      world = round(
+      world = afterPoll(
         world,
         (target, atMs) => responseOverride?.(target, atMs) ?? defaultResponse(target, atMs),
       );
     }
   };
-  world = seen(
+  world = withObservations(
     world,
-    nodeNames.map((node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START } })),
+    nodeNames.map((node) => ({ kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } })),
   );
   poll(initialFaults);
-  const cluster = () => world.previous ?? judged(world);
+  const cluster = () => world.previous ?? evaluateWorld(world);
   return {
     cluster,
     poll,
     observe,
     losePower: (node: string): void => {
       const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
-      world = seen(world, [
+      world = withObservations(world, [
         { kind: 'connection', node, connection: { state: 'failed', sinceMs: world.nowMs, failure } },
       ]);
-      world = rounds(world, 5, (target, atMs) => (target.node === node ? fail(atMs, 'timeout') : undefined));
+      world = afterPolls(world, 5, (target, atMs) =>
+        target.node === node ? failingProbe(atMs, 'timeout') : undefined,
+      );
     },
     now: () => world.nowMs,
     /** Reads the access log of a unit on node01. */
@@ -124,22 +126,22 @@ export const threeServices = (initialFaults: Faults = {}, nodes = 3) => {
 export type ThreeServices = ReturnType<typeof threeServices>;
 
 /** An access log in which a fifth of the requests have failed until `lastMs`. */
-export const failingUntil = (lastMs: number): Partial<UnitTraffic> => ({
+export const requestsFailingUntil = (lastMs: number): Partial<UnitTraffic> => ({
   failedShare: 0.2,
-  failures: [{ path: '/pay', outcome: '502', count: 20, sinceMs: START, lastMs, novelty: 'new' }],
+  failures: [{ path: '/pay', outcome: '502', count: 20, sinceMs: START_MS, lastMs, novelty: 'new' }],
 });
 
 export const endedAction = (plan: Plan, outcome: ActionOutcome): Action => ({
   id: 'action',
   plan,
   phase: 'done',
-  startedAtMs: START,
+  startedAtMs: START_MS,
   outcome,
   message: outcome,
 });
 
 /** Returns a rollout whose first steps are running or have these outcomes. All other steps wait. */
-export const rolloutAt = (
+export const rolloutWithProgress = (
   plan: RolloutPlan,
   ...progress: readonly (ActionOutcome | 'running')[]
 ): Rollout => {
@@ -148,5 +150,5 @@ export const rolloutAt = (
     if (state === undefined || state === 'running') return { ...step, state: state ?? 'waiting' };
     return { ...step, state: 'ended', action: endedAction(step.plan, state) };
   });
-  return { id: 'rollout', plan, steps, state: 'running', startedAtMs: START, message: '' };
+  return { id: 'rollout', plan, steps, state: 'running', startedAtMs: START_MS, message: '' };
 };

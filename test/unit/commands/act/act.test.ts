@@ -5,13 +5,13 @@ import { chooseBatch } from '../../../../src/commands/act/act.ts';
 import { consentFor } from '../../../../src/commands/act/plan-and-run.ts';
 import type { Verb } from '../../../../src/model/action.ts';
 import { VERBS } from '../../../../src/model/actions/verbs.ts';
-import { orRefusal } from '../../../helpers/refusal.ts';
+import { resultOrRefusalText } from '../../../helpers/refusal.ts';
 
 type BatchFlags = Parameters<typeof chooseBatch>[2];
 
 /** Returns "by N" for a batch size of N with `count` targets, or the text of the refusal. */
 const batchOrRefusal = (verb: Verb, count: number, flags: BatchFlags = {}): string =>
-  orRefusal(() => `by ${chooseBatch(verb, count, flags)}`);
+  resultOrRefusalText(() => `by ${chooseBatch(verb, count, flags)}`);
 
 describe('the batch size of an action', () => {
   it('is 1 for one target, with or without --rolling', () => {

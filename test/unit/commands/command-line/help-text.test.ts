@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { commandHelp, programHelp } from '../../../../src/commands/command-line/help.ts';
 import { COMMANDS, type CommandName, loadCommand } from '../../../../src/commands/command-line/list.ts';
 import { parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
-import { commandsOf } from '../../../helpers/example-words.ts';
+import { splitShellCommands } from '../../../helpers/split-shell-commands.ts';
 
 const helpFor = async (name: CommandName): Promise<string> => commandHelp(name, await loadCommand(name));
 
@@ -42,7 +42,7 @@ describe.each(COMMANDS)('plasmatop %s', async (name) => {
   });
 
   it.each(spec.examples)('accepts the example: %s', async (line) => {
-    const plasmatopCommands = commandsOf(line).filter(([program]) => program === 'plasmatop');
+    const plasmatopCommands = splitShellCommands(line).filter(([program]) => program === 'plasmatop');
     expect(plasmatopCommands).not.toEqual([]);
     for (const [, ...args] of plasmatopCommands) {
       const parsed = await parseCommandLine(args);

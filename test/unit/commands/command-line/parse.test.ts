@@ -8,7 +8,7 @@ import { tokenise } from '../../../../src/commands/command-line/check-arguments.
 import { type Flags, InvalidValue } from '../../../../src/commands/command-line/flags.ts';
 import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
 import { allFlags, parseCommandLine } from '../../../../src/commands/command-line/parse.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 import { refusalText } from '../../../helpers/refusal.ts';
 
 const processTitles = () => [process.title, readFileSync('/proc/self/cmdline', 'utf8')];
@@ -218,7 +218,7 @@ describe('the command line parser', () => {
           });
         },
       ),
-      { numRuns: cases(1000) },
+      { numRuns: caseCount(1000) },
     );
   });
 
@@ -253,7 +253,7 @@ describe('the command line parser', () => {
         );
         if (!(result instanceof Refusal)) expect(result).toEqual(expectedFor(argv, definitions));
       }),
-      { numRuns: cases(2000) },
+      { numRuns: caseCount(2000) },
     );
   });
 

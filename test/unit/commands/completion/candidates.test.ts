@@ -7,7 +7,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { completionLines } from '../../../../src/commands/command-line/complete.ts';
 import { COMMANDS, loadCommand } from '../../../../src/commands/command-line/list.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 
 let directory: string;
 beforeAll(() => {
@@ -104,7 +104,7 @@ describe('completion of arbitrary input', () => {
           expect(candidate.startsWith(last)).toBe(true);
         }
       }),
-      { numRuns: cases(60) },
+      { numRuns: caseCount(60) },
     );
   });
 });

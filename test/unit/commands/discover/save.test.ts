@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { checkDestination, saveFile } from '../../../../src/commands/discover/save.ts';
-import { orRefusal } from '../../../helpers/refusal.ts';
+import { resultOrRefusalText } from '../../../helpers/refusal.ts';
 
 let directory = '';
 beforeEach(() => {
@@ -44,10 +44,12 @@ it('backs up an invalid configuration before overwriting it', () => {
 it('overwrites nothing without --force, and leaves no temporary file', () => {
   const path = join(directory, 'new', 'plasmatop.yaml');
   expect(saveFile(path, 'mine', false)).toEqual([`wrote ${path}`]);
-  expect(orRefusal(() => checkDestination(path, false))).toMatch(/already exists\. .*--force/u);
-  expect(orRefusal(() => saveFile(path, 'other', false))).toContain('cannot be written');
-  expect(orRefusal(() => saveFile(join(path, 'below.yaml'), 'other', true))).toContain('cannot be written');
-  expect(orRefusal(() => checkDestination(directory, true))).toContain('is not a regular file');
+  expect(resultOrRefusalText(() => checkDestination(path, false))).toMatch(/already exists\. .*--force/u);
+  expect(resultOrRefusalText(() => saveFile(path, 'other', false))).toContain('cannot be written');
+  expect(resultOrRefusalText(() => saveFile(join(path, 'below.yaml'), 'other', true))).toContain(
+    'cannot be written',
+  );
+  expect(resultOrRefusalText(() => checkDestination(directory, true))).toContain('is not a regular file');
   expect(read('new/plasmatop.yaml')).toBe('mine');
   expect(readdirSync(join(directory, 'new'))).toEqual(['plasmatop.yaml']);
 });

@@ -10,7 +10,12 @@ import { evaluateCluster } from '../../../../src/diagnose/evaluate.ts';
 import { applyObservations } from '../../../../src/facts/fold-facts.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import { readPrometheus, seriesValue } from '../../../helpers/prometheus-text.ts';
-import { answerOk, failed, NOW_MS, sampleInventory } from '../../../helpers/sample-cluster.ts';
+import {
+  failedProbeResult,
+  healthyProbeResult,
+  NOW_MS,
+  sampleInventory,
+} from '../../../helpers/sample-cluster.ts';
 import { type Incident, startIncident } from '../../diagnose/situations/incident.ts';
 
 const readProjectFile = (name: string): string =>
@@ -21,7 +26,7 @@ const topology = builtinTopology();
 const scrapeMetrics = async (incident: Incident, cluster = 'demo-cluster') => {
   const inventory = sampleInventory(3, cluster);
   const exposition = createExposition({ version: '1.2.3', topology, inventory });
-  return readPrometheus(await exposition.text(incident.known()));
+  return readPrometheus(await exposition.text(incident.appState()));
 };
 
 describe('the exported metrics', () => {
@@ -95,7 +100,7 @@ describe('the exported metrics', () => {
 
   it('omit the data age before the first poll', async () => {
     const incident = startIncident(3);
-    const { cluster, ...inputs } = incident.known();
+    const { cluster, ...inputs } = incident.appState();
     const { dataAgeMs, ...clusterBeforePoll } = cluster;
     expect(dataAgeMs).toBeDefined();
     const inventory = sampleInventory(3);
@@ -109,7 +114,7 @@ describe('the exported metrics', () => {
   });
 
   it('list host faults only for the nodes that have them', async () => {
-    const inputs = startIncident(3).known();
+    const inputs = startIncident(3).appState();
     const full = { mounts: ['/'], sizeKib: 1000, freeKib: 0 };
     const hosts = [
       { kind: 'host', node: 'node01', host: { atMs: NOW_MS, fileSystems: [], clockMs: 0 } },
@@ -129,8 +134,8 @@ describe('the exported metrics', () => {
 
   it('include the expiry of certificates and the state of connections', async () => {
     const incident = startIncident(3);
-    incident.expiring('node02', 5);
-    incident.noSsh('node03');
+    incident.expireCertificateInDays('node02', 5);
+    incident.refuseSsh('node03');
     incident.wait();
     const families = await scrapeMetrics(incident);
     const expirySeconds = seriesValue(families, 'plasmatop_certificate_expiry_timestamp_seconds', {
@@ -146,7 +151,7 @@ describe('the exported metrics', () => {
 
   it("contain no text from a node's response, and escape the cluster's name", async () => {
     const incident = startIncident(3);
-    incident.says('chainfire', ['node02'], { status: 'evil"}\n# HELP x', state: 'p0wned' });
+    incident.respondUnhealthy('chainfire', ['node02'], { status: 'evil"}\n# HELP x', state: 'p0wned' });
     incident.wait();
     const families = await scrapeMetrics(incident, 'a "b"\\\nc');
     const labels = { version: '1.2.3', cluster: 'a "b"\\\nc', topology: 'plasmacloud' };
@@ -162,18 +167,18 @@ describe('the counters', () => {
     const incident = startIncident(3);
     const target = expectedTargets(topology, inventory).find(({ instance }) => instance === 'iam@node01');
     if (target === undefined) throw new Error('no such target');
-    const before = readPrometheus(await exposition.text(incident.known()));
+    const before = readPrometheus(await exposition.text(incident.appState()));
     const labels = { service: 'iam', node: 'node01' };
     expect(seriesValue(before, 'plasmatop_probes_total', labels)).toBe(0);
     expect(before.get('plasmatop_probe_failures_total')?.samples).toEqual([]);
-    const timeoutResult = failed(NOW_MS, 'timeout', 'no answer');
+    const timeoutResult = failedProbeResult(NOW_MS, 'timeout', 'no answer');
     exposition.count([
-      { kind: 'probe', check: target.id, result: answerOk(target, NOW_MS, 4) },
+      { kind: 'probe', check: target.id, result: healthyProbeResult(target, NOW_MS, 4) },
       { kind: 'probe', check: target.id, result: timeoutResult },
       { kind: 'probe', check: target.id, result: timeoutResult },
       { kind: 'probe', check: 'stranger@node01#https', result: timeoutResult },
     ]);
-    const families = readPrometheus(await exposition.text(incident.known()));
+    const families = readPrometheus(await exposition.text(incident.appState()));
     expect(seriesValue(families, 'plasmatop_probes_total', labels)).toBe(3);
     const { samples = [] } = families.get('plasmatop_probe_failures_total') ?? {};
     expect(samples.map((sample) => [sample.labels, sample.value])).toEqual([

@@ -4,14 +4,14 @@ import { expect, it } from 'vitest';
 import { screenOf } from '../../../../src/commands/report/screen.ts';
 import type { ClusterEvent } from '../../../../src/model/cluster.ts';
 import { lostQuorumSentence, NEXT_LABEL, noQuorum, pattern } from '../../../helpers/screen-text.ts';
-import { judged, rounds, silentOn, worldOf } from '../../diagnose/world.ts';
+import { afterPolls, evaluateWorld, refuseConnections, worldWithNodes } from '../../diagnose/world.ts';
 
-const world = rounds(worldOf(), 5, silentOn('chainfire@node02', 'chainfire@node03'));
+const world = afterPolls(worldWithNodes(), 5, refuseConnections('chainfire@node02', 'chainfire@node03'));
 const event: ClusterEvent = {
   ...{ seq: 1, atMs: world.nowMs, subject: { kind: 'cluster' }, from: 'ok', to: 'down' },
   reason: 'a reason '.repeat(20),
 };
-const screen = screenOf({ ...world, timeZone: 0, cluster: judged(world), events: [event] });
+const screen = screenOf({ ...world, timeZone: 0, cluster: evaluateWorld(world), events: [event] });
 const lineWidth = (line: (typeof screen.lines)[number]): number =>
   line.reduce((sum, run) => sum + run.columns, 0);
 const textOf = (lines: typeof screen.lines): string =>

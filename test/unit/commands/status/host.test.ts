@@ -4,10 +4,10 @@ import { expect, test } from 'vitest';
 import { statusSchema } from '../../../../scripts/status-schema.ts';
 import { statusJson } from '../../../../src/commands/status/json.ts';
 import type { HostFacts } from '../../../../src/model/host.ts';
-import { judged, rounds, seen, worldOf } from '../../diagnose/world.ts';
+import { afterPolls, evaluateWorld, withObservations, worldWithNodes } from '../../diagnose/world.ts';
 
 test('the JSON status has all facts and faults of a host as its schema describes them', () => {
-  const world = rounds(worldOf(3), 3);
+  const world = afterPolls(worldWithNodes(3), 3);
   const host: Required<Omit<HostFacts, 'cpuTicks' | 'areUnitsReadOnly'>> = {
     atMs: world.nowMs,
     fileSystems: [
@@ -27,11 +27,11 @@ test('the JSON status has all facts and faults of a host as its schema describes
     changedUnits: ['iam.service'],
     shutdown: { isReboot: true, atMs: world.nowMs + 1_200_000 },
   };
-  const worldWithHostFacts = seen(world, [
+  const worldWithHostFacts = withObservations(world, [
     { kind: 'host', node: 'node02', host },
     { kind: 'units', node: 'node02', snapshot: { atMs: world.nowMs, units: [], softReboots: 1 } },
   ]);
-  const status = statusSchema.parse(JSON.parse(statusJson(judged(worldWithHostFacts))));
+  const status = statusSchema.parse(JSON.parse(statusJson(evaluateWorld(worldWithHostFacts))));
   expect(status.nodes.map((node) => node.host)).toEqual([
     undefined,
     { ...host, clockMs: undefined, clockOffsetMs: 600_000, softReboots: 1 },

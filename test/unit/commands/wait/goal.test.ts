@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { readGoal } from '../../../../src/commands/wait/goal.ts';
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import type { ClusterNode } from '../../../../src/model/inventory.ts';
-import { orRefusal } from '../../../helpers/refusal.ts';
+import { resultOrRefusalText } from '../../../helpers/refusal.ts';
 
 const topology = builtinTopology();
 const allServices = topology.services.map(({ name }) => name);
@@ -41,7 +41,7 @@ const threeNodes = configOf([
 
 /** Returns the error message for a goal, or "accepted". */
 const goalError = (text: string, config = threeNodes): string =>
-  orRefusal(() => readGoal(text, config) && 'accepted');
+  resultOrRefusalText(() => readGoal(text, config) && 'accepted');
 
 describe('the goal parser', () => {
   it('parses each kind of goal, and skips nodes without ssh if the goal needs systemd', () => {

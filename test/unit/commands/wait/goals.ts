@@ -6,18 +6,30 @@ import type { WaitGoal } from '../../../../src/commands/wait/goal.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { watchedUnits } from '../../../../src/model/topology/graph.ts';
-import { judged, nodeName, rounds, seen, unit, type World, worldOf } from '../../diagnose/world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  nodeName,
+  type World,
+  withObservations,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
 
 const JOIN = 'flaredb-cluster-join';
 
 const namesOf = (world: Pick<World, 'inventory'>): string[] => world.inventory.nodes.map(({ name }) => name);
-export const ready = (world: Pick<World, 'inventory'>): WaitGoal => ({
+export const readyGoal = (world: Pick<World, 'inventory'>): WaitGoal => ({
   title: 'ready',
   source: 'boot',
   nodes: namesOf(world),
   needsQuorum: true,
 });
-export const healthy = (world: World): WaitGoal => ({ ...ready(world), title: 'healthy', source: 'health' });
+export const healthyGoal = (world: World): WaitGoal => ({
+  ...readyGoal(world),
+  title: 'healthy',
+  source: 'health',
+});
 export const serviceGoal = (world: World, name: string, node?: string): WaitGoal => ({
   title: name,
   source: 'health',
@@ -35,7 +47,7 @@ export const joinGoal = (world: World, node?: string): WaitGoal => ({
 export type Changes = Readonly<Record<string, Partial<UnitFacts>>>;
 
 /** A systemd snapshot of a node on which every unit is active except for these changes. */
-export const lookWith = (
+export const nodeSnapshotWith = (
   world: World,
   index: number,
   changes: Changes = {},
@@ -44,7 +56,7 @@ export const lookWith = (
   const node = world.inventory.nodes[index];
   if (node === undefined) throw new Error(`no node ${index}`);
   const units = watchedUnits(world.topology, node).map((name) =>
-    unit(name, {
+    makeUnit(name, {
       inactiveExitMs: 500_000,
       activeEnterMs: 510_000,
       stateChangeMs: 510_000,
@@ -55,25 +67,33 @@ export const lookWith = (
 };
 
 /** Takes a snapshot of every node now; `changes` apply to the last node. */
-export const lookedAll = (world: World, changes: Changes = {}, more: Partial<NodeUnits> = {}): World => {
+export const withAllSnapshots = (
+  world: World,
+  changes: Changes = {},
+  more: Partial<NodeUnits> = {},
+): World => {
   const last = world.inventory.nodes.length - 1;
-  const next = seen(
+  const next = withObservations(
     world,
     world.inventory.nodes.map(({ name }, index) => ({
       kind: 'units' as const,
       node: name,
-      snapshot: index === last ? lookWith(world, index, changes, more) : lookWith(world, index),
+      snapshot:
+        index === last ? nodeSnapshotWith(world, index, changes, more) : nodeSnapshotWith(world, index),
     })),
   );
-  return { ...next, previous: judged(next) };
+  return { ...next, previous: evaluateWorld(next) };
 };
 
 /** Three nodes with passing checks and complete systemd snapshots. */
-export const wellWorld = (): World => lookedAll(rounds(worldOf(3), 3));
+export const healthyWorldWithSnapshots = (): World => withAllSnapshots(afterPolls(worldWithNodes(3), 3));
 
 /** Takes snapshots one round later, so that they count as new. */
-export const lookedAgain = (world: World, changes: Changes = {}, more: Partial<NodeUnits> = {}): World =>
-  lookedAll(rounds(world, 1), changes, more);
+export const withNextSnapshots = (
+  world: World,
+  changes: Changes = {},
+  more: Partial<NodeUnits> = {},
+): World => withAllSnapshots(afterPolls(world, 1), changes, more);
 
 /** Evaluates a goal for one state of the cluster. `memory` comes from the evaluation before. */
 export const evaluate = (cluster: Cluster, goal: WaitGoal, memory?: Sighting) => {
@@ -84,22 +104,22 @@ export const evaluate = (cluster: Cluster, goal: WaitGoal, memory?: Sighting) =>
   const kind = missing.length === 0 ? 'met' : failure ? 'failed' : 'not-yet';
   return { conditions, outcome: { kind, missing, failure }, memory: sighting };
 };
-export type WaitStep = ReturnType<typeof evaluate>;
+export type GoalEvaluation = ReturnType<typeof evaluate>;
 
-export const stepOf = (world: World, goal: WaitGoal, memory?: Sighting): WaitStep =>
-  evaluate(judged(world), goal, memory);
+export const evaluateGoalIn = (world: World, goal: WaitGoal, memory?: Sighting): GoalEvaluation =>
+  evaluate(evaluateWorld(world), goal, memory);
 
 /** The outcome of the second of two snapshots that show the same. */
-export const twice = (
+export const evaluateOverTwoSnapshots = (
   changes: Changes,
   goal: (world: World) => WaitGoal,
   more: Partial<NodeUnits> = {},
-): WaitStep => {
-  const first = lookedAgain(wellWorld(), changes, more);
-  const { memory, outcome } = stepOf(first, goal(first));
+): GoalEvaluation => {
+  const first = withNextSnapshots(healthyWorldWithSnapshots(), changes, more);
+  const { memory, outcome } = evaluateGoalIn(first, goal(first));
   if (outcome.kind === 'failed') throw new Error('the goal failed after only one snapshot');
-  const second = lookedAgain(first, changes, more);
-  return stepOf(second, goal(second), memory);
+  const second = withNextSnapshots(first, changes, more);
+  return evaluateGoalIn(second, goal(second), memory);
 };
 
 export const NODE3 = nodeName(3);

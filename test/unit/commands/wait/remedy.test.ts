@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { remedyFor } from '../../../../src/commands/wait/remedy.ts';
 import type { Config } from '../../../../src/config/types.ts';
-import { unit, worldOf } from '../../diagnose/world.ts';
+import { makeUnit, worldWithNodes } from '../../diagnose/world.ts';
 
-const { topology, inventory } = worldOf(1);
+const { topology, inventory } = worldWithNodes(1);
 const config = { topology, inventory, ssh: { sudo: true } } as Config;
 const USER_UNIT = 'user/sync.service';
 
@@ -20,7 +20,7 @@ it.each([
 });
 
 it('sets XDG_RUNTIME_DIR for a user unit if the login does not', () => {
-  const units = [unit(USER_UNIT, { account: { lingers: true, runtimeDir: '/run/user/1000' } })];
+  const units = [makeUnit(USER_UNIT, { account: { lingers: true, runtimeDir: '/run/user/1000' } })];
   expect(remedyFor({ node: 'web', unit: USER_UNIT, kind: 'broken' }, config, { units })).toMatch(
     /env .*XDG_RUNTIME_DIR=\/run\/user\/1000.* systemctl --user status sync\.service/u,
   );

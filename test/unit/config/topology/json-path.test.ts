@@ -4,11 +4,11 @@
  */
 import { query } from 'jsonpath-rfc9535';
 import { expect, test } from 'vitest';
-import { topologyOf } from '../../diagnose/shop.ts';
+import { topologyFromYaml } from '../../diagnose/shop.ts';
 
 const loaderWithField = (name: string) => () => {
   const check = { id: 'health', kind: 'http', port: 80, fields: [{ name, role: 'info' }] };
-  return topologyOf(
+  return topologyFromYaml(
     JSON.stringify({ name: 'shop', services: [{ name: 'api', unit: 'api.service', checks: [check] }] }),
   );
 };

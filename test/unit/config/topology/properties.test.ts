@@ -8,8 +8,8 @@ import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import { formatProblems } from '../../../../src/model/config-problem.ts';
 import type { Inventory } from '../../../../src/model/inventory.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
-import { cases, enough } from '../../../helpers/cases.ts';
-import { OPTIONS, START } from '../../diagnose/world.ts';
+import { caseCount, minMatchingCases } from '../../../helpers/cases.ts';
+import { EVALUATION_OPTIONS, START_MS } from '../../diagnose/world.ts';
 
 const lines = readFileSync(
   new URL('../../../../src/config/topology/plasmacloud.yaml', import.meta.url),
@@ -97,13 +97,13 @@ it('a randomly edited topology is either evaluated without an error or refused w
         cluster: 'any',
         nodes: [{ name: 'node01', address: '10.0.0.1', services, ports: new Map(), tags: [] }],
       };
-      const facts = emptyFacts(expectedTargets(topology, inventory), inventory.nodes, START);
-      const input = { topology, inventory, facts, options: OPTIONS, nowMs: START + 60_000 };
+      const facts = emptyFacts(expectedTargets(topology, inventory), inventory.nodes, START_MS);
+      const input = { topology, inventory, facts, options: EVALUATION_OPTIONS, nowMs: START_MS + 60_000 };
       const cluster = evaluateCluster({ ...input, previous: undefined });
       expect([...cluster.services.keys()]).toEqual(services);
     }),
-    { numRuns: cases(60) },
+    { numRuns: caseCount(60) },
   );
   // With fewer files of either kind, the test would prove nothing.
-  expect(Math.min(counts.accepted, counts.refused)).toBeGreaterThan(enough(5));
+  expect(Math.min(counts.accepted, counts.refused)).toBeGreaterThan(minMatchingCases(5));
 });

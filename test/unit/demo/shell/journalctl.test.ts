@@ -1,21 +1,21 @@
 /** Tests the `journalctl` of the demo's simulated nodes against the output format of the real one. */
 
 import { expect, test } from 'vitest';
-import { begin, run, WALL_MS } from '../shells.ts';
-import { worldOf } from '../worlds.ts';
+import { runScriptOn, startScriptOn, WALL_MS } from '../shells.ts';
+import { simulatedWorld } from '../worlds.ts';
 
 const NODE = 'node01';
 
 test('the last lines of a unit are printed in the default format', () => {
-  expect(run(worldOf('steady'), NODE, 'journalctl -u iam -n 1 --no-pager').out).toMatch(
+  expect(runScriptOn(simulatedWorld('steady'), NODE, 'journalctl -u iam -n 1 --no-pager').out).toMatch(
     /^Nov 20 06:00:3\d node01 iam\[\d+\]: listening on :8080\n$/u,
   );
 });
 
 test('JSON lines have the real fields: UNIT and the job from systemd, _SYSTEMD_UNIT from a process', () => {
-  const world = worldOf('steady');
-  run(world, NODE, 'systemctl restart fiberlb');
-  const lines = run(world, NODE, 'journalctl -u fiberlb -n 3 -o json').out.trim().split('\n');
+  const world = simulatedWorld('steady');
+  runScriptOn(world, NODE, 'systemctl restart fiberlb');
+  const lines = runScriptOn(world, NODE, 'journalctl -u fiberlb -n 3 -o json').out.trim().split('\n');
   const [starting, listening, started] = lines.map((line) => JSON.parse(line) as Record<string, string>);
   const invocation = world.node(NODE)?.manager?.unit('fiberlb.service')?.invocation;
   expect(starting).toMatchObject({
@@ -35,16 +35,20 @@ test('JSON lines have the real fields: UNIT and the job from systemd, _SYSTEMD_U
   });
   expect(Number(listening?.__REALTIME_TIMESTAMP)).toBeGreaterThan(WALL_MS * 1000);
   expect(started).toMatchObject({ JOB_TYPE: 'start', JOB_RESULT: 'done', INVOCATION_ID: invocation });
-  const selectedFields = run(world, NODE, 'journalctl -u fiberlb -n 1 -o json --output-fields=MESSAGE').out;
+  const selectedFields = runScriptOn(
+    world,
+    NODE,
+    'journalctl -u fiberlb -n 1 -o json --output-fields=MESSAGE',
+  ).out;
   expect(JSON.parse(selectedFields)).toMatchObject({ MESSAGE: expect.stringContaining('Started fiberlb') });
   expect(JSON.parse(selectedFields)).not.toHaveProperty('PRIORITY');
 });
 
 test('-f prints later lines, but only those of the given units', () => {
-  const world = worldOf('steady');
-  const follower = begin(world, NODE, 'journalctl -f -n 0 -u fiberlb');
+  const world = simulatedWorld('steady');
+  const follower = startScriptOn(world, NODE, 'journalctl -f -n 0 -u fiberlb');
   expect(follower.poll()).toEqual({ out: '', err: '' });
-  run(world, NODE, 'systemctl restart fiberlb; systemctl restart novanet');
+  runScriptOn(world, NODE, 'systemctl restart fiberlb; systemctl restart novanet');
   const output = follower.poll();
   expect(output.code).toBeUndefined();
   expect(output.out).toContain('Stopping fiberlb.service');
@@ -54,20 +58,24 @@ test('-f prints later lines, but only those of the given units', () => {
 });
 
 test('an empty result is reported, and wrong options fail', () => {
-  const world = worldOf('steady');
-  expect(run(world, NODE, 'journalctl -u nosuch')).toEqual({ out: '-- No entries --\n', err: '', code: 0 });
-  expect(run(world, NODE, 'journalctl -n x').code).toBe(1);
+  const world = simulatedWorld('steady');
+  expect(runScriptOn(world, NODE, 'journalctl -u nosuch')).toEqual({
+    out: '-- No entries --\n',
+    err: '',
+    code: 0,
+  });
+  expect(runScriptOn(world, NODE, 'journalctl -n x').code).toBe(1);
 });
 
 test('lines can be selected by priority, invocation and time', () => {
-  const world = worldOf('steady');
+  const world = simulatedWorld('steady');
   const messages = (options: string): readonly string[] =>
-    run(world, NODE, `journalctl -u fiberlb ${options}`)
+    runScriptOn(world, NODE, `journalctl -u fiberlb ${options}`)
       .out.split('\n')
       .filter(Boolean)
       .map((line) => line.replace(/^.*?\]: /u, ''));
   const firstInvocation = world.node(NODE)?.manager?.unit('fiberlb.service')?.invocation;
-  run(world, NODE, 'systemctl restart fiberlb; systemctl kill -s SEGV fiberlb');
+  runScriptOn(world, NODE, 'systemctl restart fiberlb; systemctl kill -s SEGV fiberlb');
   expect(messages('--priority=4')).toEqual(["fiberlb.service: Failed with result 'signal'."]);
   expect(messages('--priority=3')).toEqual(['-- No entries --']);
   const invocationMessages = messages(
@@ -76,20 +84,20 @@ test('lines can be selected by priority, invocation and time', () => {
   expect(invocationMessages).toContain('listening on :9092');
   expect(invocationMessages.join('\n')).not.toContain('status=11');
   expect(messages('--since=-60s').length).toBeLessThan(messages('--since=-345600s').length);
-  expect(run(world, NODE, 'journalctl --since=soon').code).toBe(1);
+  expect(runScriptOn(world, NODE, 'journalctl --since=soon').code).toBe(1);
 });
 
 test('the previous boot can be read after a reboot, but not before', () => {
-  const world = worldOf('steady');
-  expect(run(world, NODE, 'journalctl --boot=-1')).toMatchObject({
+  const world = simulatedWorld('steady');
+  expect(runScriptOn(world, NODE, 'journalctl --boot=-1')).toMatchObject({
     code: 1,
     err: 'Data from the specified boot (-1) is not available: No such boot ID in journal\n',
   });
-  run(world, NODE, 'reboot');
+  runScriptOn(world, NODE, 'reboot');
   world.advance(world.nowMs + 60_000);
   const bootIds = (options: string): ReadonlySet<string> =>
     new Set(
-      run(world, NODE, `journalctl -u iam -o json ${options}`)
+      runScriptOn(world, NODE, `journalctl -u iam -o json ${options}`)
         .out.trim()
         .split('\n')
         .map((line) => (JSON.parse(line) as Record<string, string>)._BOOT_ID ?? ''),
@@ -102,21 +110,21 @@ test('the previous boot can be read after a reboot, but not before', () => {
 });
 
 test('a line about an event in the cluster has the time of that event', () => {
-  const world = worldOf('quorum-loss');
+  const world = simulatedWorld('quorum-loss');
   world.advance(world.nowMs + 30_000);
-  const output = run(world, NODE, 'journalctl -u chainfire').out.split('\n');
+  const output = runScriptOn(world, NODE, 'journalctl -u chainfire').out.split('\n');
   const quorumLostLine = output.findLast((line) => line.includes('no quorum')) ?? '';
   expect(quorumLostLine.slice(0, 9)).toBe('Nov 23 10');
 });
 
 test('sudo logs who ran which command, and what it refused', () => {
-  const world = worldOf('steady');
+  const world = simulatedWorld('steady');
   const recentRecords = (options: string): readonly Record<string, string>[] =>
-    run(world, NODE, `journalctl --since=-600s -o json ${options}`)
+    runScriptOn(world, NODE, `journalctl --since=-600s -o json ${options}`)
       .out.trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Record<string, string>);
-  run(
+  runScriptOn(
     world,
     NODE,
     'sudo -n systemctl restart iam; sudo -n -l -- systemctl stop -- iam.service; systemctl stop iam',
@@ -128,10 +136,10 @@ test('sudo logs who ran which command, and what it refused', () => {
   ]);
   expect(lines[0]).toMatchObject({ _COMM: 'sudo', _TRANSPORT: 'syslog', SYSLOG_IDENTIFIER: 'sudo' });
 
-  const noSudoWorld = worldOf('no-sudo');
+  const noSudoWorld = simulatedWorld('no-sudo');
   const node = noSudoWorld.nodes().find(({ name }) => noSudoWorld.scenario.sudoers?.has(name))?.name ?? '';
-  run(noSudoWorld, node, 'sudo -n whoami');
-  expect(run(noSudoWorld, node, 'journalctl SYSLOG_IDENTIFIER=sudo').out).toContain(
+  runScriptOn(noSudoWorld, node, 'sudo -n whoami');
+  expect(runScriptOn(noSudoWorld, node, 'journalctl SYSLOG_IDENTIFIER=sudo').out).toContain(
     ']:      ops : a password is required ; PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/whoami\n',
   );
 });

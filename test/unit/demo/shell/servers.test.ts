@@ -4,14 +4,14 @@ import { expect, test } from 'vitest';
 import { shellOn } from '../../../../src/observe/collect/shell.ts';
 import { readServers } from '../../../../src/observe/servers/read-servers.ts';
 import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
-import { run } from '../shells.ts';
-import { worldOf } from '../worlds.ts';
+import { runScriptOn } from '../shells.ts';
+import { simulatedWorld } from '../worlds.ts';
 
 test('readServers lists only the running units of a simulated node, and reports no blind spot', async () => {
-  const world = worldOf('steady');
-  run(world, 'node01', 'sudo systemctl stop fiberlb');
+  const world = simulatedWorld('steady');
+  runScriptOn(world, 'node01', 'sudo systemctl stop fiberlb');
   const runLine = async (line: string) => {
-    const { out, err, code } = run(world, 'node01', line);
+    const { out, err, code } = runScriptOn(world, 'node01', line);
     return { ok: true, exitCode: code, stdout: out, stderr: err, truncated: false };
   };
   const blindSpots: unknown[] = [];

@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import type { World } from '../../../../src/demo/sim/world.ts';
 import { parseSnapshot, snapshotCommand } from '../../../../src/observe/systemd/snapshot.ts';
-import { begin, run } from '../shells.ts';
-import { topology, worldOf } from '../worlds.ts';
+import { runScriptOn, startScriptOn } from '../shells.ts';
+import { simulatedWorld, topology } from '../worlds.ts';
 
 const NODE = 'node02';
-const sh = (world: World, script: string) => run(world, NODE, script);
+const sh = (world: World, script: string) => runScriptOn(world, NODE, script);
 
 /** Makes every start of the unit fail until `reset-failed`. */
 const injectStartFailure = (world: World, unit: string, code = 3): void =>
@@ -17,7 +17,7 @@ const injectStartFailure = (world: World, unit: string, code = 3): void =>
 
 describe('systemctl show', () => {
   test("separates units by an empty line, and prints properties in systemd's order", () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     expect(sh(world, 'systemctl show -p SubState,Id,Type -- iam.service multi-user.target').out).toBe(
       'Type=simple\nId=iam.service\nSubState=running\n\nId=multi-user.target\nSubState=active\n',
     );
@@ -26,7 +26,7 @@ describe('systemctl show', () => {
 
   test('reports not-found for a unit that does not exist, with exit code 0', () => {
     expect(
-      sh(worldOf('steady'), 'systemctl show -p Id,LoadState,ActiveState,TimeoutStartUSec nosuch'),
+      sh(simulatedWorld('steady'), 'systemctl show -p Id,LoadState,ActiveState,TimeoutStartUSec nosuch'),
     ).toEqual({
       out: 'TimeoutStartUSec=1min 30s\nId=nosuch.service\nLoadState=not-found\nActiveState=inactive\n',
       err: '',
@@ -35,7 +35,7 @@ describe('systemctl show', () => {
   });
 
   test('shows a finished oneshot, a stopped daemon and a unit between restarts as a real node does', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const fields = 'MainPID,Result,NRestarts,ExecMainCode,ExecMainStatus,ActiveState,SubState,StatusText';
     expect(sh(world, `systemctl show -p ${fields} chainfire-cluster-join`).out).toBe(
       'MainPID=0\nStatusText=\nResult=success\nNRestarts=0\nExecMainCode=1\nExecMainStatus=0\nActiveState=active\nSubState=exited\n',
@@ -51,7 +51,7 @@ describe('systemctl show', () => {
   });
 
   test('prints times in microseconds of the clock of /proc/uptime', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     sh(world, 'systemctl restart fiberlb');
     const { out } = sh(
       world,
@@ -67,7 +67,7 @@ describe('systemctl show', () => {
   });
 
   test('provides the snapshot that the console reads', () => {
-    const world = worldOf('first-boot');
+    const world = simulatedWorld('first-boot');
     world.advance(8000);
     const units = [...topology.services, ...topology.firstBoot.steps].map((each) => each.unit);
     const parsed = parseSnapshot(sh(world, snapshotCommand(units)).out, units, 0);
@@ -92,8 +92,8 @@ describe('systemctl show', () => {
 
 describe('systemctl start, stop, restart', () => {
   test('block until the job ends', () => {
-    const world = worldOf('steady');
-    const running = begin(world, NODE, 'sudo -n systemctl restart -- chainfire.service');
+    const world = simulatedWorld('steady');
+    const running = startScriptOn(world, NODE, 'sudo -n systemctl restart -- chainfire.service');
     expect(running.poll()).toEqual({ out: '', err: '' });
     world.advance(5000);
     expect(running.poll()).toEqual({ out: '', err: '' });
@@ -103,8 +103,8 @@ describe('systemctl start, stop, restart', () => {
   });
 
   test('do not block with --no-block', () => {
-    const world = worldOf('steady');
-    expect(begin(world, NODE, 'systemctl restart --no-block fiberlb').poll()).toEqual({
+    const world = simulatedWorld('steady');
+    expect(startScriptOn(world, NODE, 'systemctl restart --no-block fiberlb').poll()).toEqual({
       out: '',
       err: '',
       code: 0,
@@ -115,7 +115,7 @@ describe('systemctl start, stop, restart', () => {
   });
 
   test('exit with 5 for a unit that does not exist, but still handle the others', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     expect(sh(world, 'sudo -n systemctl restart nosuch')).toEqual({
       out: '',
       err: 'Failed to restart nosuch.service: Unit nosuch.service not found.\n',
@@ -128,7 +128,7 @@ describe('systemctl start, stop, restart', () => {
   });
 
   test('exit with 1 and the message of systemd if a job fails', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     injectStartFailure(world, 'chainfire.service');
     expect(sh(world, 'sudo -n systemctl restart chainfire')).toEqual({
       out: '',
@@ -144,16 +144,16 @@ describe('systemctl start, stop, restart', () => {
   });
 
   test('report a cancelled job', () => {
-    const world = worldOf('first-boot');
+    const world = simulatedWorld('first-boot');
     world.advance(8000);
-    const start = begin(world, NODE, 'systemctl start novanet');
+    const start = startScriptOn(world, NODE, 'systemctl start novanet');
     start.poll();
     sh(world, 'systemctl stop novanet');
     expect(start.poll()).toEqual({ out: '', err: 'Job for novanet.service canceled.\n', code: 1 });
   });
 
   test('start a failed unit again after reset-failed', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     injectStartFailure(world, 'chainfire.service');
     sh(world, 'systemctl restart chainfire');
     world.advance(80_000);
@@ -169,7 +169,7 @@ describe('systemctl start, stop, restart', () => {
 
 describe('the simulated shell', () => {
   test('systemctl status exits with 0 (active), 3 (not active) or 4 (no such unit)', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const active = sh(world, 'systemctl status chainfire');
     expect(active.code).toBe(0);
     expect(active.out).toMatch(
@@ -185,8 +185,8 @@ describe('the simulated shell', () => {
   });
 
   test('supports systemctl reload, disable, freeze and cat', () => {
-    const world = worldOf('steady');
-    const systemctl = (line: string) => run(world, 'node02', `sudo -n systemctl ${line}`);
+    const world = simulatedWorld('steady');
+    const systemctl = (line: string) => runScriptOn(world, 'node02', `sudo -n systemctl ${line}`);
     expect([systemctl('reload fiberlb').code, systemctl('reload iam').code]).toEqual([0, 3]);
     systemctl('disable iam');
     systemctl('freeze iam');
@@ -195,18 +195,22 @@ describe('the simulated shell', () => {
   });
 
   test('applies a changed unit file only after daemon-reload', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const showReloadState = (): string =>
-      run(world, 'node02', 'systemctl show -p NeedDaemonReload,Requires flaredb').out;
+      runScriptOn(world, 'node02', 'systemctl show -p NeedDaemonReload,Requires flaredb').out;
     expect(showReloadState()).toContain('NeedDaemonReload=no');
     world.inject({ kind: 'unit-file', node: 'node02', unit: 'flaredb.service', edit: { requires: [] } });
     expect(showReloadState()).toMatch(/^Requires=chainfire\.service .*\nNeedDaemonReload=yes\n$/u);
-    expect(run(world, 'node02', 'sudo -n systemctl daemon-reload')).toEqual({ out: '', err: '', code: 0 });
+    expect(runScriptOn(world, 'node02', 'sudo -n systemctl daemon-reload')).toEqual({
+      out: '',
+      err: '',
+      code: 0,
+    });
     expect(showReloadState()).toMatch(/^Requires=sysinit\.target .*\nNeedDaemonReload=no\n$/u);
   });
 
   test('supports systemctl list-jobs and --failed', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     expect(sh(world, 'systemctl list-jobs').out).toBe('No jobs running.\n');
     injectStartFailure(world, 'chainfire.service');
     sh(world, 'systemctl restart chainfire');
@@ -223,11 +227,11 @@ describe('the simulated shell', () => {
     ['nosuch -x', 127, 'sh: 1: nosuch: not found\n'],
     ['cat /etc/shadow', 1, 'cat: /etc/shadow: No such file or directory\n'],
   ])('prints the real error message and exit code for: %s', (script, code, err) => {
-    expect(sh(worldOf('steady'), script)).toMatchObject({ code, err });
+    expect(sh(simulatedWorld('steady'), script)).toMatchObject({ code, err });
   });
 
   test('continues after a failure with ; but not with &&', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     expect(sh(world, 'false && echo a; hostname; echo \'b  c\' "d"; exit 7; echo never')).toEqual({
       out: 'node02\nb  c d\n',
       err: '',
@@ -236,13 +240,13 @@ describe('the simulated shell', () => {
   });
 
   test('prints nothing more after its node has lost power', () => {
-    const world = worldOf('steady');
-    const running = begin(world, NODE, 'systemctl restart chainfire; hostname');
+    const world = simulatedWorld('steady');
+    const running = startScriptOn(world, NODE, 'systemctl restart chainfire; hostname');
     running.poll();
     world.inject({ kind: 'vanish', node: NODE });
     world.advance(60_000);
     expect(running.poll()).toEqual({ out: '', err: '' });
-    expect(begin(world, NODE, 'true').poll()).toEqual({ out: '', err: '' });
+    expect(startScriptOn(world, NODE, 'true').poll()).toEqual({ out: '', err: '' });
   });
 });
 
@@ -256,7 +260,7 @@ describe('several units in one command', () => {
     services.map((unit) => sh(world, `systemctl show -P InvocationID ${unit}`).out);
 
   test('stop together with their dependents, but start without them', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     expect(sh(world, `sudo -n systemctl stop -- ${allUnits}`)).toEqual(silentSuccess);
     expect(states(world)).toEqual(new Set(['inactive']));
     expect(sh(world, 'systemctl is-active iam-initial-setup').out).toBe('inactive\n');
@@ -267,7 +271,7 @@ describe('several units in one command', () => {
 
   test('all restart, in whatever order they are named', () => {
     for (const names of [services, services.toReversed()]) {
-      const world = worldOf('steady');
+      const world = simulatedWorld('steady');
       const before = invocations(world);
       expect(sh(world, `sudo -n systemctl restart -- ${names.join(' ')}`)).toEqual(silentSuccess);
       world.advance(world.nowMs + 60_000);
@@ -278,7 +282,7 @@ describe('several units in one command', () => {
   });
 
   test('start with the units that they require, directly or indirectly', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     sh(world, 'systemctl stop chainfire iam');
     expect(sh(world, 'systemctl start iam')).toEqual(silentSuccess);
     expect(sh(world, 'systemctl is-active chainfire flaredb iam').out).toBe('active\nactive\nactive\n');
@@ -286,9 +290,9 @@ describe('several units in one command', () => {
 });
 
 test('where polkit refuses, only root may act, and others get the error of systemd', () => {
-  const world = worldOf('no-sudo');
+  const world = simulatedWorld('no-sudo');
   const errorAndExitCode = (node: string, script: string, user?: string) => {
-    const { err, code } = run(world, node, script, user);
+    const { err, code } = runScriptOn(world, node, script, user);
     return [err, code];
   };
   expect(errorAndExitCode('node02', 'systemctl restart fiberlb')).toEqual([

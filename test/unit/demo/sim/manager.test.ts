@@ -9,7 +9,7 @@ import type { Fault } from '../../../../src/demo/sim/scenarios.ts';
 import { MULTI_USER } from '../../../../src/demo/sim/unit-definitions.ts';
 import { START_LIMIT_INTERVAL_MS } from '../../../../src/demo/sim/unit-state.ts';
 import type { World } from '../../../../src/demo/sim/world.ts';
-import { stateOf, worldOf } from '../worlds.ts';
+import { simulatedWorld, unitStateOf } from '../worlds.ts';
 
 const SIGKILL = 9;
 const SIGTERM = 15;
@@ -38,7 +38,7 @@ const queueJob = (world: World, type: 'start' | 'stop' | 'restart', unit: string
 };
 
 const states = (world: World, units: readonly string[]): readonly string[] =>
-  units.map((unit) => stateOf(world, NODE, unit));
+  units.map((unit) => unitStateOf(world, NODE, unit));
 
 /** Builds a fault that makes the unit exit shortly after each start, until `reset-failed`. */
 const exitFault = (unit: string, rest: Partial<Extract<Fault, { kind: 'exits' }>> = {}): Fault => ({
@@ -60,18 +60,18 @@ const journalMessages = (world: World, unit: string): readonly string[] =>
 
 describe('a restart', () => {
   test('propagates to dependent units, but its job ends as soon as the unit itself is up', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const before = new Map(DEPENDENTS.map((unit) => [unit, managerOf(world).unit(unit)?.invocation]));
     const job = queueJob(world, 'restart', CHAINFIRE);
     world.advance(1000);
-    expect(stateOf(world, NODE, CHAINFIRE)).toBe('activating/start');
+    expect(unitStateOf(world, NODE, CHAINFIRE)).toBe('activating/start');
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
     expect(managerOf(world).queue.of(FLAREDB)).toMatchObject({ type: 'start', state: 'waiting' });
-    expect(stateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
+    expect(unitStateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
 
     world.advance(12_000);
     expect(managerOf(world).queue.result(job)).toBe('done');
-    expect(stateOf(world, NODE, FLAREDB)).toBe('activating/start');
+    expect(unitStateOf(world, NODE, FLAREDB)).toBe('activating/start');
 
     world.advance(60_000);
     for (const unit of DEPENDENTS) {
@@ -82,23 +82,23 @@ describe('a restart', () => {
   });
 
   test('of a stopped unit does not start its dependents', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
     world.request(NODE, 'restart', CHAINFIRE);
     world.advance(60_000);
-    expect(stateOf(world, NODE, CHAINFIRE)).toBe('active/running');
+    expect(unitStateOf(world, NODE, CHAINFIRE)).toBe('active/running');
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
   });
 
   test('that fails leaves its dependents stopped, with the result dependency', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const jobCountBefore = managerOf(world).queue.installed;
     world.inject(exitFault(CHAINFIRE));
     const job = queueJob(world, 'restart', CHAINFIRE);
     world.advance(1000);
     expect(managerOf(world).queue.result(job)).toBe('failed');
-    expect(stateOf(world, NODE, CHAINFIRE)).toBe('activating/auto-restart');
+    expect(unitStateOf(world, NODE, CHAINFIRE)).toBe('activating/auto-restart');
     expect(managerOf(world).unit(FLAREDB)).toMatchObject({ active: 'inactive', result: 'success' });
     expect(journalMessages(world, FLAREDB)).toContain(
       `${FLAREDB}: Job ${FLAREDB}/start failed with result 'dependency'.`,
@@ -106,14 +106,14 @@ describe('a restart', () => {
     expect(managerOf(world).queue.installed).toBeGreaterThan(jobCountBefore);
     world.clearFaults();
     world.advance(60_000);
-    expect(stateOf(world, NODE, CHAINFIRE)).toBe('active/running');
+    expect(unitStateOf(world, NODE, CHAINFIRE)).toBe('active/running');
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
   });
 });
 
 describe('stop and start jobs', () => {
   test('stop the dependents of a unit, too, but start only the unit itself', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
     expect(states(world, CHAINFIRE_AND_DEPENDENTS)).toEqual(
@@ -126,12 +126,12 @@ describe('stop and start jobs', () => {
     expect(managerOf(world).systemState).toBe('running');
     world.request(NODE, 'start', CHAINFIRE);
     world.advance(60_000);
-    expect(stateOf(world, NODE, CHAINFIRE)).toBe('active/running');
+    expect(unitStateOf(world, NODE, CHAINFIRE)).toBe('active/running');
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
   });
 
   test('stop units in the reverse of their start order', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     expect(states(world, [CHAINFIRE, FLAREDB, IAM])).toEqual([
       'active/running',
@@ -147,7 +147,7 @@ describe('stop and start jobs', () => {
   });
 
   test('start everything that is down through multi-user.target, and leave the rest alone', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const invocationBefore = managerOf(world).unit('plasmavmc.service')?.invocation;
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
@@ -163,7 +163,7 @@ describe('stop and start jobs', () => {
   });
 
   test('end with the result dependency if a required unit fails to start', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
     world.inject(exitFault(CHAINFIRE));
@@ -173,17 +173,17 @@ describe('stop and start jobs', () => {
   });
 
   test('replace each other: a start cancels a running stop and waits for the process to end', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const stop = queueJob(world, 'stop', 'fiberlb.service');
     const start = queueJob(world, 'start', 'fiberlb.service');
     expect(managerOf(world).queue.result(stop)).toBe('canceled');
-    expect(stateOf(world, NODE, 'fiberlb.service')).toBe('deactivating/stop-sigterm');
+    expect(unitStateOf(world, NODE, 'fiberlb.service')).toBe('deactivating/stop-sigterm');
     world.advance(30_000);
     expect(managerOf(world).queue.result(start)).toBe('done');
   });
 
   test('are not created for a unit that does not exist', () => {
-    expect(worldOf('steady').request(NODE, 'restart', 'nosuch.service')).toEqual({
+    expect(simulatedWorld('steady').request(NODE, 'restart', 'nosuch.service')).toEqual({
       kind: 'not-found',
       unit: 'nosuch.service',
     });
@@ -192,7 +192,7 @@ describe('stop and start jobs', () => {
 
 describe('finished oneshot units', () => {
   test('ignore a start, but run again with their dependents on a restart', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     const joinInvocation = managerOf(world).unit(JOIN)?.invocation;
     const dependentInvocation = managerOf(world).unit(FLAREDB_JOIN)?.invocation;
     expect(world.request(NODE, 'start', JOIN)).toEqual({ kind: 'queued', job: undefined });
@@ -205,7 +205,7 @@ describe('finished oneshot units', () => {
   });
 
   test('stop their dependents if a restart fails, and do not start them after a later success', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.inject(exitFault(JOIN, { code: 1 }));
     world.request(NODE, 'restart', JOIN);
     world.advance(5000);
@@ -219,7 +219,7 @@ describe('finished oneshot units', () => {
 
 describe('a failing unit', () => {
   test('restarts after RestartSec if it was killed; its dependents run on until then', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.kill(NODE, CHAINFIRE, SIGKILL);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
       active: 'activating',
@@ -229,10 +229,10 @@ describe('a failing unit', () => {
       restarts: 0,
     });
     world.advance(9000);
-    expect(stateOf(world, NODE, FLAREDB)).toBe('active/running');
+    expect(unitStateOf(world, NODE, FLAREDB)).toBe('active/running');
     world.advance(10_500);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({ sub: 'start', restarts: 1 });
-    expect(stateOf(world, NODE, FLAREDB)).toBe('inactive/dead');
+    expect(unitStateOf(world, NODE, FLAREDB)).toBe('inactive/dead');
     world.advance(90_000);
     expect(CHAINFIRE_AND_DEPENDENTS.map((unit) => managerOf(world).unit(unit)?.active)).toEqual(
       CHAINFIRE_AND_DEPENDENTS.map(() => 'active'),
@@ -240,14 +240,14 @@ describe('a failing unit', () => {
   });
 
   test('is not restarted after SIGTERM, which counts as a clean end', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.kill(NODE, 'fiberlb.service', SIGTERM);
     world.advance(60_000);
     expect(managerOf(world).unit('fiberlb.service')).toMatchObject({ active: 'inactive', result: 'success' });
   });
 
   test('fails at the start limit, and may start again after reset-failed or after the interval', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.inject(exitFault(CHAINFIRE, { kills: true }));
     world.advance(70_000);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
@@ -259,9 +259,9 @@ describe('a failing unit', () => {
     expect(managerOf(world).systemState).toBe('degraded');
     expect(journalMessages(world, CHAINFIRE)).toContain(`${CHAINFIRE}: Start request repeated too quickly.`);
 
-    const worldAtLimit = worldOf('steady');
+    const worldAtLimit = simulatedWorld('steady');
     worldAtLimit.inject(exitFault(CHAINFIRE, { kills: true }));
-    while (stateOf(worldAtLimit, NODE, CHAINFIRE) !== 'failed/failed')
+    while (unitStateOf(worldAtLimit, NODE, CHAINFIRE) !== 'failed/failed')
       worldAtLimit.advance(worldAtLimit.nowMs + 100);
     const refusedJob = queueJob(worldAtLimit, 'restart', CHAINFIRE);
     expect(managerOf(worldAtLimit).queue.result(refusedJob)).toBe('failed');
@@ -283,11 +283,11 @@ describe('a failing unit', () => {
   });
 
   test('does not start before its next automatic restart, even if a start is requested', () => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     world.kill(NODE, 'novanet.service', SIGKILL);
     const job = queueJob(world, 'start', 'novanet.service');
     world.advance(5000);
-    expect(stateOf(world, NODE, 'novanet.service')).toBe('activating/auto-restart');
+    expect(unitStateOf(world, NODE, 'novanet.service')).toBe('activating/auto-restart');
     expect(managerOf(world).queue.result(job)).toBeUndefined();
     world.advance(30_000);
     expect(managerOf(world).queue.result(job)).toBe('done');
@@ -296,28 +296,28 @@ describe('a failing unit', () => {
 
 describe('the boot of a node', () => {
   test('runs jobs in their order, and the system is starting until the last one is done', () => {
-    const world = worldOf('first-boot');
+    const world = simulatedWorld('first-boot');
     world.advance(8000);
     expect(managerOf(world, 'node01').systemState).toBe('starting');
     expect(managerOf(world, 'node01').queue.of(CHAINFIRE)?.state).toBe('running');
     expect(managerOf(world, 'node01').queue.of('k8shost.service')?.state).toBe('waiting');
-    expect(stateOf(world, 'node01', 'k8shost.service')).toBe('inactive/dead');
+    expect(unitStateOf(world, 'node01', 'k8shost.service')).toBe('inactive/dead');
     world.advance(120_000);
     expect(managerOf(world, 'node01').systemState).toBe('running');
   });
 
   test('continues without a waiting unit that was stopped', () => {
-    const world = worldOf('first-boot');
+    const world = simulatedWorld('first-boot');
     world.advance(8000);
     world.request(NODE, 'stop', 'novanet.service');
     expect(managerOf(world).queue.of('novanet.service')).toBeUndefined();
     world.advance(60_000);
-    expect(stateOf(world, NODE, 'novanet.service')).toBe('inactive/dead');
-    expect(stateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
+    expect(unitStateOf(world, NODE, 'novanet.service')).toBe('inactive/dead');
+    expect(unitStateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
   });
 
   test('delays the restart of a waiting unit until the units before it have started', () => {
-    const world = worldOf('first-boot');
+    const world = simulatedWorld('first-boot');
     world.advance(8000);
     const job = queueJob(world, 'restart', 'k8shost.service');
     world.advance(20_000);
@@ -327,8 +327,8 @@ describe('the boot of a node', () => {
   });
 
   test('shows a unit of Type=simple as active before it serves', () => {
-    const world = worldOf('first-boot');
-    while (stateOf(world, NODE, IAM) !== 'active/running') world.advance(world.nowMs + 100);
+    const world = simulatedWorld('first-boot');
+    while (unitStateOf(world, NODE, IAM) !== 'active/running') world.advance(world.nowMs + 100);
     expect(world.endpoint(NODE, 'iam')).toEqual({ kind: 'closed' });
     world.advance(world.nowMs + 6000);
     expect(world.endpoint(NODE, 'iam')).toEqual({ kind: 'open', delayMs: 0 });
@@ -336,7 +336,7 @@ describe('the boot of a node', () => {
 });
 
 test('the journal of a unit keeps the newest lines only', () => {
-  const world = worldOf('steady');
+  const world = simulatedWorld('steady');
   for (let index = 0; index < 400; index += 1) managerOf(world).log(CHAINFIRE, 6, `line ${index}`);
   const lines = journalMessages(world, CHAINFIRE);
   expect(lines.at(-1)).toBe('line 399');

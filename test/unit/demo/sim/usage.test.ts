@@ -2,15 +2,15 @@
 
 import { describe, expect, it } from 'vitest';
 import type { World } from '../../../../src/demo/sim/world.ts';
-import { run } from '../shells.ts';
-import { bodyOf, nodeNames, worldOf } from '../worlds.ts';
+import { runScriptOn } from '../shells.ts';
+import { healthBodyOf, nodeNames, simulatedWorld } from '../worlds.ts';
 
 const POLL_MS = 2000;
 const POLLS = 600;
 
 /** Returns a function that runs a command on a node, and extracts a number from its output. */
 const numberFromCommand = (command: string, pattern: RegExp) => (world: World, node: string) =>
-  Number(pattern.exec(run(world, node, command).out)?.[1]);
+  Number(pattern.exec(runScriptOn(world, node, command).out)?.[1]);
 
 describe.each([
   ['the load', numberFromCommand('cat /proc/loadavg', /^(\S+)/u), 0.01, 2],
@@ -18,13 +18,13 @@ describe.each([
   ['free disk space', numberFromCommand('df', /vda1 +\d+ +(\d+)/u), 12e6, 35e6],
   [
     'the number of VMs',
-    (world: World, node: string) => Number(bodyOf(world, node, 'plasmavmc').vms_running),
+    (world: World, node: string) => Number(healthBodyOf(world, node, 'plasmavmc').vms_running),
     20,
     70,
   ],
 ])('%s in the demo', (_, read, low, high) => {
   const series = (node: string): number[] => {
-    const world = worldOf('steady');
+    const world = simulatedWorld('steady');
     return Array.from({ length: POLLS }, (_value, poll) => {
       world.advance(poll * POLL_MS);
       return read(world, node);
@@ -40,7 +40,7 @@ describe.each([
   });
 
   it('differs between nodes, and stays in a healthy range', () => {
-    const world = worldOf('steady', { nodes: 12 });
+    const world = simulatedWorld('steady', { nodes: 12 });
     const values = nodeNames(12).map((node) => read(world, node));
     expect(new Set(values.slice(0, 3)).size).toBe(3);
     expect(Math.min(...values)).toBeGreaterThan(low);

@@ -3,8 +3,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { MULTI_USER } from '../../../../src/demo/sim/unit-definitions.ts';
 import type { World } from '../../../../src/demo/sim/world.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { nodeNames, topology, worldOf } from '../worlds.ts';
+import { caseCount } from '../../../helpers/cases.ts';
+import { nodeNames, simulatedWorld, topology } from '../worlds.ts';
 
 const nodes = nodeNames(3);
 const units = [
@@ -81,7 +81,7 @@ test('random actions and faults never give two leaders or an unmet dependency, a
       fc.integer({ min: 1, max: 1_000_000 }),
       fc.array(operations, { maxLength: 25 }),
       (scenario, seed, steps) => {
-        const world = worldOf(scenario, { seed });
+        const world = simulatedWorld(scenario, { seed });
         let previousMs = world.nowMs;
         for (const { apply } of steps) {
           apply(world);
@@ -116,7 +116,7 @@ test('random actions and faults never give two leaders or an unmet dependency, a
         }
       },
     ),
-    { numRuns: cases(150) },
+    { numRuns: caseCount(150) },
   );
 });
 
@@ -127,7 +127,7 @@ test('the same seed and the same commands give the same journal', () => {
       fc.array(operations, { maxLength: 10 }),
       (seed, steps) => {
         const simulateJournal = (): readonly string[] => {
-          const world = worldOf('quorum-loss', { seed });
+          const world = simulatedWorld('quorum-loss', { seed });
           for (const { apply } of steps) apply(world);
           world.advance(world.nowMs + 20_000);
           return world
@@ -138,6 +138,6 @@ test('the same seed and the same commands give the same journal', () => {
         expect(simulateJournal()).toEqual(simulateJournal());
       },
     ),
-    { numRuns: cases(20) },
+    { numRuns: caseCount(20) },
   );
 });

@@ -10,10 +10,18 @@ import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import type { Change } from '../../../../src/model/node-changes.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { pattern, READ_LOG } from '../../../helpers/screen-text.ts';
-import { judged, looked, rounds, seen, silentOn, unit, worldOf } from '../world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  refuseConnections,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../world.ts';
 
 const FAILING_NODES = ['node02', 'node03'];
-const healthyWorld = rounds(worldOf(3), 3);
+const healthyWorld = afterPolls(worldWithNodes(3), 3);
 const fileChange = (path: string, secondsBefore: number): Change => ({
   kind: 'file',
   path,
@@ -40,8 +48,12 @@ const clusterAfterChanges = (
   unitOverrides: Partial<UnitFacts> = {},
   workedAtMs = 0,
 ) => {
-  const failed = unit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', ...unitOverrides });
-  const broken = rounds(healthyWorld, 3, silentOn(...FAILING_NODES.map((node) => `iam@${node}`)));
+  const failed = makeUnit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', ...unitOverrides });
+  const broken = afterPolls(
+    healthyWorld,
+    3,
+    refuseConnections(...FAILING_NODES.map((node) => `iam@${node}`)),
+  );
   const datedChanges = changes.map((change) => ({
     ...change,
     atMs: healthyWorld.nowMs + 2000 + change.atMs,
@@ -51,9 +63,9 @@ const clusterAfterChanges = (
     atMs: broken.nowMs,
     units: [{ unit: 'iam.service', parts, package: { name: 'auth', version: '2' } }],
   };
-  return judged(
-    seen(
-      FAILING_NODES.reduce((world, node) => looked(world, node, [failed], 9_000_000), broken),
+  return evaluateWorld(
+    withObservations(
+      FAILING_NODES.reduce((world, node) => withSnapshot(world, node, [failed], 9_000_000), broken),
       nodes.flatMap((node) => [
         {
           kind: 'changes',

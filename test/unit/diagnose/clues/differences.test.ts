@@ -7,7 +7,7 @@ import { describe, expect, it } from 'vitest';
 import { differencesOf } from '../../../../src/diagnose/clues/differences.ts';
 import { unitOn } from '../../../../src/model/lookup.ts';
 import type { ManifestPart, UnitManifest } from '../../../../src/model/manifest.ts';
-import { failed, NOW_MS, sampleStore } from '../../../helpers/sample-cluster.ts';
+import { failedProbeResult, NOW_MS, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 /** The files and the package of the unit on one node; undefined if the node has not reported them. */
 type NodeManifest = (Partial<UnitManifest> & { atMs?: number }) | undefined;
@@ -17,7 +17,7 @@ const differenceClue = (...manifests: readonly NodeManifest[]): string | undefin
   const store = sampleStore('healthy');
   const checks = [...store.getState().facts.checks.keys()].filter((id) => id.startsWith('fiberlb@node03'));
   for (const nowMs of [NOW_MS + 1, NOW_MS + 2, NOW_MS + 3]) {
-    const result = failed(nowMs, 'refused', 'connection refused');
+    const result = failedProbeResult(nowMs, 'refused', 'connection refused');
     store.dispatch({
       kind: 'observed',
       nowMs,

@@ -7,17 +7,17 @@ import { describe, expect, test } from 'vitest';
 import type { Backend } from '../../../../src/model/backends.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { backendsAfter, entriesUntil } from '../../../helpers/haproxy-journal.ts';
-import { firstOf, topologyOf } from '../shop.ts';
+import { combineResponders, topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  rounds,
-  START,
-  seen,
-  sick,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  START_MS,
+  unhealthyResponse,
+  withObservations,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
@@ -25,7 +25,7 @@ const httpCheck = (port: number) => `checks: [{ id: health, kind: http, port: ${
 const STATS_PAGE_CHECK = `{ id: backends, kind: http, port: 8404, samples: { name: status, by: pxname, equals: UP, message: no server for, servers: status } }`;
 
 const topologyWith = (checks = '{ id: port, kind: tcp, port: 80 }') =>
-  topologyOf(`name: t
+  topologyFromYaml(`name: t
 services:
   - { name: db, unit: db.service, replication: async, ${httpCheck(8008)} }
   - { name: app, unit: app.service, ${httpCheck(8080)} }
@@ -44,14 +44,14 @@ const backendsAfterLogLine = (
   afterMs?: number,
 ): readonly Backend[] => {
   const entries = entriesUntil(line);
-  const shiftMs = START - 600_000 - (entries.at(-1)?.atMs ?? 0);
+  const shiftMs = START_MS - 600_000 - (entries.at(-1)?.atMs ?? 0);
   const shifted = entries.map((entry) => ({ ...entry, atMs: entry.atMs + shiftMs }));
   return backendsAfter(shifted, afterMs).filter(({ name }) => names.includes(name));
 };
 
 type SetUp = {
-  answers?: Answers;
-  topology?: ReturnType<typeof topologyOf>;
+  answers?: CheckResponder;
+  topology?: ReturnType<typeof topologyFromYaml>;
   more?: Observation[];
   run?: string;
 };
@@ -60,15 +60,15 @@ type SetUp = {
 const evaluateWithBackends = (backends: readonly Backend[], setUp: SetUp = {}) => {
   const { answers, topology = topologyWith(), more = [], run = 'a1' } = setUp;
   const node = 'node01';
-  const units = topology.services.map(({ name }) => unit(name, { invocation: run, activeEnterMs: 1 }));
-  const world = looked(
-    rounds(rounds(worldWithTopology(topology, { nodes: 1 }), 3), 10, answers),
+  const units = topology.services.map(({ name }) => makeUnit(name, { invocation: run, activeEnterMs: 1 }));
+  const world = withSnapshot(
+    afterPolls(afterPolls(worldWithTopology(topology, { nodes: 1 }), 3), 10, answers),
     node,
     units,
   );
-  return judged(
-    seen(world, [
-      { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+  return evaluateWorld(
+    withObservations(world, [
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
       { kind: 'backends', node, response: [{ unit: 'haproxy.service', invocation: 'a1', backends }] },
       ...more,
     ]),
@@ -77,16 +77,20 @@ const evaluateWithBackends = (backends: readonly Backend[], setUp: SetUp = {}) =
 
 /** Fails the checks of a service: HAProxy refuses connections, and the others return 503. */
 const failChecksOf =
-  (service: string): Answers =>
+  (service: string): CheckResponder =>
   (target, atMs) =>
-    target.service !== service ? undefined : service === 'haproxy' ? fail(atMs, 'refused') : sick(atMs, {});
+    target.service !== service
+      ? undefined
+      : service === 'haproxy'
+        ? failingProbe(atMs, 'refused')
+        : unhealthyResponse(atMs, {});
 
-const backendFindings = ({ findings }: ReturnType<typeof judged>) =>
+const backendFindings = ({ findings }: ReturnType<typeof evaluateWorld>) =>
   findings.flatMap(({ kind, role, summary }) =>
     kind === 'backend-servers-down' ? `${role}: ${summary}` : [],
   );
 /** Each cause as its service, followed by the instances that it explains. */
-const causesOf = ({ causes }: ReturnType<typeof judged>) =>
+const causesOf = ({ causes }: ReturnType<typeof evaluateWorld>) =>
   causes.map(({ services, explains }) => [...services, ...explains].join(' ')).toSorted();
 
 describe('a backend without a server', () => {
@@ -99,7 +103,7 @@ describe('a backend without a server', () => {
       sentence: 'HAProxy fails on node01: no server for web (Layer7 wrong status, code: 503).',
       users: 'Requests through HAProxy fail for that backend.',
     });
-    expect(cluster.causes).toMatchObject([{ kind: 'backend-failed', sinceMs: START - 600_000 }]);
+    expect(cluster.causes).toMatchObject([{ kind: 'backend-failed', sinceMs: START_MS - 600_000 }]);
   });
 
   test('is only an anomaly while it may be a failover', () => {
@@ -123,8 +127,8 @@ describe('a backend without a server', () => {
   test('is reported only by the stats page check if there is one, with the reason from the log', () => {
     const topology = topologyWith(STATS_PAGE_CHECK);
     expect(evaluateWithBackends(webWithoutServers, { topology }).headline.verdict).toBe('ok');
-    const answers: Answers = (target, atMs) =>
-      target.spec.id === 'backends' ? sick(atMs, { status: 'DOWN' }, 200) : undefined;
+    const answers: CheckResponder = (target, atMs) =>
+      target.spec.id === 'backends' ? unhealthyResponse(atMs, { status: 'DOWN' }, 200) : undefined;
     const { checks } =
       evaluateWithBackends(webWithoutServers, { topology, answers }).instances.get('haproxy@node01') ?? {};
     expect(checks).toMatchObject([
@@ -144,7 +148,7 @@ describe('a backend without a server', () => {
 
   test('explains the failures of its own clients only', () => {
     const cluster = evaluateWithBackends(webWithoutServers, {
-      answers: firstOf(failChecksOf('cache'), failChecksOf('reports')),
+      answers: combineResponders(failChecksOf('cache'), failChecksOf('reports')),
     });
     expect(causesOf(cluster)).toEqual(['haproxy cache@node01', 'reports']);
     expect(
@@ -155,7 +159,7 @@ describe('a backend without a server', () => {
 });
 
 test('a balancer that is down explains the failures of all its clients', () => {
-  const answers = firstOf(failChecksOf('haproxy'), failChecksOf('cache'), failChecksOf('reports'));
+  const answers = combineResponders(failChecksOf('haproxy'), failChecksOf('cache'), failChecksOf('reports'));
   expect(causesOf(evaluateWithBackends([], { answers }))).toEqual(['haproxy reports@node01 cache@node01']);
 });
 
@@ -201,7 +205,7 @@ describe('a backend with fewer servers', () => {
   });
 
   test('is compared with its usual number of servers if the topology names no service behind it', () => {
-    const topology = topologyOf(
+    const topology = topologyFromYaml(
       'name: t\nservices: [{ name: haproxy, title: HAProxy, unit: haproxy.service }]',
     );
     expect(backendFindings(evaluateWithBackends(oneDown, { topology }))).toEqual([`warning: ${LOST_WEB1}`]);
@@ -218,7 +222,7 @@ describe('a backend with fewer servers', () => {
 test("HAProxy's server state lines are not reported as new log errors, unlike its other alerts", () => {
   const kindsWith = (text: string) => {
     const errors = [
-      { unit: 'haproxy.service', text, priority: 1, sinceMs: START, perMinute: 4, isNew: true },
+      { unit: 'haproxy.service', text, priority: 1, sinceMs: START_MS, perMinute: 4, isNew: true },
     ];
     const more: Observation[] = [{ kind: 'logErrors', node: 'node01', response: { errors } }];
     return evaluateWithBackends([], { more }).findings.map(({ kind }) => kind);

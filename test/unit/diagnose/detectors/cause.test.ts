@@ -10,48 +10,50 @@ import { evidenceText, explainsText, isAgeUnknown } from '../../../../src/diagno
 import type { LogLine } from '../../../../src/model/observation.ts';
 import { deepTest } from '../../../helpers/cases.ts';
 import { downSentence, failedWithExit, firstSeen } from '../../../helpers/screen-text.ts';
-import { named } from '../../../helpers/subjects.ts';
+import { parseSubject } from '../../../helpers/subjects.ts';
 import { startIncident } from '../situations/incident.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
+  afterPoll,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  round,
-  rounds,
-  START,
-  seen,
-  sick,
-  unit,
+  START_MS,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
-import { chainFrom } from './chain.ts';
+import { evidenceChainOf } from './chain.ts';
 
-const healthyWorld = (): World => rounds(worldOf(3), 3);
+const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
 const refusedBy =
-  (...ids: readonly string[]): Answers =>
+  (...ids: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    ids.includes(target.instance) ? fail(atMs, 'refused') : undefined;
+    ids.includes(target.instance) ? failingProbe(atMs, 'refused') : undefined;
 
 /** The chain of evidence from an instance to its cause, which is marked with "!". */
 const evidenceLines = (world: World, id: `${string}@${string}`): readonly string[] => {
-  const cluster = judged(world);
-  return chainFrom(cluster, id).map((link) => `${evidenceText(link)}${link.cause === undefined ? '' : ' !'}`);
+  const cluster = evaluateWorld(world);
+  return evidenceChainOf(cluster, id).map(
+    (link) => `${evidenceText(link)}${link.cause === undefined ? '' : ' !'}`,
+  );
 };
 
 describe('the chain of evidence', () => {
-  const failing: Answers = (target, atMs) => {
+  const failing: CheckResponder = (target, atMs) => {
     if (target.instance === 'iam@node02') {
-      return sick(atMs, { status: 'degraded', database: 'disconnected' });
+      return unhealthyResponse(atMs, { status: 'degraded', database: 'disconnected' });
     }
     return refusedBy('chainfire@node02', 'flaredb@node02')?.(target, atMs);
   };
-  const world = looked(rounds(healthyWorld(), 2, failing), 'node02', [
-    unit('chainfire', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3, restarts: 5 }),
-    unit('flaredb', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
-    unit('iam', {}),
+  const world = withSnapshot(afterPolls(healthyWorld(), 2, failing), 'node02', [
+    makeUnit('chainfire', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3, restarts: 5 }),
+    makeUnit('flaredb', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
+    makeUnit('iam', {}),
   ]);
 
   test('leads from the effect to the cause', () => {
@@ -67,7 +69,10 @@ describe('the chain of evidence', () => {
     const line = (priority: number, text: string, invocation: string) =>
       ({ unit: 'chainfire.service', atMs: 1, priority, text, from: 'unit', invocation }) as const;
     const evidence = (...lines: readonly ReturnType<typeof line>[]) =>
-      evidenceLines(seen(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]), 'chainfire@node02');
+      evidenceLines(
+        withObservations(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]),
+        'chainfire@node02',
+      );
     expect(evidence(line(3, 'disk full', 'b'), line(6, 'bye', 'b'))[0]).toContain('last log: disk full !');
     expect(evidence(line(3, 'old', 'a'), line(6, 'started', 'b'))[0]).toContain('last log: started !');
   });
@@ -78,7 +83,7 @@ describe('the chain of evidence', () => {
     crash('flaredb.service', ['node03']);
     wait(90);
     const cluster = state();
-    const evidence = chainFrom(cluster, 'iam@node01').map(evidenceText);
+    const evidence = evidenceChainOf(cluster, 'iam@node01').map(evidenceText);
     expect(evidence).toEqual([
       'iam@node01: 503 database disconnected',
       'flaredb: 1 of 3 votes, 2 needed',
@@ -88,23 +93,27 @@ describe('the chain of evidence', () => {
   });
 
   test('counts and names the instances that a cause explains', () => {
-    const [cause] = judged(world).causes;
+    const [cause] = evaluateWorld(world).causes;
     expect(cause && explainsText(cause)).toBe('2 instances: flaredb@node02, iam@node02');
   });
 });
 
 describe('unrelated faults', () => {
   test('are separate causes, each with the interval in which it began', () => {
-    const first = rounds(healthyWorld(), 3, refusedBy('novanet@node03'));
-    const [iam, novanet] = judged(rounds(first, 2, refusedBy('iam@node01', 'novanet@node03'))).causes;
+    const first = afterPolls(healthyWorld(), 3, refusedBy('novanet@node03'));
+    const [iam, novanet] = evaluateWorld(
+      afterPolls(first, 2, refusedBy('iam@node01', 'novanet@node03')),
+    ).causes;
     expect([iam?.id, novanet?.id]).toEqual(['unhealthy:iam@node01', 'unhealthy:novanet@node03']);
     expect(novanet?.changeInterval.toMs).toBeLessThan(iam?.changeInterval.fromMs ?? 0);
   });
 });
 
 describe('a fault that began before the console started', () => {
-  const consoleOpenedDuringFault = (responder: Answers, facts: Parameters<typeof unit>[1]): World =>
-    looked(rounds(worldOf(3), 3, responder), 'node02', [unit('iam', facts)]);
+  const consoleOpenedDuringFault = (
+    responder: CheckResponder,
+    facts: Parameters<typeof makeUnit>[1],
+  ): World => withSnapshot(afterPolls(worldWithNodes(3), 3, responder), 'node02', [makeUnit('iam', facts)]);
   const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 } as const;
 
   test('is dated by the time at which systemd saw the unit stop', () => {
@@ -113,7 +122,7 @@ describe('a fault that began before the console started', () => {
       activeExitMs: NODE_CLOCK_MS - 600_000,
       inactiveEnterMs: NODE_CLOCK_MS - 599_000,
     };
-    const { headline, causes } = judged(consoleOpenedDuringFault(refusedBy('iam@node02'), stopped));
+    const { headline, causes } = evaluateWorld(consoleOpenedDuringFault(refusedBy('iam@node02'), stopped));
     expect(headline.cause).toBe(`iam on node02 · ${failedWithExit(3)} · 10 min ago`);
     expect(causes[0]).toMatchObject({ predatesConsole: true });
   });
@@ -126,7 +135,7 @@ describe('a fault that began before the console started', () => {
     };
     for (const facts of [failed, restarted]) {
       const world = consoleOpenedDuringFault(refusedBy('iam@node02'), facts);
-      const { headline, causes } = judged(world);
+      const { headline, causes } = evaluateWorld(world);
       expect(headline.cause).toContain('first seen');
       expect(causes.map((cause) => isAgeUnknown(cause, world.facts))).toEqual([true]);
     }
@@ -137,32 +146,32 @@ describe('a fault that began before the console started', () => {
       subject: 'CN=node02',
       issuer: 'CN=ca',
       notBeforeMs: 0,
-      notAfterMs: START - 7_200_000,
+      notAfterMs: START_MS - 7_200_000,
     };
-    const expired: Answers = ({ instance }, atMs) =>
+    const expired: CheckResponder = ({ instance }, atMs) =>
       instance === 'iam@node02'
-        ? { ...fail(atMs, 'tls-expired'), certificate: { ...certificate, names: [] } }
+        ? { ...failingProbe(atMs, 'tls-expired'), certificate: { ...certificate, names: [] } }
         : undefined;
-    expect(judged(rounds(worldOf(3), 3, expired)).headline.cause).toContain('· 2 h ago');
+    expect(evaluateWorld(afterPolls(worldWithNodes(3), 3, expired)).headline.cause).toContain('· 2 h ago');
   });
 });
 
 describe('nodes that share a tag', () => {
   const worldWithTwoRacks = (): World => {
-    const base = worldOf(6);
+    const base = worldWithNodes(6);
     const nodes = base.inventory.nodes.map((node, index) => ({
       ...node,
       tags: ['dc1', index < 2 ? 'r07' : 'r08'],
     }));
-    return rounds({ ...base, inventory: { ...base.inventory, nodes } }, 3);
+    return afterPolls({ ...base, inventory: { ...base.inventory, nodes } }, 3);
   };
   const timeoutsOn =
-    (...nodes: readonly string[]): Answers =>
+    (...nodes: readonly string[]): CheckResponder =>
     (target, atMs) =>
-      nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+      nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 
   test('are named by the tag when all of them failed together', () => {
-    const state = judged(rounds(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node02')));
+    const state = evaluateWorld(afterPolls(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node02')));
     expect(state.causes).toMatchObject([{ kind: 'unreachable', sharedTag: { tag: 'r07', all: true } }]);
     expect(state.headline.sentence).toBe(
       'Both nodes of r07 are unreachable, which affects 18 instances. Quorum holds, 4 of 6.',
@@ -173,27 +182,29 @@ describe('nodes that share a tag', () => {
   });
 
   test('are not named by the tag if every node has it or they failed at different times', () => {
-    const acrossRacks = judged(rounds(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node05')));
+    const acrossRacks = evaluateWorld(afterPolls(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node05')));
     expect(acrossRacks.causes[0]?.sharedTag).toBeUndefined();
-    const failedAtDifferentTimes = rounds(
-      rounds(worldWithTwoRacks(), 12, timeoutsOn('node01')),
+    const failedAtDifferentTimes = afterPolls(
+      afterPolls(worldWithTwoRacks(), 12, timeoutsOn('node01')),
       3,
       timeoutsOn('node01', 'node02'),
     );
-    expect(judged(failedAtDifferentTimes).causes[0]?.sharedTag).toBeUndefined();
+    expect(evaluateWorld(failedAtDifferentTimes).causes[0]?.sharedTag).toBeUndefined();
   });
 });
 
 describe('certificate faults', () => {
   const expired =
-    (...nodes: readonly string[]): Answers =>
+    (...nodes: readonly string[]): CheckResponder =>
     (target, atMs) =>
-      nodes.includes(target.node) && target.spec.kind !== 'dns' ? fail(atMs, 'tls-expired') : undefined;
+      nodes.includes(target.node) && target.spec.kind !== 'dns'
+        ? failingProbe(atMs, 'tls-expired')
+        : undefined;
 
   test('on all nodes are one cause, which the headline names first', () => {
-    const state = judged(rounds(healthyWorld(), 3, expired('node01', 'node02', 'node03')));
+    const state = evaluateWorld(afterPolls(healthyWorld(), 3, expired('node01', 'node02', 'node03')));
     expect(state.causes).toMatchObject([
-      { kind: 'certificate-invalid', subjects: ['node01', 'node02', 'node03'].map(named) },
+      { kind: 'certificate-invalid', subjects: ['node01', 'node02', 'node03'].map(parseSubject) },
     ]);
     expect(state.headline).toMatchObject({
       verdict: 'down',
@@ -202,63 +213,67 @@ describe('certificate faults', () => {
   });
 
   test('of one service are a cause of that service only', () => {
-    const state = judged(
-      rounds(healthyWorld(), 3, (target, atMs) =>
-        target.instance === 'iam@node02' ? fail(atMs, 'tls-untrusted') : undefined,
+    const state = evaluateWorld(
+      afterPolls(healthyWorld(), 3, (target, atMs) =>
+        target.instance === 'iam@node02' ? failingProbe(atMs, 'tls-untrusted') : undefined,
       ),
     );
-    expect(state.causes).toMatchObject([{ kind: 'certificate-invalid', subjects: [named('iam@node02')] }]);
+    expect(state.causes).toMatchObject([
+      { kind: 'certificate-invalid', subjects: [parseSubject('iam@node02')] },
+    ]);
     expect(state.headline.sentence).toBe(downSentence('IAM', 'node02', 'certificate not trusted'));
   });
 });
 
 describe('an endpoint that answers while its unit is stopped', () => {
   const withFiberlbStoppedAt = (world: World, stateChangeMs: number, monotonicMs: number): World =>
-    looked(
+    withSnapshot(
       world,
       'node02',
-      [unit('fiberlb', { active: 'inactive', sub: 'dead', stateChangeMs })],
+      [makeUnit('fiberlb', { active: 'inactive', sub: 'dead', stateChangeMs })],
       monotonicMs,
     );
 
   test('is a warning, because another process holds the port', () => {
-    const state = judged(withFiberlbStoppedAt(healthyWorld(), 900_000, NODE_CLOCK_MS));
-    expect(state.warnings).toMatchObject([{ kind: 'stray-process', subjects: [named('fiberlb@node02')] }]);
+    const state = evaluateWorld(withFiberlbStoppedAt(healthyWorld(), 900_000, NODE_CLOCK_MS));
+    expect(state.warnings).toMatchObject([
+      { kind: 'stray-process', subjects: [parseSubject('fiberlb@node02')] },
+    ]);
     expect([state.verdict, state.headline.verdict]).toEqual(['ok', 'degraded']);
     expect(state.instances.get('fiberlb@node02')?.verdict).toBe('degraded');
   });
 
   test.each(['auto-restart', 'start'])('is a warning while the unit keeps failing to start (%s)', (sub) => {
-    const looping = unit('fiberlb', { active: 'activating', sub, restarts: 4 });
-    const state = judged(looked(healthyWorld(), 'node02', [looping]));
+    const looping = makeUnit('fiberlb', { active: 'activating', sub, restarts: 4 });
+    const state = evaluateWorld(withSnapshot(healthyWorld(), 'node02', [looping]));
     expect(state.warnings).toMatchObject([{ kind: 'failing-starts' }]);
   });
 
   test('is not a warning while the last response is older than the stop', () => {
-    const before = looked(healthyWorld(), 'node02', [unit('fiberlb')], NODE_CLOCK_MS);
+    const before = withSnapshot(healthyWorld(), 'node02', [makeUnit('fiberlb')], NODE_CLOCK_MS);
     const stopped = withFiberlbStoppedAt(
       { ...before, nowMs: before.nowMs + 1000 },
       NODE_CLOCK_MS + 500,
       NODE_CLOCK_MS + 1000,
     );
-    expect(judged(stopped).warnings).toEqual([]);
-    expect(judged(round(stopped)).warnings).toMatchObject([{ kind: 'stray-process' }]);
+    expect(evaluateWorld(stopped).warnings).toEqual([]);
+    expect(evaluateWorld(afterPoll(stopped)).warnings).toMatchObject([{ kind: 'stray-process' }]);
   });
 });
 
 describe('the error that a failed unit logged', () => {
-  const failedUnit = unit('iam', {
+  const failedUnit = makeUnit('iam', {
     ...{ active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 },
     invocation: 'a',
   });
   const withLogLine = (world: World, node: string, text: string): World => {
     const line = { unit: 'iam.service', atMs: world.nowMs, priority: 6, text, from: 'unit', invocation: 'a' };
-    return seen(world, [{ kind: 'log', node, lines: [line as LogLine], dropped: 0 }]);
+    return withObservations(world, [{ kind: 'log', node, lines: [line as LogLine], dropped: 0 }]);
   };
-  const failed = looked(rounds(healthyWorld(), 3, refusedBy('iam@node02')), 'node02', [failedUnit]);
+  const failed = withSnapshot(afterPolls(healthyWorld(), 3, refusedBy('iam@node02')), 'node02', [failedUnit]);
 
   test('is quoted in the cause and in the headline', () => {
-    const { causes, headline } = judged(withLogLine(failed, 'node02', 'no space left on device'));
+    const { causes, headline } = evaluateWorld(withLogLine(failed, 'node02', 'no space left on device'));
     expect(causes).toMatchObject([{ kind: 'failed', log: 'no space left on device' }]);
     expect(headline.cause).toBe(
       `iam on node02 · ${failedWithExit(3)}: no space left on device · ${firstSeen('2 s')}`,
@@ -267,7 +282,7 @@ describe('the error that a failed unit logged', () => {
 
   test('is quoted in the headline, while its guessed meaning is only a clue', () => {
     const inUse = 'OSError: [Errno 98] Address already in use';
-    const cluster = judged(withLogLine(failed, 'node02', inUse));
+    const cluster = evaluateWorld(withLogLine(failed, 'node02', inUse));
     expect(cluster.headline.sentence).toBe(downSentence('IAM', 'node02', failedWithExit(3)));
     expect(cluster.headline.cause).toContain(inUse);
     expect(headlineClues(cluster)).toEqual([
@@ -276,7 +291,7 @@ describe('the error that a failed unit logged', () => {
   });
 
   test('is paraphrased in the headline if it names a file with denied permission', () => {
-    const { headline } = judged(withLogLine(failed, 'node02', 'open /etc/iam/key: permission denied'));
+    const { headline } = evaluateWorld(withLogLine(failed, 'node02', 'open /etc/iam/key: permission denied'));
     expect(headline.sentence).toBe(
       downSentence('IAM', 'node02', 'it has no permission for a file that it needs'),
     );
@@ -284,7 +299,7 @@ describe('the error that a failed unit logged', () => {
 
   test('gets no guessed explanation if it is a missing Python module', () => {
     const text = "ModuleNotFoundError: No module named 'yaml_settings'";
-    const cluster = judged(withLogLine(failed, 'node02', text));
+    const cluster = evaluateWorld(withLogLine(failed, 'node02', text));
     expect([cluster.causes[0]?.log, ...headlineClues(cluster)]).toEqual([text]);
   });
 
@@ -295,21 +310,23 @@ describe('the error that a failed unit logged', () => {
       (before, text) => withLogLine(before, 'node02', text),
       failed,
     );
-    expect(judged(world).causes).toMatchObject([
+    expect(evaluateWorld(world).causes).toMatchObject([
       { log: last, guess: { maybe: expect.stringContaining('lacks the address that it listens on') } },
     ]);
   });
 
   test('is quoted in full after the exit code, however long it is', () => {
     const text = 'cannot open /var/lib/iam/wal-000042: bad magic at offset 4096';
-    expect(judged(withLogLine(failed, 'node02', text)).headline.cause).toBe(
+    expect(evaluateWorld(withLogLine(failed, 'node02', text)).headline.cause).toBe(
       `iam on node02 · ${failedWithExit(3)}: ${text} · ${firstSeen('2 s')}`,
     );
   });
 
   test('is left out if several units of the cause logged different errors', () => {
-    const both = looked(
-      looked(rounds(healthyWorld(), 3, refusedBy('iam@node01', 'iam@node02')), 'node01', [failedUnit]),
+    const both = withSnapshot(
+      withSnapshot(afterPolls(healthyWorld(), 3, refusedBy('iam@node01', 'iam@node02')), 'node01', [
+        failedUnit,
+      ]),
       'node02',
       [failedUnit],
     );
@@ -318,14 +335,14 @@ describe('the error that a failed unit logged', () => {
       'node02',
       'address in use',
     );
-    expect(judged(withDifferentErrors).causes).toMatchObject([
+    expect(evaluateWorld(withDifferentErrors).causes).toMatchObject([
       { nodes: ['node01', 'node02'], log: undefined },
     ]);
   });
 });
 
 deepTest('the age of a cause is kept through a crash loop, and starts again after a recovery', () => {
-  const { crash, mend, wait, state } = startIncident();
+  const { crash, repairAll, wait, state } = startIncident();
   crash('chainfire.service', ['node02']);
   const verdicts = new Set<string>();
   const startTimes = new Set<number>();
@@ -340,7 +357,7 @@ deepTest('the age of a cause is kept through a crash loop, and starts again afte
   expect([...verdicts]).toEqual(expect.arrayContaining(['starting', 'down']));
   expect([...startTimes]).toHaveLength(1);
 
-  mend();
+  repairAll();
   wait();
   expect(state().instances.get('chainfire@node02')).not.toHaveProperty('downSinceMs');
   crash('chainfire.service', ['node02']);

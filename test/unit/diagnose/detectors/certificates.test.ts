@@ -8,8 +8,16 @@ import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Certificate, ProbeFailureKind, ProbeResult } from '../../../../src/model/observation.ts';
-import { named } from '../../../helpers/subjects.ts';
-import { type Answers, fail, judged, pass, rounds, type World, worldOf } from '../world.ts';
+import { parseSubject } from '../../../helpers/subjects.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  type World,
+  worldWithNodes,
+} from '../world.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -22,7 +30,7 @@ const certificate = (overrides: Partial<Certificate> = {}): Certificate => ({
   ...overrides,
 });
 
-const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => afterPolls(worldWithNodes(nodes), 3);
 const isTls = ({ spec }: CheckTarget): boolean => spec.kind === 'https';
 
 /** Makes the targets fail for which `certificateFor` gives a certificate. */
@@ -30,11 +38,14 @@ const failWithCertificate =
   (
     certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined,
     kind: ProbeFailureKind = 'tls-expired',
-  ): Answers =>
+  ): CheckResponder =>
   (target, atMs): ProbeResult | undefined => {
     const presented = isTls(target) ? certificateFor(target) : undefined;
     if (presented === undefined) return undefined;
-    return { ...fail(atMs, kind), certificate: certificate({ notAfterMs: atMs - DAY_MS, ...presented }) };
+    return {
+      ...failingProbe(atMs, kind),
+      certificate: certificate({ notAfterMs: atMs - DAY_MS, ...presented }),
+    };
   };
 
 describe('a certificate fault', () => {
@@ -47,8 +58,8 @@ describe('a certificate fault', () => {
 
   test('is one cause for all nodes that use the same certificate, whatever its names', () => {
     const ids = [...instancesOn('node02', 'iam'), ...instancesOn('node03', 'novanet')];
-    const state = judged(
-      rounds(
+    const state = evaluateWorld(
+      afterPolls(
         healthyWorld(),
         3,
         failWithCertificate(onlyFor(ids, ({ node }) => ({ fingerprint: 'AA', names: [node] }))),
@@ -57,7 +68,7 @@ describe('a certificate fault', () => {
     expect(state.causes).toMatchObject([
       {
         kind: 'certificate-invalid',
-        subjects: ['node02', 'node03'].map(named),
+        subjects: ['node02', 'node03'].map(parseSubject),
         reason: { failure: 'tls-expired' },
         explains: ids,
       },
@@ -70,9 +81,9 @@ describe('a certificate fault', () => {
   test('is grouped by serial number and issuer when there is no fingerprint', () => {
     const ids = [...instancesOn('node02', 'iam'), ...instancesOn('node03', 'novanet')];
     const causes = (certificateFor: (target: CheckTarget) => Partial<Certificate>) =>
-      judged(rounds(healthyWorld(), 3, failWithCertificate(onlyFor(ids, certificateFor)))).causes.map(
-        ({ subjects }) => subjects.map(subjectName),
-      );
+      evaluateWorld(
+        afterPolls(healthyWorld(), 3, failWithCertificate(onlyFor(ids, certificateFor))),
+      ).causes.map(({ subjects }) => subjects.map(subjectName));
     expect(causes(() => ({ serial: '01' }))).toEqual([['node02', 'node03']]);
     // Serial numbers are unique only within one issuer.
     expect(causes(({ node }) => ({ serial: '01', issuer: `CN=${node}` }))).toEqual([[ids[0]], [ids[1]]]);
@@ -83,8 +94,8 @@ describe('a certificate fault', () => {
 
   test('counts the certificates when each service of a node has its own', () => {
     const ids = instancesOn('node02', 'iam', 'novanet', 'fiberlb');
-    const state = judged(
-      rounds(
+    const state = evaluateWorld(
+      afterPolls(
         healthyWorld(),
         3,
         failWithCertificate(onlyFor(ids, ({ service }) => ({ fingerprint: service, names: ['node02'] }))),
@@ -92,7 +103,7 @@ describe('a certificate fault', () => {
     );
     expect(state.causes).toMatchObject([
       {
-        subjects: [named('node02')],
+        subjects: [parseSubject('node02')],
         reason: { failure: 'tls-expired' },
       },
     ]);
@@ -105,8 +116,8 @@ describe('a certificate fault', () => {
     const stepMessages = (
       certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined,
     ): readonly string[] => {
-      const world = rounds(healthyWorld(), 3, failWithCertificate(certificateFor));
-      return nextSteps(judged(world)).map((step) => step.message);
+      const world = afterPolls(healthyWorld(), 3, failWithCertificate(certificateFor));
+      return nextSteps(evaluateWorld(world)).map((step) => step.message);
     };
     expect(stepMessages(() => ({ fingerprint: 'AA' }))).toEqual([
       'renew the certificate of node01, node02, node03',
@@ -121,8 +132,8 @@ describe('a certificate fault', () => {
     };
     expect(
       nextSteps(
-        judged(
-          rounds(
+        evaluateWorld(
+          afterPolls(
             healthyWorld(),
             3,
             failWithCertificate(() => ({})),
@@ -142,15 +153,16 @@ describe('a certificate fault', () => {
 describe('a certificate of another node', () => {
   /** Certificates are not verified. A target shows the certificate that `certificateFor` gives for it, or none. */
   const passWithCertificate =
-    (certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined): Answers =>
+    (certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined): CheckResponder =>
     (target, atMs) => {
       const presented = isTls(target) ? certificateFor(target) : undefined;
       if (presented === undefined) return undefined;
-      return { ...pass(target, atMs), insecure: true, certificate: certificate(presented) };
+      return { ...passingProbe(target, atMs), insecure: true, certificate: certificate(presented) };
     };
-  const noticeIn = (responder: Answers): string | undefined =>
-    judged(rounds(healthyWorld(), 3, responder)).findings.find(({ kind }) => kind === 'foreign-certificate')
-      ?.summary;
+  const noticeIn = (responder: CheckResponder): string | undefined =>
+    evaluateWorld(afterPolls(healthyWorld(), 3, responder)).findings.find(
+      ({ kind }) => kind === 'foreign-certificate',
+    )?.summary;
   const onIam = (presented: Partial<Certificate>) => (target: CheckTarget) =>
     target.instance === 'iam@node02' ? presented : undefined;
   const NOTICE = 'iam@node02 answers with the certificate of node03';
@@ -171,8 +183,8 @@ describe('a certificate of another node', () => {
 
   test('is reported only for failed checks when names are verified', () => {
     expect(noticeIn(failWithCertificate(onIam({ names: ['node03'] }), 'tls-name'))).toBe(NOTICE);
-    const trusted: Answers = (target, atMs) => ({
-      ...pass(target, atMs),
+    const trusted: CheckResponder = (target, atMs) => ({
+      ...passingProbe(target, atMs),
       certificate: certificate({ names: ['node03'] }),
     });
     expect(noticeIn(trusted)).toBeUndefined();

@@ -6,36 +6,37 @@
 import { describe, expect, it } from 'vitest';
 import { subjectName } from '../../../../src/model/finding.ts';
 import { lostQuorumSentence } from '../../../helpers/screen-text.ts';
-import { firstOf, shop, topologyOf } from '../shop.ts';
+import { combineResponders, shopTopology, topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  judged,
-  looked,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  sick,
-  silentOn,
-  unit,
+  refuseConnections,
+  unhealthyResponse,
   type World,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
 const refusedOnAllNodes = (...services: readonly string[]) =>
-  silentOn(
+  refuseConnections(
     ...services.flatMap((service) => ['node01', 'node02', 'node03'].map((node) => `${service}@${node}`)),
   );
 
-const healthyWorld = (topology = shop): World => rounds(worldWithTopology(topology, { nodes: 3 }), 3);
+const healthyWorld = (topology = shopTopology): World =>
+  afterPolls(worldWithTopology(topology, { nodes: 3 }), 3);
 
 const causesIn = (world: World) =>
-  judged(world).causes.map(({ id, subjects, explains }) => ({
+  evaluateWorld(world).causes.map(({ id, subjects, explains }) => ({
     id,
     subjects: subjects.map(subjectName),
     explains,
   }));
 
 describe('a quorum group whose members report no roles', () => {
-  const topologyWithoutRoles = topologyOf(`
+  const topologyWithoutRoles = topologyFromYaml(`
 name: x
 services:
   - { name: db, unit: db.service, quorum: {}, checks: [{ id: web, kind: http, port: 80 }] }
@@ -43,17 +44,18 @@ services:
 `);
   const apps = ['app@node01', 'app@node02', 'app@node03'];
 
-  const unhealthyApp: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}) : undefined);
-  const unhealthyMembers: Answers = (target, atMs) =>
-    target.service === 'db' && target.node !== 'node01' ? sick(atMs, {}) : undefined;
+  const unhealthyApp: CheckResponder = (target, atMs) =>
+    target.service === 'app' ? unhealthyResponse(atMs, {}) : undefined;
+  const unhealthyMembers: CheckResponder = (target, atMs) =>
+    target.service === 'db' && target.node !== 'node01' ? unhealthyResponse(atMs, {}) : undefined;
 
   it.each([
-    ['refuse connections', silentOn('db@node02', 'db@node03')],
+    ['refuse connections', refuseConnections('db@node02', 'db@node03')],
     ['return 503', unhealthyMembers],
   ])('blames its lost quorum on the two members that %s, not on the healthy member', (_, members) => {
-    expect(causesIn(rounds(healthyWorld(topologyWithoutRoles), 3, firstOf(members, unhealthyApp)))).toEqual([
-      { id: 'unhealthy:db@node02', subjects: ['db@node02', 'db@node03'], explains: apps },
-    ]);
+    expect(
+      causesIn(afterPolls(healthyWorld(topologyWithoutRoles), 3, combineResponders(members, unhealthyApp))),
+    ).toEqual([{ id: 'unhealthy:db@node02', subjects: ['db@node02', 'db@node03'], explains: apps }]);
   });
 });
 
@@ -63,27 +65,40 @@ describe('services that need each other', () => {
     '{ name: b, unit: b.service, needs: [a], checks: [{ id: web, kind: http, port: 81 }] }',
   ];
   const instancesOfA = ['a@node01', 'a@node02', 'a@node03'];
-  const unhealthyB: Answers = (target, atMs) => (target.service === 'b' ? sick(atMs, {}) : undefined);
+  const unhealthyB: CheckResponder = (target, atMs) =>
+    target.service === 'b' ? unhealthyResponse(atMs, {}) : undefined;
 
   it.each([
     ['with a declared before b', serviceDefinitions],
     ['with b declared before a', serviceDefinitions.toReversed()],
   ])('have the service that stopped responding first as their only cause, %s', (_, services) => {
-    const cyclicTopology = topologyOf(`name: x\nservices: [${services.join(', ')}]`);
-    const first = rounds(healthyWorld(cyclicTopology), 3, firstOf(refusedOnAllNodes('a'), unhealthyB));
+    const cyclicTopology = topologyFromYaml(`name: x\nservices: [${services.join(', ')}]`);
+    const first = afterPolls(
+      healthyWorld(cyclicTopology),
+      3,
+      combineResponders(refusedOnAllNodes('a'), unhealthyB),
+    );
     expect(causesIn(first)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
-    const both = rounds(first, 3, refusedOnAllNodes('a', 'b'));
+    const both = afterPolls(first, 3, refusedOnAllNodes('a', 'b'));
     expect(causesIn(both)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
   });
 
   /** `a` has no checks. Its unit fails `agoMs` before the end, when all of `b` has been silent for three rounds. */
   const causesAfterUnitFailure = (services: readonly string[], agoMs: number) => {
-    const cyclicTopology = topologyOf(`name: x\nservices: [${services.join(', ')}]`);
-    const silent = rounds(healthyWorld(cyclicTopology), 3, refusedOnAllNodes('b'));
+    const cyclicTopology = topologyFromYaml(`name: x\nservices: [${services.join(', ')}]`);
+    const silent = afterPolls(healthyWorld(cyclicTopology), 3, refusedOnAllNodes('b'));
     const end = { activeExitMs: NODE_CLOCK_MS - agoMs, inactiveEnterMs: NODE_CLOCK_MS - agoMs };
-    const failed = unit('a', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1, ...end });
+    const failed = makeUnit('a', {
+      active: 'failed',
+      sub: 'failed',
+      result: 'exit-code',
+      exitCode: 1,
+      ...end,
+    });
     const nodes = ['node01', 'node02', 'node03'];
-    return causesIn(nodes.reduce((world, node) => looked(world, node, [failed, unit('b')]), silent));
+    return causesIn(
+      nodes.reduce((world, node) => withSnapshot(world, node, [failed, makeUnit('b')]), silent),
+    );
   };
   const definitionsWithUncheckedA = [
     serviceDefinitions[0]?.replace(/, checks: .*\]/u, '') ?? '',
@@ -103,10 +118,10 @@ describe('services that need each other', () => {
 });
 
 describe('a lost service that others need on any node', () => {
-  const patroniLost = rounds(
+  const patroniLost = afterPolls(
     healthyWorld(),
     4,
-    firstOf(refusedOnAllNodes('patroni'), silentOn('haproxy@node02')),
+    combineResponders(refusedOnAllNodes('patroni'), refuseConnections('haproxy@node02')),
   );
 
   it('explains the failing checks of a dependant', () => {
@@ -116,14 +131,14 @@ describe('a lost service that others need on any node', () => {
   });
 
   it('does not explain a stopped dependant, but still leads the headline', () => {
-    const stopped = looked(patroniLost, 'node02', [
-      unit('haproxy', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
+    const stopped = withSnapshot(patroniLost, 'node02', [
+      makeUnit('haproxy', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
     ]);
     expect(
       causesIn(stopped)
         .map(({ id }) => id)
         .toSorted(),
     ).toEqual(['stopped:haproxy@node02', 'unhealthy:patroni@node01']);
-    expect(judged(stopped).headline.sentence).toBe(lostQuorumSentence('Patroni', 0, 3, 1));
+    expect(evaluateWorld(stopped).headline.sentence).toBe(lostQuorumSentence('Patroni', 0, 3, 1));
   });
 });

@@ -11,24 +11,24 @@ import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { diffEvents } from '../../../../src/history/events.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
 import type { ProbeFailureKind, UnitFacts } from '../../../../src/model/observation.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import { firstSeen } from '../../../helpers/screen-text.ts';
-import { named } from '../../../helpers/subjects.ts';
+import { parseSubject } from '../../../helpers/subjects.ts';
 import {
-  type Answers,
   activeFor,
-  fail,
-  judged,
-  later,
-  looked,
-  round,
-  rounds,
-  seen,
-  unit,
+  advanceClock,
+  afterPoll,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
-import { chainFrom } from './chain.ts';
+import { evidenceChainOf } from './chain.ts';
 
 const ALL_NODES = ['node01', 'node02', 'node03'];
 
@@ -36,35 +36,39 @@ const ALL_NODES = ['node01', 'node02', 'node03'];
 const withActiveUnits = (world: World, nodes: readonly string[], units: Partial<UnitFacts> = {}): World =>
   nodes.reduce(
     (now, node) =>
-      looked(
+      withSnapshot(
         now,
         node,
-        world.topology.services.map(({ name }) => unit(name, activeFor(600_000, 0, units))),
+        world.topology.services.map(({ name }) => makeUnit(name, activeFor(600_000, 0, units))),
       ),
     world,
   );
 
 const timeoutsOn =
-  (...nodes: readonly string[]): Answers =>
+  (...nodes: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+    nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 
 /** Three healthy nodes. Then the checks of `nodes` time out, while ssh still reaches all nodes. */
 const worldWithTimeouts = (nodes: readonly string[], services?: readonly string[]): World =>
   withActiveUnits(
-    rounds(withActiveUnits(rounds(worldOf(3, services), 3), ALL_NODES), 2, timeoutsOn(...nodes)),
+    afterPolls(
+      withActiveUnits(afterPolls(worldWithNodes(3, services), 3), ALL_NODES),
+      2,
+      timeoutsOn(...nodes),
+    ),
     ALL_NODES,
   );
 
-const causeKinds = (world: World): readonly string[] => judged(world).causes.map(({ kind }) => kind);
+const causeKinds = (world: World): readonly string[] => evaluateWorld(world).causes.map(({ kind }) => kind);
 
 describe('a node that answers ssh but no check', () => {
   test('is one cause that explains every instance on it', () => {
-    const { causes, headline, instances, nodes } = judged(worldWithTimeouts(['node02']));
+    const { causes, headline, instances, nodes } = evaluateWorld(worldWithTimeouts(['node02']));
     expect(causes).toMatchObject([
       {
         kind: 'checks-timing-out',
-        subjects: [named('node02')],
+        subjects: [parseSubject('node02')],
         verdict: 'degraded',
       },
     ]);
@@ -81,14 +85,14 @@ describe('a node that answers ssh but no check', () => {
     expect(nodes.get('node02')).toMatchObject({
       verdict: 'down',
       reachable: true,
-      reason: saying('answers ssh, but none of 10 checks in time'),
+      reason: reasonWithText('answers ssh, but none of 10 checks in time'),
     });
   });
 
   test("points to the network of the console's host when all nodes are affected", () => {
-    const { causes, headline } = judged(worldWithTimeouts(ALL_NODES));
+    const { causes, headline } = evaluateWorld(worldWithTimeouts(ALL_NODES));
     expect(causes).toMatchObject([
-      { kind: 'checks-timing-out', subjects: ALL_NODES.map(named), verdict: 'unknown' },
+      { kind: 'checks-timing-out', subjects: ALL_NODES.map(parseSubject), verdict: 'unknown' },
     ]);
     expect(headline).toMatchObject({
       verdict: 'unknown',
@@ -98,37 +102,37 @@ describe('a node that answers ssh but no check', () => {
   });
 
   test('is named by its rack when the whole rack is affected', () => {
-    const base = worldOf(4);
+    const base = worldWithNodes(4);
     const nodes = base.inventory.nodes.map((node, index) => ({ ...node, tags: [index < 2 ? 'r07' : 'r08'] }));
     const racks = { ...base, inventory: { ...base.inventory, nodes } };
-    const world = withActiveUnits(rounds(rounds(racks, 3), 2, timeoutsOn('node01', 'node02')), [
+    const world = withActiveUnits(afterPolls(afterPolls(racks, 3), 2, timeoutsOn('node01', 'node02')), [
       'node01',
       'node02',
     ]);
-    expect(judged(world).headline.sentence).toBe(
+    expect(evaluateWorld(world).headline.sentence).toBe(
       'Both nodes of r07 answer ssh, but none of their 20 checks within 1.5 s.',
     );
   });
 });
 
 test('a check that had no route must time out twice before the network path is blamed', () => {
-  const noRoute: Answers = (target, atMs) =>
+  const noRoute: CheckResponder = (target, atMs) =>
     target.node === 'node02'
-      ? fail(atMs, target.service === 'k8shost' ? 'unreachable' : 'timeout')
+      ? failingProbe(atMs, target.service === 'k8shost' ? 'unreachable' : 'timeout')
       : undefined;
-  const before = withActiveUnits(rounds(rounds(worldOf(3), 3), 2, noRoute), ALL_NODES);
-  const once = round(before, timeoutsOn('node02'));
+  const before = withActiveUnits(afterPolls(afterPolls(worldWithNodes(3), 3), 2, noRoute), ALL_NODES);
+  const once = afterPoll(before, timeoutsOn('node02'));
   expect(causeKinds(once)).not.toContain('checks-timing-out');
-  expect(causeKinds(round(once, timeoutsOn('node02')))).toEqual(['checks-timing-out']);
+  expect(causeKinds(afterPoll(once, timeoutsOn('node02')))).toEqual(['checks-timing-out']);
 });
 
 /** A new snapshot of node02 in which systemd reports this unit as failed. */
 const withFailedUnit = (world: World, name: string): World =>
-  looked(
+  withSnapshot(
     world,
     'node02',
     world.topology.services.map((one) =>
-      unit(
+      makeUnit(
         one.name,
         activeFor(600_000, 0, one.name === name ? { active: 'failed', result: 'exit-code' } : {}),
       ),
@@ -137,14 +141,14 @@ const withFailedUnit = (world: World, name: string): World =>
 
 test('a failed unit remains a second cause, even when a service that it requires is silent', () => {
   const world = withFailedUnit(worldWithTimeouts(['node02']), 'iam');
-  const { causes, instances, nodes } = judged(world);
+  const { causes, instances, nodes } = evaluateWorld(world);
   expect(causes.map(({ kind, subjects }) => [kind, subjects.map(subjectName)])).toEqual([
     ['checks-timing-out', ['node02']],
     ['failed', ['iam@node02']],
   ]);
   expect(instances.get('iam@node02')).toMatchObject({
     verdict: 'down',
-    reason: saying('failed'),
+    reason: reasonWithText('failed'),
   });
   expect(reasonText(nodes.get('node02')?.reason)).toBe(
     'answers ssh, but none of 10 checks in time, iam: failed',
@@ -152,18 +156,18 @@ test('a failed unit remains a second cause, even when a service that it requires
 });
 
 test('a failed unit counts as blocked until the last check of its node has timed out', () => {
-  const timeoutsExceptNovanet: Answers = (target, atMs) =>
+  const timeoutsExceptNovanet: CheckResponder = (target, atMs) =>
     target.service === 'novanet' ? undefined : timeoutsOn('node02')(target, atMs);
-  const once = round(
-    round(withActiveUnits(rounds(worldOf(3), 3), ALL_NODES), timeoutsExceptNovanet),
+  const once = afterPoll(
+    afterPoll(withActiveUnits(afterPolls(worldWithNodes(3), 3), ALL_NODES), timeoutsExceptNovanet),
     timeoutsOn('node02'),
   );
-  const unhealthy = withFailedUnit(later(once, 1), 'iam');
-  const before = { ...unhealthy, previous: judged(unhealthy) };
+  const unhealthy = withFailedUnit(advanceClock(once, 1), 'iam');
+  const before = { ...unhealthy, previous: evaluateWorld(unhealthy) };
   expect(reasonText(before.previous.instances.get('iam@node02')?.reason)).toBe('by flaredb');
   const targets = before.targets.filter(({ instance }) => instance === 'novanet@node02');
-  const last = round({ ...before, targets }, timeoutsOn('node02'), 500);
-  expect(reasonText(judged(last).instances.get('iam@node02')?.reason)).toBe('failed');
+  const last = afterPoll({ ...before, targets }, timeoutsOn('node02'), 500);
+  expect(reasonText(evaluateWorld(last).instances.get('iam@node02')?.reason)).toBe('failed');
 });
 
 describe('the network path', () => {
@@ -175,41 +179,48 @@ describe('the network path', () => {
   test.each(['refused', 'unreachable', 'status', 'dns'] as const)(
     'is not the cause when one check fails in another way: %s',
     (kind) => {
-      const responder: Answers = (target, atMs) => {
+      const responder: CheckResponder = (target, atMs) => {
         const failure: ProbeFailureKind = target.service === 'k8shost' ? kind : 'timeout';
-        return target.node === 'node02' ? fail(atMs, failure) : undefined;
+        return target.node === 'node02' ? failingProbe(atMs, failure) : undefined;
       };
-      const world = withActiveUnits(rounds(rounds(worldOf(3), 3), 2, responder), ALL_NODES);
+      const world = withActiveUnits(afterPolls(afterPolls(worldWithNodes(3), 3), 2, responder), ALL_NODES);
       expect(causeKinds(world)).not.toContain('checks-timing-out');
     },
   );
 
   test('is not the cause when the units are inactive or not known to systemd', () => {
-    const checks = rounds(rounds(worldOf(3), 3), 2, timeoutsOn('node02'));
+    const checks = afterPolls(afterPolls(worldWithNodes(3), 3), 2, timeoutsOn('node02'));
     expect(
       causeKinds(withActiveUnits(checks, ['node02'], { active: 'failed', result: 'exit-code' })),
     ).not.toContain('checks-timing-out');
-    expect(causeKinds(looked(checks, 'node02', []))).not.toContain('checks-timing-out');
+    expect(causeKinds(withSnapshot(checks, 'node02', []))).not.toContain('checks-timing-out');
   });
 
   test('is not the cause without a recent snapshot: the node is unreachable', () => {
-    const before = rounds(withActiveUnits(rounds(worldOf(3), 3), ALL_NODES), 2, timeoutsOn('node02'));
+    const before = afterPolls(
+      withActiveUnits(afterPolls(worldWithNodes(3), 3), ALL_NODES),
+      2,
+      timeoutsOn('node02'),
+    );
     expect(causeKinds(before)).toEqual(['unreachable']);
-    expect(causeKinds(later(worldWithTimeouts(['node02']), 15_000))).toEqual(['checks-timing-out']);
-    expect(causeKinds(later(worldWithTimeouts(['node02']), 15_001))).toEqual(['unreachable']);
+    expect(causeKinds(advanceClock(worldWithTimeouts(['node02']), 15_000))).toEqual(['checks-timing-out']);
+    expect(causeKinds(advanceClock(worldWithTimeouts(['node02']), 15_001))).toEqual(['unreachable']);
   });
 
   test('is not the cause after a single failed poll', () => {
-    const world = withActiveUnits(round(rounds(worldOf(3), 3), timeoutsOn('node02')), ALL_NODES);
+    const world = withActiveUnits(
+      afterPoll(afterPolls(worldWithNodes(3), 3), timeoutsOn('node02')),
+      ALL_NODES,
+    );
     expect(causeKinds(world)).toEqual([]);
   });
 });
 
 describe('a network path fault', () => {
   test('lists the working ssh, the active units and the timed-out checks as evidence', () => {
-    const world = later(worldWithTimeouts(['node02'], ['iam', 'flashdns']), 1000);
-    const cluster = judged(world);
-    const evidence = chainFrom(cluster, 'iam@node02');
+    const world = advanceClock(worldWithTimeouts(['node02'], ['iam', 'flashdns']), 1000);
+    const cluster = evaluateWorld(world);
+    const evidence = evidenceChainOf(cluster, 'iam@node02');
     expect(evidence.map(evidenceText)).toEqual([
       'iam@node02: timeout',
       'node02: ssh answers, and systemd reports 2 units active',
@@ -219,19 +230,19 @@ describe('a network path fault', () => {
   });
 
   test('mentions in its evidence that a check got a connection', () => {
-    const responder: Answers = (target, atMs) => {
+    const responder: CheckResponder = (target, atMs) => {
       if (target.node !== 'node02') return undefined;
-      const timedOut = fail(atMs, 'timeout');
+      const timedOut = failingProbe(atMs, 'timeout');
       return target.service === 'iam' ? { ...timedOut, phases: { connectMs: 3, totalMs: 1500 } } : timedOut;
     };
-    const world = withActiveUnits(rounds(rounds(worldOf(3), 3), 2, responder), ALL_NODES);
-    const evidence = chainFrom(judged(world), 'k8shost@node02');
+    const world = withActiveUnits(afterPolls(afterPolls(worldWithNodes(3), 3), 2, responder), ALL_NODES);
+    const evidence = evidenceChainOf(evaluateWorld(world), 'k8shost@node02');
     expect(evidence[2]?.message).toMatch(/; 1 got a connection$/u);
   });
 
   test('is solved by measuring the link, then checking the firewall, and last by a longer timeout', () => {
     const world = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
-    const steps = nextSteps(judged(world));
+    const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ message, why, lastResort }) => [message, why, lastResort])).toEqual([
       [
         'measure the link to node02: ping, mtr',
@@ -246,8 +257,8 @@ describe('a network path fault', () => {
   test('is blamed on memory, not the network, when the node has no memory left', () => {
     const timedOut = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
     const host = { atMs: timedOut.nowMs, fileSystems: [], memoryKib: { total: 1000, available: 5 } };
-    const world = seen(timedOut, [{ kind: 'host', node: 'node02', host }]);
-    const cluster = judged(world);
+    const world = withObservations(timedOut, [{ kind: 'host', node: 'node02', host }]);
+    const cluster = evaluateWorld(world);
     expect(cluster.headline.cause).toMatch(/^node02 · its memory is used up · /u);
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'free memory on node02 (ps aux --sort -rss)',
@@ -259,8 +270,8 @@ describe('a network path fault', () => {
   test('is blamed on the CPU, not the network, when the node is overloaded', () => {
     const timedOut = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
     const host = { atMs: timedOut.nowMs, fileSystems: [], pressure: { cpu: 99 } };
-    const world = seen(timedOut, [{ kind: 'host', node: 'node02', host }]);
-    const cluster = judged(world);
+    const world = withObservations(timedOut, [{ kind: 'host', node: 'node02', host }]);
+    const cluster = evaluateWorld(world);
     expect(cluster.headline.cause).toMatch(/^node02 · the CPU is overloaded · /u);
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'find what keeps node02 busy (ps aux --sort -pcpu)',
@@ -268,61 +279,62 @@ describe('a network path fault', () => {
       expect.stringContaining('poll.timeout'),
     ]);
     const half = { ...host, pressure: { cpu: 50 } };
-    expect(judged(seen(timedOut, [{ kind: 'host', node: 'node02', host: half }])).headline.cause).toMatch(
-      /link/u,
-    );
+    expect(
+      evaluateWorld(withObservations(timedOut, [{ kind: 'host', node: 'node02', host: half }])).headline
+        .cause,
+    ).toMatch(/link/u);
   });
 
   test("is blamed on the CPU, not the console's network, when all nodes are overloaded", () => {
     const timedOut = worldWithTimeouts(ALL_NODES);
     const host = { atMs: timedOut.nowMs, fileSystems: [], pressure: { cpu: 99 } };
-    const world = seen(
+    const world = withObservations(
       timedOut,
       ALL_NODES.map((node) => ({ kind: 'host' as const, node, host })),
     );
-    expect(judged(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
+    expect(evaluateWorld(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
   });
 
   test('on two nodes has a first step that is expected to restore the lost quorums', () => {
     const world = worldWithTimeouts(['node02', 'node03']);
-    const steps = nextSteps(judged(world));
+    const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ regains }) => regains)).toEqual([['chainfire', 'flaredb'], [], []]);
   });
 });
 
 describe('the events of a network path fault', () => {
   const eventsBetween = (from: World, to: World) =>
-    diffEvents(judged(from), judged(to), 1)
+    diffEvents(evaluateWorld(from), evaluateWorld(to), 1)
       .filter(({ subject }) => subject.kind === 'node' || subject.kind === 'instance')
       .map(({ subject, to: verdict, reason }) =>
         subject.kind === 'instance'
           ? `${subject.service}@${subject.node} ${verdict} ${reason}`
           : `${'name' in subject ? subject.name : ''} ${verdict} ${reason}`,
       );
-  const before = (): World => withActiveUnits(rounds(worldOf(3), 3), ALL_NODES);
+  const before = (): World => withActiveUnits(afterPolls(worldWithNodes(3), 3), ALL_NODES);
   const during = worldWithTimeouts(['node02']);
 
   test('report the node once when it fails and once when it returns', () => {
     expect(eventsBetween(before(), during)).toEqual([
       'node02 down answers ssh, but none of 10 checks in time',
     ]);
-    expect(eventsBetween(during, withActiveUnits(round(during), ALL_NODES))).toEqual([
+    expect(eventsBetween(during, withActiveUnits(afterPoll(during), ALL_NODES))).toEqual([
       'node02 ok answers checks again',
     ]);
   });
 
   test('report a service that stays down after the others have returned', () => {
-    const one: Answers = (target, atMs) =>
-      target.instance === 'novanet@node02' ? fail(atMs, 'timeout') : undefined;
+    const one: CheckResponder = (target, atMs) =>
+      target.instance === 'novanet@node02' ? failingProbe(atMs, 'timeout') : undefined;
     // The earlier timeouts were attributed to the node, so the service needs one more poll to count as down.
-    expect(eventsBetween(during, withActiveUnits(rounds(during, 2, one), ALL_NODES))).toEqual([
+    expect(eventsBetween(during, withActiveUnits(afterPolls(during, 2, one), ALL_NODES))).toEqual([
       'node02 down answers checks again',
       'novanet@node02 down timeout',
     ]);
   });
 
   test('report the change from slow to unreachable', () => {
-    expect(eventsBetween(during, rounds(during, 8, timeoutsOn('node02')))).toEqual([
+    expect(eventsBetween(during, afterPolls(during, 8, timeoutsOn('node02')))).toEqual([
       'node02 down unreachable, 9 instances affected',
     ]);
   });

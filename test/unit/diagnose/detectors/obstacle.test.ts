@@ -23,15 +23,15 @@ import {
 } from '../../../helpers/screen-text.ts';
 import { instanceDown, mainProblemOf, UNIT_STOPPED } from '../problems.ts';
 import {
-  judged,
-  looked,
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  seen,
-  silentOn,
-  unit,
+  refuseConnections,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
 
 const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 } as const;
@@ -64,7 +64,7 @@ describe('the detected reason why a failed unit cannot start', () => {
       atMs: 600_000,
     });
     const why = (text: string, atMs: number, overrides: Partial<UnitFacts> = {}) =>
-      obstacleOrGuess(unit('iam.service', { ...FAILED, ...times, ...overrides }), [
+      obstacleOrGuess(makeUnit('iam.service', { ...FAILED, ...times, ...overrides }), [
         logLine(text, { atMs }),
         end,
       ])?.why;
@@ -76,8 +76,8 @@ describe('the detected reason why a failed unit cannot start', () => {
 
   test('points to the log after an immediate failure, unless another service refused a connection', () => {
     const restarted = { ...FAILED, activeEnterMs: 0, activeExitMs: 600_000, inactiveExitMs: 600_010 };
-    expect(obstacleOrGuess(unit('iam', restarted), [])?.remedy).toBe(READ_LOG);
-    expect(obstacleOrGuess(unit('iam', restarted), [logLine('db: connection refused')])).toBeUndefined();
+    expect(obstacleOrGuess(makeUnit('iam', restarted), [])?.remedy).toBe(READ_LOG);
+    expect(obstacleOrGuess(makeUnit('iam', restarted), [logLine('db: connection refused')])).toBeUndefined();
   });
 
   test.each([
@@ -126,12 +126,12 @@ describe('the detected reason why a failed unit cannot start', () => {
       'its configuration has an error',
     ],
   ])('is found in the log line "%s"', (text, why) => {
-    expect(obstacleOrGuess(unit('iam', FAILED), [logLine(text), logLine('exiting')])?.why).toBe(why);
+    expect(obstacleOrGuess(makeUnit('iam', FAILED), [logLine(text), logLine('exiting')])?.why).toBe(why);
   });
 
   test('is not a DNS failure when a Python module is missing', () => {
     const missing = logLine("ModuleNotFoundError: No module named 'yaml'");
-    expect(obstacleOrGuess(unit('iam', FAILED), [missing, logLine('exiting')])?.why ?? '').not.toContain(
+    expect(obstacleOrGuess(makeUnit('iam', FAILED), [missing, logLine('exiting')])?.why ?? '').not.toContain(
       'resolve',
     );
   });
@@ -139,13 +139,13 @@ describe('the detected reason why a failed unit cannot start', () => {
   test('is not a missing file for which the program used defaults', () => {
     const optional = logLine('open /etc/iam/extra.toml: no such file or directory, using defaults');
     expect(
-      obstacleOrGuess(unit('iam', FAILED), [optional, logLine('fatal: invalid token_ttl')]),
+      obstacleOrGuess(makeUnit('iam', FAILED), [optional, logLine('fatal: invalid token_ttl')]),
     ).toBeUndefined();
   });
 
   const reasonForLog = (...texts: readonly string[]) =>
     obstacleOrGuess(
-      unit('iam', FAILED),
+      makeUnit('iam', FAILED),
       texts.map((text) => logLine(text)),
     )?.why;
 
@@ -220,7 +220,7 @@ describe('the detected reason why a failed unit cannot start', () => {
   ])('is in the message of an error, not in what Node.js prints below it: %#', (texts, why) => {
     expect(reasonForLog(...texts)).toBe(why);
     const lines = texts.map((text) => logLine(text));
-    expect(`Error: ${errorLine(unit('iam', FAILED), lines)}`).toBe(texts[3]);
+    expect(`Error: ${errorLine(makeUnit('iam', FAILED), lines)}`).toBe(texts[3]);
   });
 
   test('is found before 20 shutdown lines, but not in a line from a minute earlier', () => {
@@ -228,8 +228,10 @@ describe('the detected reason why a failed unit cannot start', () => {
       logLine(`shutting down part ${index}`, { atMs: 60_000 + index }),
     );
     const reasonIfLoggedAt = (atMs: number) =>
-      obstacleOrGuess(unit('iam', FAILED), [logLine('open /srv/lock: permission denied', { atMs }), ...end])
-        ?.why;
+      obstacleOrGuess(makeUnit('iam', FAILED), [
+        logLine('open /srv/lock: permission denied', { atMs }),
+        ...end,
+      ])?.why;
     expect(reasonIfLoggedAt(59_990)).toBe('it has no permission for a file that it needs');
     expect(reasonIfLoggedAt(1000)).toBeUndefined();
   });
@@ -249,7 +251,7 @@ describe('the detected reason why a failed unit cannot start', () => {
       ...{ mounts: [mount], sizeKib: 1_000_000, freeKib, freeInodes },
     });
     const obstacleWithDisks = (...fileSystems: readonly FileSystem[]) =>
-      obstacleOrGuess(unit('iam', FAILED), [logLine('write /tmp/x: no space left on device')], {
+      obstacleOrGuess(makeUnit('iam', FAILED), [logLine('write /tmp/x: no space left on device')], {
         ...{ now: { atMs: 0, fileSystems } },
       });
     expect(obstacleWithDisks(disk('/', 900_000), disk('/tmp', 0))).toEqual({
@@ -268,7 +270,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     let text = 'x509: certificate has expired or is not yet valid';
     const why = (offsetMs: number, ...others: readonly number[]) =>
       obstacleOrGuess(
-        unit('iam', FAILED),
+        makeUnit('iam', FAILED),
         [logLine(text)],
         hostWithOffset(offsetMs),
         [offsetMs, ...others].map(hostWithOffset),
@@ -291,11 +293,13 @@ describe('the detected reason why a failed unit cannot start', () => {
       logLine("iam.service: Failed with result 'resources'.", { from: 'systemd' }),
     ];
     const missing = 'its environment file cannot be read';
-    expect(obstacleOrGuess(unit('iam', { ...FAILED, result: 'resources' }), systemdLines)?.why).toBe(missing);
-    expect(errorLine(unit('iam', { ...FAILED, result: 'resources' }), systemdLines)).toBe(
+    expect(obstacleOrGuess(makeUnit('iam', { ...FAILED, result: 'resources' }), systemdLines)?.why).toBe(
+      missing,
+    );
+    expect(errorLine(makeUnit('iam', { ...FAILED, result: 'resources' }), systemdLines)).toBe(
       'Failed to load environment files: No such file or directory',
     );
-    expect(obstacleOrGuess(unit('iam', FAILED), systemdLines)).toBeUndefined();
+    expect(obstacleOrGuess(makeUnit('iam', FAILED), systemdLines)).toBeUndefined();
   });
 
   test.each([
@@ -304,25 +308,25 @@ describe('the detected reason why a failed unit cannot start', () => {
     [234, 'systemd cannot run it, exit 234'],
     [3, undefined],
   ])('is derived from exit code %i, also after the start limit was hit', (exitCode, why) => {
-    expect(obstacleOrGuess(unit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
+    expect(obstacleOrGuess(makeUnit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
     const given = { ...FAILED, result: 'start-limit-hit', exitCode, execMainCode: 1 };
-    expect(obstacleOrGuess(unit('iam', given), [])?.why).toBe(why);
+    expect(obstacleOrGuess(makeUnit('iam', given), [])?.why).toBe(why);
   });
 
   test('is the memory limit after an OOM kill, whatever the unit logged', () => {
     const killed = { ...FAILED, result: 'oom-kill' };
     const limited = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 64 * 1024 ** 2 } };
-    expect(obstacleOrGuess(unit('iam', limited), [logLine('permission denied')])).toEqual({
+    expect(obstacleOrGuess(makeUnit('iam', limited), [logLine('permission denied')])).toEqual({
       why: 'it was killed at its memory limit of 64 MiB',
       remedy: 'raise MemoryMax=',
     });
     const slice = { name: 'shop.slice', limit: 1024 ** 3, used: 1020 * 1024 ** 2 };
     const inFullSlice = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2, slice } };
-    expect(obstacleOrGuess(unit('iam', inFullSlice), [])).toEqual({
+    expect(obstacleOrGuess(makeUnit('iam', inFullSlice), [])).toEqual({
       why: "it was killed at shop.slice's memory limit of 1 GiB",
       remedy: 'raise MemoryMax= of shop.slice',
     });
-    const first = (memory: UnitMemory) => obstacleOrGuess(unit('iam', { ...killed, memory }), [])?.remedy;
+    const first = (memory: UnitMemory) => obstacleOrGuess(makeUnit('iam', { ...killed, memory }), [])?.remedy;
     expect(first({})).toMatch(/^free memory on its node/u);
     expect(first({ limit: 64 * 1024 ** 2 })).toBe('raise MemoryMax=, or free memory on its node');
     expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
@@ -331,15 +335,15 @@ describe('the detected reason why a failed unit cannot start', () => {
   test('is not read from an earlier run, from systemd, or from a unit that is active', () => {
     const inUse = 'bind: address already in use';
     expect(
-      obstacleOrGuess(unit('iam', FAILED), [logLine(inUse, { invocation: 'a' }), logLine('panic')]),
+      obstacleOrGuess(makeUnit('iam', FAILED), [logLine(inUse, { invocation: 'a' }), logLine('panic')]),
     ).toBeUndefined();
-    expect(obstacleOrGuess(unit('iam', FAILED), [logLine(inUse, { from: 'systemd' })])).toBeUndefined();
-    expect(obstacleOrGuess(unit('iam'), [logLine(inUse)])).toBeUndefined();
+    expect(obstacleOrGuess(makeUnit('iam', FAILED), [logLine(inUse, { from: 'systemd' })])).toBeUndefined();
+    expect(obstacleOrGuess(makeUnit('iam'), [logLine(inUse)])).toBeUndefined();
   });
 
   test('is six failed starts by systemd, not two, or a program that cannot be executed', () => {
     const reasonAfterRestarts = (restarts: number, overrides: Partial<UnitFacts> = {}) =>
-      obstacleOrGuess(unit('iam', { ...FAILED, restarts, ...overrides }), [])?.why;
+      obstacleOrGuess(makeUnit('iam', { ...FAILED, restarts, ...overrides }), [])?.why;
     expect(reasonAfterRestarts(1)).toBeUndefined();
     expect(reasonAfterRestarts(5)).toBe('6 start attempts have failed, exit 1');
     expect(reasonAfterRestarts(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
@@ -349,7 +353,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     const reasonAfterUptime = (upMs: number, overrides: Partial<UnitFacts> = {}) => {
       const activeExitMs = 1000 + upMs;
       const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
-      return obstacleOrGuess(unit('iam', { ...FAILED, restarts: 5, ...times, ...overrides }), [])?.why;
+      return obstacleOrGuess(makeUnit('iam', { ...FAILED, restarts: 5, ...times, ...overrides }), [])?.why;
     };
     const failedStarts = '6 start attempts have failed, exit 1';
     expect(reasonAfterUptime(3_600_000)).toBeUndefined();
@@ -363,14 +367,14 @@ describe('the detected reason why a failed unit cannot start', () => {
 describe('the next steps for a unit that cannot start', () => {
   /** Three nodes. On node02, iam refuses connections, has this unit state, and has logged this text. */
   const worldWithIamDown = (facts: Partial<UnitFacts>, text = ''): World => {
-    const down = rounds(rounds(worldOf(3), 3), 3, silentOn('iam@node02'));
-    const units = down.topology.services.map(({ name }) => unit(name, name === 'iam' ? facts : {}));
-    return seen(looked(down, 'node02', units), [
+    const down = afterPolls(afterPolls(worldWithNodes(3), 3), 3, refuseConnections('iam@node02'));
+    const units = down.topology.services.map(({ name }) => makeUnit(name, name === 'iam' ? facts : {}));
+    return withObservations(withSnapshot(down, 'node02', units), [
       { kind: 'log', node: 'node02', lines: text === '' ? [] : [logLine(text)], dropped: 0 },
     ]);
   };
   const stepsIn = (world: World) =>
-    nextSteps(judged(world)).map(({ message, why, action }) => [message, why, action?.verb]);
+    nextSteps(evaluateWorld(world)).map(({ message, why, action }) => [message, why, action?.verb]);
 
   test('are to read the log and then restart, without advice guessed from the log', () => {
     expect(stepsIn(worldWithIamDown(FAILED, 'bind: address already in use'))).toEqual([
@@ -394,41 +398,45 @@ describe('the next steps for a unit that cannot start', () => {
     const world = worldWithIamDown(stopped);
     expect(stepsIn(world)).toEqual([[restartStep('iam', 'node02'), 'stopped', 'restart']]);
     const end = { atMs: world.nowMs, id: 7, unit: 'iam.service', result: 'dependency' };
-    const dropped = seen(world, [{ kind: 'job-end', node: 'node02', end }]);
+    const dropped = withObservations(world, [{ kind: 'job-end', node: 'node02', end }]);
     expect(stepsIn(dropped)[0]?.[0]).toMatch(/^start what it requires .*: iam on node02$/u);
     const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['srv-db.mount', 'other.service'] };
-    const unmounted = seen(dropped, [{ kind: 'host', node: 'node02', host }]);
+    const unmounted = withObservations(dropped, [{ kind: 'host', node: 'node02', host }]);
     expect(stepsIn(unmounted)).toEqual([
       ['repair srv-db.mount (systemctl status): iam on node02', expect.any(String), undefined],
       [restartStep('iam', 'node02'), 'stopped', 'restart'],
     ]);
-    expect(judged(unmounted).headline.sentence).toBe(
+    expect(evaluateWorld(unmounted).headline.sentence).toBe(
       downSentence('IAM', 'node02', 'a requirement failed, and srv-db.mount is down'),
     );
-    const state = { ...unmounted, cluster: judged(unmounted) };
+    const state = { ...unmounted, cluster: evaluateWorld(unmounted) };
     const plan = planRestart({ ...state, instance: 'iam@node02', sudo: true });
     expect(saferActionText(plan, state.cluster)).toMatch(/^repair srv-db\.mount .* first: /u);
-    const afterSuccessfulJob = seen(unmounted, [
+    const afterSuccessfulJob = withObservations(unmounted, [
       { kind: 'job-end', node: 'node02', end: { ...end, id: 8, result: 'done' } },
     ]);
-    expect(mainProblemOf(judged(afterSuccessfulJob))).toMatchObject(instanceDown('iam@node02', UNIT_STOPPED));
+    expect(mainProblemOf(evaluateWorld(afterSuccessfulJob))).toMatchObject(
+      instanceDown('iam@node02', UNIT_STOPPED),
+    );
   });
 
   test('name the mount also if another unit of the node was stopped by hand', () => {
-    const world = rounds(worldOf(3), 3);
+    const world = afterPolls(worldWithNodes(3), 3);
     const stopped = ['novanet', 'fiberlb', 'lightningstor'];
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 5000 };
-    const units = world.topology.services.map(({ name }) => unit(name, stopped.includes(name) ? dead : {}));
-    const silent = rounds(world, 3, silentOn(...stopped.map((name) => `${name}@node02`)));
+    const units = world.topology.services.map(({ name }) =>
+      makeUnit(name, stopped.includes(name) ? dead : {}),
+    );
+    const silent = afterPolls(world, 3, refuseConnections(...stopped.map((name) => `${name}@node02`)));
     const host = { atMs: silent.nowMs, fileSystems: [], failedUnits: ['srv-db.mount'] };
     const end = { atMs: silent.nowMs, id: 7, result: 'dependency' };
-    const down = seen(looked(silent, 'node02', units), [
+    const down = withObservations(withSnapshot(silent, 'node02', units), [
       { kind: 'host', node: 'node02', host },
       { kind: 'job-end', node: 'node02', end: { ...end, unit: 'fiberlb.service' } },
       { kind: 'job-end', node: 'node02', end: { ...end, unit: 'lightningstor.service' } },
     ]);
     expect(
-      judged(down).causes.map(({ subjects, obstacle }) => [subjects.map(subjectName), obstacle]),
+      evaluateWorld(down).causes.map(({ subjects, obstacle }) => [subjects.map(subjectName), obstacle]),
     ).toEqual([
       [['novanet@node02'], undefined],
       [['fiberlb@node02', 'lightningstor@node02'], 'a requirement failed, and srv-db.mount is down'],
@@ -436,7 +444,7 @@ describe('the next steps for a unit that cannot start', () => {
   });
 
   test('begin with the failed mount before a bring-up of several units, whose confirmation names the mount too', () => {
-    const world = rounds(worldOf(3), 3);
+    const world = afterPolls(worldWithNodes(3), 3);
     const gone = {
       active: 'inactive',
       sub: 'dead',
@@ -452,12 +460,16 @@ describe('the next steps for a unit that cannot start', () => {
       flaredb: gone,
       novanet: { ...gone, activeExitMs: 1, inactiveEnterMs: 1 },
     };
-    const units = world.topology.services.map(({ name }) => unit(name, facts[name] ?? {}));
-    const down = looked(rounds(world, 3, silentOn('flaredb@node02', 'novanet@node02')), 'node02', units);
+    const units = world.topology.services.map(({ name }) => makeUnit(name, facts[name] ?? {}));
+    const down = withSnapshot(
+      afterPolls(world, 3, refuseConnections('flaredb@node02', 'novanet@node02')),
+      'node02',
+      units,
+    );
     expect(stepsIn(down).map(([message]) => message)).toEqual(['start flaredb, novanet on node02']);
     const host = { atMs: down.nowMs, fileSystems: [], failedUnits: ['srv-db.mount'] };
     const end = { atMs: down.nowMs, id: 7, unit: 'novanet.service', result: 'dependency' };
-    const unmounted = seen(down, [
+    const unmounted = withObservations(down, [
       { kind: 'host', node: 'node02', host },
       { kind: 'job-end', node: 'node02', end },
     ]);
@@ -466,7 +478,7 @@ describe('the next steps for a unit that cannot start', () => {
       ['repair srv-db.mount (systemctl status): novanet on node02', why, undefined],
       ['start flaredb, novanet on node02', 'starts flaredb, novanet', 'bring-up'],
     ]);
-    const cluster = judged(unmounted);
+    const cluster = evaluateWorld(unmounted);
     const target = { kind: 'node', node: 'node02' } as const;
     const plan = planAction({ ...unmounted, cluster, verb: 'bring-up', target, sudo: true });
     expect(saferActionText(plan, cluster)).toBe(`repair srv-db.mount (systemctl status) first: ${why}`);

@@ -9,16 +9,16 @@ import { quorumUncertainty } from '../../../../src/act/plan/forecast.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { ProcessStats } from '../../../../src/model/process-stats.ts';
 import { downSentence } from '../../../helpers/screen-text.ts';
-import { noServer, shop, topologyOf } from '../shop.ts';
+import { haproxyWithoutServer, shopTopology, topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  rounds,
-  seen,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   type World,
+  withObservations,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
@@ -26,15 +26,15 @@ const NODES = ['node01', 'node02', 'node03'];
 const addressOf = (node: string): string => `10.0.0.${node.at(-1)}`;
 
 /** The shop after six polls, with all units active in invocation a1. */
-const runningShop = (responder?: Answers): World =>
+const runningShop = (responder?: CheckResponder): World =>
   NODES.reduce(
     (world, node) =>
-      looked(
+      withSnapshot(
         world,
         node,
-        shop.services.map((service) => unit(service.unit, { invocation: 'a1' })),
+        shopTopology.services.map((service) => makeUnit(service.unit, { invocation: 'a1' })),
       ),
-    rounds(rounds(worldWithTopology(shop, { nodes: 3 }), 3), 3, responder),
+    afterPolls(afterPolls(worldWithTopology(shopTopology, { nodes: 3 }), 3), 3, responder),
   );
 
 /** Adds the process statistics of every node, with these overrides by node name. */
@@ -42,7 +42,7 @@ const withProcessStats = (
   world: World,
   processStats: Readonly<Record<string, Partial<ProcessStats>>>,
 ): World =>
-  seen(
+  withObservations(
     world,
     NODES.map((node) => ({
       kind: 'processStats',
@@ -70,7 +70,7 @@ const withUnansweredConnections = (world: World, ...flows: readonly string[]): W
 };
 
 const causeTexts = (world: World): readonly string[] =>
-  judged(world).causes.map((cause) => `${cause.where}: ${causeText(cause)}`);
+  evaluateWorld(world).causes.map((cause) => `${cause.where}: ${causeText(cause)}`);
 
 test('a suspended process or one without file descriptors is down, although its port accepts connections', () => {
   const withRedisFault = (invocation: string, fault: 'suspended' | 'no-files') =>
@@ -78,7 +78,7 @@ test('a suspended process or one without file descriptors is down, although its 
       node02: { processes: [{ unit: 'redis.service', invocation, fault, limit: 1024 }] },
     });
   expect(causeTexts(withRedisFault('a1', 'suspended'))).toEqual(['redis on node02: suspended by a signal']);
-  expect(judged(withRedisFault('a1', 'no-files')).headline.sentence).toBe(
+  expect(evaluateWorld(withRedisFault('a1', 'no-files')).headline.sentence).toBe(
     downSentence('Redis', 'node02', 'no file descriptors left, limit 1024'),
   );
   expect(causeTexts(withRedisFault('an earlier run', 'suspended'))).toEqual([]);
@@ -105,9 +105,9 @@ test('one unanswered port counts as a network partition if the ssh port of that 
 });
 
 test('reports a failing client as a symptom of the server that does not answer its connections', () => {
-  const haproxyFailsOnNode01: Answers = (target, atMs) =>
-    target.node === 'node01' ? noServer(target, atMs) : undefined;
-  const [cause, ...others] = judged(
+  const haproxyFailsOnNode01: CheckResponder = (target, atMs) =>
+    target.node === 'node01' ? haproxyWithoutServer(target, atMs) : undefined;
+  const [cause, ...others] = evaluateWorld(
     withUnansweredConnections(runningShop(haproxyFailsOnNode01), 'node01 node02:8080'),
   ).causes;
   expect(cause).toMatchObject({ where: 'nginx on node02', explains: ['haproxy@node01'] });
@@ -120,33 +120,33 @@ test('ignores unanswered connections to outside hosts, shared addresses and port
     { host: '172.17.0.1', port: 6379 },
     { host: addressOf('node02'), port: 9 },
   ];
-  expect(judged(withProcessStats(runningShop(), { node01: { unanswered } })).verdict).toBe('ok');
+  expect(evaluateWorld(withProcessStats(runningShop(), { node01: { unanswered } })).verdict).toBe('ok');
 });
 
 test('discards the unanswered connections of a node when its ssh connection is lost', () => {
   const connection = { state: 'connecting', sinceMs: 0 } as const;
   const partitioned = withUnansweredConnections(runningShop(), 'node01 node02:6379');
-  const after = seen({ ...partitioned, previous: judged(partitioned) }, [
+  const after = withObservations({ ...partitioned, previous: evaluateWorld(partitioned) }, [
     { kind: 'connection', node: 'node01', connection },
   ]);
   expect(causeTexts(after)).toEqual([]);
 });
 
 test('a refused port is a separate cause on a node that also has unanswered connections', () => {
-  const refused: Answers = (target, atMs) =>
-    target.instance === 'nginx@node01' ? fail(atMs, 'refused') : undefined;
+  const refused: CheckResponder = (target, atMs) =>
+    target.instance === 'nginx@node01' ? failingProbe(atMs, 'refused') : undefined;
   expect(causeTexts(withUnansweredConnections(runningShop(refused), 'node01 node02:6379'))).toHaveLength(2);
 });
 
 test('members without a role keep their votes while only a client cannot reach them', () => {
-  const topology = topologyOf(
+  const topology = topologyFromYaml(
     '{ name: c, services: [{ name: mon, unit: mon.service, quorum: {}, checks: [{ id: up, kind: http, port: 80 }] }] }',
   );
   const world = NODES.reduce(
-    (one, node) => looked(one, node, [unit('mon')]),
-    rounds(worldWithTopology(topology, { nodes: 3 }), 3),
+    (one, node) => withSnapshot(one, node, [makeUnit('mon')]),
+    afterPolls(worldWithTopology(topology, { nodes: 3 }), 3),
   );
-  const cluster = judged(withUnansweredConnections(world, 'node01 node02:80', 'node01 node03:80'));
+  const cluster = evaluateWorld(withUnansweredConnections(world, 'node01 node02:80', 'node01 node03:80'));
   const { quorum } = cluster.services.get('mon') ?? {};
   expect(quorum).toMatchObject({ status: 'held', votes: 3 });
   // But an action cannot rely on them.
@@ -161,7 +161,7 @@ test('a leader without file descriptors is degraded, but remains leader while it
     { unit: 'patroni@15-shop.service', invocation: 'a1', fault: 'no-files', limit: 8 },
   ] as const;
   expect(
-    judged(withProcessStats(runningShop(), { node01: { processes } })).instances.get('patroni@node01'),
+    evaluateWorld(withProcessStats(runningShop(), { node01: { processes } })).instances.get('patroni@node01'),
   ).toMatchObject({
     verdict: 'degraded',
     raft: 'leader',
@@ -169,7 +169,9 @@ test('a leader without file descriptors is degraded, but remains leader while it
 });
 
 test('ranks a slow link above failing checks on other nodes', () => {
-  const { headline } = judged(withProcessStats(runningShop(noServer), { node02: { roundTripMs: 1000 } }));
+  const { headline } = evaluateWorld(
+    withProcessStats(runningShop(haproxyWithoutServer), { node02: { roundTripMs: 1000 } }),
+  );
   expect(headline.cause).toMatch(/^node02 · slow link/u);
 });
 
@@ -177,11 +179,12 @@ test('a slow link is a cause, unless most nodes have one', () => {
   const slow = { roundTripMs: 1000 };
   const one = withProcessStats(runningShop(), { node02: slow });
   expect(causeTexts(one)).toEqual(['node02: slow link, a round trip takes 1.0 s or more']);
-  expect(judged(one).headline).toMatchObject({
+  expect(evaluateWorld(one).headline).toMatchObject({
     verdict: 'degraded',
     sentence: 'The link to node02 is slow.',
   });
   expect(
-    judged(withProcessStats({ ...one, previous: judged(one) }, { node02: slow, node03: slow })).verdict,
+    evaluateWorld(withProcessStats({ ...one, previous: evaluateWorld(one) }, { node02: slow, node03: slow }))
+      .verdict,
   ).toBe('ok');
 });

@@ -10,7 +10,7 @@ import { statusJson } from '../../../../src/commands/status/json.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
-import { schemaJudge } from '../../../helpers/schema-judge.ts';
+import { createSchemaValidator } from '../../../helpers/schema-validator.ts';
 import {
   downSentence,
   failedWithExit,
@@ -19,29 +19,40 @@ import {
   readLogStep,
   restartStep,
 } from '../../../helpers/screen-text.ts';
-import { etcdLost, firstOf, noPrimary, noServer, shop, shopWithoutCapabilities } from '../shop.ts';
+import {
+  combineResponders,
+  etcdQuorumLost,
+  haproxyWithoutServer,
+  patroniWithoutPrimary,
+  shopTopology,
+  shopWithoutCapabilities,
+} from '../shop.ts';
 import { startIncident } from '../situations/incident.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  pass,
-  rounds,
-  sick,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withSnapshot,
+  worldWithNodes,
   worldWithTopology,
 } from '../world.ts';
 
 /** The shop after 24 s without an etcd quorum, a Patroni primary or a server behind HAProxy. */
 const afterEtcdOutage = (): World =>
-  rounds(rounds(worldWithTopology(shop, { nodes: 3 }), 3), 12, firstOf(etcdLost, noPrimary, noServer));
+  afterPolls(
+    afterPolls(worldWithTopology(shopTopology, { nodes: 3 }), 3),
+    12,
+    combineResponders(etcdQuorumLost, patroniWithoutPrimary, haproxyWithoutServer),
+  );
 
 /** The headline, its cause without the age, and the next steps. */
 const headlineAndSteps = (world: World): readonly string[] => {
-  const cluster = judged(world);
+  const cluster = evaluateWorld(world);
   const { sentence, cause = '' } = cluster.headline;
   const steps = nextSteps(cluster).map(({ message }) => message);
   return [sentence, cause.replace(/ · first seen.*| · \d+ s ago.*/u, ''), ...steps];
@@ -49,7 +60,11 @@ const headlineAndSteps = (world: World): readonly string[] => {
 
 describe('a service whose dependency has regained its quorum', () => {
   it('is reported as recovering, with a step to wait for it', () => {
-    expect(headlineAndSteps(rounds(afterEtcdOutage(), 1, firstOf(noPrimary, noServer)))).toEqual([
+    expect(
+      headlineAndSteps(
+        afterPolls(afterEtcdOutage(), 1, combineResponders(patroniWithoutPrimary, haproxyWithoutServer)),
+      ),
+    ).toEqual([
       'etcd is back, and Patroni is recovering: no leader.',
       'patroni · no leader',
       'wait for patroni',
@@ -57,12 +72,14 @@ describe('a service whose dependency has regained its quorum', () => {
   });
 
   it('reports only its own user impact while it recovers', () => {
-    const lostPlain = rounds(
-      rounds(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3),
+    const lostPlain = afterPolls(
+      afterPolls(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3),
       12,
-      firstOf(etcdLost, noPrimary, noServer),
+      combineResponders(etcdQuorumLost, patroniWithoutPrimary, haproxyWithoutServer),
     );
-    const { sentence, users } = judged(rounds(lostPlain, 1, firstOf(noPrimary, noServer))).headline;
+    const { sentence, users } = evaluateWorld(
+      afterPolls(lostPlain, 1, combineResponders(patroniWithoutPrimary, haproxyWithoutServer)),
+    ).headline;
     expect([sentence, users]).toEqual([
       'etcd is back, and Patroni is recovering: no leader.',
       'No data can be read or written.',
@@ -70,30 +87,41 @@ describe('a service whose dependency has regained its quorum', () => {
   });
 
   it('names the originally lost service, also if it depends on that service indirectly', () => {
-    const world = rounds(afterEtcdOutage(), 7, firstOf(noPrimary, noServer));
-    expect(headlineAndSteps(rounds(world, 1, noServer))[0]).toBe(
+    const world = afterPolls(
+      afterEtcdOutage(),
+      7,
+      combineResponders(patroniWithoutPrimary, haproxyWithoutServer),
+    );
+    expect(headlineAndSteps(afterPolls(world, 1, haproxyWithoutServer))[0]).toBe(
       'etcd is back, and HAProxy is recovering: 503 status down.',
     );
-    expect(headlineAndSteps(rounds(world, 1))[0]).toBe(healthySentence(5, 3));
+    expect(headlineAndSteps(afterPolls(world, 1))[0]).toBe(healthySentence(5, 3));
   });
 
   it('gives a JSON status that matches the schema during the outage and the recovery', () => {
-    const validate = schemaJudge('status');
-    for (const world of [afterEtcdOutage(), rounds(afterEtcdOutage(), 1, firstOf(noPrimary, noServer))]) {
-      const json: unknown = JSON.parse(statusJson(judged(world)));
+    const validate = createSchemaValidator('status');
+    for (const world of [
+      afterEtcdOutage(),
+      afterPolls(afterEtcdOutage(), 1, combineResponders(patroniWithoutPrimary, haproxyWithoutServer)),
+    ]) {
+      const json: unknown = JSON.parse(statusJson(evaluateWorld(world)));
       expect(validate(json)).toEqual([]);
     }
   });
 
   it('is not marked as recovering before the quorum has returned', () => {
-    const noChainfire: Answers = (target, atMs) =>
-      target.service === 'chainfire' ? fail(atMs, 'refused') : undefined;
-    const flaredbDisconnected: Answers = (target, atMs) =>
-      target.service === 'flaredb' ? sick(atMs, { chainfire: 'disconnected' }) : undefined;
-    const slow: Answers = (target, atMs) =>
-      target.service === 'flaredb' ? pass(target, atMs, {}, 1400) : undefined;
-    const blocked = rounds(rounds(worldOf(3), 3), 3, firstOf(noChainfire, flaredbDisconnected));
-    const { causes } = judged(rounds(blocked, 3, firstOf(noChainfire, slow)));
+    const noChainfire: CheckResponder = (target, atMs) =>
+      target.service === 'chainfire' ? failingProbe(atMs, 'refused') : undefined;
+    const flaredbDisconnected: CheckResponder = (target, atMs) =>
+      target.service === 'flaredb' ? unhealthyResponse(atMs, { chainfire: 'disconnected' }) : undefined;
+    const slow: CheckResponder = (target, atMs) =>
+      target.service === 'flaredb' ? passingProbe(target, atMs, {}, 1400) : undefined;
+    const blocked = afterPolls(
+      afterPolls(worldWithNodes(3), 3),
+      3,
+      combineResponders(noChainfire, flaredbDisconnected),
+    );
+    const { causes } = evaluateWorld(afterPolls(blocked, 3, combineResponders(noChainfire, slow)));
     expect(causes.map(({ kind, recoveringAfter }) => [kind, recoveringAfter])).toEqual([
       ['unhealthy', undefined],
       ['slow', undefined],
@@ -101,7 +129,11 @@ describe('a service whose dependency has regained its quorum', () => {
   });
 
   it('is the cause if it does not recover in time', () => {
-    const late = rounds(afterEtcdOutage(), 25, firstOf(noPrimary, noServer));
+    const late = afterPolls(
+      afterEtcdOutage(),
+      25,
+      combineResponders(patroniWithoutPrimary, haproxyWithoutServer),
+    );
     expect(headlineAndSteps(late)).toEqual([
       'Patroni has no leader: 3 of 3 members answer.',
       'patroni · no leader',
@@ -111,14 +143,14 @@ describe('a service whose dependency has regained its quorum', () => {
   });
 
   it('is the cause if its unit has failed meanwhile', () => {
-    const recoveringWorld = rounds(afterEtcdOutage(), 2, firstOf(noServer));
+    const recoveringWorld = afterPolls(afterEtcdOutage(), 2, combineResponders(haproxyWithoutServer));
     const failed = ['node01', 'node02', 'node03'].reduce(
       (world, node) =>
-        looked(world, node, [
-          unit('haproxy', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 }),
+        withSnapshot(world, node, [
+          makeUnit('haproxy', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 }),
         ]),
-      rounds(recoveringWorld, 2, (target, atMs) =>
-        target.service === 'haproxy' ? fail(atMs, 'refused') : undefined,
+      afterPolls(recoveringWorld, 2, (target, atMs) =>
+        target.service === 'haproxy' ? failingProbe(atMs, 'refused') : undefined,
       ),
     );
     expect(headlineAndSteps(failed)[0]).toBe(downSentence('HAProxy', 'all 3 nodes', failedWithExit(1)));
@@ -129,7 +161,7 @@ describe('a cluster whose quorum comes back', () => {
   const incident = startIncident(3);
   incident.crash('chainfire.service', ['node02', 'node03']);
   incident.wait();
-  incident.mend();
+  incident.repairAll();
   const history: Cluster[] = [];
   const outagesWithoutSteps: string[] = [];
   const proposedSteps = new Set<string>();

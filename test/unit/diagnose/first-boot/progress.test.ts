@@ -7,7 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { failedWithExit } from '../../../helpers/screen-text.ts';
-import { entryOf, firstBoot, progressOf, shown, statesOf } from './looks.ts';
+import { entryOf, firstBootSnapshot, progressOf, recordedUnits, statesOf } from './snapshots.ts';
 
 /** A copy of the snapshot in which one unit has these facts. */
 const withUnitChange = (
@@ -21,7 +21,7 @@ const withUnitChange = (
 
 describe('a first boot', () => {
   test('begins with chainfire, and everything else waits for it', () => {
-    const progress = progressOf(firstBoot(1));
+    const progress = progressOf(firstBootSnapshot(1));
     expect(progress).toMatchObject({ phase: 'booting', done: 1, total: 15, isLongPast: false });
     expect(statesOf(progress).slice(0, 4)).toEqual([
       'network-online done',
@@ -41,7 +41,7 @@ describe('a first boot', () => {
   });
 
   test('measures times from the start of the first service, by the clock of the node', () => {
-    const progress = progressOf(firstBoot(6));
+    const progress = progressOf(firstBootSnapshot(6));
     const chainfire = entryOf(progress, 'chainfire');
     expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, message: 'took 0:10' });
     expect(chainfire.endMs).toBeCloseTo(10_112.84, 1);
@@ -54,14 +54,14 @@ describe('a first boot', () => {
   });
 
   test('never loses progress from one snapshot to the next', () => {
-    const done = Array.from({ length: 12 }, (_, index) => progressOf(firstBoot(index + 1)).done);
+    const done = Array.from({ length: 12 }, (_, index) => progressOf(firstBootSnapshot(index + 1)).done);
     expect(done).toEqual(done.toSorted((a, b) => a - b));
     expect(done[0]).toBe(1);
     expect(done.at(-1)).toBe(12);
   });
 
   test('names a queued job that is not a start', () => {
-    const snapshot = firstBoot(6);
+    const snapshot = firstBootSnapshot(6);
     const id = snapshot.units.find(({ unit }) => unit === 'k8shost.service')?.job ?? 0;
     const entryWithJob = (type: string, unit = 'k8shost.service'): string => {
       const progress = progressOf({ ...snapshot, jobs: [{ id, unit, type, state: 'waiting' }] });
@@ -76,9 +76,9 @@ describe('a first boot', () => {
   });
 
   test('names a unit that has no job because its start was cancelled', () => {
-    const booting = progressOf(firstBoot(6));
+    const booting = progressOf(firstBootSnapshot(6));
     expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', message: 'not queued by systemd' });
-    const finishedBoot = progressOf({ ...firstBoot(12), systemState: 'running' });
+    const finishedBoot = progressOf({ ...firstBootSnapshot(12), systemState: 'running' });
     expect(finishedBoot.phase).toBe('unfinished');
     expect(entryOf(finishedBoot, 'novanet')).toMatchObject({ state: 'not-started' });
     expect(finishedBoot.etaMs).toBeUndefined();
@@ -87,13 +87,13 @@ describe('a first boot', () => {
 
   test('does not wait for a service that systemd skipped', () => {
     const skipped = { active: 'inactive', sub: 'dead', job: 0, condition: false, conditionMs: 1_350_000 };
-    const progress = progressOf(withUnitChange(firstBoot(6), 'flaredb.service', skipped));
+    const progress = progressOf(withUnitChange(firstBootSnapshot(6), 'flaredb.service', skipped));
     expect(entryOf(progress, 'flaredb').state).toBe('not-started');
     expect(entryOf(progress, 'lightningstor').waitsFor).toBeUndefined();
   });
 
   test('is not late before twice the documented time', () => {
-    const snapshot = firstBoot(1);
+    const snapshot = firstBootSnapshot(1);
     const chainfireAfterSeconds = (seconds: number) =>
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
     expect(chainfireAfterSeconds(19.9)).toMatchObject({
@@ -109,20 +109,20 @@ describe('a first boot', () => {
   });
 
   test('marks the node that is furthest behind', () => {
-    const snapshot = firstBoot(2);
+    const snapshot = firstBootSnapshot(2);
     const ahead = { ...snapshot, monotonicMs: (snapshot.monotonicMs ?? 0) + 1000 };
-    const { nodes } = progressOf(ahead, snapshot, firstBoot(1));
+    const { nodes } = progressOf(ahead, snapshot, firstBootSnapshot(1));
     expect(nodes.map(({ isLast }) => isLast)).toEqual([false, false, true]);
   });
 });
 
 describe('a failed boot entry', () => {
-  const [join, flaredbJoin] = shown('join-fail-state.out');
+  const [join, flaredbJoin] = recordedUnits('join-fail-state.out');
   /** A finished boot in which chainfire cannot join: systemd reports running and has no jobs left. */
   const finishedBoot = {
     monotonicMs: 1_368_000,
     systemState: 'running',
-    units: firstBoot(12).units.map((unit) =>
+    units: firstBootSnapshot(12).units.map((unit) =>
       unit.unit === 'chainfire-cluster-join.service'
         ? { ...unit, ...join, stateChangeMs: 1_365_000, restartMs: 10_000 }
         : unit.unit === 'flaredb-cluster-join.service'
@@ -183,7 +183,7 @@ describe('a failed boot entry', () => {
   });
 
   test('is named as the reason for the delay before an entry that is only slow', () => {
-    const progress = progressOf(firstBoot(6), finishedBoot);
+    const progress = progressOf(firstBootSnapshot(6), finishedBoot);
     expect(progress.phase).toBe('booting');
     expect(progress.heldBy?.node).toBe('node02');
     expect(progress.etaMs).toBeUndefined();
@@ -192,7 +192,7 @@ describe('a failed boot entry', () => {
   test('is reported for a service whose unit is missing, whereas a missing step is left out', () => {
     const missingUnit = { load: 'not-found', active: 'inactive', sub: 'dead' } as const;
     const snapshot = withUnitChange(
-      withUnitChange(firstBoot(12), 'k8shost.service', missingUnit),
+      withUnitChange(firstBootSnapshot(12), 'k8shost.service', missingUnit),
       'iam-initial-setup.service',
       missingUnit,
     );
@@ -201,7 +201,8 @@ describe('a failed boot entry', () => {
     expect(statesOf(progress).some((line) => line.startsWith('iam-initial-setup'))).toBe(false);
     expect(progress.total).toBe(14);
     expect(
-      progressOf(withUnitChange(firstBoot(12), 'iam-initial-setup.service', { load: 'masked' })).total,
+      progressOf(withUnitChange(firstBootSnapshot(12), 'iam-initial-setup.service', { load: 'masked' }))
+        .total,
     ).toBe(14);
   });
 });
@@ -210,7 +211,7 @@ describe('a finished boot', () => {
   const ready = {
     monotonicMs: 1_368_000,
     systemState: 'running',
-    units: firstBoot(12).units.map((unit) =>
+    units: firstBootSnapshot(12).units.map((unit) =>
       unit.active === 'active'
         ? unit
         : {
@@ -309,7 +310,11 @@ describe('a finished boot', () => {
   });
 
   test('marks the units that an operator stopped as not-started', () => {
-    const stopped = { monotonicMs: 1_000_000, systemState: 'running', units: shown('show-after-stop.out') };
+    const stopped = {
+      monotonicMs: 1_000_000,
+      systemState: 'running',
+      units: recordedUnits('show-after-stop.out'),
+    };
     const progress = progressOf(stopped);
     expect(statesOf(progress).filter((line) => line.endsWith('not-started'))).toEqual([
       'chainfire not-started',
@@ -324,14 +329,19 @@ describe('a finished boot', () => {
 
   test('is not compared with the newer boot of another node', () => {
     const old = { ...ready, monotonicMs: 1_368_000 + HOUR };
-    const [first, second] = progressOf(old, firstBoot(6)).nodes;
+    const [first, second] = progressOf(old, firstBootSnapshot(6)).nodes;
     expect(first?.isFromEarlierBoot).toBe(true);
     expect(second?.isFromEarlierBoot).toBe(false);
   });
 });
 
 describe('a unit that a timer or a socket starts', () => {
-  const units = firstBoot(12).units.map((one) => ({ ...one, active: 'active', sub: 'running', job: 0 }));
+  const units = firstBootSnapshot(12).units.map((one) => ({
+    ...one,
+    active: 'active',
+    sub: 'running',
+    job: 0,
+  }));
   const finishedBoot = { monotonicMs: 1_400_000, systemState: 'running', units };
   const idle = { active: 'inactive', sub: 'dead' };
 
@@ -362,7 +372,7 @@ describe('nodes without data', () => {
   });
 
   test('count as unfinished', () => {
-    const progress = progressOf(firstBoot(12), undefined);
+    const progress = progressOf(firstBootSnapshot(12), undefined);
     expect(progress.total).toBe(30);
     expect(progress.nodes[1]).toMatchObject({ hasSnapshot: false, done: 0 });
   });

@@ -7,64 +7,66 @@
 import { describe, expect, test } from 'vitest';
 import { serviceLoss } from '../../../../src/diagnose/detectors/service-loss.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
-import { saying } from '../../../helpers/saying.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  rounds,
-  sick,
-  unit,
+  passingProbe,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
 
-const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => afterPolls(worldWithNodes(nodes), 3);
 /** The lines of the headline, without the parts of the cause. */
 const headlineOf = (world: World) => {
-  const { causes: _causes, ...lines } = judged(world).headline;
+  const { causes: _causes, ...lines } = evaluateWorld(world).headline;
   return lines;
 };
 const timeoutsOn =
-  (...nodes: readonly string[]): Answers =>
+  (...nodes: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+    nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 const refusedOn =
-  (service: string, ...nodes: readonly string[]): Answers =>
+  (service: string, ...nodes: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    target.service === service && nodes.includes(target.node) ? fail(atMs, 'refused') : undefined;
+    target.service === service && nodes.includes(target.node) ? failingProbe(atMs, 'refused') : undefined;
 
 /** Chainfire is down on node02 and node03, flaredb and iam return 503, and DNS times out on node02. */
-const quorumLost: Answers = (target, atMs) => {
+const quorumLost: CheckResponder = (target, atMs) => {
   if (target.service === 'chainfire') {
     return target.node === 'node01'
-      ? sick(atMs, { status: 'degraded', raft: 'candidate', term: 5, cluster_size: 1 })
-      : fail(atMs, 'refused');
+      ? unhealthyResponse(atMs, { status: 'degraded', raft: 'candidate', term: 5, cluster_size: 1 })
+      : failingProbe(atMs, 'refused');
   }
   if (target.service === 'flaredb') {
     const raft = target.node === 'node01' ? 'leader' : 'follower';
-    return sick(atMs, { status: 'degraded', raft, chainfire: 'disconnected' });
+    return unhealthyResponse(atMs, { status: 'degraded', raft, chainfire: 'disconnected' });
   }
-  if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
-  if (target.instance === 'flashdns@node02' && target.spec.kind === 'dns') return fail(atMs, 'timeout');
+  if (target.service === 'iam')
+    return unhealthyResponse(atMs, { status: 'degraded', database: 'disconnected' });
+  if (target.instance === 'flashdns@node02' && target.spec.kind === 'dns')
+    return failingProbe(atMs, 'timeout');
   return undefined;
 };
 
 describe('a lost quorum', () => {
   const failed = { result: 'exit-code', exitCode: 3 } as const;
-  const afterFailedPolls = rounds(healthyWorld(), 2, quorumLost);
-  const withFailedUnits = looked(
-    looked(afterFailedPolls, 'node02', [
-      unit('chainfire', { ...failed, active: 'failed', sub: 'failed', restarts: 5 }),
+  const afterFailedPolls = afterPolls(healthyWorld(), 2, quorumLost);
+  const withFailedUnits = withSnapshot(
+    withSnapshot(afterFailedPolls, 'node02', [
+      makeUnit('chainfire', { ...failed, active: 'failed', sub: 'failed', restarts: 5 }),
     ]),
     'node03',
     [
-      unit('chainfire', {
+      makeUnit('chainfire', {
         ...failed,
         active: 'activating',
         sub: 'auto-restart',
@@ -73,8 +75,8 @@ describe('a lost quorum', () => {
       }),
     ],
   );
-  const world = later(withFailedUnits, 42_000);
-  const state = judged(world);
+  const world = advanceClock(withFailedUnits, 42_000);
+  const state = evaluateWorld(world);
 
   test('has a headline with the loss, the impact on users and the cause', () => {
     expect(headlineOf(world)).toEqual({
@@ -87,7 +89,7 @@ describe('a lost quorum', () => {
   });
 
   test('gives every service and member its own verdict and reason', () => {
-    const cluster = judged(withFailedUnits);
+    const cluster = evaluateWorld(withFailedUnits);
     const rows = [...cluster.services.values()].map((service) => [
       service.name,
       service.verdict,
@@ -130,8 +132,8 @@ describe('a lost quorum', () => {
 
 describe('the headline', () => {
   test('says that the nodes are being checked before there is data', () => {
-    expect(headlineOf(worldOf(3))).toEqual({ verdict: 'unknown', sentence: 'Checking 3 nodes …' });
-    expect(headlineOf(worldOf(1)).sentence).toBe('Checking 1 node …');
+    expect(headlineOf(worldWithNodes(3))).toEqual({ verdict: 'unknown', sentence: 'Checking 3 nodes …' });
+    expect(headlineOf(worldWithNodes(1)).sentence).toBe('Checking 1 node …');
   });
 
   test('says that all services are healthy', () => {
@@ -139,34 +141,38 @@ describe('the headline', () => {
       verdict: 'ok',
       sentence: 'All 9 services on 3 nodes are healthy.',
     });
-    expect(headlineOf(rounds(worldOf(1, ['iam']), 2)).sentence).toBe('IAM on 1 node is healthy.');
+    expect(headlineOf(afterPolls(worldWithNodes(1, ['iam']), 2)).sentence).toBe('IAM on 1 node is healthy.');
   });
 
   test('names an unreachable node and the risk for the quorums', () => {
-    expect(headlineOf(rounds(healthyWorld(), 8, timeoutsOn('node02')))).toEqual({
+    expect(headlineOf(afterPolls(healthyWorld(), 8, timeoutsOn('node02')))).toEqual({
       causeLabel: 'cause',
       verdict: 'degraded',
       sentence: 'node02 is unreachable, which affects 9 instances. Quorum holds, 2 of 3.',
       users: 'Pods are degraded. One more failure loses the Chainfire or FlareDB quorum.',
       cause: 'node02 · no answer to any check · first seen 12 s ago',
     });
-    expect(headlineOf(rounds(healthyWorld(5), 2, timeoutsOn('node02'))).users).toBe('Pods are degraded.');
+    expect(headlineOf(afterPolls(healthyWorld(5), 2, timeoutsOn('node02'))).users).toBe('Pods are degraded.');
   });
 
   test('does not mention a quorum when the unreachable node has no quorum member', () => {
-    const world = rounds(rounds(worldOf(3, ['plasmavmc', 'novanet']), 3), 2, timeoutsOn('node02'));
+    const world = afterPolls(
+      afterPolls(worldWithNodes(3, ['plasmavmc', 'novanet']), 3),
+      2,
+      timeoutsOn('node02'),
+    );
     expect(headlineOf(world)).toMatchObject({
       verdict: 'degraded',
       sentence: 'node02 is unreachable, which affects 2 instances.',
     });
-    expect(judged(world).services.get('novanet')).toMatchObject({
+    expect(evaluateWorld(world).services.get('novanet')).toMatchObject({
       verdict: 'degraded',
-      reason: saying('2 of 3 up, node02 unreachable'),
+      reason: reasonWithText('2 of 3 up, node02 unreachable'),
     });
   });
 
   test('names a service that runs only on the unreachable node', () => {
-    const base = worldOf(3, ['plasmavmc', 'novanet']);
+    const base = worldWithNodes(3, ['plasmavmc', 'novanet']);
     const inventory = {
       ...base.inventory,
       nodes: base.inventory.nodes.map((node) =>
@@ -176,7 +182,7 @@ describe('the headline', () => {
     const targets = base.targets.filter(
       (target) => target.service === 'plasmavmc' || target.node === 'node02',
     );
-    const world = rounds(rounds({ ...base, inventory, targets }, 3), 2, timeoutsOn('node02'));
+    const world = afterPolls(afterPolls({ ...base, inventory, targets }, 3), 2, timeoutsOn('node02'));
     expect(headlineOf(world)).toMatchObject({
       verdict: 'down',
       sentence: 'NovaNET is down on node02: node unreachable.',
@@ -185,7 +191,7 @@ describe('the headline', () => {
   });
 
   test('reports the lost quorum when two of three nodes are unreachable, with the nodes as cause', () => {
-    const lines = headlineOf(rounds(healthyWorld(), 2, timeoutsOn('node02', 'node03')));
+    const lines = headlineOf(afterPolls(healthyWorld(), 2, timeoutsOn('node02', 'node03')));
     expect(lines.sentence).toBe('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.');
     expect(lines.cause).toBe('node02, node03 · no answer to any check · first seen 0 s ago');
     // Virtual machines on unreachable nodes are not reported as unaffected.
@@ -193,15 +199,17 @@ describe('the headline', () => {
   });
 
   test('suggests a fault between this host and the nodes when all nodes are unreachable', () => {
-    expect(headlineOf(rounds(healthyWorld(), 2, timeoutsOn('node01', 'node02', 'node03')))).toMatchObject({
-      verdict: 'down',
-      sentence: 'All 3 nodes are unreachable.',
-      users: 'If it works for others, the fault is between this host and the nodes.',
-    });
+    expect(headlineOf(afterPolls(healthyWorld(), 2, timeoutsOn('node01', 'node02', 'node03')))).toMatchObject(
+      {
+        verdict: 'down',
+        sentence: 'All 3 nodes are unreachable.',
+        users: 'If it works for others, the fault is between this host and the nodes.',
+      },
+    );
   });
 
   test('reports no user impact when a service is down on one node only', () => {
-    expect(headlineOf(rounds(healthyWorld(), 2, refusedOn('plasmavmc', 'node02')))).toEqual({
+    expect(headlineOf(afterPolls(healthyWorld(), 2, refusedOn('plasmavmc', 'node02')))).toEqual({
       causeLabel: 'symptom',
       verdict: 'degraded',
       sentence: 'PlasmaVMC is down on node02: refused.',
@@ -213,30 +221,32 @@ describe('the headline', () => {
 
   test('lists what fails for users when a service is down on all nodes', () => {
     expect(
-      headlineOf(rounds(healthyWorld(), 2, refusedOn('plasmavmc', 'node01', 'node02', 'node03'))),
+      headlineOf(afterPolls(healthyWorld(), 2, refusedOn('plasmavmc', 'node01', 'node02', 'node03'))),
     ).toMatchObject({
       verdict: 'down',
       sentence: 'PlasmaVMC is down on all 3 nodes: refused.',
       users: 'New VMs fail. Metrics are degraded. Running VMs are not affected.',
     });
     expect(
-      headlineOf(rounds(healthyWorld(), 2, refusedOn('flashdns', 'node01', 'node02', 'node03'))).users,
+      headlineOf(afterPolls(healthyWorld(), 2, refusedOn('flashdns', 'node01', 'node02', 'node03'))).users,
     ).toBe('New VMs (derived) fail. DNS lookups are degraded. Existing connections are not affected.');
   });
 
   test('says how safe a quorum still is when one member is down', () => {
-    expect(headlineOf(rounds(healthyWorld(), 2, refusedOn('chainfire', 'node03')))).toMatchObject({
+    expect(headlineOf(afterPolls(healthyWorld(), 2, refusedOn('chainfire', 'node03')))).toMatchObject({
       sentence: 'Chainfire is down on node03: refused.',
       users: 'No user impact yet. One more Chainfire failure loses the quorum.',
     });
-    expect(headlineOf(rounds(healthyWorld(5), 2, refusedOn('chainfire', 'node03'))).users).toBe(
+    expect(headlineOf(afterPolls(healthyWorld(5), 2, refusedOn('chainfire', 'node03'))).users).toBe(
       'Quorum holds, 4 of 5, 3 needed.',
     );
   });
 
   test('calls a service degraded when one of its two checks fails', () => {
-    const world = rounds(healthyWorld(), 2, (target, atMs) =>
-      target.instance === 'flashdns@node02' && target.spec.kind === 'dns' ? fail(atMs, 'timeout') : undefined,
+    const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
+      target.instance === 'flashdns@node02' && target.spec.kind === 'dns'
+        ? failingProbe(atMs, 'timeout')
+        : undefined,
     );
     expect(headlineOf(world)).toEqual({
       causeLabel: 'symptom',
@@ -250,10 +260,10 @@ describe('the headline', () => {
 
   test('reports a slow service in the same words, whatever its latency', () => {
     const slow =
-      (ms: number): Answers =>
+      (ms: number): CheckResponder =>
       (target, atMs) =>
-        target.instance === 'fiberlb@node02' ? pass(target, atMs, {}, ms) : undefined;
-    const world = rounds(healthyWorld(), 2, slow(812));
+        target.instance === 'fiberlb@node02' ? passingProbe(target, atMs, {}, ms) : undefined;
+    const world = afterPolls(healthyWorld(), 2, slow(812));
     expect(headlineOf(world)).toEqual({
       causeLabel: 'symptom',
       verdict: 'degraded',
@@ -262,12 +272,12 @@ describe('the headline', () => {
       isUnexplained: true,
       cause: 'fiberlb on node02 · slow · first seen 0 s ago',
     });
-    expect(headlineOf(rounds(world, 1, slow(935))).sentence).toBe('FiberLB is slow on node02.');
+    expect(headlineOf(afterPolls(world, 1, slow(935))).sentence).toBe('FiberLB is slow on node02.');
   });
 
   test('reports the expired certificate of a node once, not for each service', () => {
-    const world = rounds(healthyWorld(), 2, (target, atMs) =>
-      target.node === 'node02' && target.spec.kind !== 'dns' ? fail(atMs, 'tls-expired') : undefined,
+    const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
+      target.node === 'node02' && target.spec.kind !== 'dns' ? failingProbe(atMs, 'tls-expired') : undefined,
     );
     expect(headlineOf(world).sentence).toBe(
       'The certificate of node02 has expired: 9 services there cannot be trusted.',
@@ -275,41 +285,47 @@ describe('the headline', () => {
   });
 
   test('counts the ready instances while the cluster or one instance starts', () => {
-    const silent: Answers = (target, atMs) => (target.node === 'node01' ? undefined : fail(atMs, 'refused'));
+    const silent: CheckResponder = (target, atMs) =>
+      target.node === 'node01' ? undefined : failingProbe(atMs, 'refused');
     const withAllUnitsStarting = (node: string, world: World) =>
-      looked(
+      withSnapshot(
         world,
         node,
         world.topology.services.map((service) =>
-          unit(service.name, { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 }),
+          makeUnit(service.name, {
+            active: 'activating',
+            sub: 'start',
+            inactiveExitMs: NODE_CLOCK_MS - 1000,
+          }),
         ),
       );
     const boot = withAllUnitsStarting(
       'node03',
-      withAllUnitsStarting('node02', rounds(worldOf(3), 2, silent)),
+      withAllUnitsStarting('node02', afterPolls(worldWithNodes(3), 2, silent)),
     );
     expect(headlineOf(boot)).toMatchObject({
       verdict: 'starting',
       sentence: 'Cluster is starting: 9 of 27 instances ready.',
       cause: 'chainfire on node02 · 0:01 of about 0:10',
     });
-    const one = looked(rounds(healthyWorld(), 2, refusedOn('iam', 'node02')), 'node02', [
-      unit('iam', { activeEnterMs: NODE_CLOCK_MS - 2000 }),
+    const one = withSnapshot(afterPolls(healthyWorld(), 2, refusedOn('iam', 'node02')), 'node02', [
+      makeUnit('iam', { activeEnterMs: NODE_CLOCK_MS - 2000 }),
     ]);
     expect(headlineOf(one).sentence).toBe('IAM is starting on node02: 26 of 27 instances ready.');
   });
 
   test('warns that the screen may be out of date when no data arrives', () => {
-    expect(headlineOf(later(healthyWorld(), 60_000)).sentence).toBe(
+    expect(headlineOf(advanceClock(healthyWorld(), 60_000)).sentence).toBe(
       'No data for 1 min. This screen may be out of date.',
     );
   });
 
   test('names the worst of several causes and counts the others', () => {
-    const world = rounds(healthyWorld(), 2, (target, atMs) => {
-      if (target.instance === 'flashdns@node01' && target.spec.kind === 'dns') return fail(atMs, 'timeout');
+    const world = afterPolls(healthyWorld(), 2, (target, atMs) => {
+      if (target.instance === 'flashdns@node01' && target.spec.kind === 'dns')
+        return failingProbe(atMs, 'timeout');
       return target.instance === 'fiberlb@node02'
-        ? pass(target, atMs, { status: 'unhealthy' })
+        ? passingProbe(target, atMs, { status: 'unhealthy' })
         : refusedOn('k8shost', 'node03')(target, atMs);
     });
     expect(headlineOf(world).sentence).toBe('K8sHost is down on node03: refused.');
@@ -318,9 +334,9 @@ describe('the headline', () => {
 });
 
 test('only the age in the headline changes when the same facts are evaluated later', () => {
-  const world = rounds(healthyWorld(), 2, refusedOn('plasmavmc', 'node02'));
+  const world = afterPolls(healthyWorld(), 2, refusedOn('plasmavmc', 'node02'));
   const now = headlineOf(world);
-  const threeSecondsLater = headlineOf(later(world, 3000));
+  const threeSecondsLater = headlineOf(advanceClock(world, 3000));
   expect(threeSecondsLater.cause).toBe('plasmavmc on node02 · refused · first seen 3 s ago');
   expect({ ...threeSecondsLater, cause: now.cause }).toEqual(now);
 });
@@ -346,14 +362,14 @@ test('suggests a wrong topology if no node has any of its units', () => {
   const withoutUnitsOn = (world: World, ...nodes: readonly string[]): World =>
     nodes.reduce(
       (all, node) =>
-        looked(
+        withSnapshot(
           all,
           node,
-          all.topology.services.map(({ name }) => unit(name, missingUnit)),
+          all.topology.services.map(({ name }) => makeUnit(name, missingUnit)),
         ),
       world,
     );
-  const refused = rounds(worldOf(2), 3, (_, atMs) => fail(atMs, 'refused'));
+  const refused = afterPolls(worldWithNodes(2), 3, (_, atMs) => failingProbe(atMs, 'refused'));
   expect(headlineOf(withoutUnitsOn(refused, 'node01', 'node02'))).toEqual({
     causeLabel: 'cause',
     verdict: 'down',

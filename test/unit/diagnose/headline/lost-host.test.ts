@@ -3,26 +3,26 @@ import { expect, it } from 'vitest';
 import { headlineClues } from '../../../../src/diagnose/clues/clues.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
-import { topologyOf } from '../shop.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  rounds,
-  START,
-  seen,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  START_MS,
   type World,
+  withObservations,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
-const timeouts: Answers = ({ node, service }, atMs) =>
-  node === 'node03' || service === 'web' ? fail(atMs, 'timeout') : undefined;
+const timeouts: CheckResponder = ({ node, service }, atMs) =>
+  node === 'node03' || service === 'web' ? failingProbe(atMs, 'timeout') : undefined;
 
 /** The web server runs on all three nodes, and its pages hang. node03 is lost, with the only database. */
 const afterPowerLoss = (needs: string): World => {
-  const topology = topologyOf(`
+  const topology = topologyFromYaml(`
 name: site
 services:
   - { name: cache, unit: cache.service, checks: [{ id: port, kind: tcp, port: 6379 }] }
@@ -35,16 +35,18 @@ services:
   );
   const inventory = { ...base.inventory, nodes };
   const targets = expectedTargets(topology, inventory);
-  let world = rounds({ ...base, inventory, targets, facts: emptyFacts(targets, nodes, START) }, 6);
+  let world = afterPolls({ ...base, inventory, targets, facts: emptyFacts(targets, nodes, START_MS) }, 6);
   for (const { name, services } of nodes)
-    world = looked(
+    world = withSnapshot(
       world,
       name,
-      services.map((service) => unit(service, service === 'database' ? { statusText: 'clients: 5' } : {})),
+      services.map((service) =>
+        makeUnit(service, service === 'database' ? { statusText: 'clients: 5' } : {}),
+      ),
     );
   const failure = { kind: 'timeout', detail: 'Connection timed out', remedy: '' } as const;
-  return rounds(
-    seen(world, [
+  return afterPolls(
+    withObservations(world, [
       { kind: 'connection', node: 'node03', connection: { state: 'failed', sinceMs: world.nowMs, failure } },
     ]),
     3,
@@ -56,20 +58,22 @@ it.each([
   ['known', 'database'],
   ['not known', ''],
 ])('leads with the lost host, not with the pages that hang, if the dependency is %s', (_, needs) => {
-  expect(judged(afterPowerLoss(needs)).headline).toMatchObject({
+  expect(evaluateWorld(afterPowerLoss(needs)).headline).toMatchObject({
     sentence: 'database is down on node03: node unreachable.',
     cause: expect.stringMatching(/^node03 · no answer/u),
   });
 });
 
 it('does not quote the status that a unit had before its node was lost', () => {
-  expect(headlineClues(judged(afterPowerLoss('database'))).map(({ label }) => label)).not.toContain('status');
+  expect(headlineClues(evaluateWorld(afterPowerLoss('database'))).map(({ label }) => label)).not.toContain(
+    'status',
+  );
 });
 
 it('keeps the node unreachable when discovery replaces its checks', () => {
   const world = afterPowerLoss('database');
-  const { checks } = emptyFacts(world.targets, world.inventory.nodes, START);
+  const { checks } = emptyFacts(world.targets, world.inventory.nodes, START_MS);
   const replaced = { ...world, facts: { ...world.facts, checks } };
-  expect(judged(replaced).nodes.get('node03')?.reachable).toBe(false);
-  expect(judged(rounds(replaced, 1)).nodes.get('node03')?.reachable).toBe(true);
+  expect(evaluateWorld(replaced).nodes.get('node03')?.reachable).toBe(false);
+  expect(evaluateWorld(afterPolls(replaced, 1)).nodes.get('node03')?.reachable).toBe(true);
 });

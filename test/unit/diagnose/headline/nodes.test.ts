@@ -10,13 +10,23 @@ import { EMPTY_DISCOVERY } from '../../../../src/discovery/to-topology.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
 import { unreachableNode } from '../../../helpers/screen-text.ts';
-import { healthy as healthyGoal, stepOf } from '../../commands/wait/goals.ts';
-import { judged, later, looked, rounds, START, seen, unit, type World, worldOf } from '../world.ts';
+import { evaluateGoalIn, healthyGoal } from '../../commands/wait/goals.ts';
+import {
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
+  START_MS,
+  type World,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../world.ts';
 
 const withSshFailure = (world: World, kind: SshFailureKind, ...nodes: readonly string[]): World => {
   const failure = { kind, detail: 'what ssh said', remedy: 'what to do' };
   const connection = { state: 'failed', sinceMs: world.nowMs, failure } as const;
-  return seen(
+  return withObservations(
     world,
     nodes.map((node) => ({ kind: 'connection', node, connection })),
   );
@@ -24,16 +34,16 @@ const withSshFailure = (world: World, kind: SshFailureKind, ...nodes: readonly s
 
 /** Whether an alert is sent now or after 5 s in this state. */
 const raisesAlert = (world: World): boolean => {
-  const { state: alertState, alert } = nextAlert(NO_ALERTS, judged(world));
-  return (alert ?? nextAlert(alertState, judged(later(world, 5000))).alert) !== undefined;
+  const { state: alertState, alert } = nextAlert(NO_ALERTS, evaluateWorld(world));
+  return (alert ?? nextAlert(alertState, evaluateWorld(advanceClock(world, 5000))).alert) !== undefined;
 };
 
 describe('before any service is known', () => {
   const unreadableCluster = (kind: SshFailureKind): World =>
-    withSshFailure(worldOf(2, [], EMPTY_DISCOVERY.topology), kind, 'node01', 'node02');
+    withSshFailure(worldWithNodes(2, [], EMPTY_DISCOVERY.topology), kind, 'node01', 'node02');
 
   test('the headline says that no node can be read, with the ssh error and its remedy', () => {
-    expect(judged(unreadableCluster('auth')).headline).toEqual({
+    expect(evaluateWorld(unreadableCluster('auth')).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'unknown',
       sentence: 'No node can be read over ssh: login refused.',
@@ -45,21 +55,24 @@ describe('before any service is known', () => {
   test.each(['auth', 'timeout', 'refused', 'dns'] as const)(
     'the ssh failure "%s" raises no alert',
     (kind) => {
-      expect(judged(unreadableCluster(kind)).headline.sentence).toMatch(/^No node can be read/u);
+      expect(evaluateWorld(unreadableCluster(kind)).headline.sentence).toMatch(/^No node can be read/u);
       expect(raisesAlert(unreadableCluster(kind))).toBe(false);
     },
   );
 });
 
 describe('a node without discovered services', () => {
-  const base = worldOf(2, ['chainfire'], { ...worldOf().topology, isDiscovered: true });
+  const base = worldWithNodes(2, ['chainfire'], { ...worldWithNodes().topology, isDiscovered: true });
   const head = { name: 'head', address: '10.0.0.9', ssh: 'head', services: [], ports: new Map(), tags: [] };
   const inventory = { ...base.inventory, nodes: [...base.inventory.nodes, head] };
-  const world = rounds({ ...base, inventory, facts: emptyFacts(base.targets, inventory.nodes, START) }, 3);
+  const world = afterPolls(
+    { ...base, inventory, facts: emptyFacts(base.targets, inventory.nodes, START_MS) },
+    3,
+  );
 
   test('is unreachable if ssh times out, with an unknown user impact', () => {
     const dead = withSshFailure(world, 'timeout', 'head');
-    expect(judged(dead).headline).toMatchObject({
+    expect(evaluateWorld(dead).headline).toMatchObject({
       verdict: 'degraded',
       sentence: `${unreachableNode('head')}. Quorum holds, 2 of 3.`,
       users: 'The services there and the impact on users are not known.',
@@ -68,34 +81,40 @@ describe('a node without discovered services', () => {
   });
 
   test('is unreachable during the search for services, as soon as another node has answered', () => {
-    const searching = withSshFailure(worldOf(2, [], EMPTY_DISCOVERY.topology), 'unreachable', 'node02');
-    expect(judged(searching).causes).toEqual([]);
-    const connection = { state: 'up', sinceMs: START } as const;
-    const { causes } = judged(seen(searching, [{ kind: 'connection', node: 'node01', connection }]));
+    const searching = withSshFailure(
+      worldWithNodes(2, [], EMPTY_DISCOVERY.topology),
+      'unreachable',
+      'node02',
+    );
+    expect(evaluateWorld(searching).causes).toEqual([]);
+    const connection = { state: 'up', sinceMs: START_MS } as const;
+    const { causes } = evaluateWorld(
+      withObservations(searching, [{ kind: 'connection', node: 'node01', connection }]),
+    );
     expect(causes).toMatchObject([{ kind: 'unreachable', nodes: ['node02'] }]);
   });
 
   test('is unknown if it refuses the login', () => {
-    expect(judged(withSshFailure(world, 'auth', 'head')).headline).toMatchObject({
+    expect(evaluateWorld(withSshFailure(world, 'auth', 'head')).headline).toMatchObject({
       verdict: 'unknown',
       sentence: 'head cannot be read over ssh: login refused.',
     });
   });
 
   test('is unknown until its systemd has answered', () => {
-    const up = seen(world, [
+    const up = withObservations(world, [
       { kind: 'connection', node: 'head', connection: { state: 'up', sinceMs: world.nowMs } },
     ]);
-    expect(judged(up).headline).toEqual({
+    expect(evaluateWorld(up).headline).toEqual({
       verdict: 'unknown',
       sentence: 'It is not known yet what runs on head.',
     });
-    expect(judged(looked(up, 'head', [])).headline.verdict).toBe('ok');
+    expect(evaluateWorld(withSnapshot(up, 'head', [])).headline.verdict).toBe('ok');
   });
 
   test('is unknown if its systemd responds but discovery failed there', () => {
     const topology = { ...world.topology, unreadNodes: ['head'], missing: 'the services of head' };
-    expect(judged(looked({ ...world, topology }, 'head', [])).headline).toEqual({
+    expect(evaluateWorld(withSnapshot({ ...world, topology }, 'head', [])).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'unknown',
       sentence: 'It is not known yet what runs on head.',
@@ -105,21 +124,21 @@ describe('a node without discovered services', () => {
 });
 
 describe('a failed unit while all services are healthy', () => {
-  const healthy = looked(rounds(worldOf(3), 3), 'node02', [unit('iam')]);
+  const healthy = withSnapshot(afterPolls(worldWithNodes(3), 3), 'node02', [makeUnit('iam')]);
   const withFailedUnits = (world: World, ...failedUnits: readonly string[]): World =>
-    seen(world, [
+    withObservations(world, [
       { kind: 'host', node: 'node02', host: { atMs: world.nowMs, fileSystems: [], failedUnits } },
     ]);
 
   test('is named in a degraded headline', () => {
-    const { headline, nodes } = judged(withFailedUnits(healthy, 'slurmctld.service'));
+    const { headline, nodes } = evaluateWorld(withFailedUnits(healthy, 'slurmctld.service'));
     expect(headline).toMatchObject({ verdict: 'degraded', sentence: 'slurmctld has failed on node02.' });
     expect(nodes.get('node02')).toMatchObject({ verdict: 'degraded', failedUnits: ['slurmctld.service'] });
-    expect(judged(withFailedUnits(healthy, 'a.service', 'srv.mount')).headline.sentence).toBe(
+    expect(evaluateWorld(withFailedUnits(healthy, 'a.service', 'srv.mount')).headline.sentence).toBe(
       '2 units have failed on node02: a, srv.mount.',
     );
     const many = Array.from({ length: 150 }, (_, index) => `run-${index}.service`);
-    expect(judged(withFailedUnits(healthy, ...many)).headline.sentence).toBe(
+    expect(evaluateWorld(withFailedUnits(healthy, ...many)).headline.sentence).toBe(
       '150 units have failed on node02: run-0, run-1 +148.',
     );
   });
@@ -127,14 +146,14 @@ describe('a failed unit while all services are healthy', () => {
   test('raises no alert and does not delay a wait for a healthy cluster', () => {
     const world = withFailedUnits(healthy, 'slurmctld.service');
     expect(raisesAlert(world)).toBe(false);
-    const { outcome } = stepOf(world, healthyGoal(world));
+    const { outcome } = evaluateGoalIn(world, healthyGoal(world));
     expect(outcome.kind).toBe('met');
   });
 
   test('can be ignored by name or by pattern', () => {
     const options = { ...healthy.options, ignoredUnits: ['a.service', 'session-*.scope'] };
     const verdictWith = (...units: readonly string[]) =>
-      judged(withFailedUnits({ ...healthy, options }, ...units)).headline.verdict;
+      evaluateWorld(withFailedUnits({ ...healthy, options }, ...units)).headline.verdict;
     expect(verdictWith('a.service', 'session-7.scope')).toBe('ok');
     expect(verdictWith('a.service', 'b.service')).toBe('degraded');
   });
@@ -142,7 +161,9 @@ describe('a failed unit while all services are healthy', () => {
   test('makes the verdict unknown while systemd reports "degraded" but the unit is not yet identified', () => {
     const snapshot = { atMs: healthy.nowMs, monotonicMs: 1, systemState: 'degraded', units: [] };
     for (const world of [healthy, withFailedUnits(healthy)])
-      expect(judged(seen(world, [{ kind: 'units', node: 'node02', snapshot }])).headline).toMatchObject({
+      expect(
+        evaluateWorld(withObservations(world, [{ kind: 'units', node: 'node02', snapshot }])).headline,
+      ).toMatchObject({
         verdict: 'unknown',
         sentence: 'systemd reports a failed unit on node02. Asking which …',
       });
@@ -151,15 +172,17 @@ describe('a failed unit while all services are healthy', () => {
   test('cannot be ruled out if the truncated list of failed units holds only ignored units', () => {
     const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
     const scopes = Array.from({ length: MAX_FAILED_UNITS }, (_, index) => `session-${index}.scope`);
-    expect(judged(withFailedUnits({ ...healthy, options }, ...scopes)).headline.verdict).toBe('unknown');
+    expect(evaluateWorld(withFailedUnits({ ...healthy, options }, ...scopes)).headline.verdict).toBe(
+      'unknown',
+    );
   });
 
   test('is reported even if another process passes the checks of its service', () => {
-    const world = looked(healthy, 'node02', [unit('iam', { active: 'failed', sub: 'failed' })]);
-    expect(judged(world).headline.verdict).not.toBe('ok');
+    const world = withSnapshot(healthy, 'node02', [makeUnit('iam', { active: 'failed', sub: 'failed' })]);
+    expect(evaluateWorld(world).headline.verdict).not.toBe('ok');
   });
 
   test('is not reported if it has recovered since the list of failed units was read', () => {
-    expect(judged(withFailedUnits(healthy, 'iam.service')).headline.verdict).toBe('ok');
+    expect(evaluateWorld(withFailedUnits(healthy, 'iam.service')).headline.verdict).toBe('ok');
   });
 });

@@ -8,62 +8,64 @@ import { describe, expect, test } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { ProbeResult, SshState, UnitFacts } from '../../../../src/model/observation.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import {
-  type Answers,
   activeFor,
-  fail,
-  instanceIn,
-  judged,
-  looked,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  instanceStateIn,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  START,
-  seen,
-  sick,
-  silentOn,
-  unit,
+  refuseConnections,
+  START_MS,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
 
-const healthyWorld = (): World => rounds(worldOf(3), 3);
-const allRefused: Answers = (_target, atMs) => fail(atMs, 'refused');
+const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
+const allRefused: CheckResponder = (_target, atMs) => failingProbe(atMs, 'refused');
 const refusedOnNode =
-  (node: string): Answers =>
+  (node: string): CheckResponder =>
   (target, atMs) =>
-    target.node === node ? fail(atMs, 'refused') : undefined;
+    target.node === node ? failingProbe(atMs, 'refused') : undefined;
 
 const withSshState = (world: World, connection: SshState, nodes = ['node01', 'node02', 'node03']): World =>
-  seen(
+  withObservations(
     world,
     nodes.map((node) => ({ kind: 'connection', node, connection }) as const),
   );
-const connecting: SshState = { state: 'connecting', sinceMs: START };
+const connecting: SshState = { state: 'connecting', sinceMs: START_MS };
 describe('a quorum during start-up', () => {
   const chainfireActiveFor = (upMs: number, startedMs = 10_000) =>
-    unit('chainfire', activeFor(upMs, startedMs));
-  const activating = unit('chainfire', {
+    makeUnit('chainfire', activeFor(upMs, startedMs));
+  const activating = makeUnit('chainfire', {
     active: 'activating',
     sub: 'start',
     inactiveExitMs: NODE_CLOCK_MS - 4000,
   });
-  const forming: Answers = (target, atMs) => {
+  const forming: CheckResponder = (target, atMs) => {
     if (target.service !== 'chainfire') return allRefused(target, atMs);
-    return target.node === 'node01' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
+    return target.node === 'node01'
+      ? unhealthyResponse(atMs, { raft: 'candidate' })
+      : failingProbe(atMs, 'refused');
   };
   const withUnitOnEachNode = (world: World, ...units: readonly UnitFacts[]): World =>
-    units.reduce((state, one, index) => looked(state, `node0${index + 1}`, [one]), world);
+    units.reduce((state, one, index) => withSnapshot(state, `node0${index + 1}`, [one]), world);
 
   test('is forming while its members start, and lost once their start time has passed', () => {
-    const boot = rounds(withSshState(worldOf(3), connecting), 2, forming);
+    const boot = afterPolls(withSshState(worldWithNodes(3), connecting), 2, forming);
     expect(
-      judged(withUnitOnEachNode(boot, chainfireActiveFor(1000), activating, activating)).services.get(
+      evaluateWorld(withUnitOnEachNode(boot, chainfireActiveFor(1000), activating, activating)).services.get(
         'chainfire',
       ),
     ).toMatchObject({
       verdict: 'starting',
-      reason: saying('1 of 3 votes, no quorum yet'),
+      reason: reasonWithText('1 of 3 votes, no quorum yet'),
     });
     const old = withUnitOnEachNode(
       boot,
@@ -71,19 +73,21 @@ describe('a quorum during start-up', () => {
       chainfireActiveFor(90_000),
       chainfireActiveFor(90_000),
     );
-    expect(judged(old).services.get('chainfire')).toMatchObject({
+    expect(evaluateWorld(old).services.get('chainfire')).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-quorum', votes: 1, expected: 3 },
     });
   });
 
   test('counts a follower that is starting as one vote, not two', () => {
-    const world = rounds(withSshState(worldOf(3), connecting), 2, (target, atMs) => {
+    const world = afterPolls(withSshState(worldWithNodes(3), connecting), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return allRefused(target, atMs);
-      return target.node === 'node01' ? sick(atMs, { raft: 'follower' }) : fail(atMs, 'refused');
+      return target.node === 'node01'
+        ? unhealthyResponse(atMs, { raft: 'follower' })
+        : failingProbe(atMs, 'refused');
     });
-    const failedUnit = unit('chainfire', { active: 'failed', sub: 'failed' });
-    const state = judged(
+    const failedUnit = makeUnit('chainfire', { active: 'failed', sub: 'failed' });
+    const state = evaluateWorld(
       withUnitOnEachNode(world, chainfireActiveFor(1000), failedUnit, failedUnit),
     ).services.get('chainfire');
     expect(state?.quorum).toMatchObject({ votes: 1, status: 'lost' });
@@ -91,13 +95,13 @@ describe('a quorum during start-up', () => {
 
   test('holds while one member restarts, and only units on that node are starting', () => {
     const ids = ['chainfire@node02', 'flaredb@node02', 'iam@node02'];
-    const down = rounds(healthyWorld(), 2, silentOn(...ids));
-    const world = looked(down, 'node02', [
+    const down = afterPolls(healthyWorld(), 2, refuseConnections(...ids));
+    const world = withSnapshot(down, 'node02', [
       activating,
-      unit('flaredb', { active: 'inactive', sub: 'dead', job: 63 }),
-      unit('iam', { active: 'inactive', sub: 'dead', job: 64 }),
+      makeUnit('flaredb', { active: 'inactive', sub: 'dead', job: 63 }),
+      makeUnit('iam', { active: 'inactive', sub: 'dead', job: 64 }),
     ]);
-    const state = judged(world);
+    const state = evaluateWorld(world);
     expect(ids.map((id) => reasonText(state.instances.get(id as InstanceId)?.reason))).toEqual([
       '0:04 of about 0:10',
       'waits for chainfire',
@@ -105,7 +109,7 @@ describe('a quorum during start-up', () => {
     ]);
     expect(state.services.get('chainfire')).toMatchObject({
       verdict: 'starting',
-      reason: saying('2 of 3 votes, leader node01'),
+      reason: reasonWithText('2 of 3 votes, leader node01'),
     });
     expect(state.counts).toMatchObject({ ok: 24, starting: 3 });
     expect(state.headline).toEqual({
@@ -114,17 +118,17 @@ describe('a quorum during start-up', () => {
       sentence: 'Chainfire and 2 more are starting on node02: 24 of 27 instances ready.',
       cause: 'chainfire on node02 · 0:04 of about 0:10',
     });
-    const back = looked(rounds(healthyWorld(), 2, silentOn('flaredb@node02')), 'node02', [
+    const back = withSnapshot(afterPolls(healthyWorld(), 2, refuseConnections('flaredb@node02')), 'node02', [
       chainfireActiveFor(1000),
-      unit('flaredb', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 }),
+      makeUnit('flaredb', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 }),
     ]);
-    expect(judged(back).counts).toMatchObject({ ok: 26, starting: 1 });
+    expect(evaluateWorld(back).counts).toMatchObject({ ok: 26, starting: 1 });
   });
 
   test('is lost at once if it was held before, even while members are starting', () => {
-    const world = rounds(healthyWorld(), 2, forming);
+    const world = afterPolls(healthyWorld(), 2, forming);
     expect(
-      judged(withUnitOnEachNode(world, chainfireActiveFor(1000), activating, activating)).services.get(
+      evaluateWorld(withUnitOnEachNode(world, chainfireActiveFor(1000), activating, activating)).services.get(
         'chainfire',
       ),
     ).toMatchObject({
@@ -137,17 +141,17 @@ describe('a quorum during start-up', () => {
 describe('dependent services during start-up', () => {
   /** node01 boots: chainfire began to start `elapsedMs` ago, and all others wait. */
   const booting = (elapsedMs: number): World => {
-    const base = rounds(healthyWorld(), 2, refusedOnNode('node01'));
+    const base = afterPolls(healthyWorld(), 2, refusedOnNode('node01'));
     const chainfireStarting = {
       active: 'activating',
       sub: 'start',
       inactiveExitMs: NODE_CLOCK_MS - elapsedMs,
     };
-    return looked(
+    return withSnapshot(
       base,
       'node01',
       base.topology.services.map(({ name }, index) =>
-        unit(
+        makeUnit(
           name,
           name === 'chainfire' ? chainfireStarting : { active: 'inactive', sub: 'dead', job: 60 + index },
         ),
@@ -156,11 +160,11 @@ describe('dependent services during start-up', () => {
   };
 
   test('are starting, not blocked, as long as no service is late', () => {
-    expect(judged(booting(20_000)).counts).toMatchObject({ ok: 18, starting: 9 });
+    expect(evaluateWorld(booting(20_000)).counts).toMatchObject({ ok: 18, starting: 9 });
   });
 
   test('are blocked when the service that they require is late, which the headline names', () => {
-    const state = judged(booting(21_000));
+    const state = evaluateWorld(booting(21_000));
     expect(state.counts).toMatchObject({ ok: 18, late: 1, blocked: 2, starting: 6 });
     expect(state.headline).toEqual({
       causeLabel: 'cause',
@@ -172,31 +176,34 @@ describe('dependent services during start-up', () => {
 
   test('are starting while the quorum that they need is forming, and blocked once it is lost', () => {
     const responder =
-      (chainfire: (atMs: number) => ProbeResult): Answers =>
+      (chainfire: (atMs: number) => ProbeResult): CheckResponder =>
       (target, atMs) => {
         if (target.service === 'chainfire') return chainfire(atMs);
         if (target.service !== 'flaredb') return undefined;
-        return sick(atMs, { raft: 'candidate', chainfire: 'disconnected' });
+        return unhealthyResponse(atMs, { raft: 'candidate', chainfire: 'disconnected' });
       };
-    const units = (chainfire: UnitFacts) => [chainfire, unit('flaredb', activeFor(1000, 15_000))];
+    const units = (chainfire: UnitFacts) => [chainfire, makeUnit('flaredb', activeFor(1000, 15_000))];
     const all = (world: World, chainfire: UnitFacts): World =>
-      ['node01', 'node02', 'node03'].reduce((state, node) => looked(state, node, units(chainfire)), world);
-    const chainfireRefused = responder((atMs) => fail(atMs, 'refused'));
-    const start = unit('chainfire', {
+      ['node01', 'node02', 'node03'].reduce(
+        (state, node) => withSnapshot(state, node, units(chainfire)),
+        world,
+      );
+    const chainfireRefused = responder((atMs) => failingProbe(atMs, 'refused'));
+    const start = makeUnit('chainfire', {
       active: 'activating',
       sub: 'start',
       inactiveExitMs: NODE_CLOCK_MS - 4000,
     });
-    const forming = all(rounds(withSshState(worldOf(3), connecting), 2, chainfireRefused), start);
-    expect(instanceIn(forming, 'flaredb@node02')).toMatchObject({
+    const forming = all(afterPolls(withSshState(worldWithNodes(3), connecting), 2, chainfireRefused), start);
+    expect(instanceStateIn(forming, 'flaredb@node02')).toMatchObject({
       verdict: 'starting',
-      reason: saying('503 no leader, chainfire disconnected'),
+      reason: reasonWithText('503 no leader, chainfire disconnected'),
     });
     const lost = all(
-      rounds(withSshState(worldOf(3), connecting), 2, chainfireRefused),
-      unit('chainfire', { active: 'failed', sub: 'failed' }),
+      afterPolls(withSshState(worldWithNodes(3), connecting), 2, chainfireRefused),
+      makeUnit('chainfire', { active: 'failed', sub: 'failed' }),
     );
-    expect(instanceIn(lost, 'flaredb@node02')).toMatchObject({
+    expect(instanceStateIn(lost, 'flaredb@node02')).toMatchObject({
       verdict: 'blocked',
       blockedBy: { service: 'chainfire' },
     });
@@ -206,7 +213,7 @@ describe('dependent services during start-up', () => {
 describe('the headline during start-up', () => {
   const all = ['node01', 'node02', 'node03'];
   const units = (world: World, state: (service: string) => Partial<UnitFacts>): UnitFacts[] =>
-    world.topology.services.map(({ name }) => unit(name, state(name)));
+    world.topology.services.map(({ name }) => makeUnit(name, state(name)));
   const waiting = { active: 'inactive', sub: 'dead', job: 60 };
   const activating = (elapsedMs: number): Partial<UnitFacts> => ({
     active: 'activating',
@@ -219,53 +226,56 @@ describe('the headline during start-up', () => {
   ): World =>
     all.reduce(
       (next, node) =>
-        looked(
+        withSnapshot(
           next,
           node,
           units(next, (service) => state(service, node)),
         ),
       world,
     );
-  const worldWithAllRefused = (): World => rounds(withSshState(worldOf(3), connecting), 2, allRefused);
+  const worldWithAllRefused = (): World =>
+    afterPolls(withSshState(worldWithNodes(3), connecting), 2, allRefused);
 
   test('names the quorum that is forming and the service that all others wait for', () => {
     const world = withUnitsOnAllNodes(worldWithAllRefused(), (service) =>
       service === 'chainfire' ? activating(3000) : waiting,
     );
-    expect(judged(world).headline).toEqual({
+    expect(evaluateWorld(world).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'starting',
       sentence: 'Cluster is starting: 0 of 27 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',
       cause: 'chainfire on node01 · 0:03 of about 0:10',
     });
-    expect(reasonText(judged(world).services.get('flaredb')?.reason)).toBe('0 of 3 votes, no quorum yet');
+    expect(reasonText(evaluateWorld(world).services.get('flaredb')?.reason)).toBe(
+      '0 of 3 votes, no quorum yet',
+    );
   });
 
   test('reports a forming quorum although some members have no data yet', () => {
-    const world = looked(
-      rounds(withSshState(worldOf(3), connecting), 2, allRefused),
+    const world = withSnapshot(
+      afterPolls(withSshState(worldWithNodes(3), connecting), 2, allRefused),
       'node01',
-      units(worldOf(3), (service) => (service === 'chainfire' ? activating(3000) : waiting)),
+      units(worldWithNodes(3), (service) => (service === 'chainfire' ? activating(3000) : waiting)),
     );
-    expect(judged(world).services.get('chainfire')).toMatchObject({
+    expect(evaluateWorld(world).services.get('chainfire')).toMatchObject({
       verdict: 'starting',
-      reason: saying('0 of 3 votes, no quorum yet'),
+      reason: reasonWithText('0 of 3 votes, no quorum yet'),
     });
-    expect(judged(world).headline.users).toBe('Chainfire has no quorum yet: 0 of 3 votes, 2 needed.');
+    expect(evaluateWorld(world).headline.users).toBe('Chainfire has no quorum yet: 0 of 3 votes, 2 needed.');
   });
 
   test('names the starting service that most other services on its node wait for', () => {
-    const ready: Answers = (target, atMs) =>
-      target.service === 'chainfire' && target.node !== 'node03' ? undefined : fail(atMs, 'refused');
+    const ready: CheckResponder = (target, atMs) =>
+      target.service === 'chainfire' && target.node !== 'node03' ? undefined : failingProbe(atMs, 'refused');
     const world = withUnitsOnAllNodes(
-      rounds(withSshState(worldOf(3), connecting), 2, ready),
+      afterPolls(withSshState(worldWithNodes(3), connecting), 2, ready),
       (service, node) => {
         if (service === 'chainfire') return node === 'node03' ? activating(5000) : activeFor(5000, 10_000);
         return service === 'flaredb' && node !== 'node03' ? activating(2000) : waiting;
       },
     );
-    expect(judged(world).headline).toMatchObject({
+    expect(evaluateWorld(world).headline).toMatchObject({
       sentence: 'Cluster is starting: 2 of 27 instances ready.',
       users: 'FlareDB has no quorum yet: 0 of 3 votes, 2 needed.',
       cause: 'chainfire on node03 · 0:05 of about 0:10',
@@ -273,26 +283,28 @@ describe('the headline during start-up', () => {
   });
 
   test('says that enough members answer but none leads yet', () => {
-    const responder: Answers = (target, atMs) =>
-      target.service === 'chainfire' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
+    const responder: CheckResponder = (target, atMs) =>
+      target.service === 'chainfire'
+        ? unhealthyResponse(atMs, { raft: 'candidate' })
+        : failingProbe(atMs, 'refused');
     const world = withUnitsOnAllNodes(
-      rounds(withSshState(worldOf(3), connecting), 2, responder),
+      afterPolls(withSshState(worldWithNodes(3), connecting), 2, responder),
       (service) => (service === 'chainfire' ? activeFor(1000, 10_000) : waiting),
     );
-    expect(judged(world).headline).toMatchObject({
+    expect(evaluateWorld(world).headline).toMatchObject({
       users: 'Chainfire has no quorum yet: 3 of 3 members answer, no leader yet.',
       cause: 'chainfire on node01 · 503 no leader',
     });
   });
 
   test('does not mention quorums that are held', () => {
-    const k8shostRefused: Answers = (target, atMs) =>
-      target.service === 'k8shost' ? fail(atMs, 'refused') : undefined;
+    const k8shostRefused: CheckResponder = (target, atMs) =>
+      target.service === 'k8shost' ? failingProbe(atMs, 'refused') : undefined;
     const world = withUnitsOnAllNodes(
-      rounds(withSshState(worldOf(3), connecting), 2, k8shostRefused),
+      afterPolls(withSshState(worldWithNodes(3), connecting), 2, k8shostRefused),
       (service) => (service === 'k8shost' ? activating(4000) : activeFor(60_000, 10_000)),
     );
-    expect(judged(world).headline).toEqual({
+    expect(evaluateWorld(world).headline).toEqual({
       causeLabel: 'cause',
       verdict: 'starting',
       sentence: 'Cluster is starting: 24 of 27 instances ready.',
@@ -305,7 +317,7 @@ describe('the headline during start-up', () => {
       if (service !== 'chainfire') return waiting;
       return activating(node === 'node01' ? 8000 : 25_000);
     });
-    expect(judged(world).headline).toMatchObject({
+    expect(evaluateWorld(world).headline).toMatchObject({
       verdict: 'late',
       sentence: 'Chainfire is late on node02 and node03: 0 of 27 instances ready.',
       users: 'Chainfire has no quorum yet: 0 of 3 votes, 2 needed.',

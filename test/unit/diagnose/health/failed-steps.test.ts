@@ -10,7 +10,7 @@ import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import {
   failedWithExit,
   firstSeen,
@@ -19,16 +19,16 @@ import {
 } from '../../../helpers/screen-text.ts';
 import { instanceDown, mainProblemOf, REFUSED } from '../problems.ts';
 import {
-  fail,
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  sick,
-  unit,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
 
 const recordedUnits = (name: string): readonly UnitFacts[] =>
@@ -51,17 +51,24 @@ const AWAITING_RETRY: Partial<UnitFacts> = {
   restarts: 2,
 };
 
-const healthyWorld = (): World => rounds(worldOf(3), 3);
+const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
 /** A member that never joined: it is up, but has no leader. */
 const worldWithUnjoinedMember = (): World =>
-  rounds(healthyWorld(), 2, (target, atMs) =>
+  afterPolls(healthyWorld(), 2, (target, atMs) =>
     target.instance === 'flaredb@node03'
-      ? sick(atMs, { status: 'degraded', raft: 'candidate', chainfire: 'connected', term: 1 })
+      ? unhealthyResponse(atMs, { status: 'degraded', raft: 'candidate', chainfire: 'connected', term: 1 })
       : undefined,
   );
 /** Evaluates the cluster with this state of a step on node03, where the core services run. */
 const evaluateWithStep = (world: World, step: Partial<UnitFacts>, name = 'flaredb-cluster-join'): Cluster =>
-  judged(looked(world, 'node03', [unit('chainfire'), unit('flaredb'), unit('iam'), unit(name, step)]));
+  evaluateWorld(
+    withSnapshot(world, 'node03', [
+      makeUnit('chainfire'),
+      makeUnit('flaredb'),
+      makeUnit('iam'),
+      makeUnit(name, step),
+    ]),
+  );
 
 describe('a member that never joined', () => {
   test('names its failed step, as do its node and the headline', () => {
@@ -69,16 +76,16 @@ describe('a member that never joined', () => {
     expect(state.instances.get('flaredb@node03')).toMatchObject({
       verdict: 'degraded',
       label: 'no join',
-      reason: saying(`not joined: flaredb-cluster-join ${failedWithExit(1)}, 6 tries`),
+      reason: reasonWithText(`not joined: flaredb-cluster-join ${failedWithExit(1)}, 6 tries`),
       unmet: 'flaredb-cluster-join.service',
     });
     expect(state.services.get('flaredb')).toMatchObject({
       verdict: 'degraded',
-      reason: saying('not joined'),
+      reason: reasonWithText('not joined'),
     });
     expect(state.nodes.get('node03')).toMatchObject({
       verdict: 'degraded',
-      reason: saying(`flaredb: not joined: flaredb-cluster-join ${failedWithExit(1)}, 6 tries`),
+      reason: reasonWithText(`flaredb: not joined: flaredb-cluster-join ${failedWithExit(1)}, 6 tries`),
     });
     expect(state.headline).toMatchObject({
       verdict: 'degraded',
@@ -98,8 +105,8 @@ describe('a member that never joined', () => {
 
   test('is not reported as "not joined" if it refuses connections or its certificate has expired', () => {
     for (const kind of ['refused', 'tls-expired'] as const) {
-      const world = rounds(healthyWorld(), 2, (target, atMs) =>
-        target.instance === 'flaredb@node03' ? fail(atMs, kind) : undefined,
+      const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
+        target.instance === 'flaredb@node03' ? failingProbe(atMs, kind) : undefined,
       );
       const found = evaluateWithStep(world, FAILED).instances.get('flaredb@node03');
       expect(found?.verdict).toBe('down');
@@ -139,12 +146,12 @@ describe('a member that never joined', () => {
   });
 
   test('is not reported from an outdated snapshot', () => {
-    const world = looked(worldWithUnjoinedMember(), 'node03', [
-      unit('flaredb'),
-      unit('flaredb-cluster-join', FAILED),
+    const world = withSnapshot(worldWithUnjoinedMember(), 'node03', [
+      makeUnit('flaredb'),
+      makeUnit('flaredb-cluster-join', FAILED),
     ]);
-    expect(judged(later(world, 44_000)).nodes.get('node03')?.steps).toHaveLength(1);
-    expect(judged(later(world, 46_000)).nodes.get('node03')?.steps).toEqual([]);
+    expect(evaluateWorld(advanceClock(world, 44_000)).nodes.get('node03')?.steps).toHaveLength(1);
+    expect(evaluateWorld(advanceClock(world, 46_000)).nodes.get('node03')?.steps).toEqual([]);
   });
 });
 
@@ -153,12 +160,12 @@ describe('a failed first-boot step', () => {
     const state = evaluateWithStep(healthyWorld(), FAILED, 'iam-initial-setup');
     expect(state.instances.get('iam@node03')).toMatchObject({
       verdict: 'ok',
-      reason: saying(`ok, but iam-initial-setup ${failedWithExit(1)}, 6 tries`),
+      reason: reasonWithText(`ok, but iam-initial-setup ${failedWithExit(1)}, 6 tries`),
     });
     expect(state.counts.ok).toBe(27);
     expect(state.nodes.get('node03')).toMatchObject({
       verdict: 'degraded',
-      reason: saying(`iam-initial-setup ${failedWithExit(1)}, 6 tries`),
+      reason: reasonWithText(`iam-initial-setup ${failedWithExit(1)}, 6 tries`),
     });
     expect(state.headline).toMatchObject({
       verdict: 'degraded',
@@ -169,8 +176,8 @@ describe('a failed first-boot step', () => {
   });
 
   test('comes after a real fault in the headline', () => {
-    const world = rounds(healthyWorld(), 2, (target, atMs) =>
-      target.instance === 'novanet@node01' ? fail(atMs, 'refused') : undefined,
+    const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
+      target.instance === 'novanet@node01' ? failingProbe(atMs, 'refused') : undefined,
     );
     const cluster = evaluateWithStep(world, FAILED, 'iam-initial-setup');
     const { headline } = cluster;
@@ -188,15 +195,15 @@ describe('a failed first-boot step', () => {
   });
 
   test('is reported with the steps that it blocks', () => {
-    const state = judged(
-      looked(healthyWorld(), 'node02', [
-        unit('chainfire'),
-        unit('flaredb'),
+    const state = evaluateWorld(
+      withSnapshot(healthyWorld(), 'node02', [
+        makeUnit('chainfire'),
+        makeUnit('flaredb'),
         ...recordedUnits('join-fail-state.out'),
       ]),
     );
     expect(state.nodes.get('node02')?.steps).toMatchObject([
-      { name: 'chainfire-cluster-join', state: 'failed', reason: saying('fails, exit 1') },
+      { name: 'chainfire-cluster-join', state: 'failed', reason: reasonWithText('fails, exit 1') },
       { name: 'flaredb-cluster-join', state: 'held', by: 'chainfire-cluster-join.service' },
     ]);
     expect(state.headline).toMatchObject({
@@ -206,8 +213,8 @@ describe('a failed first-boot step', () => {
   });
 
   test('is not reported as a second cause when its service is down', () => {
-    const world = rounds(healthyWorld(), 2, (target, atMs) =>
-      target.instance === 'iam@node03' ? fail(atMs, 'refused') : undefined,
+    const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
+      target.instance === 'iam@node03' ? failingProbe(atMs, 'refused') : undefined,
     );
     const cluster = evaluateWithStep(world, FAILED, 'iam-initial-setup');
     const { headline } = cluster;
@@ -222,12 +229,12 @@ describe('a skipped first-boot step', () => {
     sub: 'dead',
     conditionMs: NODE_CLOCK_MS - 100_000,
   };
-  const dependentStep = unit('flaredb-cluster-join', { active: 'inactive', sub: 'dead' });
+  const dependentStep = makeUnit('flaredb-cluster-join', { active: 'inactive', sub: 'dead' });
   const stepsWith = (facts: Partial<UnitFacts>) =>
-    judged(
-      looked(healthyWorld(), 'node03', [
-        unit('flaredb'),
-        unit('chainfire-cluster-join', { ...SKIPPED, ...facts }),
+    evaluateWorld(
+      withSnapshot(healthyWorld(), 'node03', [
+        makeUnit('flaredb'),
+        makeUnit('chainfire-cluster-join', { ...SKIPPED, ...facts }),
         dependentStep,
       ]),
     ).nodes.get('node03')?.steps;
@@ -238,7 +245,7 @@ describe('a skipped first-boot step', () => {
 
   test('has failed when an Assert is not met', () => {
     expect(stepsWith({ condition: true, assertion: false })).toMatchObject([
-      { name: 'chainfire-cluster-join', state: 'failed', reason: saying('failed, unmet Assert') },
+      { name: 'chainfire-cluster-join', state: 'failed', reason: reasonWithText('failed, unmet Assert') },
       { name: 'flaredb-cluster-join', state: 'held' },
     ]);
   });
@@ -258,13 +265,13 @@ describe('the cluster stays healthy with', () => {
   ])('%s', (_what, facts) => {
     const state = evaluateWithStep(healthyWorld(), facts);
     expect(state.verdict).toBe('ok');
-    expect(state.nodes.get('node03')).toMatchObject({ verdict: 'ok', reason: saying(''), steps: [] });
+    expect(state.nodes.get('node03')).toMatchObject({ verdict: 'ok', reason: reasonWithText(''), steps: [] });
   });
 
   test('a step of a service that the node does not run', () => {
     const [step] = recordedUnits('show-notfound.out');
     if (step === undefined) throw new Error('no unit');
-    const world = looked(healthyWorld(), 'node03', [{ ...step, unit: 'flaredb-cluster-join.service' }]);
-    expect(judged(world).verdict).toBe('ok');
+    const world = withSnapshot(healthyWorld(), 'node03', [{ ...step, unit: 'flaredb-cluster-join.service' }]);
+    expect(evaluateWorld(world).verdict).toBe('ok');
   });
 });

@@ -13,7 +13,7 @@ import type { InstanceId } from '../../../../src/model/inventory.ts';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { isBootOver } from '../../../../src/model/unit-state.ts';
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import {
   downSentence,
   firstSeen,
@@ -22,7 +22,17 @@ import {
   quorumAtRiskSentence,
 } from '../../../helpers/screen-text.ts';
 import { instanceDown, mainProblemOf, UNIT_STOPPED } from '../problems.ts';
-import { fail, judged, looked, round, rounds, seen, unit, type World, worldOf } from '../world.ts';
+import {
+  afterPoll,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  type World,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../world.ts';
 
 const recordedUnits = (name: string): readonly UnitFacts[] =>
   parseShow(readFileSync(new URL(`../../../fixtures/systemd/${name}`, import.meta.url), 'utf8'));
@@ -152,7 +162,9 @@ describe('the reason why a unit is inactive', () => {
 const STOPPED_DEPENDANTS = ['flaredb@node02', 'iam@node02'];
 /** Returns a function that polls a world twice while these instances refuse connections. */
 const afterRefusedPolls = (ids: readonly string[]) => (world: World) =>
-  rounds(world, 2, (target, atMs) => (ids.includes(target.instance) ? fail(atMs, 'refused') : undefined));
+  afterPolls(world, 2, (target, atMs) =>
+    ids.includes(target.instance) ? failingProbe(atMs, 'refused') : undefined,
+  );
 const instanceOf = (state: Cluster, id: InstanceId): InstanceState => {
   const found = state.instances.get(id);
   if (found === undefined) throw new Error(`no ${id}`);
@@ -162,7 +174,8 @@ const instanceOf = (state: Cluster, id: InstanceId): InstanceState => {
 const evaluateWithUnits = (
   units: readonly UnitFacts[],
   ids: readonly string[] = STOPPED_DEPENDANTS,
-): Cluster => judged(looked(afterRefusedPolls(ids)(rounds(worldOf(3), 3)), 'node02', units));
+): Cluster =>
+  evaluateWorld(withSnapshot(afterRefusedPolls(ids)(afterPolls(worldWithNodes(3), 3)), 'node02', units));
 
 describe('a unit that stopped with its dependency and was not restarted', () => {
   test('is the only cause, and the units that require it are symptoms', () => {
@@ -170,12 +183,12 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
       label: 'not up',
-      reason: saying('stopped, and not restarted'),
+      reason: reasonWithText('stopped, and not restarted'),
       left: { after: CHAINFIRE },
     });
     expect(instanceOf(state, 'iam@node02')).toMatchObject({
       verdict: 'blocked',
-      reason: saying('by flaredb'),
+      reason: reasonWithText('by flaredb'),
     });
     expect(state.verdict).toBe('degraded');
     expect(state.headline).toMatchObject({
@@ -195,11 +208,11 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     const state = evaluateWithUnits(STOPPED, ['chainfire@node02', ...STOPPED_DEPENDANTS]);
     expect(instanceOf(state, 'chainfire@node02')).toMatchObject({
       verdict: 'down',
-      reason: saying('stopped'),
+      reason: reasonWithText('stopped'),
     });
     expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'blocked',
-      reason: saying('by chainfire'),
+      reason: reasonWithText('by chainfire'),
     });
     expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
     expect(mainProblemOf(state)).toMatchObject(instanceDown('chainfire@node02', UNIT_STOPPED));
@@ -216,15 +229,15 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
       label: 'stopped',
-      reason: saying('stopped'),
+      reason: reasonWithText('stopped'),
     });
     expect(mainProblemOf(state)).toMatchObject(instanceDown('flaredb@node02', UNIT_STOPPED));
   });
 
   test('is not reported as such while its node boots', () => {
-    const world = afterRefusedPolls(STOPPED_DEPENDANTS)(rounds(worldOf(3), 3));
+    const world = afterRefusedPolls(STOPPED_DEPENDANTS)(afterPolls(worldWithNodes(3), 3));
     const snapshot = { ...snapshotOf(RESTARTED), atMs: world.nowMs, systemState: 'starting' };
-    const state = judged(seen(world, [{ kind: 'units', node: 'node02', snapshot }]));
+    const state = evaluateWorld(withObservations(world, [{ kind: 'units', node: 'node02', snapshot }]));
     expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
     expect(state.nodes.get('node02')?.steps.some((step) => step.state === 'not-started')).toBe(false);
   });
@@ -239,21 +252,25 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     const state = evaluateWithUnits(withChanges(RESTARTED, { flaredb: { unitFile: 'disabled' } }));
     expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
-      reason: saying('stopped, disabled at boot'),
+      reason: reasonWithText('stopped, disabled at boot'),
     });
   });
 
   test('is one cause on two nodes, and a lost quorum comes first in the headline', () => {
     const ids = [...STOPPED_DEPENDANTS, 'flaredb@node03', 'iam@node03'];
-    const world = looked(afterRefusedPolls(ids)(rounds(worldOf(3), 3)), 'node02', RESTARTED);
-    const state = judged(looked(world, 'node03', RESTARTED));
+    const world = withSnapshot(afterRefusedPolls(ids)(afterPolls(worldWithNodes(3), 3)), 'node02', RESTARTED);
+    const state = evaluateWorld(withSnapshot(world, 'node03', RESTARTED));
     expect(state.headline.sentence).toBe(lostQuorumSentence('FlareDB', 1, 3, 2));
     expect(state.headline.cause).toBe(
       'flaredb and 4 other units on node02, node03 · stopped, and not restarted · 43 s ago',
     );
 
-    const fiveNodes = looked(afterRefusedPolls(ids)(rounds(worldOf(5), 3)), 'node02', RESTARTED);
-    const held = judged(looked(fiveNodes, 'node03', RESTARTED));
+    const fiveNodes = withSnapshot(
+      afterRefusedPolls(ids)(afterPolls(worldWithNodes(5), 3)),
+      'node02',
+      RESTARTED,
+    );
+    const held = evaluateWorld(withSnapshot(fiveNodes, 'node03', RESTARTED));
     expect(held.headline.sentence).toBe(
       '10 units on node02 and node03 were not restarted after chainfire restarted: flaredb, iam +3.',
     );
@@ -263,18 +280,22 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
   test('is described as "not restarted" in the headline when its service is down on all nodes', () => {
     const nodes = ['node01', 'node02', 'node03'];
     const iamOnly = withChanges(RESTARTED, { flaredb: { active: 'active', sub: 'running' } });
-    const world = afterRefusedPolls(nodes.map((node) => `iam@${node}`))(rounds(worldOf(3), 3));
-    const state = judged(nodes.reduce((now, node) => looked(now, node, iamOnly), world));
+    const world = afterRefusedPolls(nodes.map((node) => `iam@${node}`))(afterPolls(worldWithNodes(3), 3));
+    const state = evaluateWorld(nodes.reduce((now, node) => withSnapshot(now, node, iamOnly), world));
     expect(state.headline.sentence).toBe(downSentence('IAM', 'all 3 nodes', 'not restarted'));
   });
 
   test('keeps the time at which systemd stopped it', () => {
-    const first = looked(afterRefusedPolls(STOPPED_DEPENDANTS)(rounds(worldOf(3), 3)), 'node02', RESTARTED);
-    const start = { ...first, previous: judged(first) };
-    const next = round(start, (target, atMs) =>
-      STOPPED_DEPENDANTS.includes(target.instance) ? fail(atMs, 'refused') : undefined,
+    const first = withSnapshot(
+      afterRefusedPolls(STOPPED_DEPENDANTS)(afterPolls(worldWithNodes(3), 3)),
+      'node02',
+      RESTARTED,
     );
-    expect(judged(next).headline.cause).toBe(
+    const start = { ...first, previous: evaluateWorld(first) };
+    const next = afterPoll(start, (target, atMs) =>
+      STOPPED_DEPENDANTS.includes(target.instance) ? failingProbe(atMs, 'refused') : undefined,
+    );
+    expect(evaluateWorld(next).headline.cause).toBe(
       'flaredb and 4 other units on node02 · stopped, and not restarted · 45 s ago',
     );
   });
@@ -282,12 +303,14 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
   test('only degrades its node when it is a first-boot step', () => {
     const recovered = { active: 'active', sub: 'exited', result: 'success', restarts: 2 };
     const units = withChanges(recordedUnits('join-fail-state.out'), { 'chainfire-cluster-join': recovered });
-    const state = judged(looked(rounds(worldOf(3), 3), 'node02', [unit('flaredb'), ...units]));
+    const state = evaluateWorld(
+      withSnapshot(afterPolls(worldWithNodes(3), 3), 'node02', [makeUnit('flaredb'), ...units]),
+    );
     expect(state.counts.ok).toBe(27);
     expect(state.verdict).toBe('degraded');
     expect(state.nodes.get('node02')).toMatchObject({
       verdict: 'degraded',
-      reason: saying(/flaredb-cluster-join not restarted/u),
+      reason: reasonWithText(/flaredb-cluster-join not restarted/u),
     });
     expect(state.headline).toMatchObject({
       sentence: 'flaredb-cluster-join on node02 was not restarted after chainfire-cluster-join restarted.',

@@ -3,9 +3,16 @@
 import { expect, test } from 'vitest';
 import { nodesWithNewFacts } from '../../../../src/diagnose/health/verdict-cache.ts';
 import type { ClusterFacts } from '../../../../src/model/cluster.ts';
-import { fail, looked, rounds, seen, unit, worldOf } from '../world.ts';
+import {
+  afterPolls,
+  failingProbe,
+  makeUnit,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
+} from '../world.ts';
 
-const world = rounds(worldOf(3), 1);
+const world = afterPolls(worldWithNodes(3), 1);
 const { facts, inventory, targets, nowMs } = world;
 const changedNodes = (next: ClusterFacts): readonly string[] =>
   [...nodesWithNewFacts(inventory, facts, next)].sort();
@@ -20,10 +27,12 @@ test('equal facts mark no node as changed', () => {
 test('a new poll, snapshot, ssh state or clock reading marks its node as changed', () => {
   const [target] = targets.filter(({ node }) => node === 'node02');
   if (target === undefined) throw new Error('no target');
-  const probed = seen(world, [{ kind: 'probe', check: target.id, result: fail(nowMs, 'refused') }]);
+  const probed = withObservations(world, [
+    { kind: 'probe', check: target.id, result: failingProbe(nowMs, 'refused') },
+  ]);
   expect(changedNodes(probed.facts)).toEqual(['node02']);
-  expect(changedNodes(looked(world, 'node03', [unit('iam')]).facts)).toEqual(['node03']);
-  const connected = seen(world, [
+  expect(changedNodes(withSnapshot(world, 'node03', [makeUnit('iam')]).facts)).toEqual(['node03']);
+  const connected = withObservations(world, [
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: nowMs } },
   ]);
   expect(changedNodes(connected.facts)).toEqual(['node01']);

@@ -12,10 +12,19 @@ import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { UnitManifest } from '../../../../src/model/manifest.ts';
 import type { Change } from '../../../../src/model/node-changes.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { topologyOf } from '../shop.ts';
-import { activeFor, judged, looked, nodeName, START, seen, unit, worldWithTopology } from '../world.ts';
+import { topologyFromYaml } from '../shop.ts';
+import {
+  activeFor,
+  evaluateWorld,
+  makeUnit,
+  nodeName,
+  START_MS,
+  withObservations,
+  withSnapshot,
+  worldWithTopology,
+} from '../world.ts';
 
-const topology = topologyOf(
+const topology = topologyFromYaml(
   '{ name: x, services: [{ name: web, unit: web.service, impact: [{ severity: lost, text: No pages }] }] }',
 );
 
@@ -23,18 +32,18 @@ type NodeSetUp = { unit?: Partial<UnitFacts>; manifest?: Partial<UnitManifest>; 
 
 /** Evaluates one node for each argument. By default, web has been running there for ten minutes. */
 const clusterOf = (...nodes: readonly NodeSetUp[]): Cluster =>
-  judged(
+  evaluateWorld(
     nodes.reduce(
       (world, { unit: facts, manifest, changes = [] }, index) => {
         const node = nodeName(index + 1);
-        return seen(looked(world, node, [unit('web', activeFor(600_000, 0, facts))]), [
-          { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+        return withObservations(withSnapshot(world, node, [makeUnit('web', activeFor(600_000, 0, facts))]), [
+          { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
           {
             kind: 'manifest',
             node,
-            response: { atMs: START, units: [{ unit: 'web.service', parts: [], ...manifest }] },
+            response: { atMs: START_MS, units: [{ unit: 'web.service', parts: [], ...manifest }] },
           },
-          { kind: 'changes', node, response: { atMs: START, hasJournal: true, changes } },
+          { kind: 'changes', node, response: { atMs: START_MS, hasJournal: true, changes } },
         ]);
       },
       worldWithTopology(topology, { nodes: nodes.length }),
@@ -55,12 +64,12 @@ const programWithHash = (hash?: string) => ({
   parts: [{ path: '/bin/web', role: 'program' as const, hash }],
 });
 const configDatedByManifest: NodeSetUp = {
-  manifest: { parts: [{ path: '/opt/web.conf', role: 'configuration', changedMs: START - 9000 }] },
+  manifest: { parts: [{ path: '/opt/web.conf', role: 'configuration', changedMs: START_MS - 9000 }] },
 };
 /** A node whose /etc/web.conf was edited this long ago, and has this hash. */
 const configEditedAgo = (agoMs: number, hash?: string): NodeSetUp => ({
   manifest: { parts: [{ path: '/etc/web.conf', role: 'configuration', hash }] },
-  changes: [{ kind: 'file', path: '/etc/web.conf', atMs: START - agoMs }],
+  changes: [{ kind: 'file', path: '/etc/web.conf', atMs: START_MS - agoMs }],
 });
 
 describe('a running instance with a changed file on which a peer fails to start', () => {
@@ -141,22 +150,24 @@ describe('a running instance with a changed file on which a peer fails to start'
 test('the header warns of a running unit whose executable was deleted', () => {
   const { headline } = clusterOf({ manifest: { ...programWithHash(), isProgramMissing: true } }, {});
   expect(headline.cause).toBe('web on node01 · will not start again: /bin/web is gone');
-  const withMissingProgram = seen(
-    looked(worldWithTopology(topology, { nodes: 1 }), 'node01', [unit('web', { invocation: 'a' })]),
+  const withMissingProgram = withObservations(
+    withSnapshot(worldWithTopology(topology, { nodes: 1 }), 'node01', [makeUnit('web', { invocation: 'a' })]),
     [
       {
         kind: 'manifest',
         node: 'node01',
         response: {
-          atMs: START,
+          atMs: START_MS,
           units: [{ unit: 'web.service', invocation: 'a', ...programWithHash(), isProgramMissing: true }],
         },
       },
     ],
   );
-  expect(reasonOnNode01(judged(withMissingProgram))).toContain('is gone');
+  expect(reasonOnNode01(evaluateWorld(withMissingProgram))).toContain('is gone');
   expect(
-    reasonOnNode01(judged(looked(withMissingProgram, 'node01', [unit('web', { invocation: 'b' })]))),
+    reasonOnNode01(
+      evaluateWorld(withSnapshot(withMissingProgram, 'node01', [makeUnit('web', { invocation: 'b' })])),
+    ),
   ).toBe('');
 });
 

@@ -12,8 +12,16 @@ import { errorLine } from '../../../../src/logs/deciding-line.ts';
 import type { LogLine, Observation } from '../../../../src/model/observation.ts';
 import { parseHost } from '../../../../src/observe/host/host-command.ts';
 import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
-import { topologyOf } from '../shop.ts';
-import { judged, looked, rounds, START, seen, type World, worldWithTopology } from '../world.ts';
+import { topologyFromYaml } from '../shop.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  START_MS,
+  type World,
+  withObservations,
+  withSnapshot,
+  worldWithTopology,
+} from '../world.ts';
 
 const fixture = (name: string): string =>
   readFileSync(new URL(`../../../fixtures/odd-units/${name}-257.out`, import.meta.url), 'utf8');
@@ -25,13 +33,13 @@ const node = 'node01';
 /** One node that watches the recorded units with these names. */
 const worldWatching = (names: readonly string[], checks = '[]', units = UNITS): World => {
   const services = names.map((name) => `{ name: ${name}, unit: ${name}.service, checks: ${checks} }`);
-  const world = worldWithTopology(topologyOf(`{ name: x, services: [${services.join(', ')}] }`), {
+  const world = worldWithTopology(topologyFromYaml(`{ name: x, services: [${services.join(', ')}] }`), {
     nodes: 1,
   });
-  const connected = seen(rounds(world, 3), [
-    { kind: 'connection', node, connection: { state: 'up', sinceMs: START } },
+  const connected = withObservations(afterPolls(world, 3), [
+    { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
   ]);
-  return looked(
+  return withSnapshot(
     connected,
     node,
     units.filter(({ unit }) => names.includes(unit.replace('.service', ''))),
@@ -45,12 +53,12 @@ const withHostFacts = (world: World, output = HOST_OUTPUT): World => {
     node,
     host: { ...parseHost(output, 0, 0), atMs: world.nowMs, clockMs: 0 },
   };
-  return seen(world, [host]);
+  return withObservations(world, [host]);
 };
 
 const planRestartOf = (world: World, service: string) =>
   planAction({
-    cluster: judged(world),
+    cluster: evaluateWorld(world),
     sudo: false,
     verb: 'restart',
     target: { kind: 'instance', service, node },
@@ -62,7 +70,7 @@ const unitsNeedingReload = ({ facts }: World): readonly string[] | undefined =>
 test.each(['[]', '[{ id: port, kind: tcp, port: 80 }]'])(
   'a frozen unit is a cause, with the checks %s',
   (checks) => {
-    const cluster = judged(worldWatching(['well', 'frozen'], checks));
+    const cluster = evaluateWorld(worldWatching(['well', 'frozen'], checks));
     expect(cluster.headline.cause).toMatch(/^frozen on node01 · frozen/u);
     expect(cluster.warnings).toEqual([]);
     expect(cluster.causes.flatMap((cause) => detectorOf(cause).steps?.(cause, cluster))).toMatchObject([
@@ -75,7 +83,7 @@ test.each(['broken', 'removed', 'masked'])(
   'a running unit whose file is %s is a warning, and is not restarted',
   (name) => {
     const world = worldWatching(['well', name]);
-    expect(judged(world)).toMatchObject({
+    expect(evaluateWorld(world)).toMatchObject({
       verdict: 'ok',
       headline: { verdict: 'degraded' },
       warnings: [{ kind: 'unit-file-unusable', services: [name] }],
@@ -86,7 +94,7 @@ test.each(['broken', 'removed', 'masked'])(
 
 test('a failed reload is shown under the headline and before a restart', () => {
   const world = worldWatching(['well', 'dropin', 'reload']);
-  const cluster = judged(world);
+  const cluster = evaluateWorld(world);
   expect(cluster.headline.cause).toBe('reload on node01 · reload failed: a restart may fail, too · +1 more');
   expect(startWarning([planRestartOf(world, 'reload')], cluster)).toMatch(
     /^reload on node01: reload failed/u,
@@ -114,10 +122,12 @@ test('relies on the files on disk when systemd flags every unit as changed', () 
 
 test('a scheduled reboot is shown under the headline and before a restart, unless it is a dry run', () => {
   const world = withHostFacts(worldWatching(['well']));
-  expect(judged(world).headline.cause).toBe('node01 · reboots at 08:51 UTC on 2026-12-26');
-  expect(startWarning([planRestartOf(world, 'well')], judged(world))).toMatch(/^node01 reboots at 08:51/u);
+  expect(evaluateWorld(world).headline.cause).toBe('node01 · reboots at 08:51 UTC on 2026-12-26');
+  expect(startWarning([planRestartOf(world, 'well')], evaluateWorld(world))).toMatch(
+    /^node01 reboots at 08:51/u,
+  );
   expect(
-    judged(withHostFacts(world, HOST_OUTPUT.replace('=reboot', '=dry-reboot'))).headline.cause,
+    evaluateWorld(withHostFacts(world, HOST_OUTPUT.replace('=reboot', '=dry-reboot'))).headline.cause,
   ).toBeUndefined();
 });
 
@@ -126,7 +136,7 @@ test('reads the exit code of a helper command from the journal after a daemon-re
   const text = 'pre.service: Control process exited, code=exited, status=3/NOTIMPLEMENTED';
   const line: LogLine = {
     unit: 'pre.service',
-    atMs: START,
+    atMs: START_MS,
     priority: 5,
     from: 'systemd',
     text,
@@ -139,7 +149,7 @@ test('reads the exit code of a helper command from the journal after a daemon-re
 test('a broken unit file that has changed on disk needs a daemon-reload', () => {
   const broken = { load: 'bad-setting', active: 'inactive', sub: 'dead', needsReload: true };
   const units = UNITS.map((unit) => ({ ...unit, ...broken }));
-  const cluster = judged(worldWatching(['well'], '[]', units));
+  const cluster = evaluateWorld(worldWatching(['well'], '[]', units));
   expect(cluster.causes.flatMap((cause) => detectorOf(cause).steps?.(cause, cluster))).toMatchObject([
     { message: 'daemon-reload for well on node01', action: { verb: 'daemon-reload' } },
   ]);

@@ -3,10 +3,10 @@ import { expect, it } from 'vitest';
 import { nextAlert } from '../../../../src/commands/console/alerts.ts';
 import { concurrentLeadersOf } from '../../../../src/diagnose/health/split.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
-import { topologyOf } from '../shop.ts';
-import { judged, pass, rounds, type World, worldOf } from '../world.ts';
+import { topologyFromYaml } from '../shop.ts';
+import { afterPolls, evaluateWorld, passingProbe, type World, worldWithNodes } from '../world.ts';
 
-const topology = topologyOf(`
+const topology = topologyFromYaml(`
 name: site
 services:
   - name: db
@@ -24,19 +24,23 @@ services:
 
 const PRIMARY = { role: 'leader' };
 const REPLICA = { role: 'follower' };
-const unpolledWorld = (nodes = 2) => worldOf(nodes, ['db'], topology);
+const unpolledWorld = (nodes = 2) => worldWithNodes(nodes, ['db'], topology);
 
 /** Polls for this many seconds, in which the nodes give these answers. */
 const afterSeconds = (
   world: World,
   seconds: number,
   ...bodies: readonly Record<string, string | undefined>[]
-) => rounds(world, seconds / 2, (target, atMs) => pass(target, atMs, bodies[Number(target.node.at(-1)) - 1]));
-const conflictingPrimaries = (world: World) => concurrentLeadersOf(judged(world).services.get('db') ?? {});
+) =>
+  afterPolls(world, seconds / 2, (target, atMs) =>
+    passingProbe(target, atMs, bodies[Number(target.node.at(-1)) - 1]),
+  );
+const conflictingPrimaries = (world: World) =>
+  concurrentLeadersOf(evaluateWorld(world).services.get('db') ?? {});
 const primaryAndReplica = afterSeconds(unpolledWorld(), 4, PRIMARY, REPLICA);
 
 it('reports two primaries in one group as an outage that needs a manual repair', () => {
-  const cluster = judged(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY));
+  const cluster = evaluateWorld(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY));
   expect(cluster.headline).toMatchObject({
     verdict: 'down',
     sentence: 'db has two primaries: node01 and node02.',
@@ -56,19 +60,20 @@ it('alerts about two primaries although another outage was just reported', () =>
     reportedAtMs: new Map([['stopped', primaryAndReplica.nowMs]]),
   } as const;
   expect(
-    nextAlert(alertState, judged(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY))).alert?.sentence,
+    nextAlert(alertState, evaluateWorld(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY))).alert
+      ?.sentence,
   ).toBe('db has two primaries: node01 and node02.');
 });
 
 it('is healthy again once one of two primaries becomes a replica', () => {
   expect(
-    judged(afterSeconds(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY), 2, REPLICA, PRIMARY)).headline
-      .verdict,
+    evaluateWorld(afterSeconds(afterSeconds(primaryAndReplica, 40, PRIMARY, PRIMARY), 2, REPLICA, PRIMARY))
+      .headline.verdict,
   ).toBe('ok');
 });
 
 it('reports two primaries that overlap for 20 s as a failover, without an alarm', () => {
-  const { verdict, findings } = judged(
+  const { verdict, findings } = evaluateWorld(
     afterSeconds(afterSeconds(primaryAndReplica, 40, PRIMARY, REPLICA), 20, PRIMARY, PRIMARY),
   );
   expect([verdict, findings[0]?.kind]).toEqual(['ok', 'failover']);

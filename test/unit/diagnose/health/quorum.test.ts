@@ -13,7 +13,7 @@ import { subjectName } from '../../../../src/model/finding.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import {
   lostQuorumSentence,
   NO_USER_IMPACT,
@@ -21,18 +21,18 @@ import {
   twoLeadersSentence,
 } from '../../../helpers/screen-text.ts';
 import {
-  fail,
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPoll,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  round,
-  rounds,
-  sick,
-  unit,
+  passingProbe,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withSnapshot,
+  worldWithNodes,
   worldWithTopology,
 } from '../world.ts';
 
@@ -45,20 +45,20 @@ const respondWithRoles =
   (rolesByNode: Roles, extra: Readonly<Record<string, JsonScalar>> = {}) =>
   (target: CheckTarget, atMs: number) => {
     const role = rolesByNode[target.node];
-    if (role === 'unreachable') return fail(atMs, 'timeout');
+    if (role === 'unreachable') return failingProbe(atMs, 'timeout');
     if (target.service !== 'chainfire' || role === undefined) return undefined;
-    if (role === 'refusing') return fail(atMs, 'refused');
+    if (role === 'refusing') return failingProbe(atMs, 'refused');
     if (role === 'candidate')
-      return sick(atMs, { status: 'degraded', raft: role, cluster_size: 3, ...extra });
-    return pass(target, atMs, { raft: role, ...extra });
+      return unhealthyResponse(atMs, { status: 'degraded', raft: role, cluster_size: 3, ...extra });
+    return passingProbe(target, atMs, { raft: role, ...extra });
   };
 
 const chainfireState = (world: World): ServiceState & { readonly quorum: QuorumState } => {
-  const state = judged(world).services.get('chainfire');
+  const state = evaluateWorld(world).services.get('chainfire');
   if (state?.quorum === undefined) throw new Error('no quorum');
   return { ...state, quorum: state.quorum };
 };
-const healthyWorld = (nodes = 3): World => rounds(worldOf(nodes), 3);
+const healthyWorld = (nodes = 3): World => afterPolls(worldWithNodes(nodes), 3);
 
 test('votes needed are a majority of the expected size', () => {
   expect([1, 2, 3, 4, 5, 7].map(votesNeeded)).toEqual([1, 2, 2, 3, 3, 4]);
@@ -67,7 +67,7 @@ test('votes needed are a majority of the expected size', () => {
 describe('a quorum that holds', () => {
   test('has all members and one leader', () => {
     const state = chainfireState(healthyWorld());
-    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node01') });
+    expect(state).toMatchObject({ verdict: 'ok', reason: reasonWithText('3 of 3 votes, leader node01') });
     expect(state.quorum).toEqual({
       service: 'chainfire',
       members: ['node01', 'node02', 'node03'],
@@ -82,60 +82,66 @@ describe('a quorum that holds', () => {
   });
 
   test('is degraded when a member is missing, and shows the count', () => {
-    const state = chainfireState(rounds(healthyWorld(), 2, respondWithRoles({ node03: 'refusing' })));
-    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
+    const state = chainfireState(afterPolls(healthyWorld(), 2, respondWithRoles({ node03: 'refusing' })));
+    expect(state).toMatchObject({
+      verdict: 'degraded',
+      reason: reasonWithText('2 of 3 votes, leader node01'),
+    });
     expect(state.quorum).toMatchObject({ status: 'held', votes: 2 });
   });
 
   test('loses the vote of a member on an unreachable node', () => {
-    const state = chainfireState(rounds(healthyWorld(), 2, respondWithRoles({ node03: 'unreachable' })));
-    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('2 of 3 votes, leader node01') });
+    const state = chainfireState(afterPolls(healthyWorld(), 2, respondWithRoles({ node03: 'unreachable' })));
+    expect(state).toMatchObject({
+      verdict: 'degraded',
+      reason: reasonWithText('2 of 3 votes, leader node01'),
+    });
   });
 
   test('does not have two leaders when the leader changes between two polls', () => {
     const moved = respondWithRoles({ node01: 'leader', node02: 'leader' });
-    const world = round(healthyWorld(), (target, atMs) =>
+    const world = afterPoll(healthyWorld(), (target, atMs) =>
       target.node === 'node01' ? undefined : moved(target, atMs),
     );
     // node01 was polled before node02 took over.
     expect(chainfireState(world).quorum.faults).toEqual([]);
     expect(chainfireState(world)).toMatchObject({
       verdict: 'ok',
-      reason: saying('3 of 3 votes, leader node02'),
+      reason: reasonWithText('3 of 3 votes, leader node02'),
     });
-    const settled = round(world, respondWithRoles({ node01: 'follower', node02: 'leader' }));
+    const settled = afterPoll(world, respondWithRoles({ node01: 'follower', node02: 'leader' }));
     expect(chainfireState(settled)).toMatchObject({
       verdict: 'ok',
-      reason: saying('3 of 3 votes, leader node02'),
+      reason: reasonWithText('3 of 3 votes, leader node02'),
     });
   });
 
   test('survives a short election, and is lost when there is still no leader at the next poll', () => {
-    const electing = round(
+    const electing = afterPoll(
       healthyWorld(),
       respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'candidate' }),
     );
     const first = chainfireState(
-      round(electing, respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'follower' })),
+      afterPoll(electing, respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'follower' })),
     );
     expect(first.quorum).toMatchObject({ status: 'held', faults: [{ kind: 'no-leader' }] });
-    const stuck = rounds(
+    const stuck = afterPolls(
       electing,
       2,
       respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'candidate' }),
     );
     expect(chainfireState(stuck)).toMatchObject({
       verdict: 'down',
-      reason: saying('no leader, 2 of 3 votes'),
+      reason: reasonWithText('no leader, 2 of 3 votes'),
       quorum: { status: 'lost', votes: 2 },
     });
-    expect(judged(stuck).headline.sentence).toBe('Chainfire has no leader: 2 of 3 members answer.');
+    expect(evaluateWorld(stuck).headline.sentence).toBe('Chainfire has no leader: 2 of 3 members answer.');
   });
 });
 
 describe('the evaluation of a Raft group', () => {
   test('reports two leaders once both have been polled again', () => {
-    const split = rounds(
+    const split = afterPolls(
       healthyWorld(),
       2,
       respondWithRoles({ node01: 'leader', node02: 'leader', node03: 'follower' }),
@@ -146,16 +152,16 @@ describe('the evaluation of a Raft group', () => {
       verdict: 'down',
       reason: { kind: 'two-leaders', nodes: ['node01', 'node02'] },
     });
-    expect(judged(split).headline.sentence).toBe(twoLeadersSentence('Chainfire', 'node01', 'node02'));
+    expect(evaluateWorld(split).headline.sentence).toBe(twoLeadersSentence('Chainfire', 'node01', 'node02'));
   });
 
   test('degrades both of two leaders, and leaves the other members ok', () => {
-    const split = rounds(
+    const split = afterPolls(
       healthyWorld(),
       2,
       respondWithRoles({ node01: 'leader', node02: 'leader', node03: 'follower' }),
     );
-    const state = judged(split);
+    const state = evaluateWorld(split);
     const concurrent = {
       verdict: 'degraded',
       label: 'leader',
@@ -168,7 +174,7 @@ describe('the evaluation of a Raft group', () => {
       });
       expect(state.nodes.get(node)).toMatchObject({
         verdict: 'degraded',
-        reason: saying(`chainfire: ${twoLeaders('node01', 'node02')}`),
+        reason: reasonWithText(`chainfire: ${twoLeaders('node01', 'node02')}`),
       });
     }
     const others = [...state.instances.values()].filter(({ verdict }) => verdict === 'ok');
@@ -176,37 +182,37 @@ describe('the evaluation of a Raft group', () => {
     expect(state.counts).toMatchObject({ ok: others.length, degraded: 2, down: 0, blocked: 0 });
     expect(state.nodes.get('node03')?.verdict).toBe('ok');
     // One of them becomes a follower.
-    const afterStepDown = judged(rounds(split, 2, respondWithRoles({ node02: 'follower' })));
+    const afterStepDown = evaluateWorld(afterPolls(split, 2, respondWithRoles({ node02: 'follower' })));
     expect(afterStepDown.counts).toMatchObject({ ok: state.instances.size, degraded: 0 });
     expect([...afterStepDown.instances.values()].every((one) => one.split === undefined)).toBe(true);
   });
 
   test('reports members that disagree about the group size', () => {
     const disagree = (target: CheckTarget, atMs: number) =>
-      target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined;
-    const first = round(healthyWorld(), disagree);
+      target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined;
+    const first = afterPoll(healthyWorld(), disagree);
     // The others may say 5 as soon as they are polled again.
     expect(chainfireState(first).quorum.faults).toEqual([]);
-    const state = chainfireState(round(first, disagree));
+    const state = chainfireState(afterPoll(first, disagree));
     expect(state.quorum.faults).toMatchObject([{ kind: 'size-disagreement' }]);
-    expect(state).toMatchObject({ verdict: 'degraded', reason: saying('sizes differ: 5, 3') });
-    const { instances, counts } = judged(round(first, disagree));
+    expect(state).toMatchObject({ verdict: 'degraded', reason: reasonWithText('sizes differ: 5, 3') });
+    const { instances, counts } = evaluateWorld(afterPoll(first, disagree));
     expect(counts).toMatchObject({ ok: instances.size - 1, degraded: 1 });
     expect(instances.get('chainfire@node02')).toMatchObject({
       verdict: 'degraded',
       label: 'size 5',
-      reason: saying('says 5 members, most say 3'),
+      reason: reasonWithText('says 5 members, most say 3'),
       split: 'sizes',
     });
   });
 
   test('is degraded if all members are followers', () => {
-    const world = rounds(
+    const world = afterPolls(
       healthyWorld(),
       2,
       respondWithRoles({ node01: 'follower', node02: 'follower', node03: 'follower' }),
     );
-    expect(chainfireState(world)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
+    expect(chainfireState(world)).toMatchObject({ verdict: 'degraded', reason: reasonWithText('no leader') });
     expect(chainfireState(world).quorum.status).toBe('held');
   });
 });
@@ -224,8 +230,8 @@ describe('a group that is larger than the inventory', () => {
   };
 
   test('needs a majority of its real size, and is not a fault', () => {
-    const state = chainfireState(rounds(worldOf(3), 3, groupOfFive()));
-    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 5 votes, leader node01') });
+    const state = chainfireState(afterPolls(worldWithNodes(3), 3, groupOfFive()));
+    expect(state).toMatchObject({ verdict: 'ok', reason: reasonWithText('3 of 5 votes, leader node01') });
     expect(state.quorum).toMatchObject({
       expected: 5,
       needed: 3,
@@ -233,16 +239,16 @@ describe('a group that is larger than the inventory', () => {
       status: 'held',
       faults: [beyondInventoryFault(5, 3)],
     });
-    expect(judged(rounds(worldOf(3), 3, groupOfFive())).verdict).toBe('ok');
+    expect(evaluateWorld(afterPolls(worldWithNodes(3), 3, groupOfFive())).verdict).toBe('ok');
   });
 
   test('is healthy without a visible leader, which may be outside the inventory', () => {
-    const state = chainfireState(rounds(worldOf(3), 4, groupOfFive({ node01: 'follower' })));
+    const state = chainfireState(afterPolls(worldWithNodes(3), 4, groupOfFive({ node01: 'follower' })));
     expect(state).toMatchObject({
       verdict: 'ok',
       quorum: { status: 'held', faults: [beyondInventoryFault(5, 3)] },
     });
-    expect(chainfireState(rounds(worldOf(2), 4, groupOfFive())).quorum).toMatchObject({
+    expect(chainfireState(afterPolls(worldWithNodes(2), 4, groupOfFive())).quorum).toMatchObject({
       status: 'held',
       needed: 3,
     });
@@ -250,11 +256,13 @@ describe('a group that is larger than the inventory', () => {
 
   test('has an unknown quorum while members outside the inventory may hold it', () => {
     const state = chainfireState(
-      rounds(rounds(worldOf(3), 3, groupOfFive()), 3, groupOfFive({ node03: 'refusing' })),
+      afterPolls(afterPolls(worldWithNodes(3), 3, groupOfFive()), 3, groupOfFive({ node03: 'refusing' })),
     );
     expect(state).toMatchObject({ verdict: 'degraded', quorum: { status: 'unknown', votes: 2 } });
     const none = groupOfFive({ node01: 'refusing', node02: 'refusing', node03: 'refusing' });
-    expect(chainfireState(rounds(rounds(worldOf(3), 3, groupOfFive()), 3, none)).quorum).toMatchObject({
+    expect(
+      chainfireState(afterPolls(afterPolls(worldWithNodes(3), 3, groupOfFive()), 3, none)).quorum,
+    ).toMatchObject({
       status: 'lost',
       expected: 5,
       votes: 0,
@@ -263,11 +271,12 @@ describe('a group that is larger than the inventory', () => {
 
   test('is not assumed when only one member says so, and a smaller size is ignored', () => {
     const one = (target: CheckTarget, atMs: number) =>
-      target.instance === 'chainfire@node02' ? pass(target, atMs, { cluster_size: 5 }) : undefined;
-    expect(chainfireState(rounds(worldOf(3), 3, one)).quorum.expected).toBe(3);
+      target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined;
+    expect(chainfireState(afterPolls(worldWithNodes(3), 3, one)).quorum.expected).toBe(3);
     expect(
-      chainfireState(rounds(worldOf(3), 3, respondWithRoles({ node01: 'leader' }, { cluster_size: 1 })))
-        .quorum.expected,
+      chainfireState(
+        afterPolls(worldWithNodes(3), 3, respondWithRoles({ node01: 'leader' }, { cluster_size: 1 })),
+      ).quorum.expected,
     ).toBe(3);
   });
 });
@@ -283,8 +292,8 @@ describe('the voters of a group', () => {
   };
 
   test('do not include learners, which are healthy all the same', () => {
-    const state = chainfireState(rounds(worldOf(5), 3, groupOfFive()));
-    expect(state).toMatchObject({ verdict: 'ok', reason: saying('3 of 3 votes, leader node01') });
+    const state = chainfireState(afterPolls(worldWithNodes(5), 3, groupOfFive()));
+    expect(state).toMatchObject({ verdict: 'ok', reason: reasonWithText('3 of 3 votes, leader node01') });
     expect(state.quorum).toMatchObject({
       members: ['node01', 'node02', 'node03'],
       nonVoting: ['node04', 'node05'],
@@ -296,15 +305,21 @@ describe('the voters of a group', () => {
   });
 
   test('hold the quorum with two of three, however many learners there are', () => {
-    const two = rounds(rounds(worldOf(5), 3, groupOfFive()), 3, groupOfFive({ node03: 'refusing' }));
+    const two = afterPolls(
+      afterPolls(worldWithNodes(5), 3, groupOfFive()),
+      3,
+      groupOfFive({ node03: 'refusing' }),
+    );
     expect(chainfireState(two).quorum).toMatchObject({ status: 'held', expected: 3, votes: 2 });
     // The same without an earlier poll of all voters.
-    expect(chainfireState(rounds(worldOf(5), 3, groupOfFive({ node03: 'refusing' }))).quorum).toMatchObject({
+    expect(
+      chainfireState(afterPolls(worldWithNodes(5), 3, groupOfFive({ node03: 'refusing' }))).quorum,
+    ).toMatchObject({
       status: 'held',
       expected: 3,
       votes: 2,
     });
-    const one = judged(rounds(two, 3, groupOfFive({ node02: 'refusing', node03: 'refusing' })));
+    const one = evaluateWorld(afterPolls(two, 3, groupOfFive({ node02: 'refusing', node03: 'refusing' })));
     expect(one.headline.sentence).toBe(lostQuorumSentence('Chainfire', 1, 3, 2));
     // Only the missing voters are causes, not the learners.
     expect(one.causes.flatMap(({ subjects }) => subjects.map(subjectName)).toSorted()).toEqual([
@@ -330,11 +345,11 @@ describe('the voters of a group', () => {
       return { ...known, services };
     };
     const node03Reports = (raft: string) => (target: CheckTarget, atMs: number) =>
-      target.instance === 'chainfire@node03' ? pass(target, atMs, { raft }) : undefined;
+      target.instance === 'chainfire@node03' ? passingProbe(target, atMs, { raft }) : undefined;
     const member = (topology: Topology, raft: string) =>
-      judged(rounds(worldWithTopology(topology, { nodes: 3 }), 3, node03Reports(raft))).instances.get(
-        'chainfire@node03',
-      );
+      evaluateWorld(
+        afterPolls(worldWithTopology(topology, { nodes: 3 }), 3, node03Reports(raft)),
+      ).instances.get('chainfire@node03');
     expect(member(topologyAcceptingRoles('Leader', 'Follower', 'Nonvoter'), 'nonvoter')).toMatchObject({
       verdict: 'ok',
       raft: 'learner',
@@ -347,8 +362,8 @@ describe('the voters of a group', () => {
   });
 
   test('do not change when a learner goes silent', () => {
-    const known = rounds(worldOf(5), 3, groupOfFive());
-    const state = judged(rounds(known, 3, groupOfFive({ node05: 'refusing' })));
+    const known = afterPolls(worldWithNodes(5), 3, groupOfFive());
+    const state = evaluateWorld(afterPolls(known, 3, groupOfFive({ node05: 'refusing' })));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({
       status: 'held',
       expected: 3,
@@ -357,52 +372,58 @@ describe('the voters of a group', () => {
     });
     expect(state.headline.users).toBe(`${NO_USER_IMPACT}: quorum 3 of 3.`);
     expect(
-      judged(rounds(known, 3, groupOfFive({ node05: 'unreachable' }))).services.get('chainfire')?.quorum,
+      evaluateWorld(afterPolls(known, 3, groupOfFive({ node05: 'unreachable' }))).services.get('chainfire')
+        ?.quorum,
     ).toMatchObject({ expected: 3, votes: 3 });
   });
 
   test('may include a member that has never answered', () => {
-    const state = chainfireState(rounds(worldOf(5), 3, groupOfFive({ node05: 'refusing' })));
+    const state = chainfireState(afterPolls(worldWithNodes(5), 3, groupOfFive({ node05: 'refusing' })));
     expect(state.quorum).toMatchObject({ status: 'held', expected: 4, needed: 3, votes: 3 });
   });
 
   test('include members that are down: with two of five down, three votes are still needed', () => {
     const voters: Roles = { node04: 'follower', node05: 'follower' };
-    const all = rounds(worldOf(5), 3, groupOfFive(voters, 5));
+    const all = afterPolls(worldWithNodes(5), 3, groupOfFive(voters, 5));
     // Some programs state only the number of members that are up.
-    const three = rounds(all, 3, groupOfFive({ node04: 'refusing', node05: 'refusing' }, 3));
+    const three = afterPolls(all, 3, groupOfFive({ node04: 'refusing', node05: 'refusing' }, 3));
     expect(chainfireState(three).quorum).toMatchObject({ status: 'held', expected: 5, needed: 3, votes: 3 });
     const two = groupOfFive({ node03: 'refusing', node04: 'refusing', node05: 'refusing' }, 2);
-    expect(chainfireState(rounds(three, 3, two)).quorum).toMatchObject({
+    expect(chainfireState(afterPolls(three, 3, two)).quorum).toMatchObject({
       status: 'lost',
       expected: 5,
       votes: 2,
     });
-    expect(chainfireState(rounds(worldOf(5), 3, two)).quorum).toMatchObject({ status: 'lost', expected: 5 });
+    expect(chainfireState(afterPolls(worldWithNodes(5), 3, two)).quorum).toMatchObject({
+      status: 'lost',
+      expected: 5,
+    });
   });
 
   test('include a promoted learner, even when it is unreachable by then', () => {
-    const before = rounds(worldOf(5), 3, groupOfFive());
-    const promoted = rounds(before, 3, groupOfFive({ node04: 'follower' }, 4));
+    const before = afterPolls(worldWithNodes(5), 3, groupOfFive());
+    const promoted = afterPolls(before, 3, groupOfFive({ node04: 'follower' }, 4));
     expect(chainfireState(promoted).quorum).toMatchObject({ expected: 4, needed: 3, votes: 4, faults: [] });
-    const unseen = chainfireState(rounds(before, 3, groupOfFive({ node04: 'unreachable' }, 4)));
+    const unseen = chainfireState(afterPolls(before, 3, groupOfFive({ node04: 'unreachable' }, 4)));
     expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, status: 'held' });
   });
 
   test('may have a leader outside the inventory when the service states no group size', () => {
     const followers = (silent?: string) => (target: CheckTarget, atMs: number) => {
       if (target.service !== 'flaredb') return undefined;
-      return target.node === silent ? fail(atMs, 'refused') : pass(target, atMs, { raft: 'follower' });
+      return target.node === silent
+        ? failingProbe(atMs, 'refused')
+        : passingProbe(target, atMs, { raft: 'follower' });
     };
-    const early = rounds(worldOf(2), 3, followers());
-    expect(judged(early)).toMatchObject({ verdict: 'ok', services: expect.anything() });
-    const late = rounds(early, 6, followers());
-    expect(judged(late).services.get('flaredb')).toMatchObject({
+    const early = afterPolls(worldWithNodes(2), 3, followers());
+    expect(evaluateWorld(early)).toMatchObject({ verdict: 'ok', services: expect.anything() });
+    const late = afterPolls(early, 6, followers());
+    expect(evaluateWorld(late).services.get('flaredb')).toMatchObject({
       verdict: 'ok',
       quorum: { status: 'held', faults: [{ kind: 'leader-elsewhere' }] },
     });
     // The members outside the inventory may hold the quorum.
-    expect(judged(rounds(late, 3, followers('node02'))).services.get('flaredb')).toMatchObject({
+    expect(evaluateWorld(afterPolls(late, 3, followers('node02'))).services.get('flaredb')).toMatchObject({
       verdict: 'degraded',
       quorum: { status: 'unknown', votes: 1 },
     });
@@ -413,41 +434,43 @@ describe('a lost quorum', () => {
   const lost = respondWithRoles({ node01: 'candidate', node02: 'refusing', node03: 'refusing' });
 
   test('has too few votes, although one member answers', () => {
-    const state = chainfireState(rounds(healthyWorld(), 2, lost));
+    const state = chainfireState(afterPolls(healthyWorld(), 2, lost));
     expect(state).toMatchObject({ verdict: 'down', reason: { kind: 'no-quorum', votes: 1, expected: 3 } });
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });
   });
 
   test('does not count members on unreachable nodes', () => {
     const state = chainfireState(
-      rounds(healthyWorld(), 2, respondWithRoles({ node02: 'unreachable', node03: 'unreachable' })),
+      afterPolls(healthyWorld(), 2, respondWithRoles({ node02: 'unreachable', node03: 'unreachable' })),
     );
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1 });
   });
 
   test('stays lost while its members are starting', () => {
-    const world = rounds(healthyWorld(), 2, lost);
-    const startingUnit = unit('chainfire', {
+    const world = afterPolls(healthyWorld(), 2, lost);
+    const startingUnit = makeUnit('chainfire', {
       active: 'activating',
       sub: 'start',
       inactiveExitMs: NODE_CLOCK_MS - 1000,
     });
-    const state = chainfireState(looked(looked(world, 'node02', [startingUnit]), 'node03', [startingUnit]));
+    const state = chainfireState(
+      withSnapshot(withSnapshot(world, 'node02', [startingUnit]), 'node03', [startingUnit]),
+    );
     expect(state.quorum.status).toBe('lost');
   });
 
   test('is recognised in the first polls when no member is starting', () => {
-    expect(chainfireState(rounds(worldOf(3), 2, lost)).quorum.status).toBe('lost');
+    expect(chainfireState(afterPolls(worldWithNodes(3), 2, lost)).quorum.status).toBe('lost');
   });
 });
 
 test('a clock that is set back hides neither a lost quorum nor missing data', () => {
   const hourAgo = -3_600_000;
   const electing = respondWithRoles({ node01: 'candidate', node02: 'candidate', node03: 'candidate' });
-  const back = rounds(round(healthyWorld(), electing, hourAgo), 2, electing);
-  expect(chainfireState(back)).toMatchObject({ verdict: 'down', reason: saying('no leader') });
-  const silent = rounds(
-    round(healthyWorld(), () => undefined, hourAgo),
+  const back = afterPolls(afterPoll(healthyWorld(), electing, hourAgo), 2, electing);
+  expect(chainfireState(back)).toMatchObject({ verdict: 'down', reason: reasonWithText('no leader') });
+  const silent = afterPolls(
+    afterPoll(healthyWorld(), () => undefined, hourAgo),
     3,
     respondWithRoles({ node01: 'refusing', node02: 'refusing' }),
   );
@@ -456,51 +479,54 @@ test('a clock that is set back hides neither a lost quorum nor missing data', ()
     reason: { kind: 'no-quorum', votes: 1, expected: 3 },
   });
   const followers = respondWithRoles({ node01: 'follower', node02: 'follower', node03: 'follower' });
-  const leaderless = rounds(
-    round(healthyWorld(), () => undefined, hourAgo),
+  const leaderless = afterPolls(
+    afterPoll(healthyWorld(), () => undefined, hourAgo),
     2,
     followers,
   );
-  expect(chainfireState(leaderless)).toMatchObject({ verdict: 'degraded', reason: saying('no leader') });
-  const withStaleData = later(
-    round(healthyWorld(), () => undefined, hourAgo),
+  expect(chainfireState(leaderless)).toMatchObject({
+    verdict: 'degraded',
+    reason: reasonWithText('no leader'),
+  });
+  const withStaleData = advanceClock(
+    afterPoll(healthyWorld(), () => undefined, hourAgo),
     60_000,
   );
-  expect(judged(withStaleData).verdict).toBe('unknown');
+  expect(evaluateWorld(withStaleData).verdict).toBe('unknown');
 });
 
 describe('a quorum that is not held', () => {
   test('is forming, not lost, when it was never held and enough members are starting', () => {
     const silent = respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' });
-    const starting = unit('chainfire', {
+    const starting = makeUnit('chainfire', {
       active: 'activating',
       sub: 'start',
       inactiveExitMs: NODE_CLOCK_MS - 4000,
     });
     const boot = ['node01', 'node02', 'node03'].reduce(
-      (world, node) => looked(world, node, [starting]),
-      rounds(worldOf(3), 2, silent),
+      (world, node) => withSnapshot(world, node, [starting]),
+      afterPolls(worldWithNodes(3), 2, silent),
     );
     expect(chainfireState(boot)).toMatchObject({
       verdict: 'starting',
-      reason: saying('0 of 3 votes, no quorum yet'),
+      reason: reasonWithText('0 of 3 votes, no quorum yet'),
     });
-    expect(judged(boot).verdict).not.toBe('down');
+    expect(evaluateWorld(boot).verdict).not.toBe('down');
   });
 
   test('stays lost while members that have crashed are started again by systemd', () => {
-    const silent = rounds(
-      worldOf(3),
+    const silent = afterPolls(
+      worldWithNodes(3),
       2,
       respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' }),
     );
     const all = (world: World, facts: Partial<UnitFacts>): World =>
       ['node01', 'node02', 'node03'].reduce(
-        (state, node) => looked(state, node, [unit('chainfire', facts)]),
+        (state, node) => withSnapshot(state, node, [makeUnit('chainfire', facts)]),
         world,
       );
     const failed = all(silent, { active: 'failed', sub: 'failed', result: 'exit-code' });
-    const lost = { ...failed, previous: judged(failed) };
+    const lost = { ...failed, previous: evaluateWorld(failed) };
     expect(chainfireState(lost).quorum.status).toBe('lost');
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 4000 } as const;
     expect(chainfireState(all(lost, { ...starting, restarts: 1 })).quorum.status).toBe('lost');
@@ -508,31 +534,34 @@ describe('a quorum that is not held', () => {
   });
 
   test('is lost when it was held before, also after a time without data', () => {
-    const startingUnit = unit('chainfire', {
+    const startingUnit = makeUnit('chainfire', {
       active: 'activating',
       sub: 'start',
       inactiveExitMs: NODE_CLOCK_MS - 4000,
     });
-    const withStaleData = later(healthyWorld(), 60_000);
-    const back = rounds(
-      { ...withStaleData, previous: judged(withStaleData) },
+    const withStaleData = advanceClock(healthyWorld(), 60_000);
+    const back = afterPolls(
+      { ...withStaleData, previous: evaluateWorld(withStaleData) },
       2,
       respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' }),
     );
     const world = ['node01', 'node02', 'node03'].reduce(
-      (state, node) => looked(state, node, [startingUnit]),
+      (state, node) => withSnapshot(state, node, [startingUnit]),
       back,
     );
     expect(chainfireState(world).quorum.status).toBe('lost');
   });
 
   test('is unknown while its members have no data', () => {
-    expect(chainfireState(worldOf(3)).quorum.status).toBe('unknown');
-    expect(chainfireState(worldOf(3))).toMatchObject({ verdict: 'unknown', reason: saying('no data yet') });
+    expect(chainfireState(worldWithNodes(3)).quorum.status).toBe('unknown');
+    expect(chainfireState(worldWithNodes(3))).toMatchObject({
+      verdict: 'unknown',
+      reason: reasonWithText('no data yet'),
+    });
   });
 
   test('is unknown when the data of its members is stale', () => {
-    expect(chainfireState(later(healthyWorld(), 60_000)).quorum).toMatchObject({
+    expect(chainfireState(advanceClock(healthyWorld(), 60_000)).quorum).toMatchObject({
       status: 'unknown',
       votes: 0,
     });

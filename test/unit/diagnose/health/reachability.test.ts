@@ -3,30 +3,31 @@
 import { expect, it } from 'vitest';
 import { responsivenessOf } from '../../../../src/diagnose/health/reachability.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
-import { fail, judged, pass, seen, worldOf } from '../world.ts';
+import { evaluateWorld, failingProbe, passingProbe, withObservations, worldWithNodes } from '../world.ts';
 
 const schedule = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
 
 /** The facts of one check of node01 after these results. */
-const checkFactsAfter = (results: Parameters<typeof seen>[1]): CheckFacts => {
-  const world = seen(worldOf(1), results);
-  judged(world);
+const checkFactsAfter = (results: Parameters<typeof withObservations>[1]): CheckFacts => {
+  const world = withObservations(worldWithNodes(1), results);
+  evaluateWorld(world);
   const [facts] = world.facts.checks.values();
   if (facts === undefined) throw new Error('no check was seen');
   return facts;
 };
 
 it('a node is unreachable since its first timeout, not since an earlier refused connection', () => {
-  const [target] = worldOf(1).targets;
+  const [target] = worldWithNodes(1).targets;
   if (target === undefined) throw new Error('no check');
-  const probe = (result: ReturnType<typeof pass>) => ({ kind: 'probe', check: target.id, result }) as const;
+  const probe = (result: ReturnType<typeof passingProbe>) =>
+    ({ kind: 'probe', check: target.id, result }) as const;
   const refusedThenTimedOut = checkFactsAfter([
-    probe(fail(1000, 'refused')),
-    probe(fail(3000, 'refused')),
-    probe(fail(5000, 'timeout')),
-    probe(fail(7000, 'timeout')),
+    probe(failingProbe(1000, 'refused')),
+    probe(failingProbe(3000, 'refused')),
+    probe(failingProbe(5000, 'timeout')),
+    probe(failingProbe(7000, 'timeout')),
   ]);
-  const passedCheck = checkFactsAfter([probe(pass(target, 4000))]);
+  const passedCheck = checkFactsAfter([probe(passingProbe(target, 4000))]);
   const rarelyPolledCheck = {
     ...passedCheck,
     target: { ...target, spec: { ...target.spec, intervalMs: 60_000 } },

@@ -9,25 +9,27 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { baselineOf, whyGateIsClosed } from '../../../../src/act/rollout/health-gate.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import type { Verb } from '../../../../src/model/action.ts';
-import { known, recordedResult } from '../../../helpers/known.ts';
-import { topologyOf } from '../shop.ts';
+import { knownSoftwareNamed, recordedResult } from '../../../helpers/known-software.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  pass,
-  round,
-  rounds,
-  START,
-  unit,
+  afterPoll,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
+  START_MS,
   type World,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
-const patroni = known('patroni');
+const patroni = knownSoftwareNamed('patroni');
 const topologyWith = (overrides: object) =>
-  topologyOf(JSON.stringify({ name: 'x', services: [{ name: 'db', unit: 'db.service', ...overrides }] }));
+  topologyFromYaml(
+    JSON.stringify({ name: 'x', services: [{ name: 'db', unit: 'db.service', ...overrides }] }),
+  );
 const topology = topologyWith({ quorum: patroni.quorum, checks: patroni.checks.slice(0, 1) });
 const STREAMING_FIELD = "$.replication[?@.state == 'streaming']";
 
@@ -39,24 +41,24 @@ const walPositions =
   (
     positionByNode: Readonly<Record<string, (position: number) => number>> = {},
     streamingCount = 2,
-  ): Answers =>
+  ): CheckResponder =>
   (target, atMs) => {
-    const position = (positionByNode[target.node] ?? ((same) => same))(atMs - START);
-    return pass(target, atMs, {
+    const position = (positionByNode[target.node] ?? ((same) => same))(atMs - START_MS);
+    return passingProbe(target, atMs, {
       '$.xlog.location': position,
       [STREAMING_FIELD]: streamingCount || undefined,
     });
   };
 
 const unpolledWorld = (): World => worldWithTopology(topology, { nodes: 3 });
-const healthyWorld = (): World => rounds(unpolledWorld(), 3, walPositions());
+const healthyWorld = (): World => afterPolls(unpolledWorld(), 3, walPositions());
 /** A WAL position that never advances. */
 const stuck = () => 1000;
 const verdicts = (world: World): string =>
-  [...judged(world).instances.values()].map(({ verdict }) => verdict).join(' ');
+  [...evaluateWorld(world).instances.values()].map(({ verdict }) => verdict).join(' ');
 const plan = (world: World, node = 'node01', verb: Verb = 'restart') =>
   planAction({
-    cluster: judged(world),
+    cluster: evaluateWorld(world),
     sudo: false,
     verb,
     target: { kind: 'instance', service: 'db', node },
@@ -67,33 +69,33 @@ const STALE_REPLICA_HAZARD =
 
 describe('a replica that receives nothing', () => {
   it('is a fault and has no vote, although it calls itself a running replica', () => {
-    const world = rounds(healthyWorld(), 12, walPositions({ node03: stuck }));
-    const cluster = judged(world);
+    const world = afterPolls(healthyWorld(), 12, walPositions({ node03: stuck }));
+    const cluster = evaluateWorld(world);
     expect(verdicts(world)).toBe('ok ok degraded');
     expect(reasonText(cluster.instances.get('db@node03')?.reason)).toBe('replica lacks writes of node01');
     expect(cluster.services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
     expect(cluster.causes.map(({ where }) => where)).toEqual(['db on node03']);
-    expect(verdicts(round(world, walPositions()))).toBe('ok ok ok');
+    expect(verdicts(afterPoll(world, walPositions()))).toBe('ok ok ok');
   });
 
   it('is detected by the second poll of a console that opens during the fault', () => {
-    expect(verdicts(rounds(unpolledWorld(), 2, walPositions({ node02: stuck, node03: stuck }, 0)))).toBe(
+    expect(verdicts(afterPolls(unpolledWorld(), 2, walPositions({ node02: stuck, node03: stuck }, 0)))).toBe(
       'ok degraded degraded',
     );
   });
 
   it('raises no alarm in the first seconds, but already makes a restart of the primary hazardous', () => {
-    const world = rounds(healthyWorld(), 7, walPositions({ node03: stuck }, 1));
+    const world = afterPolls(healthyWorld(), 7, walPositions({ node03: stuck }, 1));
     expect(verdicts(world)).toBe('ok ok ok');
     expect(plan(world)).toMatchObject({ confirmationText: 'db', hazards: [STALE_REPLICA_HAZARD] });
   });
 
   it('holds up a rollout until it has caught up', () => {
     const rolloutBlocker = (world: World) =>
-      whyGateIsClosed(baselineOf(judged(healthyWorld())), judged(world), 0, new Set(), []);
-    const world = rounds(healthyWorld(), 4, walPositions({ node03: stuck }));
+      whyGateIsClosed(baselineOf(evaluateWorld(healthyWorld())), evaluateWorld(world), 0, new Set(), []);
+    const world = afterPolls(healthyWorld(), 4, walPositions({ node03: stuck }));
     expect(rolloutBlocker(world)).toEqual('waiting for db on node03 to catch up with its leader');
-    expect(rolloutBlocker(round(world, walPositions()))).toBeUndefined();
+    expect(rolloutBlocker(afterPoll(world, walPositions()))).toBeUndefined();
   });
 });
 
@@ -101,9 +103,9 @@ describe('a replica of a busy primary', () => {
   it('is current if it is never more than a moment late', () => {
     const responder = walPositions({ node02: (position) => position - 300 });
     for (
-      let world = rounds(unpolledWorld(), 2, responder), pollsLeft = 20;
+      let world = afterPolls(unpolledWorld(), 2, responder), pollsLeft = 20;
       pollsLeft > 0;
-      pollsLeft -= 1, world = round(world, responder)
+      pollsLeft -= 1, world = afterPoll(world, responder)
     )
       expect([verdicts(world), plan(world).confirmationText]).toEqual(['ok ok ok', undefined]);
   });
@@ -114,18 +116,19 @@ describe('a replica of a busy primary', () => {
       { node02: (position) => position - 300, node03: (position) => position - 300 },
       1,
     );
-    const responder: Answers = (target, atMs) => cascade(target, target.node === 'node01' ? atMs - 3 : atMs);
-    const world = looked(round(unpolledWorld(), responder), 'node01', [unit('db')]);
+    const responder: CheckResponder = (target, atMs) =>
+      cascade(target, target.node === 'node01' ? atMs - 3 : atMs);
+    const world = withSnapshot(afterPoll(unpolledWorld(), responder), 'node01', [makeUnit('db')]);
     expect(verdicts(world)).toBe('ok ok ok');
-    expect(verdicts(round(world, responder))).toBe('ok ok ok');
+    expect(verdicts(afterPoll(world, responder))).toBe('ok ok ok');
   });
 
   it('stays a fault while it is always a minute late', () => {
     const responder = walPositions({ node02: (position) => position - 60_000 });
     for (
-      let world = rounds(healthyWorld(), 12, responder), pollsLeft = 70;
+      let world = afterPolls(healthyWorld(), 12, responder), pollsLeft = 70;
       pollsLeft > 0;
-      pollsLeft -= 1, world = round(world, responder)
+      pollsLeft -= 1, world = afterPoll(world, responder)
     )
       expect(verdicts(world)).toBe('ok degraded ok');
   });
@@ -141,25 +144,25 @@ describe('an action on a primary', () => {
 
   it('is a hazard if no replica is streaming, even if none is behind yet', () => {
     const idle = { node01: stuck, node02: stuck, node03: stuck };
-    const world = rounds(unpolledWorld(), 30, walPositions(idle, 0));
+    const world = afterPolls(unpolledWorld(), 30, walPositions(idle, 0));
     expect(verdicts(world)).toBe('ok degraded degraded');
     expect(plan(world).hazards).toEqual([STALE_REPLICA_HAZARD]);
     expect(plan(world, 'node02').hazards).toBeUndefined();
   });
 
   it('is a hazard while a replica refuses connections, but not once that replica is known to be stopped', () => {
-    const responder: Answers = (target, atMs) =>
-      target.node === 'node03' ? fail(atMs, 'refused') : walPositions({}, 1)(target, atMs);
-    const world = rounds(healthyWorld(), 7, responder);
+    const responder: CheckResponder = (target, atMs) =>
+      target.node === 'node03' ? failingProbe(atMs, 'refused') : walPositions({}, 1)(target, atMs);
+    const world = afterPolls(healthyWorld(), 7, responder);
     expect(plan(world).hazards).toEqual([STALE_REPLICA_HAZARD]);
-    const stopped = looked(world, 'node03', [unit('db', { active: 'inactive', sub: 'dead' })]);
+    const stopped = withSnapshot(world, 'node03', [makeUnit('db', { active: 'inactive', sub: 'dead' })]);
     expect(plan(stopped).hazards).toBeUndefined();
   });
 
   it('has only the hazard of an unknown last primary if the unit is in a crash loop', () => {
     const world = worldWithTopology(topologyWith({ replication: 'async' }), { nodes: 3 });
-    const looping = unit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
-    expect(plan(looked(world, 'node01', [looping]), 'node01', 'rerun').hazards).toEqual([
+    const looping = makeUnit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
+    expect(plan(withSnapshot(world, 'node01', [looping]), 'node01', 'rerun').hazards).toEqual([
       expect.stringContaining('last primary of db is not known'),
     ]);
   });
@@ -171,10 +174,13 @@ describe('an action on a primary', () => {
       recordedResult(check, 'patroni-primary'),
       recordedResult(check, 'patroni-replica'),
     ]);
-    const responder: Answers = ({ node }, atMs) => ({ ...(node === 'node01' ? primary : replica), atMs });
+    const responder: CheckResponder = ({ node }, atMs) => ({
+      ...(node === 'node01' ? primary : replica),
+      atMs,
+    });
     // This primary feeds one replica.
-    expect(plan(rounds(worldWithTopology(topology, { nodes: 2 }), 2, responder)).hazards).toBeUndefined();
-    expect(plan(rounds(unpolledWorld(), 2, responder)).hazards).toEqual([STALE_REPLICA_HAZARD]);
+    expect(plan(afterPolls(worldWithTopology(topology, { nodes: 2 }), 2, responder)).hazards).toBeUndefined();
+    expect(plan(afterPolls(unpolledWorld(), 2, responder)).hazards).toEqual([STALE_REPLICA_HAZARD]);
   });
 
   const role = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];
@@ -194,7 +200,9 @@ describe('an action on a primary', () => {
   ])(
     'has a data loss hazard only with asynchronous replicas: a program that %s',
     (_, service, nodes, hazards) => {
-      expect(plan(rounds(worldWithTopology(topologyWith(service), { nodes }), 2)).hazards).toEqual(hazards);
+      expect(plan(afterPolls(worldWithTopology(topologyWith(service), { nodes }), 2)).hazards).toEqual(
+        hazards,
+      );
     },
   );
 });

@@ -6,21 +6,21 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeUnits, UnitFacts } from '../../../../src/model/observation.ts';
 import { healthySentence } from '../../../helpers/screen-text.ts';
-import { topologyOf } from '../shop.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
-  judged,
-  looked,
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  seen,
-  silentOn,
-  unit,
+  refuseConnections,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
   worldWithTopology,
 } from '../world.ts';
 
-const topology = topologyOf(`
+const topology = topologyFromYaml(`
 name: site
 services:
   - { name: cache, unit: cache.service }
@@ -43,24 +43,24 @@ const worldWith = (
   NODES.reduce(
     (world, node) => {
       const changed = (name: string) => (name === service && affectedNodes.includes(node) ? facts : {});
-      return looked(
+      return withSnapshot(
         world,
         node,
-        topology.services.map(({ name }) => unit(name, { unitFile: 'enabled', ...changed(name) })),
+        topology.services.map(({ name }) => makeUnit(name, { unitFile: 'enabled', ...changed(name) })),
       );
     },
-    rounds(worldWithTopology(isDiscovered ? { ...topology, isDiscovered } : topology, { nodes: 3 }), 8),
+    afterPolls(worldWithTopology(isDiscovered ? { ...topology, isDiscovered } : topology, { nodes: 3 }), 8),
   );
 
 test.each([
   ['removed', PURGED],
   ['stopped and disabled', DISABLED],
 ])('a discovered service that was %s is only a note, and the cluster stays healthy', (how, facts) => {
-  expect(judged(worldWith('cache', facts)).headline).toMatchObject({
+  expect(evaluateWorld(worldWith('cache', facts)).headline).toMatchObject({
     verdict: 'ok',
     cause: `cache on node03 · ${how}`,
   });
-  expect(judged(worldWith('cache', facts, NODES)).headline.sentence).toBe(healthySentence(2, 3));
+  expect(evaluateWorld(worldWith('cache', facts, NODES)).headline.sentence).toBe(healthySentence(2, 3));
 });
 
 test.each([
@@ -69,25 +69,28 @@ test.each([
   ['is listed in a hand-written topology', worldWith('cache', PURGED, ['node03'], false)],
   ['is managed by Pacemaker', worldWith('cache', { ...DISABLED, manager: 'Pacemaker' }, NODES)],
   ['is a member of a quorum', worldWith('vote', PURGED)],
-  ['is needed by a failing service', rounds(worldWith('cache', PURGED, NODES), 3, silentOn('web@node01'))],
+  [
+    'is needed by a failing service',
+    afterPolls(worldWith('cache', PURGED, NODES), 3, refuseConnections('web@node01')),
+  ],
 ])('an inactive service remains a fault if it %s', (_, world) => {
-  expect(judged(world).causes.filter(({ services }) => !services.includes('web'))).toHaveLength(1);
+  expect(evaluateWorld(world).causes.filter(({ services }) => !services.includes('web'))).toHaveLength(1);
 });
 
 test('a service is retired if its last instance is first disabled and later stopped', () => {
   const withCacheState = (world: World, facts: Partial<UnitFacts>) => {
-    const others = ['vote', 'ssh', 'web'].map((name) => unit(name));
-    return rounds(looked(world, 'node03', [unit('cache', facts), ...others]), 1);
+    const others = ['vote', 'ssh', 'web'].map((name) => makeUnit(name));
+    return afterPolls(withSnapshot(world, 'node03', [makeUnit('cache', facts), ...others]), 1);
   };
-  const disabled = withCacheState(rounds(worldWith('cache', DISABLED, ['node01', 'node02']), 1), {
+  const disabled = withCacheState(afterPolls(worldWith('cache', DISABLED, ['node01', 'node02']), 1), {
     unitFile: 'disabled',
   });
-  expect(judged(withCacheState(disabled, DISABLED)).verdict).toBe('ok');
+  expect(evaluateWorld(withCacheState(disabled, DISABLED)).verdict).toBe('ok');
 });
 
 test('a stopping sshd degrades the cluster only if the stop takes long', () => {
   const verdictAfter = (ms: number) =>
-    judged(worldWith('ssh', { active: 'deactivating', activeExitMs: NODE_CLOCK_MS - ms })).verdict;
+    evaluateWorld(worldWith('ssh', { active: 'deactivating', activeExitMs: NODE_CLOCK_MS - ms })).verdict;
   expect([verdictAfter(100), verdictAfter(15_000)]).toEqual(['ok', 'degraded']);
 });
 
@@ -96,21 +99,21 @@ test('regular restarts are a fault when they are new, but not after a whole day'
   const verdictAfter = (count: number) => {
     const recurrence = { count, firstMs: world.nowMs - count * 120_000, lastMs: world.nowMs };
     const response = { series: new Map([['cache.service', recurrence]]) };
-    return judged(seen(world, [{ kind: 'restarts', node: 'node01', response }])).verdict;
+    return evaluateWorld(withObservations(world, [{ kind: 'restarts', node: 'node01', response }])).verdict;
   };
   expect([verdictAfter(5), verdictAfter(700)]).toEqual(['degraded', 'ok']);
 });
 
 test('a server that always ran disabled is a fault when it stops', () => {
-  const running = rounds(worldWith('web', { unitFile: 'disabled' }), 1);
-  const others = ['vote', 'ssh', 'cache'].map((name) => unit(name));
-  const ended = looked(running, 'node03', [unit('web', DISABLED), ...others]);
-  expect(judged(rounds(ended, 3, silentOn('web@node03'))).verdict).toBe('degraded');
+  const running = afterPolls(worldWith('web', { unitFile: 'disabled' }), 1);
+  const others = ['vote', 'ssh', 'cache'].map((name) => makeUnit(name));
+  const ended = withSnapshot(running, 'node03', [makeUnit('web', DISABLED), ...others]);
+  expect(evaluateWorld(afterPolls(ended, 3, refuseConnections('web@node03'))).verdict).toBe('degraded');
 });
 
 describe('a disabled service that is stopped after a reboot', () => {
   const RUNNING = { unitFile: 'disabled' };
-  const unpolledWorld = (nodes = 1) => worldOf(nodes, ['cache'], { ...topology, isDiscovered: true });
+  const unpolledWorld = (nodes = 1) => worldWithNodes(nodes, ['cache'], { ...topology, isDiscovered: true });
   const pollInBoot = (
     world: World,
     bootId: string,
@@ -122,12 +125,12 @@ describe('a disabled service that is stopped after a reboot', () => {
       atMs: world.nowMs,
       bootId,
       systemState: 'running',
-      units: [unit('cache', facts)],
+      units: [makeUnit('cache', facts)],
       ...overrides,
     };
-    return rounds(seen(world, [{ kind: 'units', node, snapshot }]), 1);
+    return afterPolls(withObservations(world, [{ kind: 'units', node, snapshot }]), 1);
   };
-  const verdictOf = (world: World) => judged(world).instances.get('cache@node01')?.verdict;
+  const verdictOf = (world: World) => evaluateWorld(world).instances.get('cache@node01')?.verdict;
   const running = pollInBoot(unpolledWorld(), 'first', RUNNING);
 
   test.each([

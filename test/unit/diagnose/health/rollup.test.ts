@@ -6,16 +6,24 @@
 import { describe, expect, test } from 'vitest';
 import { evaluateService } from '../../../../src/diagnose/health/rollup.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
-import { saying } from '../../../helpers/saying.ts';
-import { type Answers, fail, judged, rounds, silentOn, type World, worldOf } from '../world.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  refuseConnections,
+  type World,
+  worldWithNodes,
+} from '../world.ts';
 
 const timeoutsOn =
-  (...nodes: readonly string[]): Answers =>
+  (...nodes: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    nodes.includes(target.node) ? fail(atMs, 'timeout') : undefined;
+    nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 
 const verdictAndReason = (world: World, service: string): string => {
-  const { verdict = '', reason } = judged(world).services.get(service) ?? {};
+  const { verdict = '', reason } = evaluateWorld(world).services.get(service) ?? {};
   return `${verdict} ${reasonText(reason)}`;
 };
 
@@ -24,25 +32,31 @@ const SERVICES = ['plasmavmc', 'novanet'];
 describe('a service on unreachable nodes', () => {
   test('is degraded while other members are healthy, and names the unreachable nodes', () => {
     expect(
-      verdictAndReason(rounds(rounds(worldOf(3, SERVICES), 3), 2, timeoutsOn('node02')), 'novanet'),
+      verdictAndReason(
+        afterPolls(afterPolls(worldWithNodes(3, SERVICES), 3), 2, timeoutsOn('node02')),
+        'novanet',
+      ),
     ).toBe('degraded 2 of 3 up, node02 unreachable');
     expect(
-      verdictAndReason(rounds(rounds(worldOf(5, SERVICES), 3), 2, timeoutsOn('node02', 'node05')), 'novanet'),
+      verdictAndReason(
+        afterPolls(afterPolls(worldWithNodes(5, SERVICES), 3), 2, timeoutsOn('node02', 'node05')),
+        'novanet',
+      ),
     ).toBe('degraded 3 of 5 up, node02, node05 unreachable');
   });
 
   test('is down when all its nodes are unreachable, and reports known faults first', () => {
-    const base = rounds(worldOf(3, SERVICES), 3);
-    expect(verdictAndReason(rounds(base, 2, timeoutsOn('node01', 'node02', 'node03')), 'novanet')).toBe(
+    const base = afterPolls(worldWithNodes(3, SERVICES), 3);
+    expect(verdictAndReason(afterPolls(base, 2, timeoutsOn('node01', 'node02', 'node03')), 'novanet')).toBe(
       'down unreachable',
     );
-    const both: Answers = (target, atMs) =>
-      timeoutsOn('node02')(target, atMs) ?? silentOn('novanet@node03')(target, atMs);
-    expect(verdictAndReason(rounds(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
+    const both: CheckResponder = (target, atMs) =>
+      timeoutsOn('node02')(target, atMs) ?? refuseConnections('novanet@node03')(target, atMs);
+    expect(verdictAndReason(afterPolls(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
   });
 
   test('keeps its quorum, and loses no capability', () => {
-    const state = judged(rounds(rounds(worldOf(3), 3), 2, timeoutsOn('node02')));
+    const state = evaluateWorld(afterPolls(afterPolls(worldWithNodes(3), 3), 2, timeoutsOn('node02')));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.services.get('iam')?.verdict).toBe('degraded');
     const capabilityStates = Object.fromEntries(
@@ -61,20 +75,20 @@ describe('a service on unreachable nodes', () => {
     ];
     expect(evaluateService(members, undefined)).toEqual({
       verdict: 'unknown',
-      reason: saying('2 of 3 unknown'),
+      reason: reasonWithText('2 of 3 unknown'),
     });
   });
 });
 
 describe('a service that is blocked on some nodes', () => {
-  const base = rounds(worldOf(3), 3);
-  const worldRefusing = (...ids: readonly string[]): World => rounds(base, 2, silentOn(...ids));
+  const base = afterPolls(worldWithNodes(3), 3);
+  const worldRefusing = (...ids: readonly string[]): World => afterPolls(base, 2, refuseConnections(...ids));
 
   test('is degraded while other members work, and names what blocks the rest', () => {
     const world = worldRefusing('chainfire@node03', 'flaredb@node03', 'iam@node03');
     expect(verdictAndReason(world, 'flaredb')).toBe('degraded 2 of 3 up, 1 blocked by chainfire');
     expect(verdictAndReason(world, 'iam')).toBe('degraded 2 of 3 up, 1 blocked by flaredb');
-    const state = judged(world);
+    const state = evaluateWorld(world);
     expect(state.services.get('flaredb')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.instances.get('iam@node03')?.verdict).toBe('blocked');
     expect(state.causes.map(({ where }) => where)).toEqual(['chainfire on node03']);
@@ -116,7 +130,7 @@ describe('a service that is blocked on some nodes', () => {
   ])('is blocked while %s', (_, members, quorum) => {
     expect(evaluateService(members, quorum)).toMatchObject({
       verdict: 'blocked',
-      reason: saying('by chainfire'),
+      reason: reasonWithText('by chainfire'),
     });
   });
 });

@@ -6,13 +6,13 @@
 import { describe, expect, it } from 'vitest';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { failedWithExit } from '../../../helpers/screen-text.ts';
-import { named } from '../../../helpers/subjects.ts';
-import { failed, forgotten, poolWorld, stopped } from '../../../helpers/worker-pool.ts';
-import { instanceIn, judged } from '../world.ts';
+import { parseSubject } from '../../../helpers/subjects.ts';
+import { FAILED_WORKER, poolWorld, STOPPED_WORKER, UNLOADED_WORKER } from '../../../helpers/worker-pool.ts';
+import { evaluateWorld, instanceStateIn } from '../world.ts';
 
 /** The verdict, label and reason of the pool, with these unit states overridden. */
 const poolStatus = (...parts: Parameters<typeof poolWorld>) => {
-  const { verdict, label, reason } = instanceIn(poolWorld(...parts), 'worker@node01');
+  const { verdict, label, reason } = instanceStateIn(poolWorld(...parts), 'worker@node01');
   return [verdict, label, reasonText(reason)];
 };
 
@@ -22,7 +22,7 @@ describe('an instance that consists of several units', () => {
   });
 
   it('is degraded while some are down, and names the worst of them', () => {
-    expect(poolStatus({ 'worker@2.service': stopped, 'worker@10.service': failed })).toEqual([
+    expect(poolStatus({ 'worker@2.service': STOPPED_WORKER, 'worker@10.service': FAILED_WORKER })).toEqual([
       ...['degraded', '2/4 up', `2 of 4 units down: worker@10 ${failedWithExit(3)}`],
     ]);
   });
@@ -32,8 +32,12 @@ describe('an instance that consists of several units', () => {
   });
 
   it('is down when all of them are', () => {
-    const all = { 'worker@1.service': failed, 'worker@2.service': failed, 'worker@3.service': failed };
-    expect(poolStatus({ ...all, 'worker@10.service': stopped })).toEqual([
+    const all = {
+      'worker@1.service': FAILED_WORKER,
+      'worker@2.service': FAILED_WORKER,
+      'worker@3.service': FAILED_WORKER,
+    };
+    expect(poolStatus({ ...all, 'worker@10.service': STOPPED_WORKER })).toEqual([
       'down',
       'failed',
       failedWithExit(3),
@@ -41,26 +45,26 @@ describe('an instance that consists of several units', () => {
   });
 
   it('ignores units that systemd has unloaded, and is down if none is left', () => {
-    expect(poolStatus({ 'worker@2.service': forgotten })).toEqual(['ok', 'active', '']);
-    expect(poolStatus({ 'worker@2.service': forgotten, 'worker@3.service': failed })).toEqual([
+    expect(poolStatus({ 'worker@2.service': UNLOADED_WORKER })).toEqual(['ok', 'active', '']);
+    expect(poolStatus({ 'worker@2.service': UNLOADED_WORKER, 'worker@3.service': FAILED_WORKER })).toEqual([
       ...['degraded', '2/3 up', `1 of 3 units down: worker@3 ${failedWithExit(3)}`],
     ]);
-    const names = [1, 2, 3, 10].map((id) => [`worker@${id}.service`, forgotten]);
+    const names = [1, 2, 3, 10].map((id) => [`worker@${id}.service`, UNLOADED_WORKER]);
     expect(poolStatus(Object.fromEntries(names))).toEqual(['down', 'stopped', 'stopped']);
   });
 
   it('reports a failed unit as the cause, and loses no capability while another unit runs', () => {
-    const { causes, capabilities } = judged(poolWorld({ 'worker@2.service': failed }));
+    const { causes, capabilities } = evaluateWorld(poolWorld({ 'worker@2.service': FAILED_WORKER }));
     expect(causes).toMatchObject([
-      { kind: 'failed', subjects: [named('worker@node01')], verdict: 'degraded' },
+      { kind: 'failed', subjects: [parseSubject('worker@node01')], verdict: 'degraded' },
     ]);
     expect(capabilities.map(({ state }) => state)).not.toContain('lost');
   });
 
   it('is healthy while its socket-activated service is idle, and degraded if the socket is stopped', () => {
-    const idle = { ...stopped, triggers: [{ unit: 'web.socket', active: 'active' }] };
-    expect(instanceIn(poolWorld({ web: idle }), 'web@node01').verdict).toBe('ok');
-    const socket = { 'web.socket': stopped };
-    expect(instanceIn(poolWorld(socket), 'web@node01').verdict).toBe('degraded');
+    const idle = { ...STOPPED_WORKER, triggers: [{ unit: 'web.socket', active: 'active' }] };
+    expect(instanceStateIn(poolWorld({ web: idle }), 'web@node01').verdict).toBe('ok');
+    const socket = { 'web.socket': STOPPED_WORKER };
+    expect(instanceStateIn(poolWorld(socket), 'web@node01').verdict).toBe('degraded');
   });
 });

@@ -16,10 +16,20 @@ import { targetName } from '../../../../src/model/actions/action-name.ts';
 import type { Cluster, ClusterEvent } from '../../../../src/model/cluster.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
 import { causeOf } from '../../../../src/model/lookup.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { caseCount } from '../../../helpers/cases.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import { lostQuorumSentence, NO_USER_IMPACT, noQuorum, pattern } from '../../../helpers/screen-text.ts';
-import { type Answers, fail, judged, later, pass, rounds, seen, sick, worldOf } from '../world.ts';
+import {
+  advanceClock,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  unhealthyResponse,
+  withObservations,
+  worldWithNodes,
+} from '../world.ts';
 
 const NODES = ['node01', 'node02', 'node03', 'node04', 'node05'];
 
@@ -29,19 +39,19 @@ const arbitraryMember = fc.record({
 });
 
 test('a member that contradicts its group does not count as healthy', () => {
-  const before = rounds(worldOf(5), 3);
+  const before = afterPolls(worldWithNodes(5), 3);
   const kinds = new Set<string>();
   const quorumStatuses = new Set<string>();
   fc.assert(
     fc.property(fc.array(arbitraryMember, { minLength: 5, maxLength: 5 }), (memberReports) => {
-      const world = rounds(before, 2, (target, atMs) => {
+      const world = afterPolls(before, 2, (target, atMs) => {
         const report = memberReports[NODES.indexOf(target.node)];
         if (target.service !== 'chainfire' || report === undefined) return undefined;
         return report.raft === 'gone'
-          ? fail(atMs, 'refused')
-          : pass(target, atMs, { raft: report.raft, cluster_size: report.size });
+          ? failingProbe(atMs, 'refused')
+          : passingProbe(target, atMs, { raft: report.raft, cluster_size: report.size });
       });
-      const { services, instances, nodes, counts, causes } = judged(world);
+      const { services, instances, nodes, counts, causes } = evaluateWorld(world);
       const { quorum } = services.get('chainfire') ?? {};
       const rivals = quorum?.faults.flatMap((one) => (one.kind === 'two-leaders' ? one.nodes : [])) ?? [];
       if (rivals.length > 0) quorumStatuses.add(quorum?.status ?? '');
@@ -57,38 +67,39 @@ test('a member that contradicts its group does not count as healthy', () => {
       for (const node of rivals) expect(instances.get(`chainfire@${node}`)?.split).toBe('two-leaders');
       expect(counts).toEqual(countVerdicts(instances.values()));
     }),
-    { numRuns: cases(80) },
+    { numRuns: caseCount(80) },
   );
   expect([...kinds].toSorted()).toEqual(['sizes', 'two-leaders']);
   expect([...quorumStatuses].toSorted()).toEqual(['held', 'lost']);
 });
 
 test('when one of two leaders steps down, the other is healthy at once, without a new poll', () => {
-  const split = rounds(rounds(worldOf(3), 3), 2, (target, atMs) =>
-    target.instance === 'chainfire@node03' ? pass(target, atMs, { raft: 'leader' }) : undefined,
+  const split = afterPolls(afterPolls(worldWithNodes(3), 3), 2, (target, atMs) =>
+    target.instance === 'chainfire@node03' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined,
   );
   expect(split.previous?.counts.degraded).toBe(2);
-  const soonAfter = later(split, 100);
+  const soonAfter = advanceClock(split, 100);
   const polledTargets = soonAfter.targets.filter(({ instance }) => instance === 'chainfire@node03');
-  const agreed = seen(
+  const agreed = withObservations(
     soonAfter,
     polledTargets.map((target) => ({
       kind: 'probe',
       check: target.id,
-      result: pass(target, soonAfter.nowMs),
+      result: passingProbe(target, soonAfter.nowMs),
     })),
   );
-  expect(judged(agreed).counts.degraded).toBe(0);
+  expect(evaluateWorld(agreed).counts.degraded).toBe(0);
 });
 
 /** Five members: the first two lead, and those in `downNodes` refuse connections. */
 const twoLeadersWithout =
-  (...downNodes: readonly string[]): Answers =>
+  (...downNodes: readonly string[]): CheckResponder =>
   (target, atMs) => {
-    if (target.instance === 'flaredb@node01' && downNodes.length > 2) return sick(atMs, { raft: 'follower' });
+    if (target.instance === 'flaredb@node01' && downNodes.length > 2)
+      return unhealthyResponse(atMs, { raft: 'follower' });
     if (target.service !== 'chainfire') return undefined;
-    if (downNodes.includes(target.node)) return fail(atMs, 'refused');
-    return target.node === 'node02' ? pass(target, atMs, { raft: 'leader' }) : undefined;
+    if (downNodes.includes(target.node)) return failingProbe(atMs, 'refused');
+    return target.node === 'node02' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined;
   };
 
 const eventLines = (events: readonly ClusterEvent[]): readonly string[] =>
@@ -101,10 +112,10 @@ const chainfireEventsBetween = (before: Cluster, after: Cluster): readonly strin
   eventLines(diffEvents(before, after, 1)).filter((line) => line.startsWith('chainfire'));
 
 describe('two leaders whose group loses its quorum', () => {
-  const split = rounds(rounds(worldOf(5), 3), 3, twoLeadersWithout('node04', 'node05'));
-  const lost = rounds(split, 3, twoLeadersWithout('node03', 'node04', 'node05'));
-  const before = judged(split);
-  const after = judged(lost);
+  const split = afterPolls(afterPolls(worldWithNodes(5), 3), 3, twoLeadersWithout('node04', 'node05'));
+  const lost = afterPolls(split, 3, twoLeadersWithout('node03', 'node04', 'node05'));
+  const before = evaluateWorld(split);
+  const after = evaluateWorld(lost);
 
   test('are still reported as two leaders', () => {
     expect(before.services.get('chainfire')?.quorum?.status).toBe('held');
@@ -117,7 +128,7 @@ describe('two leaders whose group loses its quorum', () => {
       expect(after.instances.get(`chainfire@${node}`)).toMatchObject({
         verdict: 'degraded',
         split: 'two-leaders',
-        reason: saying('two leaders: node01, node02'),
+        reason: reasonWithText('two leaders: node01, node02'),
       });
     }
   });
@@ -128,13 +139,13 @@ describe('two leaders whose group loses its quorum', () => {
       `chainfire down → down: ${noQuorum(2, 5)}`,
     ]);
     // In the other order, too, each change is reported once.
-    const alone = rounds(rounds(worldOf(5), 3), 3, (target, atMs) =>
-      target.service === 'chainfire' && target.node > 'node02' ? fail(atMs, 'refused') : undefined,
+    const alone = afterPolls(afterPolls(worldWithNodes(5), 3), 3, (target, atMs) =>
+      target.service === 'chainfire' && target.node > 'node02' ? failingProbe(atMs, 'refused') : undefined,
     );
     expect(
       chainfireEventsBetween(
-        judged(alone),
-        judged(rounds(alone, 3, twoLeadersWithout('node03', 'node04', 'node05'))),
+        evaluateWorld(alone),
+        evaluateWorld(afterPolls(alone, 3, twoLeadersWithout('node03', 'node04', 'node05'))),
       ),
     ).toEqual([
       'chainfire@node01 ok → degraded: two leaders: node01, node02',
@@ -159,57 +170,57 @@ describe('two leaders whose group loses its quorum', () => {
 });
 
 test('two leaders are reported even when the other members have no new data', () => {
-  const split = rounds(rounds(worldOf(5), 3), 3, twoLeadersWithout());
+  const split = afterPolls(afterPolls(worldWithNodes(5), 3), 3, twoLeadersWithout());
   // From here on only the two leaders are polled, and the other members become stale.
   let partlyPolled = split;
   for (let times = 0; times < 12; times += 1) {
-    const next = later(partlyPolled, 2000);
+    const next = advanceClock(partlyPolled, 2000);
     const polledTargets = next.targets.filter(({ node }) => node === 'node01' || node === 'node02');
-    const polled = seen(
+    const polled = withObservations(
       next,
       polledTargets.map((target) => {
-        const result = twoLeadersWithout()(target, next.nowMs) ?? pass(target, next.nowMs);
+        const result = twoLeadersWithout()(target, next.nowMs) ?? passingProbe(target, next.nowMs);
         return { kind: 'probe', check: target.id, result };
       }),
     );
-    partlyPolled = { ...polled, previous: judged(polled) };
+    partlyPolled = { ...polled, previous: evaluateWorld(polled) };
   }
-  const state = judged(partlyPolled);
+  const state = evaluateWorld(partlyPolled);
   expect(state.services.get('chainfire')).toMatchObject({
     verdict: 'down',
-    reason: saying('two leaders: node01, node02'),
+    reason: reasonWithText('two leaders: node01, node02'),
     quorum: { status: 'unknown' },
   });
   expect(state.instances.get('chainfire@node01')).toMatchObject({
     verdict: 'degraded',
     split: 'two-leaders',
   });
-  expect(chainfireEventsBetween(judged(split), state).filter((line) => !line.includes('unknown'))).toEqual(
-    [],
-  );
+  expect(
+    chainfireEventsBetween(evaluateWorld(split), state).filter((line) => !line.includes('unknown')),
+  ).toEqual([]);
 });
 
 test('the reason gives the number of leaders if there are more than two', () => {
   expect(concurrentLeadersText(['node01', 'node02'])).toBe('two leaders: node01, node02');
-  const three = rounds(rounds(worldOf(5), 3), 3, (target, atMs) =>
+  const three = afterPolls(afterPolls(worldWithNodes(5), 3), 3, (target, atMs) =>
     target.service === 'chainfire' && target.node < 'node04'
-      ? pass(target, atMs, { raft: 'leader' })
+      ? passingProbe(target, atMs, { raft: 'leader' })
       : undefined,
   );
   const expectedReason = '3 leaders: node01, node02, node03';
-  expect(reasonText(judged(three).services.get('chainfire')?.reason)).toBe(expectedReason);
-  expect(reasonText(judged(three).instances.get('chainfire@node02')?.reason)).toBe(expectedReason);
+  expect(reasonText(evaluateWorld(three).services.get('chainfire')?.reason)).toBe(expectedReason);
+  expect(reasonText(evaluateWorld(three).instances.get('chainfire@node02')?.reason)).toBe(expectedReason);
 });
 
 describe('a member with a different group size', () => {
   const worldWithSizes = (...sizes: readonly number[]) =>
-    rounds(rounds(worldOf(sizes.length), 3), 3, (target, atMs) => {
+    afterPolls(afterPolls(worldWithNodes(sizes.length), 3), 3, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
-      return pass(target, atMs, { cluster_size: sizes[NODES.indexOf(target.node)] });
+      return passingProbe(target, atMs, { cluster_size: sizes[NODES.indexOf(target.node)] });
     });
   /** The reasons of the dissenting members and the cause, if the nodes report these group sizes. */
   const sizeMessages = (...sizes: readonly number[]): readonly string[] => {
-    const { instances, causes } = judged(worldWithSizes(...sizes));
+    const { instances, causes } = evaluateWorld(worldWithSizes(...sizes));
     const dissenters = [...instances.values()].filter(({ split }) => split === 'sizes');
     const why = causes.flatMap((cause) =>
       cause.kind === 'split-brain' ? [`${cause.where}: ${causeText(cause)}`] : [],
@@ -236,7 +247,7 @@ describe('a member with a different group size', () => {
 
   test('still votes, without an impact on users', () => {
     const world = worldWithSizes(5, 5, 5, 5, 4);
-    const { services, headline } = judged(world);
+    const { services, headline } = evaluateWorld(world);
     expect(services.get('chainfire')?.quorum?.votes).toBe(5);
     expect(headline.users).toMatch(pattern`^${NO_USER_IMPACT}`);
   });
@@ -253,7 +264,8 @@ describe('a member with a different group size', () => {
       'chainfire on node03, node04, node05: say 8, 7 and 6 members, others say 5',
     );
     expect(sizeText(['node01'], new Map([['node01', 1]]))).toBe('says 1 member');
-    const group = (...sizes: readonly number[]) => judged(worldWithSizes(...sizes)).services.get('chainfire');
+    const group = (...sizes: readonly number[]) =>
+      evaluateWorld(worldWithSizes(...sizes)).services.get('chainfire');
     expect(remainingSplitText(group(5, 5, 4, 4))).toBe('sizes still differ: 5, 4');
     expect(remainingSplitText(group(5, 5, 5, 5, 5))).toBe('');
   });

@@ -7,32 +7,33 @@
 import { describe, expect, test } from 'vitest';
 import type { InstanceState } from '../../../../src/model/cluster.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import {
-  fail,
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPoll,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  round,
-  rounds,
-  seen,
-  unit,
+  passingProbe,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
 
 const PLASMAVMC = 'plasmavmc@node02';
 const JUST_AFTER_STOP_MS = 520;
 const NODE = 'node02';
 
-const instanceState = (world: World): InstanceState | undefined => judged(world).instances.get(PLASMAVMC);
+const instanceState = (world: World): InstanceState | undefined =>
+  evaluateWorld(world).instances.get(PLASMAVMC);
 
 /** A healthy cluster with a new snapshot of node02, whose clock is at 1,000,000. */
 const healthyWorld = (): World => {
-  const world = rounds(worldOf(3), 3);
-  return looked(world, NODE, [unit('plasmavmc', { stateChangeMs: 1000, activeEnterMs: 1000 })]);
+  const world = afterPolls(worldWithNodes(3), 3);
+  return withSnapshot(world, NODE, [makeUnit('plasmavmc', { stateChangeMs: 1000, activeEnterMs: 1000 })]);
 };
 
 /** A unit that stopped 500 ms after the first snapshot. */
@@ -47,100 +48,114 @@ const STOPPED: Partial<UnitFacts> = {
 
 /** Adds a change of the unit that systemd pushes between snapshots. */
 const withUnitSignal = (world: World, facts: Partial<UnitFacts>): World =>
-  seen(world, [{ kind: 'unit', node: NODE, atMs: world.nowMs, unit: unit('plasmavmc', facts) }]);
+  withObservations(world, [
+    { kind: 'unit', node: NODE, atMs: world.nowMs, unit: makeUnit('plasmavmc', facts) },
+  ]);
 
 const plasmavmcRefuses = (target: { readonly instance: string }, atMs: number) =>
-  target.instance === PLASMAVMC ? fail(atMs, 'refused') : undefined;
+  target.instance === PLASMAVMC ? failingProbe(atMs, 'refused') : undefined;
 
 describe('a unit that systemd reports as down', () => {
   test('is down at once, although its checks have just passed', () => {
-    const world = withUnitSignal(later(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
+    const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
     expect(instanceState(world)).toMatchObject({ verdict: 'down', label: 'stopped' });
     expect(instanceState(world)?.checks[0]).toMatchObject({
       verdict: 'failing',
-      reason: saying('its unit is down'),
+      reason: reasonWithText('its unit is down'),
     });
   });
 
   test('stays down after the next snapshot and a single failed check', () => {
-    const down = round(
-      withUnitSignal(later(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
+    const down = afterPoll(
+      withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
       plasmavmcRefuses,
       100,
     );
     expect(instanceState(down)?.verdict).toBe('down');
-    const after = looked(later(down, 400), NODE, [unit('plasmavmc', STOPPED)], NODE_CLOCK_MS + 1020);
+    const after = withSnapshot(
+      advanceClock(down, 400),
+      NODE,
+      [makeUnit('plasmavmc', STOPPED)],
+      NODE_CLOCK_MS + 1020,
+    );
     expect(instanceState(after)?.verdict).toBe('down');
   });
 
   test('is ok again when a later check passes', () => {
-    const world = round(
-      withUnitSignal(later(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
+    const world = afterPoll(
+      withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
       () => undefined,
       100,
     );
-    expect(instanceState(world)).toMatchObject({ verdict: 'ok', reason: saying(/systemd/u) });
+    expect(instanceState(world)).toMatchObject({ verdict: 'ok', reason: reasonWithText(/systemd/u) });
   });
 
   test('never becomes ok without new data', () => {
-    const world = withUnitSignal(later(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
+    const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
     for (const ms of [1000, 10_000, 44_000, 46_000, 100_000]) {
-      expect(instanceState(later(world, ms))?.verdict).not.toBe('ok');
+      expect(instanceState(advanceClock(world, ms))?.verdict).not.toBe('ok');
     }
   });
 
   test('does not affect other instances', () => {
-    const world = withUnitSignal(later(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
-    expect(judged(world).instances.get('plasmavmc@node01')?.verdict).toBe('ok');
-    expect(judged(world).instances.get('novanet@node02')?.verdict).toBe('ok');
+    const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
+    expect(evaluateWorld(world).instances.get('plasmavmc@node01')?.verdict).toBe('ok');
+    expect(evaluateWorld(world).instances.get('novanet@node02')?.verdict).toBe('ok');
   });
 });
 
 describe('a unit that a snapshot shows as down', () => {
   test('is down when its checks passed before it stopped, by the clock of the node', () => {
-    const world = looked(
-      later(healthyWorld(), 1500),
+    const world = withSnapshot(
+      advanceClock(healthyWorld(), 1500),
       NODE,
-      [unit('plasmavmc', STOPPED)],
+      [makeUnit('plasmavmc', STOPPED)],
       NODE_CLOCK_MS + 1500,
     );
     expect(instanceState(world)?.verdict).toBe('down');
   });
 
   test('is ok as long as its endpoint answers', () => {
-    const answering = round(later(healthyWorld(), 1000), (target, atMs) => pass(target, atMs), 500);
-    const world = looked(answering, NODE, [unit('plasmavmc', STOPPED)], NODE_CLOCK_MS + 1500);
+    const answering = afterPoll(
+      advanceClock(healthyWorld(), 1000),
+      (target, atMs) => passingProbe(target, atMs),
+      500,
+    );
+    const world = withSnapshot(answering, NODE, [makeUnit('plasmavmc', STOPPED)], NODE_CLOCK_MS + 1500);
     expect(instanceState(world)?.verdict).toBe('ok');
   });
 });
 
 test('an instance that answers is ok even when its node gives no clock', () => {
   const world = healthyWorld();
-  const snapshot = { atMs: world.nowMs, systemState: 'running', units: [unit('plasmavmc', STOPPED)] };
-  const answering = rounds(seen(later(world, 500), [{ kind: 'units', node: 'node03', snapshot }]), 3);
-  expect(judged(answering).instances.get('plasmavmc@node03')?.verdict).toBe('ok');
+  const snapshot = { atMs: world.nowMs, systemState: 'running', units: [makeUnit('plasmavmc', STOPPED)] };
+  const answering = afterPolls(
+    withObservations(advanceClock(world, 500), [{ kind: 'units', node: 'node03', snapshot }]),
+    3,
+  );
+  expect(evaluateWorld(answering).instances.get('plasmavmc@node03')?.verdict).toBe('ok');
 });
 
 test('an instance whose unit is up is down only after two failures', () => {
-  const world = round(
-    withUnitSignal(later(healthyWorld(), JUST_AFTER_STOP_MS), { stateChangeMs: 1000, restarts: 1 }),
+  const world = afterPoll(
+    withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), { stateChangeMs: 1000, restarts: 1 }),
     plasmavmcRefuses,
     100,
   );
   expect(instanceState(world)?.verdict).toBe('ok');
-  expect(instanceState(round(world, plasmavmcRefuses, 100))?.verdict).toBe('down');
+  expect(instanceState(afterPoll(world, plasmavmcRefuses, 100))?.verdict).toBe('down');
 });
 
 test('an instance that has recovered from an old stop is also down only after two failures', () => {
-  const stopped = looked(
-    later(healthyWorld(), 1500),
+  const stopped = withSnapshot(
+    advanceClock(healthyWorld(), 1500),
     NODE,
-    [unit('plasmavmc', STOPPED)],
+    [makeUnit('plasmavmc', STOPPED)],
     NODE_CLOCK_MS + 1500,
   );
-  const answering = rounds(later(stopped, 120_000), 4);
+  const answering = afterPolls(advanceClock(stopped, 120_000), 4);
   expect(instanceState(answering)?.verdict).toBe('ok');
-  const afterOneFailure = round(answering, plasmavmcRefuses);
+  const afterOneFailure = afterPoll(answering, plasmavmcRefuses);
   expect(instanceState(afterOneFailure)?.verdict).toBe('ok');
-  expect(instanceState(round(afterOneFailure, plasmavmcRefuses))?.verdict).not.toBe('ok');
+  expect(instanceState(afterPoll(afterOneFailure, plasmavmcRefuses))?.verdict).not.toBe('ok');
 });

@@ -5,17 +5,17 @@ import { NO_ALERTS, nextAlert } from '../../../../src/commands/console/alerts.ts
 import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import { failedWithExit } from '../../../helpers/screen-text.ts';
-import { topologyOf } from '../shop.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPolls,
+  evaluateWorld,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  unit,
   type World,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
@@ -25,13 +25,13 @@ const TIMER = 'plasmavmc.timer';
 const worldWith = (...unitStates: readonly Partial<UnitFacts>[]) => {
   const topology = builtinTopology();
   const services = topology.services.map((one) => (one.name === 'plasmavmc' ? { ...one, checks: [] } : one));
-  let world = rounds(worldWithTopology({ ...topology, services }, { nodes: 3 }), 3);
-  for (const facts of unitStates) world = looked(world, 'node02', [unit('plasmavmc', facts)]);
+  let world = afterPolls(worldWithTopology({ ...topology, services }, { nodes: 3 }), 3);
+  for (const facts of unitStates) world = withSnapshot(world, 'node02', [makeUnit('plasmavmc', facts)]);
   return world;
 };
 
 const stateOf = (...unitStates: readonly Partial<UnitFacts>[]) =>
-  judged(worldWith(...unitStates)).instances.get('plasmavmc@node02');
+  evaluateWorld(worldWith(...unitStates)).instances.get('plasmavmc@node02');
 
 const dead = { active: 'inactive', sub: 'dead', result: 'success' } as const;
 const triggers = [{ unit: TIMER, active: 'active' }];
@@ -65,30 +65,34 @@ describe('a unit that a timer or a socket starts', () => {
       return worldWith({ ...activeRun, triggers: [timer], inactiveExitMs: NODE_CLOCK_MS - ranMs });
     };
     const late = running(900_000, 600_000);
-    const cluster = judged(late);
+    const cluster = evaluateWorld(late);
     expect(cluster.instances.get('plasmavmc@node02')).toMatchObject({
       ...{ verdict: 'degraded', label: 'hangs?' },
-      reason: saying('still runs though its next run is due'),
+      reason: reasonWithText('still runs though its next run is due'),
     });
     expect(nextSteps(cluster).map(({ message }) => message)).toEqual([
       'stop plasmavmc on node02 if its log says nothing new',
     ]);
     const healthyRun = { verdict: 'ok', label: 'running' };
-    expect(judged(running(900_000, 3_600_000)).instances.get('plasmavmc@node02')).toMatchObject(healthyRun);
-    expect(judged(running(120_000, 60_000)).instances.get('plasmavmc@node02')).toMatchObject(healthyRun);
+    expect(evaluateWorld(running(900_000, 3_600_000)).instances.get('plasmavmc@node02')).toMatchObject(
+      healthyRun,
+    );
+    expect(evaluateWorld(running(120_000, 60_000)).instances.get('plasmavmc@node02')).toMatchObject(
+      healthyRun,
+    );
   });
 
   test('gets a separate next step for each hanging unit on a node', () => {
-    const twoTimers = topologyOf(
+    const twoTimers = topologyFromYaml(
       'name: x\nservices: [{ name: dump, unit: dump.service }, { name: sync, unit: sync.service }]',
     );
     const hanging = {
       ...{ ...activeRun, inactiveExitMs: 100_000 },
       triggers: [{ unit: TIMER, active: 'active', everyMs: 600_000 }],
     };
-    const units = [unit('dump', hanging), unit('sync', hanging)];
-    const world = looked(rounds(worldWithTopology(twoTimers, { nodes: 1 }), 1), 'node01', units);
-    const steps = nextSteps(judged(world));
+    const units = [makeUnit('dump', hanging), makeUnit('sync', hanging)];
+    const world = withSnapshot(afterPolls(worldWithTopology(twoTimers, { nodes: 1 }), 1), 'node01', units);
+    const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ message }) => message)).toEqual([
       'stop dump on node01 if its log says nothing new',
       'stop sync on node01 if its log says nothing new',
@@ -100,12 +104,12 @@ describe('a unit that a timer or a socket starts', () => {
     expect(stateOf({ ...idleRun, triggers: [{ unit: TIMER, active: 'inactive' }] })).toMatchObject({
       verdict: 'down',
       label: 'no timer',
-      reason: saying('plasmavmc.timer is stopped'),
+      reason: reasonWithText('plasmavmc.timer is stopped'),
     });
   });
 
   test('stays down after a failed run until a later run succeeds', () => {
-    const down = { verdict: 'down', reason: saying(failedWithExit(3)) };
+    const down = { verdict: 'down', reason: reasonWithText(failedWithExit(3)) };
     expect(stateOf(failed)).toMatchObject(down);
     expect(stateOf(failed, activeRun)).toMatchObject(down);
     expect(stateOf(failed, activeRun, activeRun)).toMatchObject(down);
@@ -115,14 +119,14 @@ describe('a unit that a timer or a socket starts', () => {
 });
 
 test('the notification of an outage names the service, and not a job that had failed before', () => {
-  const topology = topologyOf(
+  const topology = topologyFromYaml(
     'name: x\nservices: [{ name: dump, unit: dump.service, job: true }, { name: web, unit: web.service }]',
   );
   const withUnits = (world: World, web: Partial<UnitFacts>) =>
-    looked(later(world, 120_000), 'node01', [unit('dump', failed), unit('web', web)]);
+    withSnapshot(advanceClock(world, 120_000), 'node01', [makeUnit('dump', failed), makeUnit('web', web)]);
   const before = withUnits(worldWithTopology(topology, { nodes: 1 }), {});
-  const outage = judged(withUnits(before, { active: 'failed', sub: 'failed', result: 'timeout' }));
-  const { alert } = nextAlert(nextAlert(NO_ALERTS, judged(before)).state, outage);
+  const outage = evaluateWorld(withUnits(before, { active: 'failed', sub: 'failed', result: 'timeout' }));
+  const { alert } = nextAlert(nextAlert(NO_ALERTS, evaluateWorld(before)).state, outage);
   expect(outage.causes.map(({ services }) => services)).toEqual([['web'], ['dump']]);
   expect(alert?.sentence).toContain('web');
   expect(alert?.sentence).not.toContain('dump');

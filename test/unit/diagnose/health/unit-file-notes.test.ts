@@ -7,19 +7,31 @@ import { describe, expect, test } from 'vitest';
 import type { InstanceState } from '../../../../src/model/cluster.ts';
 import { loadFault, unitNotes } from '../../../../src/model/load-faults.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { saying } from '../../../helpers/saying.ts';
+import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import { problemsOf } from '../problems.ts';
-import { fail, judged, looked, rounds, unit, type World, worldOf } from '../world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  type World,
+  withSnapshot,
+  worldWithNodes,
+} from '../world.ts';
 
 const ID = 'plasmavmc@node02';
 const stateWithUnit = (world: World, facts: Partial<UnitFacts>): InstanceState => {
-  const found = judged(looked(world, 'node02', [unit('plasmavmc', facts), unit('iam')])).instances.get(ID);
+  const found = evaluateWorld(
+    withSnapshot(world, 'node02', [makeUnit('plasmavmc', facts), makeUnit('iam')]),
+  ).instances.get(ID);
   if (found === undefined) throw new Error('no instance');
   return found;
 };
-const healthyWorld = (): World => rounds(worldOf(3), 3);
+const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
 const refusingWorld = (): World =>
-  rounds(healthyWorld(), 2, (target, atMs) => (target.instance === ID ? fail(atMs, 'refused') : undefined));
+  afterPolls(healthyWorld(), 2, (target, atMs) =>
+    target.instance === ID ? failingProbe(atMs, 'refused') : undefined,
+  );
 
 /** Each row: load state, label, reason if the unit is stopped, reason if it still runs, and advice. */
 const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
@@ -54,19 +66,19 @@ describe('a unit that systemd cannot start', () => {
       expect(stateWithUnit(refusingWorld(), { load, active: 'inactive', sub: 'dead' })).toMatchObject({
         verdict: 'down',
         label,
-        reason: saying(reason),
+        reason: reasonWithText(reason),
       });
       expect(stateWithUnit(healthyWorld(), { load, active: 'active' })).toMatchObject({
         verdict: 'degraded',
         degradedBy: 'warning',
-        reason: saying(reasonWhileRunning),
+        reason: reasonWithText(reasonWhileRunning),
       });
-      expect(loadFault(unit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);
+      expect(loadFault(makeUnit('plasmavmc', { load }))?.advice('plasmavmc.service')).toMatch(advice);
     },
   );
 
   test('is not reported if the unit file loads correctly', () => {
-    expect(loadFault(unit('plasmavmc'))).toBeUndefined();
+    expect(loadFault(makeUnit('plasmavmc'))).toBeUndefined();
   });
 });
 
@@ -75,9 +87,9 @@ describe('a note on a unit file', () => {
     expect(stateWithUnit(healthyWorld(), { unitFile: 'disabled' })).toMatchObject({
       verdict: 'ok',
       label: '4 ms',
-      reason: saying('disabled: will not start at boot'),
+      reason: reasonWithText('disabled: will not start at boot'),
     });
-    expect(unitNotes(unit('plasmavmc', { unitFile: 'disabled' }))[0]?.advice).toContain(
+    expect(unitNotes(makeUnit('plasmavmc', { unitFile: 'disabled' }))[0]?.advice).toContain(
       'systemctl enable plasmavmc.service',
     );
   });
@@ -85,7 +97,7 @@ describe('a note on a unit file', () => {
   test('says that the file has changed on disk', () => {
     expect(stateWithUnit(healthyWorld(), { needsReload: true })).toMatchObject({
       verdict: 'ok',
-      reason: saying('unit file changed on disk: needs daemon-reload'),
+      reason: reasonWithText('unit file changed on disk: needs daemon-reload'),
     });
   });
 
@@ -93,24 +105,24 @@ describe('a note on a unit file', () => {
     const facts = { load: 'unreadable', active: 'unknown', sub: 'unknown' };
     expect(stateWithUnit(healthyWorld(), facts)).toMatchObject({
       verdict: 'ok',
-      reason: saying('systemctl cannot show its unit'),
+      reason: reasonWithText('systemctl cannot show its unit'),
     });
-    expect(unitNotes(unit('plasmavmc', facts))[0]?.advice).toContain('systemctl cat plasmavmc.service');
+    expect(unitNotes(makeUnit('plasmavmc', facts))[0]?.advice).toContain('systemctl cat plasmavmc.service');
   });
 
   test('does not change the sentence of the headline', () => {
-    const world = looked(healthyWorld(), 'node02', [
-      unit('plasmavmc', { unitFile: 'disabled', needsReload: true }),
+    const world = withSnapshot(healthyWorld(), 'node02', [
+      makeUnit('plasmavmc', { unitFile: 'disabled', needsReload: true }),
     ]);
-    expect(judged(world).verdict).toBe('ok');
-    expect(problemsOf(judged(world))).toEqual([]);
-    expect(unitNotes(unit('plasmavmc', { unitFile: 'disabled', needsReload: true }))).toHaveLength(2);
+    expect(evaluateWorld(world).verdict).toBe('ok');
+    expect(problemsOf(evaluateWorld(world))).toEqual([]);
+    expect(unitNotes(makeUnit('plasmavmc', { unitFile: 'disabled', needsReload: true }))).toHaveLength(2);
   });
 
   test('is absent for enabled, static and unknown units', () => {
     for (const unitFile of ['enabled', 'static', '', undefined]) {
       const facts = unitFile === undefined ? {} : { unitFile };
-      expect(unitNotes(unit('plasmavmc', { ...facts, needsReload: false }))).toEqual([]);
+      expect(unitNotes(makeUnit('plasmavmc', { ...facts, needsReload: false }))).toEqual([]);
     }
   });
 });

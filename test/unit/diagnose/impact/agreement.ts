@@ -8,7 +8,7 @@ import { requestPath } from '../../../../src/diagnose/impact/request-path.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { notAffected } from '../../../helpers/screen-text.ts';
 
-export const expectAgreement = (cluster: Cluster): void => {
+export const expectConsistentUserImpact = (cluster: Cluster): void => {
   const path = requestPath(cluster);
   const { users = '', sentence } = cluster.headline;
   const state = cluster.capabilities.find(({ id }) => id === 'create-vms')?.state;

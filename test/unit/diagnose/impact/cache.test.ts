@@ -8,16 +8,24 @@ import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
 import { downSentence } from '../../../helpers/screen-text.ts';
-import { firstOf, topologyOf } from '../shop.ts';
-import { type Answers, judged, rounds, sick, silentOn, type World, worldWithTopology } from '../world.ts';
+import { combineResponders, topologyFromYaml } from '../shop.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  refuseConnections,
+  unhealthyResponse,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
 /** Pieces of YAML: what the app needs, the impact of losing Redis, and the kind of the app's check. */
 type TopologyOptions = { readonly needs?: string; readonly impact?: string; readonly check?: string };
 
 const worldWith = ({ needs = 'redis', impact = '', check = 'http' }: TopologyOptions): World =>
-  rounds(
+  afterPolls(
     worldWithTopology(
-      topologyOf(`
+      topologyFromYaml(`
 name: x
 capabilities: [{ id: orders, title: Orders }]
 services:
@@ -37,11 +45,11 @@ services:
 
 /** Evaluates the cluster while these services refuse connections on both nodes. */
 const clusterWithout = (services: readonly string[], options: TopologyOptions = {}): Cluster =>
-  judged(
-    rounds(
+  evaluateWorld(
+    afterPolls(
       worldWith(options),
       4,
-      silentOn(...services.flatMap((name) => [`${name}@node01`, `${name}@node02`])),
+      refuseConnections(...services.flatMap((name) => [`${name}@node01`, `${name}@node02`])),
     ),
   );
 
@@ -74,14 +82,14 @@ describe('a lost cache', () => {
   );
 
   test('explains the 503 responses of a dependant, but not its refused connections', () => {
-    const appReturns503 = rounds(
+    const appReturns503 = afterPolls(
       worldWith({}),
       4,
-      firstOf(silentOn('redis@node01', 'redis@node02'), (target, atMs) =>
-        target.service === 'app' ? sick(atMs, {}) : undefined,
+      combineResponders(refuseConnections('redis@node01', 'redis@node02'), (target, atMs) =>
+        target.service === 'app' ? unhealthyResponse(atMs, {}) : undefined,
       ),
     );
-    expect(judged(appReturns503).causes.map(({ subjects }) => subjects.map(subjectName))).toEqual([
+    expect(evaluateWorld(appReturns503).causes.map(({ subjects }) => subjects.map(subjectName))).toEqual([
       ['redis@node01', 'redis@node02'],
     ]);
     expect(clusterWithout(['redis', 'app']).instances.get('app@node01')?.verdict).toBe('down');
@@ -89,8 +97,15 @@ describe('a lost cache', () => {
 
   test('degrades the capability if the dependant returns 429, and loses it on 503', () => {
     const clusterWithAppStatus = (status: number): Cluster => {
-      const app: Answers = (target, atMs) => (target.service === 'app' ? sick(atMs, {}, status) : undefined);
-      return judged(rounds(worldWith({}), 4, firstOf(silentOn('redis@node01', 'redis@node02'), app)));
+      const app: CheckResponder = (target, atMs) =>
+        target.service === 'app' ? unhealthyResponse(atMs, {}, status) : undefined;
+      return evaluateWorld(
+        afterPolls(
+          worldWith({}),
+          4,
+          combineResponders(refuseConnections('redis@node01', 'redis@node02'), app),
+        ),
+      );
     };
     expect([429, 503].map((status) => ordersState(clusterWithAppStatus(status)))).toEqual([
       'degraded',
@@ -103,7 +118,7 @@ describe('a lost cache', () => {
 
   test('is forecast to degrade its dependant before the cache is stopped', () => {
     const world = worldWith({});
-    const { sentence } = whatIf(judged(world), { kind: 'service', service: 'redis' });
+    const { sentence } = whatIf(evaluateWorld(world), { kind: 'service', service: 'redis' });
     expect(sentence).toBe(
       'No Redis would be left. Orders would be degraded. This may mean: Programs lose their sessions, queues and caches.',
     );

@@ -11,31 +11,31 @@ import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import { membersOf } from '../../../../src/model/lookup.ts';
 import { allHardDependencies } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 import { NO_USER_IMPACT, pattern } from '../../../helpers/screen-text.ts';
-import { firstOf, noServer, shop, topologyOf } from '../shop.ts';
+import { combineResponders, haproxyWithoutServer, shopTopology, topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  pass,
-  rounds,
-  seen,
-  sick,
-  silentOn,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  passingProbe,
+  refuseConnections,
+  unhealthyResponse,
+  withObservations,
   worldWithTopology,
 } from '../world.ts';
 
 /** Evaluates a healthy cluster after further polls with these check results. */
-const evaluateAfter = (topology: Topology, responder?: Answers, count = 4) =>
-  judged(rounds(rounds(worldWithTopology(topology, { nodes: 3 }), 3), count, responder));
+const evaluateAfter = (topology: Topology, responder?: CheckResponder, count = 4) =>
+  evaluateWorld(afterPolls(afterPolls(worldWithTopology(topology, { nodes: 3 }), 3), count, responder));
 
 const IMPACT = 'impact: [{ severity: lost, text: Nobody can order }]';
 const FAILOVER_MITIGATION = 'mitigations: [{ text: Any instance serves, when: instances }]';
 const ROLE = '{ name: role, role: raft, roles: { master: leader, slave: follower } }';
 /** A topology with the single service db, which has these extra YAML keys and check fields. */
 const dbTopology = (more: readonly string[], fields = ''): Topology =>
-  topologyOf(`name: x
+  topologyFromYaml(`name: x
 services: [{ name: db, unit: db.service, checks: [{ id: web, kind: http, port: 80, fields: [${fields}] }], ${more.join()} }]`);
 
 const INSTANCE_COUNT_TEXT = 'db works on 2 of 3 nodes.';
@@ -54,15 +54,15 @@ test.each([
     INSTANCE_COUNT_TEXT,
   ],
 ])('claims "No user impact" only with a declared impact and failover: %s', (_, topology, users) => {
-  expect(evaluateAfter(topology, silentOn('db@node02')).headline.users).toBe(users);
+  expect(evaluateAfter(topology, refuseConnections('db@node02')).headline.users).toBe(users);
 });
 
 test('claims "No user impact" for a failing replica, but not for a failing primary', () => {
   const refusing =
-    (node: string): Answers =>
+    (node: string): CheckResponder =>
     (target, atMs) => {
       const role = target.node === 'node01' ? 'master' : 'slave';
-      return target.node === node ? sick(atMs, { role }) : pass(target, atMs, { role });
+      return target.node === node ? unhealthyResponse(atMs, { role }) : passingProbe(target, atMs, { role });
     };
   const users = (node: string) =>
     evaluateAfter(dbTopology([IMPACT, FAILOVER_MITIGATION], ROLE), refusing(node)).headline.users;
@@ -73,33 +73,41 @@ test('claims "No user impact" for a failing replica, but not for a failing prima
 });
 
 test('does not claim "No user impact" if a quorum holds but every member rejects writes', () => {
-  const noSpace: Answers = (target, atMs) =>
-    target.service === 'etcd' && target.spec.id === 'health' ? sick(atMs, { health: 'false' }) : undefined;
-  const shopWithoutImpact = { ...shop, services: shop.services.map((one) => ({ ...one, impact: [] })) };
-  for (const topology of [shop, shopWithoutImpact])
+  const noSpace: CheckResponder = (target, atMs) =>
+    target.service === 'etcd' && target.spec.id === 'health'
+      ? unhealthyResponse(atMs, { health: 'false' })
+      : undefined;
+  const shopWithoutImpact = {
+    ...shopTopology,
+    services: shopTopology.services.map((one) => ({ ...one, impact: [] })),
+  };
+  for (const topology of [shopTopology, shopWithoutImpact])
     expect(evaluateAfter(topology, noSpace).headline.users).not.toMatch(pattern`${NO_USER_IMPACT}`);
 });
 
 test('does not claim "No user impact" during a database failover, or while a dependant fails on another node', () => {
   const failoverTo =
-    (primary: string): Answers =>
+    (primary: string): CheckResponder =>
     (target, atMs) => {
       if (target.service !== 'patroni') return undefined;
-      if (target.node === 'node01') return fail(atMs, 'refused');
-      return pass(target, atMs, { role: target.node === primary ? 'primary' : 'replica' });
+      if (target.node === 'node01') return failingProbe(atMs, 'refused');
+      return passingProbe(target, atMs, { role: target.node === primary ? 'primary' : 'replica' });
     };
-  const proxyFailsOnNode03: Answers = (target, atMs) =>
-    target.node === 'node03' ? noServer(target, atMs) : undefined;
-  const claimsNoImpact = (responder: Answers) => hasNoUserImpact(evaluateAfter(shop, responder));
+  const proxyFailsOnNode03: CheckResponder = (target, atMs) =>
+    target.node === 'node03' ? haproxyWithoutServer(target, atMs) : undefined;
+  const claimsNoImpact = (responder: CheckResponder) =>
+    hasNoUserImpact(evaluateAfter(shopTopology, responder));
   expect(
-    [failoverTo('node02'), failoverTo('none'), firstOf(failoverTo('node02'), proxyFailsOnNode03)].map(
-      claimsNoImpact,
-    ),
+    [
+      failoverTo('node02'),
+      failoverTo('none'),
+      combineResponders(failoverTo('node02'), proxyFailsOnNode03),
+    ].map(claimsNoImpact),
   ).toEqual([true, false, false]);
 });
 
 test('forecasts the stop of a replica as harmless, but not the stop of a primary', () => {
-  const cluster = evaluateAfter(shop);
+  const cluster = evaluateAfter(shopTopology);
   const harmless = membersOf(cluster, 'patroni').map(({ service, node, raft }) => [
     raft,
     whatIf(cluster, { kind: 'instance', service, node }).isHarmless,
@@ -110,9 +118,9 @@ test('forecasts the stop of a replica as harmless, but not the stop of a primary
 test('"No user impact" implies that no capability is degraded and no failure has spread to other nodes', () => {
   const topology = builtinTopology();
   const ids = [...evaluateAfter(topology).instances.keys()];
-  const states = fc.sample(fc.subarray(ids, { minLength: 1, maxLength: 4 }), cases(100));
+  const states = fc.sample(fc.subarray(ids, { minLength: 1, maxLength: 4 }), caseCount(100));
   const claimed = states
-    .map((downInstances) => evaluateAfter(topology, silentOn(...downInstances)))
+    .map((downInstances) => evaluateAfter(topology, refuseConnections(...downInstances)))
     .filter(({ headline }) => pattern`${NO_USER_IMPACT}`.test(headline.users ?? ''));
   expect(claimed.length).toBeGreaterThan(0);
   for (const cluster of claimed) {
@@ -133,10 +141,10 @@ test.each([
   ['the failed instance do not prevent', 'node02', true],
 ])('new log errors on %s the claim "No user impact"', (_, node, isProved) => {
   const start = worldWithTopology(dbTopology([IMPACT, FAILOVER_MITIGATION]), { nodes: 3 });
-  const connected = seen(start, [
+  const connected = withObservations(start, [
     { kind: 'connection', node, connection: { state: 'up', sinceMs: start.nowMs } },
   ]);
-  const cluster = judged(rounds(rounds(connected, 3), 4, silentOn('db@node02')));
+  const cluster = evaluateWorld(afterPolls(afterPolls(connected, 3), 4, refuseConnections('db@node02')));
   const error = {
     unit: 'db.service',
     text: 'ERROR full',

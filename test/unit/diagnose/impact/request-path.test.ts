@@ -10,32 +10,32 @@ import { type RequestPath, requestPath } from '../../../../src/diagnose/impact/r
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 import { TWO_LEADERS } from '../../../helpers/screen-text.ts';
-import { histories, reported } from '../arbitrary.ts';
+import { arbitraryHistories, replayHistory } from '../arbitrary.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  rounds,
-  sick,
-  unit,
+  passingProbe,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
-import { expectAgreement } from './agreement.ts';
+import { expectConsistentUserImpact } from './agreement.ts';
 
-const pathOf = (world: World): RequestPath => requestPath(judged(world));
+const pathOf = (world: World): RequestPath => requestPath(evaluateWorld(world));
 /** The request path of a healthy cluster after three polls with these check results. */
-const pathAfter = (responder?: Answers, nodes = 3): RequestPath =>
-  pathOf(rounds(rounds(worldOf(nodes), 3), 3, responder));
+const pathAfter = (responder?: CheckResponder, nodes = 3): RequestPath =>
+  pathOf(afterPolls(afterPolls(worldWithNodes(nodes), 3), 3, responder));
 const refusedBy =
-  (...ids: readonly string[]): Answers =>
+  (...ids: readonly string[]): CheckResponder =>
   (target, atMs) =>
-    ids.includes(target.instance) || ids.includes(target.service) ? fail(atMs, 'refused') : undefined;
+    ids.includes(target.instance) || ids.includes(target.service) ? failingProbe(atMs, 'refused') : undefined;
 /** Hops such as `iam>flaredb dead`, with a `!` if a request reaches the hop. */
 const hopLabels = ({ hops }: RequestPath): readonly string[] =>
   hops.map(({ hop, state, reached }) => `${hop.from}>${hop.to} ${state}${reached ? '!' : ''}`);
@@ -89,9 +89,10 @@ describe('a request', () => {
 
   test('reports the root cause when a service on its path is only blocked', () => {
     const path = pathAfter((target, atMs) => {
-      if (target.service === 'iam') return sick(atMs, { status: 'degraded', database: 'disconnected' });
+      if (target.service === 'iam')
+        return unhealthyResponse(atMs, { status: 'degraded', database: 'disconnected' });
       if (target.service === 'flaredb') {
-        return sick(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' });
+        return unhealthyResponse(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' });
       }
       return refusedBy('chainfire@node02', 'chainfire@node03')(target, atMs);
     });
@@ -120,7 +121,7 @@ describe('a request', () => {
 
   test('may fail at FlashDNS when DNS fails on every node', () => {
     const path = pathAfter((target, atMs) =>
-      target.spec.kind === 'dns' ? fail(atMs, 'status', 'SERVFAIL') : undefined,
+      target.spec.kind === 'dns' ? failingProbe(atMs, 'status', 'SERVFAIL') : undefined,
     );
     expect(path.state).toBe('uncertain');
     expect(path.sentence).toMatch(/^A create-VM request may fail at FlashDNS: dns .* on all 3 nodes\.$/u);
@@ -128,9 +129,9 @@ describe('a request', () => {
 
   test('is slow when all instances of a service are slow, or the leader of its quorum', () => {
     const slow =
-      (isSlow: (target: CheckTarget) => boolean): Answers =>
+      (isSlow: (target: CheckTarget) => boolean): CheckResponder =>
       (target, atMs) =>
-        isSlow(target) ? pass(target, atMs, {}, 900) : undefined;
+        isSlow(target) ? passingProbe(target, atMs, {}, 900) : undefined;
     expect(pathAfter(slow((target) => target.service === 'novanet'))).toMatchObject({
       state: 'slow',
       sentence: 'A create-VM request would succeed slowly: NovaNET, slow on all 3 nodes.',
@@ -145,7 +146,7 @@ describe('a request', () => {
   test('is uncertain with two leaders', () => {
     const path = pathAfter((target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03'
-        ? pass(target, atMs, { raft: 'leader' })
+        ? passingProbe(target, atMs, { raft: 'leader' })
         : undefined,
     );
     expect(path.sentence).toBe(
@@ -154,8 +155,8 @@ describe('a request', () => {
   });
 
   test('does not succeed yet while a service on its path is starting', () => {
-    const world = looked(rounds(rounds(worldOf(1), 3), 3, refusedBy('iam')), 'node01', [
-      unit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
+    const world = withSnapshot(afterPolls(afterPolls(worldWithNodes(1), 3), 3, refusedBy('iam')), 'node01', [
+      makeUnit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
     expect(pathOf(world)).toMatchObject({
       state: 'uncertain',
@@ -165,14 +166,14 @@ describe('a request', () => {
   });
 
   test('has an unknown result while no node answers', () => {
-    const path = pathAfter((_target, atMs) => fail(atMs, 'timeout'));
+    const path = pathAfter((_target, atMs) => failingProbe(atMs, 'timeout'));
     expect(path.sentence).toBe('It is not known if a create-VM request gets past FiberLB.');
     expect(path.hops[0]?.why).toBe('no node answers');
     expect(path.failsAt).toBeUndefined();
   });
 
   test('marks a service as not watched if no watched node runs it', () => {
-    const { hops } = pathOf(rounds(worldOf(1, ['fiberlb', 'iam', 'flaredb']), 3));
+    const { hops } = pathOf(afterPolls(worldWithNodes(1, ['fiberlb', 'iam', 'flaredb']), 3));
     expect(hops.find(({ hop }) => hop.to === 'plasmavmc')).toMatchObject({
       state: 'uncertain',
       why: 'runs on no watched node',
@@ -181,33 +182,36 @@ describe('a request', () => {
 });
 
 test('a topology without a flow gives no sentence, and one without a request name says "a request"', () => {
-  const world = rounds(worldOf(1), 3);
+  const world = afterPolls(worldWithNodes(1), 3);
   const { request: _, ...withoutRequestName } = world.topology;
   const withoutFlow: Topology = { ...withoutRequestName, flow: [] };
-  expect(requestPath({ ...judged(world), topology: withoutFlow })).toMatchObject({
+  expect(requestPath({ ...evaluateWorld(world), topology: withoutFlow })).toMatchObject({
     hops: [],
     sentence: '',
     state: 'unwatched',
   });
-  expect(requestPath({ ...judged(world), topology: withoutRequestName }).sentence).toBe(
+  expect(requestPath({ ...evaluateWorld(world), topology: withoutRequestName }).sentence).toBe(
     'A request would succeed.',
   );
 });
 
-test.each(worldOf().topology.services.map(({ name }) => name))(
+test.each(worldWithNodes().topology.services.map(({ name }) => name))(
   'the forecast for a stop of %s agrees with the path and the header after that stop',
   (service) => {
-    const polled = rounds(worldOf(), 2);
-    const units = polled.topology.services.map(({ name }) => unit(name));
-    const healthy = polled.inventory.nodes.reduce((world, { name }) => looked(world, name, units), polled);
-    const { sentence, during } = whatIf(judged(healthy), { kind: 'service', service });
-    expectAgreement(evaluateCluster({ ...during, nowMs: during.atMs }));
+    const polled = afterPolls(worldWithNodes(), 2);
+    const units = polled.topology.services.map(({ name }) => makeUnit(name));
+    const healthy = polled.inventory.nodes.reduce(
+      (world, { name }) => withSnapshot(world, name, units),
+      polled,
+    );
+    const { sentence, during } = whatIf(evaluateWorld(healthy), { kind: 'service', service });
+    expectConsistentUserImpact(evaluateCluster({ ...during, nowMs: during.atMs }));
     expect(/New VMs[^.]* would fail/u.test(sentence)).toBe(pathAfter(refusedBy(service)).state === 'dead');
   },
 );
 
 test('does not claim that a request succeeds while a service outside its flow makes its capability fail', () => {
-  const cluster = judged(rounds(rounds(worldOf(), 3), 3, refusedBy('plasmavmc')));
+  const cluster = evaluateWorld(afterPolls(afterPolls(worldWithNodes(), 3), 3, refusedBy('plasmavmc')));
   const flow = cluster.topology.flow.filter(({ to }) => to !== 'plasmavmc');
   expect(requestPath({ ...cluster, topology: { ...cluster.topology, flow } }).sentence).toBe('');
 });
@@ -215,11 +219,11 @@ test('does not claim that a request succeeds while a service outside its flow ma
 test('for random cluster histories, the summary is one sentence, and no hop after a failed hop is reached', () => {
   const states = new Set<string>();
   fc.assert(
-    fc.property(histories, (history) => {
-      for (const world of reported(history, judged)) {
+    fc.property(arbitraryHistories, (history) => {
+      for (const world of replayHistory(history, evaluateWorld)) {
         const path = pathOf(world);
         states.add(path.state);
-        expectAgreement(judged(world));
+        expectConsistentUserImpact(evaluateWorld(world));
         expect(path.sentence).toMatch(path.state === 'unwatched' ? /^$/u : /^\S.*\.$/u);
         expect(path.sentence).not.toMatch(/undefined|: \.|, \.|is \./u);
         const failedHopIndex = path.hops.findIndex((hop) => hop.state === 'dead');
@@ -230,7 +234,7 @@ test('for random cluster histories, the summary is one sentence, and no hop afte
         expect(path.failsAt !== undefined).toBe(path.state === 'dead');
       }
     }),
-    { numRuns: cases(100) },
+    { numRuns: caseCount(100) },
   );
   expect([...states]).toEqual(expect.arrayContaining(['dead', 'passes', 'uncertain']));
 });

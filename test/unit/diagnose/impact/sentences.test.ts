@@ -16,7 +16,14 @@ import { formatProblems } from '../../../../src/model/config-problem.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
 import { toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
-import { type Answers, judged, rounds, silentOn, type World, worldWithTopology } from '../world.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  refuseConnections,
+  type World,
+  worldWithTopology,
+} from '../world.ts';
 
 type Impacts = Readonly<Record<'etcd' | 'patroni' | 'proxy', string>>;
 
@@ -63,26 +70,26 @@ services:
   return loaded.topology;
 };
 
-const worldIn = (impacts: Impacts, responder: Answers = () => undefined): World =>
-  rounds(rounds(worldWithTopology(shopOf(impacts), { nodes: 2 }), 3), 4, responder);
+const worldIn = (impacts: Impacts, responder: CheckResponder = () => undefined): World =>
+  afterPolls(afterPolls(worldWithTopology(shopOf(impacts), { nodes: 2 }), 3), 4, responder);
 
 const capabilityStates = ({ capabilities }: ClusterHealth): Readonly<Record<string, string>> =>
   Object.fromEntries(capabilities.map(({ id, state }) => [id, state]));
 
 describe('a service that needs a lost quorum', () => {
   const ETCD = ['etcd@node01', 'etcd@node02'];
-  const ETCD_AND_PATRONI_DOWN = silentOn(...ETCD, 'patroni@node01', 'patroni@node02');
-  const withoutEtcd = (impacts: Impacts): Cluster => judged(worldIn(impacts, ETCD_AND_PATRONI_DOWN));
+  const ETCD_AND_PATRONI_DOWN = refuseConnections(...ETCD, 'patroni@node01', 'patroni@node02');
+  const withoutEtcd = (impacts: Impacts): Cluster => evaluateWorld(worldIn(impacts, ETCD_AND_PATRONI_DOWN));
   const reportOf = (world: World): string => {
     const { add, finish } = createIncident();
-    add(judged(world));
+    add(evaluateWorld(world));
     const incidents = [finish() ?? []].flat().map((one) => ({ incident: one, evidence: [], screens: [] }));
     return toMarkdown(reportBlocks('', incidents, 0));
   };
 
   test('has unknown capabilities while its own checks pass', () => {
-    const world = worldIn(WITH_CAPABILITIES, silentOn(...ETCD));
-    const state = judged(world);
+    const world = worldIn(WITH_CAPABILITIES, refuseConnections(...ETCD));
+    const state = evaluateWorld(world);
     expect(capabilityStates(state)).toEqual({ orders: 'unknown', pages: 'unknown' });
     expect(state.capabilities[0]?.causes.map(({ message }) => message)).toEqual([
       'answers without etcd',
@@ -93,7 +100,9 @@ describe('a service that needs a lost quorum', () => {
   });
 
   test('has its impact shown when it is down, although the proxy before it passes its checks', () => {
-    const state = judged(worldIn(WITHOUT_CAPABILITIES, silentOn('patroni@node01', 'patroni@node02')));
+    const state = evaluateWorld(
+      worldIn(WITHOUT_CAPABILITIES, refuseConnections('patroni@node01', 'patroni@node02')),
+    );
     expect(state.headline.users).toBe('Nobody can order.');
   });
 
@@ -107,15 +116,15 @@ describe('a service that needs a lost quorum', () => {
         { ...WITHOUT_CAPABILITIES, etcd: WITHOUT_CAPABILITIES.etcd.replace(' }', `, guess: ${guess} }`) },
         ETCD_AND_PATRONI_DOWN,
       );
-      expect(judged(world).headline.users).toBe(headerText);
-      expect(nextAlert(NO_ALERTS, judged(world)).alert?.users).toBe(alertText);
+      expect(evaluateWorld(world).headline.users).toBe(headerText);
+      expect(nextAlert(NO_ALERTS, evaluateWorld(world)).alert?.users).toBe(alertText);
       expect(reportOf(world)).toContain(`| PostgreSQL is read-only | ${reportText} |`);
     },
   );
 
   test('loses the same capabilities as the forecast of that stop predicts', () => {
     const world = worldIn(WITH_CAPABILITIES);
-    const forecast = whatIf(judged(world), { kind: 'service', service: 'etcd' });
+    const forecast = whatIf(evaluateWorld(world), { kind: 'service', service: 'etcd' });
     expect(forecast.sentence).toBe(
       "Breaks etcd's quorum: 0 of 2. Orders would fail. Shop pages would be degraded. PostgreSQL is read-only.",
     );
@@ -133,7 +142,7 @@ describe('a service that needs a lost quorum', () => {
 describe('the forecast of a stop', () => {
   const stopForecast = (impacts: Impacts, service: string): string => {
     const world = worldIn(impacts);
-    return whatIf(judged(world), { kind: 'service', service }).sentence;
+    return whatIf(evaluateWorld(world), { kind: 'service', service }).sentence;
   };
 
   test('quotes the impact texts if the topology links them to no capability', () => {
@@ -150,7 +159,7 @@ describe('the forecast of a stop', () => {
       'No carts would be left. The impact on users is not known.',
     );
     const world = worldIn(WITHOUT_CAPABILITIES);
-    const one = whatIf(judged(world), { kind: 'instance', service: 'carts', node: 'node01' });
+    const one = whatIf(evaluateWorld(world), { kind: 'instance', service: 'carts', node: 'node01' });
     expect(one.sentence).toBe(
       'Safe as far as is known: 1 of 2 carts instances remain, the impact on users is not known.',
     );
@@ -159,18 +168,18 @@ describe('the forecast of a stop', () => {
 
 describe('the confirmation of an action', () => {
   /** The user impact, the text to type and the risk of this action on node01. */
-  const confirmationFor = (impacts: Impacts, verb: Verb, service: string, responder?: Answers) => {
+  const confirmationFor = (impacts: Impacts, verb: Verb, service: string, responder?: CheckResponder) => {
     const world = worldIn(impacts, responder);
     const { users, confirmationText, risk } = planAction({
       ...world,
-      cluster: judged(world),
+      cluster: evaluateWorld(world),
       verb,
       target: { kind: 'instance', service, node: 'node01' },
       sudo: true,
     });
     return { users, confirmationText, risk };
   };
-  const node02Down = silentOn('haproxy@node02', 'nginx@node02');
+  const node02Down = refuseConnections('haproxy@node02', 'nginx@node02');
 
   test('shows what a stop takes away, and asks for the typed name, with and without capabilities', () => {
     expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'haproxy', node02Down)).toEqual({

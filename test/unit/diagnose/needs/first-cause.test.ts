@@ -7,18 +7,25 @@ import { describe, expect, it } from 'vitest';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { allHardDependencies, expectedTargets } from '../../../../src/model/topology/graph.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
-import { etcdLost, firstOf, noPrimary, noServer, shop, topologyOf } from '../shop.ts';
 import {
-  type Answers,
+  combineResponders,
+  etcdQuorumLost,
+  haproxyWithoutServer,
+  patroniWithoutPrimary,
+  shopTopology,
+  topologyFromYaml,
+} from '../shop.ts';
+import {
   activeFor,
-  fail,
-  judged,
-  later,
-  looked,
+  advanceClock,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  sick,
-  unit,
+  unhealthyResponse,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
@@ -30,7 +37,7 @@ const MUNGE = '{ service: munge, sameNode: true, guess: true }';
  * `After=`.
  */
 const slurm: Topology = {
-  ...topologyOf(`
+  ...topologyFromYaml(`
 name: hpc
 services:
   - { name: mariadb, unit: mariadb.service, ${check(3306)} }
@@ -70,22 +77,23 @@ const evaluateDuring = (faults: Faults) => {
   const all = worldWithTopology(slurm, { nodes: 3 });
   const nodes = all.inventory.nodes.map((node) => ({ ...node, services: servicesOn(node.name) }));
   const inventory = { ...all.inventory, nodes };
-  const responder: Answers = ({ instance }, atMs) =>
-    faults[instance] && (faults[instance] === 'returns-503' ? sick(atMs, {}) : fail(atMs, 'refused'));
-  const polled = rounds({ ...all, inventory, targets: expectedTargets(slurm, inventory) }, 8, responder);
+  const responder: CheckResponder = ({ instance }, atMs) =>
+    faults[instance] &&
+    (faults[instance] === 'returns-503' ? unhealthyResponse(atMs, {}) : failingProbe(atMs, 'refused'));
+  const polled = afterPolls({ ...all, inventory, targets: expectedTargets(slurm, inventory) }, 8, responder);
   const unitOn = (node: string, name: string): UnitFacts => {
     const fault = faults[`${name}@${node}`];
-    return unit(name, typeof fault === 'object' ? fault : RUNNING);
+    return makeUnit(name, typeof fault === 'object' ? fault : RUNNING);
   };
-  return judged(
+  return evaluateWorld(
     nodes.reduce(
       (world, { name, services }) =>
-        looked(
+        withSnapshot(
           world,
           name,
           services.map((one) => unitOn(name, one)),
         ),
-      later(polled, 1),
+      advanceClock(polled, 1),
     ),
   );
 };
@@ -171,15 +179,15 @@ it.each([
 it.each([3, 12])(
   'a guessed dependency explains a group without a leader, %i polls after the console opened',
   (polls) => {
-    const services = shop.services.map((one) =>
+    const services = shopTopology.services.map((one) =>
       one.name === 'patroni' ? { ...one, needs: [], mayNeed: ['etcd'] } : one,
     );
-    const world = rounds(
-      worldWithTopology({ ...shop, services }, { nodes: 3 }),
+    const world = afterPolls(
+      worldWithTopology({ ...shopTopology, services }, { nodes: 3 }),
       polls,
-      firstOf(etcdLost, noPrimary, noServer),
+      combineResponders(etcdQuorumLost, patroniWithoutPrimary, haproxyWithoutServer),
     );
-    expect(judged(world).causes.map(({ where }) => where)).toEqual(['etcd on node02, node03']);
+    expect(evaluateWorld(world).causes.map(({ where }) => where)).toEqual(['etcd on node02, node03']);
   },
 );
 

@@ -7,26 +7,26 @@
 import { describe, expect, it } from 'vitest';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import { known } from '../../../helpers/known.ts';
+import { knownSoftwareNamed } from '../../../helpers/known-software.ts';
 import { degradedSentence, twoLeadersSentence, unreachableNode } from '../../../helpers/screen-text.ts';
-import { topologyOf } from '../shop.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  pass,
-  rounds,
-  unit,
+  passingProbe,
   type World,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
-const patroni = known('patroni');
+const patroni = knownSoftwareNamed('patroni');
 
 const checks = [...patroni.checks.slice(0, 2), { id: 'exporter', kind: 'tcp', port: 9187 }];
-const topology = topologyOf(
+const topology = topologyFromYaml(
   JSON.stringify({
     name: 'x',
     services: [{ name: 'db', unit: 'db.service', quorum: patroni.quorum, checks }],
@@ -34,7 +34,7 @@ const topology = topologyOf(
 );
 
 const unpolledWorld = (): World => worldWithTopology(topology, { nodes: 3 });
-const healthyWorld = (): World => rounds(unpolledWorld(), 3);
+const healthyWorld = (): World => afterPolls(unpolledWorld(), 3);
 
 /** The role and state that a member reports, and the id of a check that it refuses. */
 type MemberState =
@@ -42,22 +42,22 @@ type MemberState =
 
 /** Makes these members respond as given; the others are healthy. */
 const respondAs =
-  (members: Readonly<Record<string, MemberState>>): Answers =>
+  (members: Readonly<Record<string, MemberState>>): CheckResponder =>
   (target, atMs) => {
     const member = members[target.node];
-    if (member === 'unreachable') return fail(atMs, 'timeout');
+    if (member === 'unreachable') return failingProbe(atMs, 'timeout');
     if (member === undefined) return undefined;
-    if (member.refuses === target.spec.id) return fail(atMs, 'refused');
+    if (member.refuses === target.spec.id) return failingProbe(atMs, 'refused');
     const { role, state } = member;
     const json = { ...(role && { role }), ...(state && { state }) };
-    return target.spec.id === 'role' ? pass(target, atMs, json) : undefined;
+    return target.spec.id === 'role' ? passingProbe(target, atMs, json) : undefined;
   };
 
 const evaluateAfterPolls = (
   count: number,
   members: Readonly<Record<string, MemberState>>,
   world = healthyWorld(),
-): Cluster => judged(rounds(world, count, respondAs(members)));
+): Cluster => evaluateWorld(afterPolls(world, count, respondAs(members)));
 
 const allReplicas = { node01: { role: 'replica' }, node02: { role: 'replica' }, node03: { role: 'replica' } };
 
@@ -69,8 +69,8 @@ describe('a database with one writer', () => {
       sentence: 'db has no leader: 2 of 3 members answer.',
       cause: expect.stringContaining('db on node01'),
     });
-    const world = rounds(healthyWorld(), 20, respondAs(paused));
-    expect(judged(rounds(world, 1)).verdict).toBe('ok');
+    const world = afterPolls(healthyWorld(), 20, respondAs(paused));
+    expect(evaluateWorld(afterPolls(world, 1)).verdict).toBe('ok');
   });
 
   it.each<[string, MemberState]>([
@@ -91,8 +91,8 @@ describe('a database with one writer', () => {
   });
 
   it('stays lost until a leader is seen, also while a member reboots', () => {
-    const lost = rounds(healthyWorld(), 8, respondAs(allReplicas));
-    expect(judged(lost).verdict).toBe('down');
+    const lost = afterPolls(healthyWorld(), 8, respondAs(allReplicas));
+    expect(evaluateWorld(lost).verdict).toBe('down');
     const { node01: _, ...others } = allReplicas;
     expect(
       evaluateAfterPolls(4, { ...others, node01: 'unreachable' }, lost).services.get('db')?.verdict,
@@ -114,9 +114,13 @@ describe('a database with one writer', () => {
 
   it('is starting while the unit of its first leader is starting', () => {
     const members = { node02: { role: 'replica' }, node03: { role: 'replica' }, node01: { refuses: 'role' } };
-    const starting = unit('db', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 });
-    const world = looked(rounds(unpolledWorld(), 2, respondAs(members)), 'node01', [starting]);
-    expect(judged(world).verdict).toBe('starting');
+    const starting = makeUnit('db', {
+      active: 'activating',
+      sub: 'start',
+      inactiveExitMs: NODE_CLOCK_MS - 1000,
+    });
+    const world = withSnapshot(afterPolls(unpolledWorld(), 2, respondAs(members)), 'node01', [starting]);
+    expect(evaluateWorld(world).verdict).toBe('starting');
   });
 
   it('reports two leaders, unless the old leader is stopping', () => {
@@ -135,6 +139,6 @@ describe('a database with one writer', () => {
   it('is forecast to survive a stop of its leader', () => {
     const world = healthyWorld();
     const stop = { kind: 'instance', service: 'db', node: 'node01' } as const;
-    expect(whatIf(judged(world), stop).severity).toBe('safe');
+    expect(whatIf(evaluateWorld(world), stop).severity).toBe('safe');
   });
 });

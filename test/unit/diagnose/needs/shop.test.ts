@@ -7,11 +7,26 @@
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { Topology } from '../../../../src/model/topology.ts';
-import { etcdLost, firstOf, noPrimary, shopWithoutCapabilities, topologyOf } from '../shop.ts';
-import { type Answers, judged, rounds, sick, silentOn, worldWithTopology } from '../world.ts';
+import {
+  combineResponders,
+  etcdQuorumLost,
+  patroniWithoutPrimary,
+  shopWithoutCapabilities,
+  topologyFromYaml,
+} from '../shop.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  refuseConnections,
+  unhealthyResponse,
+  worldWithTopology,
+} from '../world.ts';
 
-const evaluateAfter = (responder: Answers, pollCount = 8): Cluster =>
-  judged(rounds(rounds(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3), pollCount, responder));
+const evaluateAfter = (responder: CheckResponder, pollCount = 8): Cluster =>
+  evaluateWorld(
+    afterPolls(afterPolls(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3), pollCount, responder),
+  );
 
 const headlineAndVerdicts = ({ headline: { sentence, users, cause }, services }: Cluster) => ({
   sentence,
@@ -40,15 +55,19 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
 
   it('calls the quorum of a leaderless database unknown while a node is still undiscovered', () => {
     const patroniQuorumStatus = (overrides: Partial<Topology>) =>
-      judged(
-        rounds(worldWithTopology({ ...shopWithoutCapabilities, ...overrides }, { nodes: 3 }), 12, noPrimary),
+      evaluateWorld(
+        afterPolls(
+          worldWithTopology({ ...shopWithoutCapabilities, ...overrides }, { nodes: 3 }),
+          12,
+          patroniWithoutPrimary,
+        ),
       ).services.get('patroni')?.quorum?.status;
     expect(patroniQuorumStatus({})).toBe('lost');
     expect(patroniQuorumStatus({ unreadNodes: ['node04'] })).toBe('unknown');
   });
 
   it('names the lost etcd quorum and its effect on the database', () => {
-    const state = evaluateAfter(firstOf(etcdLost, noPrimary));
+    const state = evaluateAfter(combineResponders(etcdQuorumLost, patroniWithoutPrimary));
     expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
       {
         "cause": "etcd on node02, node03 · refused · first seen 12 s ago",
@@ -66,7 +85,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
   });
 
   it('raises no alarm while a database hands its leadership over', () => {
-    expect(headlineAndVerdicts(evaluateAfter(noPrimary, 3))).toMatchInlineSnapshot(`
+    expect(headlineAndVerdicts(evaluateAfter(patroniWithoutPrimary, 3))).toMatchInlineSnapshot(`
       {
         "cause": undefined,
         "sentence": "All 5 services on 3 nodes are healthy.",
@@ -84,7 +103,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
 
   it('names a lost load balancer before a lost cache', () => {
     const ids = ['node01', 'node02', 'node03'].flatMap((node) => [`haproxy@${node}`, `redis@${node}`]);
-    expect(headlineAndVerdicts(evaluateAfter(silentOn(...ids)))).toMatchInlineSnapshot(`
+    expect(headlineAndVerdicts(evaluateAfter(refuseConnections(...ids)))).toMatchInlineSnapshot(`
       {
         "cause": "haproxy on node01, node02, node03 · refused · first seen 12 s ago · +1 more",
         "sentence": "HAProxy is down on all 3 nodes: refused.",
@@ -101,7 +120,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
   });
 
   it('does not blame a dependency that still works on other nodes', () => {
-    const state = evaluateAfter(silentOn('nginx@node01', 'haproxy@node01'));
+    const state = evaluateAfter(refuseConnections('nginx@node01', 'haproxy@node01'));
     expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
       {
         "cause": "nginx, haproxy on node01 · refused · first seen 12 s ago",
@@ -119,15 +138,17 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
   });
 
   it('counts healthy members as votes if the group reports no roles', () => {
-    const topologyWithoutRoles = topologyOf(
+    const topologyWithoutRoles = topologyFromYaml(
       'name: x\nservices: [{ name: db, unit: db.service, quorum: {}, checks: [{ id: web, kind: http, port: 80 }] }]',
     );
-    const world = rounds(worldWithTopology(topologyWithoutRoles, { nodes: 3 }), 3);
-    const quorum = judged(
-      rounds(world, 3, (target, atMs) => (target.node === 'node01' ? undefined : sick(atMs, {}))),
+    const world = afterPolls(worldWithTopology(topologyWithoutRoles, { nodes: 3 }), 3);
+    const quorum = evaluateWorld(
+      afterPolls(world, 3, (target, atMs) =>
+        target.node === 'node01' ? undefined : unhealthyResponse(atMs, {}),
+      ),
     ).services.get('db')?.quorum;
     expect(quorum).toMatchObject({ votes: 1, needed: 2, status: 'lost' });
-    expect(judged(world).services.get('db')?.quorum).toMatchObject({
+    expect(evaluateWorld(world).services.get('db')?.quorum).toMatchObject({
       votes: 3,
       status: 'held',
       faults: [],

@@ -15,11 +15,16 @@ import { expectedTargets, watchedUnits } from '../../../../src/model/topology/gr
 import type { ServiceName, UnitName } from '../../../../src/model/topology.ts';
 import type { AppState } from '../../../../src/state/state.ts';
 import { createAppStore } from '../../../../src/state/store.ts';
-import { answered } from '../../../helpers/boot-cluster.ts';
-import { answerOk, failed, NOW_MS, sampleInventory } from '../../../helpers/sample-cluster.ts';
-import { snapshotsOf } from '../../../helpers/snapshots.ts';
-import { run } from '../../demo/shells.ts';
-import { worldOf } from '../../demo/worlds.ts';
+import { runningInstanceResult } from '../../../helpers/boot-cluster.ts';
+import {
+  failedProbeResult,
+  healthyProbeResult,
+  NOW_MS,
+  sampleInventory,
+} from '../../../helpers/sample-cluster.ts';
+import { createSnapshotReader } from '../../../helpers/snapshots.ts';
+import { runScriptOn } from '../../demo/shells.ts';
+import { simulatedWorld } from '../../demo/worlds.ts';
 
 const SNAPSHOT_MS = 2000;
 /** Long enough for every start limit: five tries, ten seconds apart. */
@@ -32,21 +37,21 @@ export type Incident = {
   /** Sends one SIGKILL; systemd starts the unit again. */
   readonly kill: (unit: UnitName, node: NodeName) => void;
   /** Ends all crashes, then resets and starts the units on all nodes. */
-  readonly mend: () => void;
+  readonly repairAll: () => void;
   /** An operator's `systemctl VERB UNIT` on the node. */
   readonly systemctl: (node: NodeName, verb: 'start' | 'stop' | 'restart', unit: UnitName) => void;
   /** The nodes no longer answer checks or ssh. */
-  readonly unreachable: (...nodes: readonly NodeName[]) => void;
+  readonly makeUnreachable: (...nodes: readonly NodeName[]) => void;
   /** All checks of the nodes time out, but ssh works. */
-  readonly unanswered: (...nodes: readonly NodeName[]) => void;
+  readonly timeOutChecks: (...nodes: readonly NodeName[]) => void;
   /** Only ssh is refused. */
-  readonly noSsh: (...nodes: readonly NodeName[]) => void;
-  readonly expired: (...nodes: readonly NodeName[]) => void;
+  readonly refuseSsh: (...nodes: readonly NodeName[]) => void;
+  readonly expireCertificates: (...nodes: readonly NodeName[]) => void;
   /** The node's certificate expires in `days` days. */
-  readonly expiring: (node: NodeName, days: number) => void;
+  readonly expireCertificateInDays: (node: NodeName, days: number) => void;
   readonly split: (service: ServiceName, isolatedNodes: readonly NodeName[]) => void;
   /** One check of the service fails in this way on these nodes, whatever the service does. */
-  readonly fails: (
+  readonly failCheck: (
     service: ServiceName,
     check: string,
     nodes: readonly NodeName[],
@@ -54,26 +59,26 @@ export type Incident = {
     detail: string,
   ) => void;
   /** The endpoint answers 503 with these fields instead of its own. */
-  readonly says: (
+  readonly respondUnhealthy: (
     service: ServiceName,
     nodes: readonly NodeName[],
     json: Readonly<Record<string, JsonScalar>>,
   ) => void;
   /** The endpoint gives a healthy answer with these fields changed. */
-  readonly reports: (
+  readonly respondHealthy: (
     service: ServiceName,
     nodes: readonly NodeName[],
     fields: Readonly<Record<string, JsonScalar>>,
   ) => void;
   /** Answers take `totalMs`. */
-  readonly slow: (service: ServiceName, nodes: readonly NodeName[], totalMs: number) => void;
+  readonly slowDown: (service: ServiceName, nodes: readonly NodeName[], totalMs: number) => void;
   /** Changes each systemd snapshot of the node before the console gets it. */
   readonly changeSnapshot: (node: NodeName, change: (snapshot: NodeUnits) => NodeUnits) => void;
   /** Runs and polls the cluster for this long; 90 s by default. */
   readonly wait: (seconds?: number) => void;
   readonly state: () => Cluster;
   /** The console's whole state. */
-  readonly known: () => AppState;
+  readonly appState: () => AppState;
   /** Runs a command on the node, as the console does. */
   readonly run: (node: NodeName, command: readonly string[]) => void;
 };
@@ -84,7 +89,7 @@ type Override = (target: CheckTarget, atMs: number, real: ProbeResult) => ProbeR
  * unit recovers after `healsAfter` restarts by hand. */
 export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', healsAfter = 99): Incident => {
   // The topology's RestartSec applies, so that a test can act in the middle of a crash loop.
-  const world = worldOf(scenario, { nodes, seed: 1, change: { restartSecMs: undefined } });
+  const world = simulatedWorld(scenario, { nodes, seed: 1, change: { restartSecMs: undefined } });
   const { topology } = world;
   const sample = sampleInventory(nodes);
   const placed = sample.nodes.map((node) => ({ ...node, services: world.node(node.name)?.services ?? [] }));
@@ -114,11 +119,12 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
 
   const simulatedResult = (target: CheckTarget, atMs: number): ProbeResult => {
     const { service, node, host, port } = target;
-    if (unreachableNodes.has(node)) return failed(atMs, 'timeout', 'no answer in 1500 ms', 1500);
+    if (unreachableNodes.has(node)) return failedProbeResult(atMs, 'timeout', 'no answer in 1500 ms', 1500);
     const endpoint = world.endpoint(node, service);
-    if (endpoint.kind === 'silent') return failed(atMs, 'timeout', 'no answer in 1500 ms', 1500);
-    if (endpoint.kind === 'closed') return failed(atMs, 'refused', `connect ECONNREFUSED ${host}:${port}`);
-    return answered(world, target, atMs);
+    if (endpoint.kind === 'silent') return failedProbeResult(atMs, 'timeout', 'no answer in 1500 ms', 1500);
+    if (endpoint.kind === 'closed')
+      return failedProbeResult(atMs, 'refused', `connect ECONNREFUSED ${host}:${port}`);
+    return runningInstanceResult(world, target, atMs);
   };
 
   const resultWithOverrides = (target: CheckTarget, atMs: number): ProbeResult => {
@@ -139,7 +145,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
         }
       : { state: 'up', sinceMs: wallMs() };
 
-  const snapshotOf = snapshotsOf(world);
+  const snapshotOf = createSnapshotReader(world);
   const poll = (): void => {
     const atMs = wallMs();
     const observations: Observation[] = targets.map((target) => ({
@@ -197,35 +203,35 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     kill: (unit, node) => {
       world.kill(node, unit, 9);
     },
-    mend: () => {
+    repairAll: () => {
       world.clearFaults();
       for (const node of inventory.nodes) {
         const units = watchedUnits(topology, node).join(' ');
-        run(world, node.name, `systemctl reset-failed ${units}`);
-        run(world, node.name, `systemctl start ${topology.firstBoot.ready.unit}`);
+        runScriptOn(world, node.name, `systemctl reset-failed ${units}`);
+        runScriptOn(world, node.name, `systemctl start ${topology.firstBoot.ready.unit}`);
       }
     },
     systemctl: (node, verb, unit) => {
-      run(world, node, `systemctl ${verb} ${unit}`);
+      runScriptOn(world, node, `systemctl ${verb} ${unit}`);
     },
-    unreachable: (...nodeNames) => {
+    makeUnreachable: (...nodeNames) => {
       for (const node of nodeNames) unreachableNodes.add(node);
     },
-    unanswered: (...nodeNames) => {
+    timeOutChecks: (...nodeNames) => {
       overrides.push((target, atMs) =>
         nodeNames.includes(target.node)
-          ? failed(atMs, 'timeout', 'no connection within 1500 ms', 1500)
+          ? failedProbeResult(atMs, 'timeout', 'no connection within 1500 ms', 1500)
           : undefined,
       );
     },
-    noSsh: (...nodeNames) => {
+    refuseSsh: (...nodeNames) => {
       for (const node of nodeNames) nodesWithoutSsh.add(node);
     },
-    expired: (...nodeNames) => {
+    expireCertificates: (...nodeNames) => {
       overrides.push((target, atMs) =>
         nodeNames.includes(target.node) && target.spec.kind.startsWith('https')
           ? {
-              ...failed(atMs, 'tls-expired', 'certificate has expired'),
+              ...failedProbeResult(atMs, 'tls-expired', 'certificate has expired'),
               certificate: {
                 subject: `CN=${target.node}`,
                 issuer: 'CN=PlasmaCloud CA',
@@ -237,7 +243,7 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
           : undefined,
       );
     },
-    expiring: (node, days) => {
+    expireCertificateInDays: (node, days) => {
       overrides.push((target, _, real) =>
         target.node === node && real.certificate !== undefined
           ? { ...real, certificate: { ...real.certificate, notAfterMs: NOW_MS + days * DAY_MS } }
@@ -245,29 +251,29 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
       );
     },
     split: (service, isolatedNodes) => world.inject({ kind: 'split', service, isolatedNodes }),
-    fails: (service, check, nodeNames, kind, detail) => {
+    failCheck: (service, check, nodeNames, kind, detail) => {
       overrides.push((target, atMs) =>
         isAmong(target, service, nodeNames) && target.spec.id === check
-          ? failed(atMs, kind, detail)
+          ? failedProbeResult(atMs, kind, detail)
           : undefined,
       );
     },
-    says: (service, nodeNames, json) => {
+    respondUnhealthy: (service, nodeNames, json) => {
       overrides.push((target, atMs) =>
         isAmong(target, service, nodeNames)
           ? {
-              ...failed(atMs, 'status', '503 Service Unavailable'),
+              ...failedProbeResult(atMs, 'status', '503 Service Unavailable'),
               response: { kind: 'http', status: 503, body: JSON.stringify(json), json },
             }
           : undefined,
       );
     },
-    reports: (service, nodeNames, fields) => {
+    respondHealthy: (service, nodeNames, fields) => {
       overrides.push((target, atMs) =>
-        isAmong(target, service, nodeNames) ? answerOk(target, atMs, 0, fields) : undefined,
+        isAmong(target, service, nodeNames) ? healthyProbeResult(target, atMs, 0, fields) : undefined,
       );
     },
-    slow: (service, nodeNames, totalMs) => {
+    slowDown: (service, nodeNames, totalMs) => {
       overrides.push((target, _, real) =>
         isAmong(target, service, nodeNames) ? { ...real, phases: { ...real.phases, totalMs } } : undefined,
       );
@@ -277,9 +283,9 @@ export const startIncident = (nodes = 3, scenario: ScenarioName = 'steady', heal
     },
     wait,
     state: () => store.getState().cluster,
-    known: () => store.getState(),
+    appState: () => store.getState(),
     run: (node, command) => {
-      run(world, node, command.join(' '));
+      runScriptOn(world, node, command.join(' '));
     },
   };
 };

@@ -26,14 +26,14 @@ export type Situation = {
   readonly nodes?: number;
   /** `steady` by default. */
   readonly scenario?: ScenarioName;
-  readonly happens: (incident: Incident) => void;
+  readonly injectFaults: (incident: Incident) => void;
   /**
    * Kind and subjects of each cause, as a person would count them: "failed chainfire@node02 chainfire@node03",
    * "unreachable node02". The order does not matter.
    */
   readonly causes: readonly string[];
   /** The symptoms: failing instances that a cause explains. Not checked when left out. */
-  readonly echoes?: readonly string[];
+  readonly symptoms?: readonly string[];
   readonly sentence: string | RegExp;
   readonly users?: string | RegExp;
   /** Capabilities that do not fully work; all others work or are starting. Undefined: all are unknown without data. */
@@ -72,12 +72,12 @@ const FLAREDB_AT_RISK = { metrics: 'at-risk', ...API_AT_RISK, 'create-vms': 'at-
 /** The service is down on node02 only: two more instances run, and no service depends on this one. */
 const failsOnOneNode = (service: string, title: string): Situation => ({
   name: `${service} fails on one node`,
-  happens: ({ crash, wait }) => {
+  injectFaults: ({ crash, wait }) => {
     crash(`${service}.service`, ['node02']);
     wait();
   },
   causes: [failedCause(service, ['node02'])],
-  echoes: [],
+  symptoms: [],
   sentence: downSentence(title, 'node02', failedWithExit(3)),
   users: pattern`^${NO_USER_IMPACT}`,
   capabilities: {},
@@ -89,12 +89,12 @@ const failsOnAllNodes = (
   capabilities: NonNullable<Situation['capabilities']>,
 ): Situation => ({
   name: `${service} fails on every node`,
-  happens: ({ crash, wait }) => {
+  injectFaults: ({ crash, wait }) => {
     crash(`${service}.service`, ALL_NODES);
     wait();
   },
   causes: [failedCause(service, ALL_NODES)],
-  echoes: [],
+  symptoms: [],
   sentence: downSentence(title, 'all 3 nodes', failedWithExit(3)),
   capabilities,
 });
@@ -102,24 +102,24 @@ const failsOnAllNodes = (
 const SINGLE_FAULTS: readonly Situation[] = [
   {
     name: 'chainfire fails on one node, and stops its dependants there',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node02']);
       wait();
     },
     causes: [failedCause('chainfire', ['node02'])],
-    echoes: ['flaredb@node02', 'iam@node02'],
+    symptoms: ['flaredb@node02', 'iam@node02'],
     sentence: downSentence('Chainfire', 'node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
     name: 'flaredb fails on one node, and stops IAM there',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('flaredb.service', ['node02']);
       wait();
     },
     causes: [failedCause('flaredb', ['node02'])],
-    echoes: ['iam@node02'],
+    symptoms: ['iam@node02'],
     sentence: downSentence('FlareDB', 'node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: FLAREDB_AT_RISK,
@@ -138,23 +138,23 @@ const SINGLE_FAULTS: readonly Situation[] = [
   },
   {
     name: 'chainfire is killed once, and systemd restarts it and its dependants',
-    happens: ({ kill, wait }) => {
+    injectFaults: ({ kill, wait }) => {
       kill('chainfire.service', 'node02');
       wait(120);
     },
     causes: [],
-    echoes: [],
+    symptoms: [],
     sentence: healthySentence(9, 3),
     capabilities: {},
   },
   {
     name: 'iam crashes again and again',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('iam.service', ['node02']);
       wait(25);
     },
     causes: [failedCause('iam', ['node02'])],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('IAM', 'node02', 'keeps crashing, exit 3'),
     capabilities: {},
   },
@@ -163,24 +163,24 @@ const SINGLE_FAULTS: readonly Situation[] = [
 const EVERYWHERE: readonly Situation[] = [
   {
     name: 'chainfire fails on every node',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ALL_NODES);
       wait();
     },
     causes: [failedCause('chainfire', ALL_NODES)],
-    echoes: [...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
+    symptoms: [...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('Chainfire', 0, 3, 2),
     users: `${CONTROL_PLANE_FAILS} ${notAffected('Running VMs')}.`,
     capabilities: CHAINFIRE_LOST,
   },
   {
     name: 'flaredb fails on every node',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('flaredb.service', ALL_NODES);
       wait();
     },
     causes: [failedCause('flaredb', ALL_NODES)],
-    echoes: instancesOn('iam', ALL_NODES),
+    symptoms: instancesOn('iam', ALL_NODES),
     sentence: lostQuorumSentence('FlareDB', 0, 3, 2),
     capabilities: FLAREDB_LOST,
   },
@@ -200,49 +200,49 @@ const EVERYWHERE: readonly Situation[] = [
 const QUORUM: readonly Situation[] = [
   {
     name: 'chainfire loses two of three members, and services that only want it keep running',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node02', 'node03']);
       wait();
     },
     causes: [failedCause('chainfire', ['node02', 'node03'])],
     // The remaining member cannot elect a leader. No level-3 service is among the symptoms.
-    echoes: ['chainfire@node01', ...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
+    symptoms: ['chainfire@node01', ...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('Chainfire', 1, 3, 2),
     users: `${CONTROL_PLANE_FAILS} ${notAffected('Running VMs')}.`,
     capabilities: CHAINFIRE_LOST,
   },
   {
     name: 'flaredb loses two of three members',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('flaredb.service', ['node02', 'node03']);
       wait();
     },
     causes: [failedCause('flaredb', ['node02', 'node03'])],
-    echoes: ['flaredb@node01', ...instancesOn('iam', ALL_NODES)],
+    symptoms: ['flaredb@node01', ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('FlareDB', 1, 3, 2),
     capabilities: FLAREDB_LOST,
   },
   {
     name: 'one of five chainfire members is down, which leaves a spare vote',
     nodes: 5,
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node02']);
       wait();
     },
     causes: [failedCause('chainfire', ['node02'])],
-    echoes: ['flaredb@node02', 'iam@node02'],
+    symptoms: ['flaredb@node02', 'iam@node02'],
     sentence: downSentence('Chainfire', 'node02', failedWithExit(3)),
     capabilities: {},
   },
   {
     name: 'two of five chainfire members are down, which leaves no spare vote',
     nodes: 5,
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node02', 'node04']);
       wait();
     },
     causes: [failedCause('chainfire', ['node02', 'node04'])],
-    echoes: [...instancesOn('flaredb', ['node02', 'node04']), ...instancesOn('iam', ['node02', 'node04'])],
+    symptoms: [...instancesOn('flaredb', ['node02', 'node04']), ...instancesOn('iam', ['node02', 'node04'])],
     sentence: downSentence('Chainfire', 'node02 and node04', failedWithExit(3)),
     users: /One more/u,
     capabilities: CHAINFIRE_AT_RISK,
@@ -250,7 +250,7 @@ const QUORUM: readonly Situation[] = [
   {
     name: 'three of five chainfire members are down',
     nodes: 5,
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node02', 'node04', 'node05']);
       wait();
     },
@@ -260,13 +260,13 @@ const QUORUM: readonly Situation[] = [
   },
   {
     name: 'chainfire fails on one node and flaredb on another, so flaredb loses its quorum',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node02']);
       crash('flaredb.service', ['node03']);
       wait();
     },
     causes: [failedCause('chainfire', ['node02']), failedCause('flaredb', ['node03'])],
-    echoes: ['flaredb@node01', 'flaredb@node02', ...instancesOn('iam', ALL_NODES)],
+    symptoms: ['flaredb@node01', 'flaredb@node02', ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('FlareDB', 1, 3, 2),
     capabilities: {
       metrics: 'lost',
@@ -279,32 +279,32 @@ const QUORUM: readonly Situation[] = [
   {
     name: 'a cluster of one node loses chainfire',
     nodes: 1,
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node01']);
       wait();
     },
     causes: [failedCause('chainfire', ['node01'])],
-    echoes: ['flaredb@node01', 'iam@node01'],
+    symptoms: ['flaredb@node01', 'iam@node01'],
     sentence: lostQuorumSentence('Chainfire', 0, 1, 1),
     capabilities: CHAINFIRE_LOST,
   },
   {
     name: 'a healthy single-node cluster is not at risk',
     nodes: 1,
-    happens: ({ wait }) => wait(20),
+    injectFaults: ({ wait }) => wait(20),
     causes: [],
-    echoes: [],
+    symptoms: [],
     sentence: healthySentence(9, 1),
     capabilities: {},
   },
   {
     name: 'two leaders',
-    happens: ({ split, wait }) => {
+    injectFaults: ({ split, wait }) => {
       split('chainfire', ['node01']);
       wait(30);
     },
     causes: ['split-brain chainfire@node01 chainfire@node03'],
-    echoes: [],
+    symptoms: [],
     sentence: /^Chainfire has two leaders: node01 and node0[23]\.$/u,
     // Everything works, but the changes that one of the two sides accepts will be undone.
     capabilities: {
@@ -317,12 +317,12 @@ const QUORUM: readonly Situation[] = [
   },
   {
     name: 'one member reports a smaller group size than the others',
-    happens: ({ reports, wait }) => {
-      reports('chainfire', ['node03'], { raft: 'follower', cluster_size: 2 });
+    injectFaults: ({ respondHealthy, wait }) => {
+      respondHealthy('chainfire', ['node03'], { raft: 'follower', cluster_size: 2 });
       wait(30);
     },
     causes: ['split-brain chainfire@node03'],
-    echoes: [],
+    symptoms: [],
     sentence: 'Chainfire is degraded: sizes differ: 3, 2.',
     capabilities: {},
   },
@@ -331,43 +331,43 @@ const QUORUM: readonly Situation[] = [
 const PAIRS: readonly Situation[] = [
   {
     name: 'two unrelated services fail on two nodes',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('iam.service', ['node01']);
       crash('novanet.service', ['node03']);
       wait();
     },
     causes: [failedCause('iam', ['node01']), failedCause('novanet', ['node03'])],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('IAM', 'node01', failedWithExit(3)),
     capabilities: {},
   },
   {
     name: 'two services fail in the same way on one node, which is one cause',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('plasmavmc.service', ['node02']);
       crash('novanet.service', ['node02']);
       wait();
     },
     causes: ['failed novanet@node02 plasmavmc@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: `2 services are down on node02: ${failedWithExit(3)}.`,
     capabilities: {},
   },
   {
     name: 'one service fails and another is stopped on the same node',
-    happens: ({ crash, systemctl, wait }) => {
+    injectFaults: ({ crash, systemctl, wait }) => {
       crash('plasmavmc.service', ['node02']);
       systemctl('node02', 'stop', 'novanet.service');
       wait();
     },
     causes: [failedCause('plasmavmc', ['node02']), 'stopped novanet@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('PlasmaVMC', 'node02', failedWithExit(3)),
     capabilities: {},
   },
   {
     name: 'all six application services fail on one node',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       for (const name of ['plasmavmc', 'novanet', 'flashdns', 'fiberlb', 'lightningstor', 'k8shost']) {
         crash(`${name}.service`, ['node02']);
       }
@@ -376,80 +376,80 @@ const PAIRS: readonly Situation[] = [
     causes: [
       'failed fiberlb@node02 flashdns@node02 k8shost@node02 lightningstor@node02 novanet@node02 plasmavmc@node02',
     ],
-    echoes: [],
+    symptoms: [],
     sentence: `6 services are down on node02: ${failedWithExit(3)}.`,
     capabilities: { pods: 'degraded' },
   },
   {
     name: 'iam and plasmavmc fail on all nodes, and Wants= does not link the two causes',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('iam.service', ALL_NODES);
       crash('plasmavmc.service', ALL_NODES);
       wait();
     },
     causes: [failedCause('iam', ALL_NODES), failedCause('plasmavmc', ALL_NODES)],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('IAM', 'all 3 nodes', failedWithExit(3)),
     users: /^New VMs, API logins, new networks and new volumes fail/u,
     capabilities: { ...API_LOST, 'create-vms': 'lost', metrics: 'degraded' },
   },
   {
     name: 'iam fails on all nodes and plasmavmc on one, and Wants= does not link the two causes',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('iam.service', ALL_NODES);
       crash('plasmavmc.service', ['node01']);
       wait();
     },
     causes: [failedCause('iam', ALL_NODES), failedCause('plasmavmc', ['node01'])],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('IAM', 'all 3 nodes', failedWithExit(3)),
     capabilities: { 'create-vms': 'lost', ...API_LOST },
   },
   {
     name: 'novanet and plasmavmc fail, which does not propagate to k8shost through Wants= or After=',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('plasmavmc.service', ALL_NODES);
       crash('novanet.service', ALL_NODES);
       wait();
     },
     causes: [failedCause('plasmavmc', ALL_NODES), failedCause('novanet', ALL_NODES)],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('NovaNET', 'all 3 nodes', failedWithExit(3)),
     capabilities: { 'create-vms': 'lost', metrics: 'degraded', networks: 'lost' },
   },
   {
     name: 'two of three IAM instances fail',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('iam.service', ['node01', 'node02']);
       wait();
     },
     causes: [failedCause('iam', ['node01', 'node02'])],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('IAM', 'node01 and node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: { 'create-vms': 'at-risk', ...API_AT_RISK },
   },
   {
     name: 'two of three PlasmaVMC instances fail',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('plasmavmc.service', ['node01', 'node02']);
       wait();
     },
     causes: [failedCause('plasmavmc', ['node01', 'node02'])],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('PlasmaVMC', 'node01 and node02', failedWithExit(3)),
     users: /One more/u,
     capabilities: { 'create-vms': 'at-risk', metrics: 'at-risk' },
   },
   {
     name: 'chainfire loses its quorum while IAM also crashes, and only chainfire is blamed',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire.service', ['node01', 'node03']);
       crash('iam.service', ['node02']);
       wait();
     },
     causes: [failedCause('chainfire', ['node01', 'node03'])],
-    echoes: ['chainfire@node02', ...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
+    symptoms: ['chainfire@node02', ...instancesOn('flaredb', ALL_NODES), ...instancesOn('iam', ALL_NODES)],
     sentence: lostQuorumSentence('Chainfire', 1, 3, 2),
     capabilities: CHAINFIRE_LOST,
   },
@@ -458,8 +458,8 @@ const PAIRS: readonly Situation[] = [
 const NODES: readonly Situation[] = [
   {
     name: 'one node of three is gone',
-    happens: ({ unreachable, wait }) => {
-      unreachable('node02');
+    injectFaults: ({ makeUnreachable, wait }) => {
+      makeUnreachable('node02');
       wait(60);
     },
     causes: ['unreachable node02'],
@@ -468,8 +468,8 @@ const NODES: readonly Situation[] = [
   },
   {
     name: 'two nodes of three are gone, and the quorum with them',
-    happens: ({ unreachable, wait }) => {
-      unreachable('node02', 'node03');
+    injectFaults: ({ makeUnreachable, wait }) => {
+      makeUnreachable('node02', 'node03');
       wait(60);
     },
     causes: ['unreachable node02 node03'],
@@ -484,8 +484,8 @@ const NODES: readonly Situation[] = [
   },
   {
     name: 'all nodes are unreachable, so the fault may be local',
-    happens: ({ unreachable, wait }) => {
-      unreachable(...ALL_NODES);
+    injectFaults: ({ makeUnreachable, wait }) => {
+      makeUnreachable(...ALL_NODES);
       wait(60);
     },
     causes: ['unreachable node01 node02 node03'],
@@ -494,8 +494,8 @@ const NODES: readonly Situation[] = [
   },
   {
     name: 'a node is gone, and chainfire fails on another',
-    happens: ({ unreachable, crash, wait }) => {
-      unreachable('node02');
+    injectFaults: ({ makeUnreachable, crash, wait }) => {
+      makeUnreachable('node02');
       crash('chainfire.service', ['node03']);
       wait();
     },
@@ -505,12 +505,12 @@ const NODES: readonly Situation[] = [
   },
   {
     name: 'ssh is refused on one node while all checks pass',
-    happens: ({ noSsh, wait }) => {
-      noSsh('node02');
+    injectFaults: ({ refuseSsh, wait }) => {
+      refuseSsh('node02');
       wait(60);
     },
     causes: [],
-    echoes: [],
+    symptoms: [],
     sentence: 'The services answer, but ssh does not on node02.',
     capabilities: {},
   },
@@ -534,25 +534,25 @@ const allInstancesOn = (...nodes: readonly string[]): string[] =>
 const PATHS: readonly Situation[] = [
   {
     name: 'all checks of one node time out while ssh works',
-    happens: ({ unanswered, wait }) => {
-      unanswered('node02');
+    injectFaults: ({ timeOutChecks, wait }) => {
+      timeOutChecks('node02');
       wait(30);
     },
     causes: ['checks-timing-out node02'],
-    echoes: allInstancesOn('node02'),
+    symptoms: allInstancesOn('node02'),
     sentence: 'node02 answers ssh, but none of its 10 checks within 1.5 s.',
     users: /One more/u,
     capabilities: { ...CHAINFIRE_AT_RISK, pods: 'degraded' },
   },
   {
     name: 'all checks of two nodes time out while ssh works',
-    happens: ({ unanswered, wait }) => {
-      unanswered('node02', 'node03');
+    injectFaults: ({ timeOutChecks, wait }) => {
+      timeOutChecks('node02', 'node03');
       wait(30);
     },
     causes: ['checks-timing-out node02 node03'],
     // The members on node01 are no symptoms: they answer and report a leader.
-    echoes: allInstancesOn('node02', 'node03'),
+    symptoms: allInstancesOn('node02', 'node03'),
     sentence: 'node02 and node03 answer ssh, but none of their 20 checks within 1.5 s.',
     users: /^New VMs, API logins, metrics, new networks and new volumes fail/u,
     capabilities: {
@@ -565,12 +565,12 @@ const PATHS: readonly Situation[] = [
   },
   {
     name: 'all checks of all nodes time out while ssh works',
-    happens: ({ unanswered, wait }) => {
-      unanswered(...ALL_NODES);
+    injectFaults: ({ timeOutChecks, wait }) => {
+      timeOutChecks(...ALL_NODES);
       wait(30);
     },
     causes: [`checks-timing-out ${ALL_NODES.join(' ')}`],
-    echoes: [],
+    symptoms: [],
     sentence: 'All 3 nodes answer ssh, but no health check answers in time.',
     users: /^If it works for others/u,
     // Without an answer from any node, the capabilities are unknown.
@@ -578,9 +578,9 @@ const PATHS: readonly Situation[] = [
   },
   {
     name: 'one port of a node refuses and the others time out, so the network path is not blamed',
-    happens: ({ unanswered, fails, wait }) => {
-      unanswered('node02');
-      fails('lightningstor', 'health', ['node02'], 'refused', 'connect ECONNREFUSED');
+    injectFaults: ({ timeOutChecks, failCheck, wait }) => {
+      timeOutChecks('node02');
+      failCheck('lightningstor', 'health', ['node02'], 'refused', 'connect ECONNREFUSED');
       wait(30);
     },
     causes: [
@@ -592,10 +592,10 @@ const PATHS: readonly Situation[] = [
   },
   {
     name: 'all checks of a node time out, and then ssh fails too',
-    happens: ({ unanswered, noSsh, wait }) => {
-      unanswered('node02');
+    injectFaults: ({ timeOutChecks, refuseSsh, wait }) => {
+      timeOutChecks('node02');
       wait(30);
-      noSsh('node02');
+      refuseSsh('node02');
       wait(30);
     },
     causes: ['unreachable node02'],
@@ -604,9 +604,9 @@ const PATHS: readonly Situation[] = [
   },
   {
     name: 'chainfire fails on a node whose checks all time out, which gives two causes',
-    happens: ({ crash, unanswered, wait }) => {
+    injectFaults: ({ crash, timeOutChecks, wait }) => {
       crash('chainfire.service', ['node02']);
-      unanswered('node02');
+      timeOutChecks('node02');
       wait();
     },
     causes: [failedCause('chainfire', ['node02']), 'checks-timing-out node02'],
@@ -615,9 +615,9 @@ const PATHS: readonly Situation[] = [
   },
   {
     name: 'all checks of a node time out, and systemd lists none of its units',
-    happens: ({ unanswered, changeSnapshot, wait }) => {
+    injectFaults: ({ timeOutChecks, changeSnapshot, wait }) => {
       changeSnapshot('node02', (snapshot) => ({ ...snapshot, units: [] }));
-      unanswered('node02');
+      timeOutChecks('node02');
       wait(30);
     },
     causes: [
@@ -631,18 +631,18 @@ const PATHS: readonly Situation[] = [
 const OPERATORS: readonly Situation[] = [
   {
     name: 'somebody stops chainfire on one node: systemd stops what requires it',
-    happens: ({ systemctl, wait }) => {
+    injectFaults: ({ systemctl, wait }) => {
       systemctl('node02', 'stop', 'chainfire.service');
       wait(30);
     },
     causes: ['stopped chainfire@node02'],
-    echoes: ['flaredb@node02', 'iam@node02'],
+    symptoms: ['flaredb@node02', 'iam@node02'],
     sentence: downSentence('Chainfire', 'node02', 'stopped'),
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
     name: 'chainfire is stopped and started again, and its dependants stay stopped',
-    happens: ({ systemctl, wait }) => {
+    injectFaults: ({ systemctl, wait }) => {
       systemctl('node02', 'stop', 'chainfire.service');
       wait(5);
       systemctl('node02', 'start', 'chainfire.service');
@@ -651,36 +651,36 @@ const OPERATORS: readonly Situation[] = [
     causes: [
       'stopped-with-dependency chainfire-cluster-join@node02 flaredb-cluster-join@node02 flaredb@node02 iam-initial-setup@node02 iam@node02',
     ],
-    echoes: [],
+    symptoms: [],
     sentence: /not restarted/u,
     capabilities: FLAREDB_AT_RISK,
   },
   {
     name: 'somebody stops flaredb on one node',
-    happens: ({ systemctl, wait }) => {
+    injectFaults: ({ systemctl, wait }) => {
       systemctl('node02', 'stop', 'flaredb.service');
       wait(30);
     },
     causes: ['stopped flaredb@node02'],
-    echoes: ['iam@node02'],
+    symptoms: ['iam@node02'],
     sentence: downSentence('FlareDB', 'node02', 'stopped'),
     capabilities: FLAREDB_AT_RISK,
   },
   {
     name: 'chainfire is stopped on a node where flaredb also crashes',
-    happens: ({ crash, systemctl, wait }) => {
+    injectFaults: ({ crash, systemctl, wait }) => {
       crash('flaredb.service', ['node02']);
       systemctl('node02', 'stop', 'chainfire.service');
       wait();
     },
     causes: ['stopped chainfire@node02'],
-    echoes: ['flaredb@node02', 'iam@node02'],
+    symptoms: ['flaredb@node02', 'iam@node02'],
     sentence: downSentence('Chainfire', 'node02', 'stopped'),
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
     name: 'a unit is masked',
-    happens: ({ systemctl, changeSnapshot, wait }) => {
+    injectFaults: ({ systemctl, changeSnapshot, wait }) => {
       systemctl('node02', 'stop', 'fiberlb.service');
       changeSnapshot('node02', (snapshot) => ({
         ...snapshot,
@@ -691,13 +691,13 @@ const OPERATORS: readonly Situation[] = [
       wait(30);
     },
     causes: ['unit-load-failed fiberlb@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('FiberLB', 'node02', 'unit is masked'),
     capabilities: {},
   },
   {
     name: 'systemd skips the start of a service because a Condition is not met',
-    happens: ({ systemctl, changeSnapshot, wait }) => {
+    injectFaults: ({ systemctl, changeSnapshot, wait }) => {
       systemctl('node02', 'stop', 'fiberlb.service');
       changeSnapshot('node02', (snapshot) => ({
         ...snapshot,
@@ -708,13 +708,13 @@ const OPERATORS: readonly Situation[] = [
       wait(30);
     },
     causes: ['skipped fiberlb@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('FiberLB', 'node02', 'systemd skipped its start'),
     capabilities: {},
   },
   {
     name: 'a unit does not exist',
-    happens: ({ systemctl, changeSnapshot, wait }) => {
+    injectFaults: ({ systemctl, changeSnapshot, wait }) => {
       systemctl('node02', 'stop', 'novanet.service');
       changeSnapshot('node02', (snapshot) => ({
         ...snapshot,
@@ -727,7 +727,7 @@ const OPERATORS: readonly Situation[] = [
       wait(30);
     },
     causes: ['unit-load-failed novanet@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: downSentence('NovaNET', 'node02', 'no such unit'),
     capabilities: {},
   },
@@ -736,8 +736,8 @@ const OPERATORS: readonly Situation[] = [
 const ENDPOINTS: readonly Situation[] = [
   {
     name: 'the certificate of one node has expired: nine services, one cause',
-    happens: ({ expired, wait }) => {
-      expired('node02');
+    injectFaults: ({ expireCertificates, wait }) => {
+      expireCertificates('node02');
       wait(30);
     },
     causes: ['certificate-invalid node02'],
@@ -747,69 +747,69 @@ const ENDPOINTS: readonly Situation[] = [
   },
   {
     name: 'a certificate expires in five days',
-    happens: ({ expiring, wait }) => {
-      expiring('node03', 5);
+    injectFaults: ({ expireCertificateInDays, wait }) => {
+      expireCertificateInDays('node03', 5);
       wait(30);
     },
     causes: [],
-    echoes: [],
+    symptoms: [],
     sentence: healthySentence(9, 3),
     capabilities: {},
   },
   {
     name: 'DNS alone fails on one node, HTTPS is fine',
-    happens: ({ fails, wait }) => {
-      fails('flashdns', 'dns', ['node02'], 'timeout', 'no answer in 1500 ms');
+    injectFaults: ({ failCheck, wait }) => {
+      failCheck('flashdns', 'dns', ['node02'], 'timeout', 'no answer in 1500 ms');
       wait(30);
     },
     causes: ['unhealthy flashdns@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: degradedSentence('FlashDNS', 'node02', 'timeout'),
     users: `${NO_USER_IMPACT}: FlashDNS works on 2 of 3 nodes.`,
     capabilities: {},
   },
   {
     name: 'DNS alone fails everywhere, HTTPS is fine',
-    happens: ({ fails, wait }) => {
-      fails('flashdns', 'dns', ALL_NODES, 'status', 'SERVFAIL');
+    injectFaults: ({ failCheck, wait }) => {
+      failCheck('flashdns', 'dns', ALL_NODES, 'status', 'SERVFAIL');
       wait(30);
     },
     causes: ['unhealthy flashdns@node01 flashdns@node02 flashdns@node03'],
-    echoes: [],
+    symptoms: [],
     sentence: degradedSentence('FlashDNS', 'all 3 nodes', 'SERVFAIL'),
     users: /^New VMs \(derived\) and DNS lookups are degraded/u,
     capabilities: { 'create-vms': 'degraded', dns: 'degraded' },
   },
   {
     name: 'IAM reports a disconnected database although the database is healthy',
-    happens: ({ says, wait }) => {
-      says('iam', ['node02'], { status: 'degraded', database: 'disconnected', version: '1.0.0' });
+    injectFaults: ({ respondUnhealthy, wait }) => {
+      respondUnhealthy('iam', ['node02'], { status: 'degraded', database: 'disconnected', version: '1.0.0' });
       wait(30);
     },
     causes: ['unhealthy iam@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: degradedSentence('IAM', 'node02', '503 database disconnected'),
     capabilities: {},
   },
   {
     name: 'a unit is active, but its health check times out',
-    happens: ({ fails, wait }) => {
-      fails('plasmavmc', 'health', ['node02'], 'timeout', 'no answer in 1500 ms');
+    injectFaults: ({ failCheck, wait }) => {
+      failCheck('plasmavmc', 'health', ['node02'], 'timeout', 'no answer in 1500 ms');
       wait(60);
     },
     causes: ['unhealthy plasmavmc@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: pattern`^${downOn('PlasmaVMC', 'node02')}: `,
     capabilities: {},
   },
   {
     name: 'one service on one node is slow',
-    happens: ({ slow, wait }) => {
-      slow('lightningstor', ['node02'], 950);
+    injectFaults: ({ slowDown, wait }) => {
+      slowDown('lightningstor', ['node02'], 950);
       wait(30);
     },
     causes: ['slow lightningstor@node02'],
-    echoes: [],
+    symptoms: [],
     sentence: 'LightningStor is slow on node02.',
     capabilities: {},
   },
@@ -819,43 +819,43 @@ const JOINS: readonly Situation[] = [
   {
     name: 'flaredb cannot join on the last node',
     scenario: 'join-failure',
-    happens: ({ wait }) => wait(150),
+    injectFaults: ({ wait }) => wait(150),
     causes: ['boot-step-failed flaredb-cluster-join@node03'],
     // IAM starts after the join, but requires only flaredb.service, and reaches the members that did join.
-    echoes: ['flaredb@node03'],
+    symptoms: ['flaredb@node03'],
     sentence: /flaredb-cluster-join/u,
     capabilities: FLAREDB_AT_RISK,
   },
   {
     name: 'chainfire cannot join on the last node: flaredb cannot either',
     scenario: 'first-boot',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('chainfire-cluster-join.service', ['node03'], 1);
       wait(180);
     },
     causes: ['boot-step-failed chainfire-cluster-join@node03'],
-    echoes: ['chainfire@node03', 'flaredb@node03'],
+    symptoms: ['chainfire@node03', 'flaredb@node03'],
     sentence: /chainfire-cluster-join/u,
     capabilities: CHAINFIRE_AT_RISK,
   },
   {
     name: 'the step that creates the admin user fails while all services are healthy',
     scenario: 'first-boot',
-    happens: ({ crash, wait }) => {
+    injectFaults: ({ crash, wait }) => {
       crash('iam-initial-setup.service', ['node01'], 1);
       wait(180);
     },
     causes: ['boot-step-failed iam-initial-setup@node01'],
-    echoes: [],
+    symptoms: [],
     sentence: /iam-initial-setup/u,
     capabilities: {},
   },
   {
     name: 'a first boot is in progress without failures',
     scenario: 'first-boot',
-    happens: ({ wait }) => wait(20),
+    injectFaults: ({ wait }) => wait(20),
     causes: [],
-    echoes: [],
+    symptoms: [],
     sentence: /^Cluster is starting: \d+ of 27 instances ready\.$/u,
     capabilities: {},
   },

@@ -3,39 +3,45 @@
 import { describe, expect, it } from 'vitest';
 import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { downSentence, readLogStep, restartStep } from '../../../helpers/screen-text.ts';
-import { shop } from '../shop.ts';
+import { shopTopology } from '../shop.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
-  rounds,
-  unit,
   type World,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
-const etcdRefuses: Answers = (target, atMs) =>
-  target.service === 'etcd' ? fail(atMs, 'refused') : undefined;
+const etcdRefuses: CheckResponder = (target, atMs) =>
+  target.service === 'etcd' ? failingProbe(atMs, 'refused') : undefined;
 const startingFor = (ms: number) =>
-  unit('etcd', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - ms });
-const stopped = unit('etcd', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 100_000 });
+  makeUnit('etcd', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - ms });
+const stopped = makeUnit('etcd', {
+  active: 'inactive',
+  sub: 'dead',
+  inactiveEnterMs: NODE_CLOCK_MS - 100_000,
+});
 
-const afterQuorumLoss = (): World => rounds(rounds(worldWithTopology(shop, { nodes: 3 }), 3), 3, etcdRefuses);
+const afterQuorumLoss = (): World =>
+  afterPolls(afterPolls(worldWithTopology(shopTopology, { nodes: 3 }), 3), 3, etcdRefuses);
 
-const openedDuringOutage = (): World => rounds(worldWithTopology(shop, { nodes: 3 }), 3, etcdRefuses);
+const openedDuringOutage = (): World =>
+  afterPolls(worldWithTopology(shopTopology, { nodes: 3 }), 3, etcdRefuses);
 
-const withUnits = (before: World, units: readonly ReturnType<typeof unit>[]): World =>
-  units.reduce((now, one, index) => looked(now, `node0${index + 1}`, [one]), before);
+const withUnits = (before: World, units: readonly ReturnType<typeof makeUnit>[]): World =>
+  units.reduce((now, one, index) => withSnapshot(now, `node0${index + 1}`, [one]), before);
 
 /** The next steps with their reasons, given the etcd unit of each node. */
 const stepsOf = (
-  units: readonly ReturnType<typeof unit>[],
+  units: readonly ReturnType<typeof makeUnit>[],
   before = afterQuorumLoss(),
 ): readonly string[] => {
   const world = withUnits(before, units);
-  return nextSteps(judged(world)).map(
+  return nextSteps(evaluateWorld(world)).map(
     ({ message, why, lastResort }) => `${message} · ${why}${lastResort ? ' · last resort' : ''}`,
   );
 };
@@ -59,7 +65,7 @@ describe('without a quorum, while members start', () => {
   });
 
   it('the headline names the stopped member and says that there is no quorum yet', () => {
-    const { headline } = judged(
+    const { headline } = evaluateWorld(
       withUnits(openedDuringOutage(), [startingFor(3000), startingFor(3000), stopped]),
     );
     expect(headline.sentence).toBe(downSentence('etcd', 'node03', 'stopped'));

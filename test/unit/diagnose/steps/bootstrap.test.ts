@@ -5,24 +5,24 @@ import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { fixActions } from '../../../../src/act/rollout/fix.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
-import { known } from '../../../helpers/known.ts';
+import { knownSoftwareNamed } from '../../../helpers/known-software.ts';
 import { restartStep } from '../../../helpers/screen-text.ts';
-import { topologyOf } from '../shop.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
   activeFor,
-  fail,
-  judged,
-  looked,
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
   NODE_CLOCK_MS,
   nodeName,
-  rounds,
-  seen,
-  unit,
   type World,
+  withObservations,
+  withSnapshot,
   worldWithTopology,
 } from '../world.ts';
 
-const BOOTSTRAP_PROCEDURE = known('mariadb').bootstrap?.steps.map((step) => step.do) ?? [];
+const BOOTSTRAP_PROCEDURE = knownSoftwareNamed('mariadb').bootstrap?.steps.map((step) => step.do) ?? [];
 
 type Member = Partial<UnitFacts> | undefined;
 const STOPPED = { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 100_000 };
@@ -35,14 +35,14 @@ const startingFor = (ms: number) => ({
 const RUNNING = activeFor(60_000);
 
 /** The keys that discovery writes for a running Galera cluster, and for servers that it has never seen running. */
-const SEEN_AS_GALERA = { quorum: { votes: 1 }, checks: known('mariadb').checks.slice(0, 1) };
+const SEEN_AS_GALERA = { quorum: { votes: 1 }, checks: knownSoftwareNamed('mariadb').checks.slice(0, 1) };
 const NEVER_SEEN = { replication: 'async' };
 const SEEN_BY_PORT = { ...NEVER_SEEN, ports: [{ port: 4567, name: 'peers' }] };
 
 /** A cluster whose checks are refused, except on members that run. An undefined member is one whose systemd has not answered. */
 const outage = (serviceKeys: object, members: readonly Member[]): World => {
   const services = [{ name: 'mariadb', unit: 'mariadb.service', start: '5s', ...serviceKeys }];
-  const empty = worldWithTopology(topologyOf(JSON.stringify({ name: 'x', services })), {
+  const empty = worldWithTopology(topologyFromYaml(JSON.stringify({ name: 'x', services })), {
     nodes: members.length,
   });
   const connections = empty.inventory.nodes.map(
@@ -52,9 +52,10 @@ const outage = (serviceKeys: object, members: readonly Member[]): World => {
   const isRunning = (node: string) =>
     members.some((one, index) => one === RUNNING && nodeName(index + 1) === node);
   return members.reduce<World>(
-    (world, facts, index) => (facts ? looked(world, nodeName(index + 1), [unit('mariadb', facts)]) : world),
-    rounds(seen(empty, connections), 8, ({ node }, atMs) =>
-      isRunning(node) ? undefined : fail(atMs, 'refused'),
+    (world, facts, index) =>
+      facts ? withSnapshot(world, nodeName(index + 1), [makeUnit('mariadb', facts)]) : world,
+    afterPolls(withObservations(empty, connections), 8, ({ node }, atMs) =>
+      isRunning(node) ? undefined : failingProbe(atMs, 'refused'),
     ),
   );
 };
@@ -73,13 +74,13 @@ const withLog = (world: World, name: string, invocation = 'a'): World => {
     .split('\n')
     .filter(Boolean)
     .map((text) => ({ ...common, text }));
-  return seen(world, [{ kind: 'log', node: 'node03', lines, dropped: 0 }]);
+  return withObservations(world, [{ kind: 'log', node: 'node03', lines, dropped: 0 }]);
 };
 
 const stepsOf = (world: World): readonly string[] =>
-  plannedSteps(judged(world)).map(({ message }) => message);
+  plannedSteps(evaluateWorld(world)).map(({ message }) => message);
 const nodesStartedByFix = (world: World): readonly string[] =>
-  fixActions(judged(world)).map(({ target }) => target.node);
+  fixActions(evaluateWorld(world)).map(({ target }) => target.node);
 const ALL_STOPPED = [STOPPED, STOPPED, STOPPED];
 
 describe('a Galera cluster that is down on all members', () => {
@@ -109,7 +110,7 @@ describe('a Galera cluster that is down on all members', () => {
   });
 
   it('needs the typed name for a plain start', () => {
-    const cluster = judged(outage(SEEN_AS_GALERA, ALL_STOPPED));
+    const cluster = evaluateWorld(outage(SEEN_AS_GALERA, ALL_STOPPED));
     const target = { kind: 'instance', service: 'mariadb', node: 'node01' } as const;
     expect(planAction({ cluster, sudo: false, verb: 'start', target })).toMatchObject({
       confirmationText: 'mariadb',

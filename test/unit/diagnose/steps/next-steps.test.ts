@@ -49,10 +49,10 @@ describe('the next steps', () => {
   });
 
   test('ask for manual work if no command helps, as with power or certificates', () => {
-    expect(stepsAfter(({ unreachable, wait }) => [unreachable('node02'), wait(30)])).toEqual([
+    expect(stepsAfter(({ makeUnreachable, wait }) => [makeUnreachable('node02'), wait(30)])).toEqual([
       'check power and network of node02',
     ]);
-    expect(stepsAfter(({ expired, wait }) => [expired('node02'), wait(30)])).toEqual([
+    expect(stepsAfter(({ expireCertificates, wait }) => [expireCertificates('node02'), wait(30)])).toEqual([
       'renew the certificate of node02',
     ]);
   });
@@ -72,7 +72,7 @@ describe('the next steps', () => {
     const unmet = new Map([['fiberlb.service', 'ConditionPathExists=/etc/fiberlb.toml']]);
     const incident = startIncident(3);
     skip(incident);
-    const state = incident.known();
+    const state = incident.appState();
     const facts = applyObservations(state.facts, [
       { kind: 'conditions', node: 'node02', asked: [...unmet.keys()], unmet },
     ]);
@@ -82,9 +82,9 @@ describe('the next steps', () => {
   });
 
   test('try to recover an unreachable node before a member that keeps crashing', () => {
-    const [first, ...rest] = stepsAfter(({ crash, unreachable, wait }) => {
+    const [first, ...rest] = stepsAfter(({ crash, makeUnreachable, wait }) => {
       crash('chainfire.service', ['node03']);
-      unreachable('node01');
+      makeUnreachable('node01');
       wait();
     });
     expect(first).toMatch(/^check power and network of node01 · regains chainfire/u);
@@ -93,8 +93,8 @@ describe('the next steps', () => {
 
   test('restart a slow instance last, and only as a last resort', () => {
     expect(
-      stepsAfter(({ slow, crash, wait }) => {
-        slow('chainfire', ['node01'], 2000);
+      stepsAfter(({ slowDown, crash, wait }) => {
+        slowDown('chainfire', ['node01'], 2000);
         crash('k8shost.service', ['node02']);
         wait();
       }),

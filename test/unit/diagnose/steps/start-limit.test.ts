@@ -30,7 +30,7 @@ const restartWarning = ({
   mayReset = false,
 }: Case): string | undefined => {
   const world = healthyWorld(inventoryOf(3), NOW);
-  world.look(NOW, node);
+  world.snapshotUnits(NOW, node);
   const rights: NodeRights = {
     ...{ by: 'sudo', atMs: NOW },
     may: new Map([

@@ -7,29 +7,29 @@ import { describe, expect, test } from 'vitest';
 import type { Stop, WhatIf } from '../../../../src/diagnose/what-if/forecast-types.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import {
-  type Answers,
-  fail,
-  judged,
-  looked,
-  pass,
-  rounds,
-  seen,
-  sick,
-  unit,
+  afterPolls,
+  type CheckResponder,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  passingProbe,
+  unhealthyResponse,
   type World,
-  worldOf,
+  withObservations,
+  withSnapshot,
+  worldWithNodes,
 } from '../world.ts';
 
 const instanceStop = (service: string, node: string): Stop => ({ kind: 'instance', service, node });
-const forecastOf = (world: World, stop: Stop): WhatIf => whatIf(judged(world), stop);
-const healthyWorld = (nodes: number): World => rounds(worldOf(nodes), 3);
-const worldWithFaults = (nodes: number, responder: Answers): World =>
-  rounds(healthyWorld(nodes), 3, responder);
+const forecastOf = (world: World, stop: Stop): WhatIf => whatIf(evaluateWorld(world), stop);
+const healthyWorld = (nodes: number): World => afterPolls(worldWithNodes(nodes), 3);
+const worldWithFaults = (nodes: number, responder: CheckResponder): World =>
+  afterPolls(healthyWorld(nodes), 3, responder);
 
 const refusedBy =
-  (...ids: readonly string[]): Answers =>
+  (...ids: readonly string[]): CheckResponder =>
   ({ instance }, atMs) =>
-    ids.includes(instance) ? fail(atMs, 'refused') : undefined;
+    ids.includes(instance) ? failingProbe(atMs, 'refused') : undefined;
 
 describe('the forecast of a stop', () => {
   test.each<readonly [string, World, Stop, string, WhatIf['severity']]>([
@@ -42,7 +42,7 @@ describe('the forecast of a stop', () => {
     ],
     [
       'predicts a lost quorum for one of two members',
-      rounds(worldOf(2), 3, (target, atMs) => pass(target, atMs, { cluster_size: 2 })),
+      afterPolls(worldWithNodes(2), 3, (target, atMs) => passingProbe(target, atMs, { cluster_size: 2 })),
       instanceStop('chainfire', 'node02'),
       "Breaks Chainfire's quorum: 1 of 2. New VMs, API logins, metrics, new networks and new volumes would fail.",
       'harm',
@@ -93,7 +93,7 @@ describe('the forecast of a stop', () => {
       'predicts no further impact for the last member of a lost quorum',
       worldWithFaults(3, (target, atMs) =>
         target.instance === 'chainfire@node01'
-          ? sick(atMs, { status: 'degraded', raft: 'candidate' })
+          ? unhealthyResponse(atMs, { status: 'degraded', raft: 'candidate' })
           : refusedBy('chainfire@node02', 'chainfire@node03')(target, atMs),
       ),
       instanceStop('chainfire', 'node01'),
@@ -102,14 +102,14 @@ describe('the forecast of a stop', () => {
     ],
     [
       'is unknown for an unreachable node',
-      worldWithFaults(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
+      worldWithFaults(3, ({ node }, atMs) => (node === 'node02' ? failingProbe(atMs, 'timeout') : undefined)),
       { kind: 'node', node: 'node02' },
       'node02 is unreachable: the effect of a stop is not known.',
       'unseen',
     ],
     [
       'is "safe as far as is known" while another node is unreachable',
-      worldWithFaults(3, ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined)),
+      worldWithFaults(3, ({ node }, atMs) => (node === 'node02' ? failingProbe(atMs, 'timeout') : undefined)),
       instanceStop('fiberlb', 'node01'),
       'Safe as far as is known: 1 of 3 FiberLB instances remain, no user impact.',
       'safe',
@@ -119,7 +119,9 @@ describe('the forecast of a stop', () => {
   });
 
   test('does not rely on quorum members outside the inventory', () => {
-    const world = rounds(worldOf(3), 3, (target, atMs) => pass(target, atMs, { cluster_size: 5 }));
+    const world = afterPolls(worldWithNodes(3), 3, (target, atMs) =>
+      passingProbe(target, atMs, { cluster_size: 5 }),
+    );
     expect(forecastOf(world, instanceStop('chainfire', 'node02'))).toMatchObject({
       severity: 'risk',
       sentence: 'Chainfire keeps its quorum only if members outside this inventory vote: 2 of 5 seen.',
@@ -127,10 +129,10 @@ describe('the forecast of a stop', () => {
   });
 
   test('names the quorum member that has no data yet', () => {
-    const world = worldOf(3);
+    const world = worldWithNodes(3);
     const nowMs = world.nowMs + 2000;
-    const healthy = rounds(world, 1);
-    const withoutNode03Data = seen(
+    const healthy = afterPolls(world, 1);
+    const withoutNode03Data = withObservations(
       { ...world, nowMs },
       world.targets
         .filter(({ node }) => node !== 'node03')
@@ -176,11 +178,11 @@ describe('the details of the forecast of a stop', () => {
 
   test('list the stopped units in order, and those that stay up, are down or do not come back', () => {
     const names = ['chainfire', 'flaredb', 'iam', 'plasmavmc', 'chainfire-cluster-join'];
-    const world = looked(healthyWorld(3), 'node02', [
-      ...names.map((name) => unit(name)),
-      unit('flaredb-cluster-join', { active: 'failed', sub: 'failed', result: 'exit-code' }),
-      unit('iam-initial-setup', { active: 'inactive', sub: 'dead', job: 17 }),
-      unit('cluster-health-check', { load: 'not-found', active: 'inactive', sub: 'dead' }),
+    const world = withSnapshot(healthyWorld(3), 'node02', [
+      ...names.map((name) => makeUnit(name)),
+      makeUnit('flaredb-cluster-join', { active: 'failed', sub: 'failed', result: 'exit-code' }),
+      makeUnit('iam-initial-setup', { active: 'inactive', sub: 'dead', job: 17 }),
+      makeUnit('cluster-health-check', { load: 'not-found', active: 'inactive', sub: 'dead' }),
     ]);
     const [cascade] = forecastOf(world, instanceStop('chainfire', 'node02')).cascades;
     expect(cascade?.stops.map(({ name, from }) => [name, from])).toEqual([

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { findIncidentAt, findLastIncident } from '../../../../src/history/recording/find-incidents.ts';
 import type { Moment } from '../../../../src/history/recording/moment.ts';
 import type { Verdict } from '../../../../src/model/cluster.ts';
-import { judged, rounds, silentOn, worldOf } from '../../diagnose/world.ts';
+import { afterPolls, evaluateWorld, refuseConnections, worldWithNodes } from '../../diagnose/world.ts';
 
 type VerdictChanges = readonly (readonly [minute: number, to: Verdict, sentence?: string])[];
 
@@ -13,7 +13,8 @@ const recordingOf = (changes: VerdictChanges): Parameters<typeof findLastInciden
     for (const [minute, to, reason = ''] of changes.toReversed())
       yield { seq: 0, subject: { kind: 'cluster' }, from: undefined, to, reason, atMs: minute * 60_000 };
   },
-  at: async () => ({ cluster: judged(rounds(worldOf(), 4, silentOn('iam@node01'))) }) as Moment,
+  at: async () =>
+    ({ cluster: evaluateWorld(afterPolls(worldWithNodes(), 4, refuseConnections('iam@node01'))) }) as Moment,
 });
 
 /** The minute at which the last incident began. */

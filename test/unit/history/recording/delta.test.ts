@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { applyDelta, deltaOf } from '../../../../src/history/recording/delta.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 
 /** Few names and values, so that many are equal before and after. */
 const fieldName = fc.constantFrom('a', 'b', '0', 'length', 'v', 's', '__proto__', 'constructor');
@@ -27,7 +27,7 @@ test('applying the delta of two JSON values to the first gives the second', () =
       expect(next).toEqual(after);
       expect(Object.getPrototypeOf(next ?? {})).toBe(Object.getPrototypeOf(after ?? {}));
     }),
-    { numRuns: cases(500) },
+    { numRuns: caseCount(500) },
   );
 });
 

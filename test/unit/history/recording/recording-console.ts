@@ -5,14 +5,14 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import type { Observation } from '../../../../src/model/observation.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
 import type { AppState } from '../../../../src/state/state.ts';
-import { fail, pass, START, type World, worldOf } from '../../diagnose/world.ts';
-import { stateOf } from './replayed.ts';
+import { failingProbe, passingProbe, START_MS, type World, worldWithNodes } from '../../diagnose/world.ts';
+import { initialAppState } from './record-batches.ts';
 
 /** A console on a healthy cluster, whose time goes on by `poll`. `down`: these instances refuse connections. */
 export const recordingConsole = (
   options: Partial<RecorderOptions> & Pick<RecorderOptions, 'directory'>,
-  world: World = worldOf(),
-  startMs = START,
+  world: World = worldWithNodes(),
+  startMs = START_MS,
 ) => {
   let nowMs = startMs;
   const stopped: string[] = [];
@@ -24,7 +24,7 @@ export const recordingConsole = (
     onNotice: (text) => news.push(text),
     ...options,
   });
-  let state: AppState = stateOf({ ...world, nowMs });
+  let state: AppState = initialAppState({ ...world, nowMs });
   const states: AppState[] = [];
   const poll = (down: readonly string[] = [], afterMs = 2000): void => {
     nowMs += afterMs;
@@ -32,7 +32,7 @@ export const recordingConsole = (
       (target): Observation => ({
         kind: 'probe',
         check: target.id,
-        result: down.includes(target.instance) ? fail(nowMs, 'refused') : pass(target, nowMs),
+        result: down.includes(target.instance) ? failingProbe(nowMs, 'refused') : passingProbe(target, nowMs),
       }),
     );
     const before = state;
@@ -40,5 +40,5 @@ export const recordingConsole = (
     recorder.record(observations, before, state);
     states.push(state);
   };
-  return { poll, close: recorder.close, stopped, news, states };
+  return { poll, close: recorder.close, stopped, notices: news, states };
 };

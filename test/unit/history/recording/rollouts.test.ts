@@ -7,21 +7,21 @@ import { actionsOf } from '../../../../src/model/actions/rollouts.ts';
 import type { AppEvent } from '../../../../src/state/events.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
 import type { AppState } from '../../../../src/state/state.ts';
-import { rolling } from '../../act/rollout/rolling.ts';
-import { worldOf } from '../../diagnose/world.ts';
-import { linesOf, stateOf } from './replayed.ts';
+import { simulateRollouts } from '../../act/rollout/simulation.ts';
+import { worldWithNodes } from '../../diagnose/world.ts';
+import { initialAppState, linesOf } from './record-batches.ts';
 
 test('a rollout is recorded with each of its steps, also across files', async () => {
-  const cluster = rolling({
+  const cluster = simulateRollouts({
     nodes: 3,
     outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
   });
   await cluster.rollouts.execute(cluster.plan());
   const files: string[] = [];
   const liveStates: AppState[] = [];
-  let state = stateOf(worldOf());
+  let state = initialAppState(worldWithNodes());
   let { encoder, lines } = beginFile(state);
-  for (const [index, rollout] of cluster.told.entries()) {
+  for (const [index, rollout] of cluster.reports.entries()) {
     if (index === 3) {
       files.push(lines);
       ({ encoder, lines } = beginFile(state));
@@ -40,9 +40,9 @@ test('a rollout is recorded with each of its steps, also across files', async ()
 });
 
 test('a single action is recorded as a one-step rollout, and a running step keeps its action', async () => {
-  const cluster = rolling({ nodes: 3 });
+  const cluster = simulateRollouts({ nodes: 3 });
   const finishedRollout = await cluster.rollouts.execute(cluster.plan());
-  const [initialRollout] = cluster.told;
+  const [initialRollout] = cluster.reports;
   const action = finishedRollout.steps[0]?.action;
   if (initialRollout === undefined || action === undefined) throw new Error('nothing ran');
   const events: readonly AppEvent[] = [
@@ -51,7 +51,7 @@ test('a single action is recorded as a one-step rollout, and a running step keep
     { kind: 'rollout', rollout: { ...initialRollout, pendingRequest: 'pause' } },
     { kind: 'action', action: { ...action, id: 'single', part: undefined } },
   ];
-  let state = stateOf(worldOf());
+  let state = initialAppState(worldWithNodes());
   let { encoder, lines } = beginFile(state);
   for (const event of events) {
     const before = state;

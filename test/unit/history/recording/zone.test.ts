@@ -6,8 +6,8 @@ import { decodeTimeZone } from '../../../../src/history/recording/zone.ts';
 import { lastTimeOfDay } from '../../../../src/model/text/clock-time.ts';
 import { formatClock } from '../../../../src/model/text/durations.ts';
 import { initialState } from '../../../../src/state/store.ts';
-import { worldOf } from '../../diagnose/world.ts';
-import { linesOf } from './replayed.ts';
+import { worldWithNodes } from '../../diagnose/world.ts';
+import { linesOf } from './record-batches.ts';
 
 const DST_END_MS = Date.parse('2026-10-25T01:00Z');
 const HOUR_MS = 3_600_000;
@@ -15,7 +15,7 @@ const HOUR_MS = 3_600_000;
 it('formats each time with the UTC offset that applied at that moment', () => {
   const mode = { readOnly: false, source: 'live' } as const;
   const state = initialState({
-    ...worldOf(),
+    ...worldWithNodes(),
     mode,
     nowMs: DST_END_MS - 30_000,
     timeZone: 'Europe/Berlin',

@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { frameFor, MIN_COLUMNS, MIN_ROWS } from '../../../../src/hooks/screen/layout.ts';
 import type { TreeShape } from '../../../../src/views/tree/columns.ts';
 import { CURVE_COLUMNS, treeColumns, UNIT_COLUMNS } from '../../../../src/views/tree/columns.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 import { sampleInventory } from '../../../helpers/sample-cluster.ts';
 
 const columns = fc.integer({ min: MIN_COLUMNS, max: 400 });
@@ -67,7 +67,7 @@ describe('treeColumns', () => {
         expect(widths.reduce((sum, one) => sum + one, 3)).toBeLessThanOrEqual(width);
         expect(widthsAt(shape, width + 1).filter((one, index) => one < (widths[index] ?? 0))).toEqual([]);
       }),
-      { numRuns: cases(1000) },
+      { numRuns: caseCount(1000) },
     );
   });
 

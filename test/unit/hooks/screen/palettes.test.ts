@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { BANNERS, type Hue, PALETTES } from '../../../../src/hooks/screen/palettes.ts';
 import { type ColorMode, createTheme } from '../../../../src/hooks/screen/theme.ts';
 import { THEMES, type ThemeName } from '../../../../src/model/appearance.ts';
-import { type ColourVision, contrast, distance, xtermColor } from '../../../helpers/colour.ts';
-import { painted } from '../../../helpers/painted.tsx';
+import { type ColourVision, colourDistance, contrast, xtermColor } from '../../../helpers/colour.ts';
+import { renderWithTone } from '../../../helpers/render-with-tone.tsx';
 
 /** Black and white, and the backgrounds of Nord and Solarized, which leave the least contrast. */
 const DARK = ['#000000', '#2e3440'] as const;
@@ -41,7 +41,7 @@ const VERDICT_PAIRS: readonly (readonly [Hue, Hue])[] = [
 const minVerdictDistance = (name: ThemeName, vision: ColourVision): number =>
   Math.min(
     ...VERDICT_PAIRS.map(([one, other]) =>
-      distance(PALETTES[name].hues[one][0], PALETTES[name].hues[other][0], vision),
+      colourDistance(PALETTES[name].hues[one][0], PALETTES[name].hues[other][0], vision),
     ),
   );
 
@@ -49,10 +49,10 @@ describe('the contrast and colour distance functions', () => {
   it('return known reference values', () => {
     expect(contrast('#000000', '#ffffff')).toBeCloseTo(21, 5);
     expect(contrast('#777777', '#ffffff')).toBeCloseTo(4.48, 2);
-    expect(distance('#000000', '#ffffff', 'full')).toBeCloseTo(100, 3);
+    expect(colourDistance('#000000', '#ffffff', 'full')).toBeCloseTo(100, 3);
     // Red and green differ strongly with full colour vision, but little with red-green blindness.
-    expect(distance('#b00000', '#5f7000', 'full')).toBeGreaterThan(70);
-    expect(distance('#b00000', '#5f7000', 'deuteranopia')).toBeLessThan(25);
+    expect(colourDistance('#b00000', '#5f7000', 'full')).toBeGreaterThan(70);
+    expect(colourDistance('#b00000', '#5f7000', 'deuteranopia')).toBeLessThan(25);
     expect(xtermColor(196)).toBe('#ff0000');
     expect(xtermColor(244)).toBe('#808080');
   });
@@ -72,7 +72,7 @@ describe.each(THEMES)('the theme %s', (name) => {
 
   it('writes the escape codes that match each colour mode', () => {
     const paint = (color: ColorMode): string =>
-      painted(createTheme({ ascii: false, color, name }), 'ok', 'x');
+      renderWithTone(createTheme({ ascii: false, color, name }), 'ok', 'x');
     const [hex, index] = PALETTES[name].hues.ok;
     const rgb = [1, 3, 5].map((offset) => Number.parseInt(hex.slice(offset, offset + 2), 16)).join(';');
     expect(paint('truecolor')).toBe(`\u001b[38;2;${rgb}mx\u001b[39m`);
@@ -91,7 +91,7 @@ describe('a banner', () => {
       expect(contrast(text[0], background[0])).toBeGreaterThanOrEqual(4.5);
       expect(contrast(xtermColor(text[1]), xtermColor(background[1]))).toBeGreaterThanOrEqual(4.5);
       const paint = (color: ColorMode): string =>
-        painted(createTheme({ ascii: false, color }), `banner-${name}`, 'X');
+        renderWithTone(createTheme({ ascii: false, color }), `banner-${name}`, 'X');
       expect(paint('256')).toContain(`48;5;${background[1]}m`);
       expect(paint('16')).toContain('\u001b[7m');
       expect(paint('mono')).toMatch(/^(?:\u001b\[[17]m){2}X/u);

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { colorModeFor, createTheme } from '../../../../src/hooks/screen/theme.ts';
 import { sparkline } from '../../../../src/views/sparkline.ts';
 import { asciiOnly } from '../../../../src/views/text.ts';
-import { painted } from '../../../helpers/painted.tsx';
+import { renderWithTone } from '../../../helpers/render-with-tone.tsx';
 
 const plainTheme = createTheme({ ascii: false, color: 'none' });
 const monoTheme = createTheme({ ascii: false, color: 'mono' });
@@ -12,15 +12,15 @@ const monoTheme = createTheme({ ascii: false, color: 'mono' });
 describe('the theme', () => {
   it('writes no escape code at all for a dumb terminal', () => {
     for (const tone of ['down', 'strong', 'faint', 'cursor', 'alarm', 'key'] as const) {
-      expect(painted(plainTheme, tone, 'x')).toBe('x');
+      expect(renderWithTone(plainTheme, tone, 'x')).toBe('x');
     }
   });
 
   it('uses bold and inverse text, but no colour, for NO_COLOR', () => {
-    expect(painted(monoTheme, 'cursor', 'x')).toBe('\u001b[7mx\u001b[27m');
-    expect(painted(monoTheme, 'down', 'x')).toBe('\u001b[1mx\u001b[22m');
+    expect(renderWithTone(monoTheme, 'cursor', 'x')).toBe('\u001b[7mx\u001b[27m');
+    expect(renderWithTone(monoTheme, 'down', 'x')).toBe('\u001b[1mx\u001b[22m');
     for (const tone of ['ok', 'degraded', 'starting'] as const)
-      expect(painted(monoTheme, tone, 'x')).toBe('x');
+      expect(renderWithTone(monoTheme, tone, 'x')).toBe('x');
   });
 
   it('has only ASCII characters, of the same width, on a terminal without UTF-8', () => {
@@ -44,7 +44,7 @@ describe('the theme', () => {
     (color) => {
       const theme = createTheme({ ascii: false, color });
       const paintedTones = (['ok', 'degraded', 'starting', 'late', 'down'] as const).map((tone) =>
-        painted(theme, tone, 'x'),
+        renderWithTone(theme, tone, 'x'),
       );
       expect(new Set(paintedTones).size).toBe(paintedTones.length);
     },

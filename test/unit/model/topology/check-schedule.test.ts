@@ -17,22 +17,22 @@ import {
 } from '../../../../src/model/topology/check-schedule.ts';
 import { expectedTargets } from '../../../../src/model/topology/graph.ts';
 import type { ScheduleOverrides, Topology } from '../../../../src/model/topology.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { named } from '../../../helpers/subjects.ts';
+import { caseCount } from '../../../helpers/cases.ts';
+import { parseSubject } from '../../../helpers/subjects.ts';
 import {
-  type Answers,
   activeFor,
-  fail,
-  instanceIn,
-  judged,
-  later,
-  looked,
-  OPTIONS,
-  round,
-  rounds,
-  silentOn,
-  unit,
-  worldOf,
+  advanceClock,
+  afterPoll,
+  afterPolls,
+  type CheckResponder,
+  EVALUATION_OPTIONS,
+  evaluateWorld,
+  failingProbe,
+  instanceStateIn,
+  makeUnit,
+  refuseConnections,
+  withSnapshot,
+  worldWithNodes,
 } from '../../diagnose/world.ts';
 
 /** The built-in topology with these check schedules, by `service` or `service#check`. */
@@ -50,30 +50,36 @@ const topologyWithSchedules = (overrides: Readonly<Record<string, ScheduleOverri
 
 const VMC = 'plasmavmc@node02';
 const IAM = 'iam@node02';
-const BOTH_FAILING = silentOn(VMC, IAM);
+const BOTH_FAILING = refuseConnections(VMC, IAM);
 
 describe('a check with its own schedule', () => {
   test('is down after its own number of failures, and ok after one pass', () => {
-    const start = rounds(worldOf(3, undefined, topologyWithSchedules({ plasmavmc: { fall: 4 } })), 3);
-    const afterTwoFailures = rounds(start, 2, BOTH_FAILING);
-    expect(instanceIn(afterTwoFailures, IAM).verdict).toBe('down');
-    expect(instanceIn(afterTwoFailures, VMC).verdict).toBe('ok');
-    const afterFourFailures = rounds(afterTwoFailures, 2, BOTH_FAILING);
-    expect(instanceIn(afterFourFailures, VMC).verdict).not.toBe('ok');
-    const afterOnePass = round(afterFourFailures);
-    expect(instanceIn(afterOnePass, IAM).verdict).toBe('ok');
-    expect(instanceIn(afterOnePass, VMC).verdict).toBe('ok');
+    const start = afterPolls(
+      worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall: 4 } })),
+      3,
+    );
+    const afterTwoFailures = afterPolls(start, 2, BOTH_FAILING);
+    expect(instanceStateIn(afterTwoFailures, IAM).verdict).toBe('down');
+    expect(instanceStateIn(afterTwoFailures, VMC).verdict).toBe('ok');
+    const afterFourFailures = afterPolls(afterTwoFailures, 2, BOTH_FAILING);
+    expect(instanceStateIn(afterFourFailures, VMC).verdict).not.toBe('ok');
+    const afterOnePass = afterPoll(afterFourFailures);
+    expect(instanceStateIn(afterOnePass, IAM).verdict).toBe('ok');
+    expect(instanceStateIn(afterOnePass, VMC).verdict).toBe('ok');
   });
 
   test('keeps its node reachable until it has timed out as often as its schedule requires', () => {
     const isReachableWithFall = (fall: number) => {
-      const start = rounds(worldOf(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })), 3);
-      const unreachable = rounds(start, 2, (target, atMs) =>
+      const start = afterPolls(
+        worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
+        3,
+      );
+      const unreachable = afterPolls(start, 2, (target, atMs) =>
         target.node === 'node02'
           ? { ok: false, atMs, phases: { totalMs: 1500 }, failure: { kind: 'timeout', detail: 'timeout' } }
           : undefined,
       );
-      return judged(unreachable).nodes.get('node02')?.reachable;
+      return evaluateWorld(unreachable).nodes.get('node02')?.reachable;
     };
     expect(isReachableWithFall(2)).toBe(false);
     expect(isReachableWithFall(3)).toBe(true);
@@ -81,37 +87,40 @@ describe('a check with its own schedule', () => {
 
   test('does not keep its node reachable by a pass from before all other checks timed out', () => {
     const slow = topologyWithSchedules({ k8shost: { intervalMs: 3_600_000 } });
-    const start = rounds(worldOf(3, undefined, slow), 3);
-    const timeout: Answers = ({ node }, atMs) => (node === 'node02' ? fail(atMs, 'timeout') : undefined);
+    const start = afterPolls(worldWithNodes(3, undefined, slow), 3);
+    const timeout: CheckResponder = ({ node }, atMs) =>
+      node === 'node02' ? failingProbe(atMs, 'timeout') : undefined;
     const withoutK8shost = {
       ...start,
       targets: start.targets.filter(({ service }) => service !== 'k8shost'),
     };
-    const timedOut = rounds(withoutK8shost, 2, timeout);
-    expect(judged(timedOut)).toMatchObject({
-      causes: [{ kind: 'unreachable', subjects: [named('node02')] }],
+    const timedOut = afterPolls(withoutK8shost, 2, timeout);
+    expect(evaluateWorld(timedOut)).toMatchObject({
+      causes: [{ kind: 'unreachable', subjects: [parseSubject('node02')] }],
     });
-    expect(instanceIn(timedOut, 'k8shost@node02').verdict).toBe('unknown');
+    expect(instanceStateIn(timedOut, 'k8shost@node02').verdict).toBe('unknown');
     // Its own first timeout changes nothing, but a later answer makes the node reachable.
     const withAllChecks = { ...timedOut, targets: start.targets };
-    expect(judged(round(withAllChecks, timeout)).nodes.get('node02')?.reachable).toBe(false);
-    const onlyK8shostPasses: Answers = (target, atMs) =>
+    expect(evaluateWorld(afterPoll(withAllChecks, timeout)).nodes.get('node02')?.reachable).toBe(false);
+    const onlyK8shostPasses: CheckResponder = (target, atMs) =>
       target.service === 'k8shost' ? undefined : timeout(target, atMs);
-    expect(judged(round(withAllChecks, onlyK8shostPasses)).nodes.get('node02')?.reachable).toBe(true);
+    expect(evaluateWorld(afterPoll(withAllChecks, onlyK8shostPasses)).nodes.get('node02')?.reachable).toBe(
+      true,
+    );
   });
 
   test('is not counted among the timed-out checks while its last result is a pass', () => {
     const slow = topologyWithSchedules({ k8shost: { intervalMs: 3_600_000 } });
-    const start = rounds(worldOf(3, undefined, slow), 3);
+    const start = afterPolls(worldWithNodes(3, undefined, slow), 3);
     const withoutK8shost = {
       ...start,
       targets: start.targets.filter(({ service }) => service !== 'k8shost'),
     };
-    const timedOut = rounds(withoutK8shost, 2, ({ node }, atMs) =>
-      node === 'node02' ? fail(atMs, 'timeout') : undefined,
+    const timedOut = afterPolls(withoutK8shost, 2, ({ node }, atMs) =>
+      node === 'node02' ? failingProbe(atMs, 'timeout') : undefined,
     );
-    const units = timedOut.topology.services.map(({ name }) => unit(name, activeFor(600_000)));
-    const state = judged(looked(timedOut, 'node02', units));
+    const units = timedOut.topology.services.map(({ name }) => makeUnit(name, activeFor(600_000)));
+    const state = evaluateWorld(withSnapshot(timedOut, 'node02', units));
     expect(state.causes).toMatchObject([{ kind: 'checks-timing-out' }]);
     expect(state.nodes.get('node02')?.overdue).toMatchObject({ checks: 9 });
     expect(state.instances.get('k8shost@node02')?.verdict).toBe('ok');
@@ -119,11 +128,11 @@ describe('a check with its own schedule', () => {
 
   test('counts as polled once it has failed as often as its schedule requires', () => {
     const isCompleteWithFall = (fall: number) => {
-      const world = round(
-        worldOf(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
-        silentOn(VMC),
+      const world = afterPoll(
+        worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
+        refuseConnections(VMC),
       );
-      return isFirstPollComplete(judged(world), false);
+      return isFirstPollComplete(evaluateWorld(world), false);
     };
     expect(isCompleteWithFall(1)).toBe(true);
     expect(isCompleteWithFall(2)).toBe(false);
@@ -131,21 +140,27 @@ describe('a check with its own schedule', () => {
 });
 
 describe('a check with a longer interval', () => {
-  const world = rounds(
-    worldOf(3, undefined, topologyWithSchedules({ plasmavmc: { intervalMs: 60_000 } })),
+  const world = afterPolls(
+    worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { intervalMs: 60_000 } })),
     3,
   );
 
   test('is stale after three of its own intervals', () => {
-    expect(instanceIn(later(world, 6001), IAM)).toMatchObject({ verdict: 'unknown', label: 'stale' });
-    expect(instanceIn(later(world, 180_000), VMC).verdict).toBe('ok');
-    expect(instanceIn(later(world, 180_001), VMC)).toMatchObject({ verdict: 'unknown', label: 'stale' });
+    expect(instanceStateIn(advanceClock(world, 6001), IAM)).toMatchObject({
+      verdict: 'unknown',
+      label: 'stale',
+    });
+    expect(instanceStateIn(advanceClock(world, 180_000), VMC).verdict).toBe('ok');
+    expect(instanceStateIn(advanceClock(world, 180_001), VMC)).toMatchObject({
+      verdict: 'unknown',
+      label: 'stale',
+    });
   });
 
   test('shows its age in whole intervals of its own', () => {
-    expect(instanceIn(later(world, 5000), IAM).ageMs).toBe(4000);
-    expect(instanceIn(later(world, 59_000), VMC).ageMs).toBe(0);
-    expect(instanceIn(later(world, 61_000), VMC).ageMs).toBe(60_000);
+    expect(instanceStateIn(advanceClock(world, 5000), IAM).ageMs).toBe(4000);
+    expect(instanceStateIn(advanceClock(world, 59_000), VMC).ageMs).toBe(0);
+    expect(instanceStateIn(advanceClock(world, 61_000), VMC).ageMs).toBe(60_000);
   });
 });
 
@@ -163,8 +178,8 @@ test('cached verdicts equal newly computed ones, whatever the check schedules', 
       ([dns, https, iam], waits) => {
         const overridesOf = (schedule: typeof dns): ScheduleOverrides =>
           schedule === undefined ? {} : { intervalMs: schedule.intervalMs, fall: schedule.fall };
-        let world = rounds(
-          worldOf(
+        let world = afterPolls(
+          worldWithNodes(
             2,
             ['flashdns', 'iam'],
             topologyWithSchedules({
@@ -176,20 +191,20 @@ test('cached verdicts equal newly computed ones, whatever the check schedules', 
           2,
         );
         for (const wait of waits) {
-          world = later(world, wait);
-          const state = judged(world);
+          world = advanceClock(world, wait);
+          const state = evaluateWorld(world);
           const { previous, ...rest } = world;
-          expect(state).toEqual(judged({ ...rest, previous: previous && { ...previous } }));
+          expect(state).toEqual(evaluateWorld({ ...rest, previous: previous && { ...previous } }));
           world = { ...world, previous: state };
         }
       },
     ),
-    { numRuns: cases(100) },
+    { numRuns: caseCount(100) },
   );
 });
 
 test('a new schedule keeps the results of a check, but a new port discards them', () => {
-  const world = rounds(worldOf(1), 3);
+  const world = afterPolls(worldWithNodes(1), 3);
   const nodes = { before: world.inventory.nodes, now: world.inventory.nodes };
   const carriedOverCheck = (topology: Topology) =>
     carryOverFacts(world.facts, expectedTargets(topology, world.inventory), nodes).checks.get(
@@ -206,9 +221,12 @@ test('a new schedule keeps the results of a check, but a new port discards them'
 });
 
 test('a forecast counts a stopped service as down even if its check needs many failures', () => {
-  const world = rounds(worldOf(3, undefined, topologyWithSchedules({ plasmavmc: { fall: 6 } })), 3);
+  const world = afterPolls(
+    worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall: 6 } })),
+    3,
+  );
   const units = new Map([['node02', ['plasmavmc.service']]]);
-  const { during } = forecastStop(judged(world), units);
+  const { during } = forecastStop(evaluateWorld(world), units);
   expect(during.instances.get(VMC)?.verdict).toBe('down');
 });
 
@@ -224,24 +242,28 @@ test('poll intervals and stability periods are derived from the schedules of the
     return found;
   };
   const [defaultCheck] = service('plasmavmc').checks;
-  expect(defaultCheck && scheduleOf(defaultCheck, OPTIONS)).toEqual({
+  expect(defaultCheck && scheduleOf(defaultCheck, EVALUATION_OPTIONS)).toEqual({
     fall: 2,
     intervalMs: 2000,
     timeoutMs: 1500,
   });
-  expect(fastestCheckIntervalMs(service('flashdns'), OPTIONS)).toBe(500);
-  expect(fastestCheckIntervalMs(service('iam'), OPTIONS)).toBe(30_000);
+  expect(fastestCheckIntervalMs(service('flashdns'), EVALUATION_OPTIONS)).toBe(500);
+  expect(fastestCheckIntervalMs(service('iam'), EVALUATION_OPTIONS)).toBe(30_000);
   const onlyIam = { ...topology, services: [service('iam')] };
-  expect(fastestPollIntervalMs(onlyIam, OPTIONS, false)).toBe(30_000);
-  expect(fastestPollIntervalMs(onlyIam, OPTIONS, true)).toBe(2000);
-  expect(stabilityPeriodMs(topology, OPTIONS, ['plasmavmc'])).toBe(4000);
+  expect(fastestPollIntervalMs(onlyIam, EVALUATION_OPTIONS, false)).toBe(30_000);
+  expect(fastestPollIntervalMs(onlyIam, EVALUATION_OPTIONS, true)).toBe(2000);
+  expect(stabilityPeriodMs(topology, EVALUATION_OPTIONS, ['plasmavmc'])).toBe(4000);
   // The 30 s interval does not count, because a caller that waits for a service requests extra polls.
-  expect(stabilityPeriodMs(topology, OPTIONS, ['iam', 'plasmavmc'])).toBe(4000);
+  expect(stabilityPeriodMs(topology, EVALUATION_OPTIONS, ['iam', 'plasmavmc'])).toBe(4000);
   expect(
-    stabilityPeriodMs(topologyWithSchedules({ iam: { intervalMs: 30_000, fall: 5 } }), OPTIONS, ['iam']),
+    stabilityPeriodMs(topologyWithSchedules({ iam: { intervalMs: 30_000, fall: 5 } }), EVALUATION_OPTIONS, [
+      'iam',
+    ]),
   ).toBe(10_000);
-  expect(stabilityPeriodMs(topology, OPTIONS, ['flashdns'])).toBe(4000);
+  expect(stabilityPeriodMs(topology, EVALUATION_OPTIONS, ['flashdns'])).toBe(4000);
   expect(
-    stabilityPeriodMs(topologyWithSchedules({ flashdns: { intervalMs: 500 } }), OPTIONS, ['flashdns']),
+    stabilityPeriodMs(topologyWithSchedules({ flashdns: { intervalMs: 500 } }), EVALUATION_OPTIONS, [
+      'flashdns',
+    ]),
   ).toBe(1000);
 });

@@ -1,7 +1,7 @@
 /** Tests unit patterns such as `worker@*.service`, which stand for all instances of a systemd template. */
 import { describe, expect, it } from 'vitest';
 import { expandUnitPatterns, matchesUnitPattern } from '../../../../src/model/topology/service-units.ts';
-import { unit } from '../../diagnose/world.ts';
+import { makeUnit } from '../../diagnose/world.ts';
 
 describe('the unit pattern worker@*.service', () => {
   it.each(['worker@1.service', 'worker@a\\x2db.service', 'worker@mail:2.service'])('matches %s', (name) => {
@@ -17,7 +17,7 @@ describe('the unit pattern worker@*.service', () => {
   });
 
   it('expands to the matching units of a node in numeric order', () => {
-    const units = ['worker@10', 'db', 'worker@9'].map((name) => unit(`${name}.service`));
+    const units = ['worker@10', 'db', 'worker@9'].map((name) => makeUnit(`${name}.service`));
     expect(expandUnitPatterns(['worker@*.service', 'a.service'], { units })).toEqual([
       ...['worker@9.service', 'worker@10.service', 'a.service'],
     ]);

@@ -4,11 +4,11 @@ import { expect, it } from 'vitest';
 import { checkSchema } from '../../../../src/config/topology/schema.ts';
 import { bodySummary, isHttp, serversOf } from '../../../../src/model/checks/kinds.ts';
 import { readReply } from '../../../../src/observe/checks/http-response.ts';
-import { known, recordedAs } from '../../../helpers/known.ts';
+import { knownSoftwareNamed, loadRecordedResponse } from '../../../helpers/known-software.ts';
 
 it('lists the servers in the HAProxy statistics, with servers that are not UP first', () => {
-  const recorded = recordedAs('haproxy-stats');
-  const check = checkSchema.parse(known('haproxy').checks.at(-1));
+  const recorded = loadRecordedResponse('haproxy-stats');
+  const check = checkSchema.parse(knownSoftwareNamed('haproxy').checks.at(-1));
   if (!isHttp(check) || !('status' in recorded)) throw new Error('the last check does not read the table');
   const { response } = readReply(check, { ...recorded, statusText: '', body: Buffer.from(recorded.body) });
   expect(serversOf(response).map(({ backend, state }) => `${backend} ${state}`)).toEqual([

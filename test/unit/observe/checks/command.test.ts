@@ -11,10 +11,17 @@ import { withCheckResult } from '../../../../src/facts/fold-facts.ts';
 import type { CheckFacts } from '../../../../src/model/cluster.ts';
 import type { ProbeResult, UnitFacts } from '../../../../src/model/observation.ts';
 import { readCommand } from '../../../../src/observe/checks/command.ts';
-import { failed } from '../../../helpers/sample-cluster.ts';
-import { stopped } from '../../../helpers/worker-pool.ts';
-import { type Answers, instanceIn, looked, rounds, unit, worldOf } from '../../diagnose/world.ts';
-import { target } from './target.ts';
+import { failedProbeResult } from '../../../helpers/sample-cluster.ts';
+import { STOPPED_WORKER } from '../../../helpers/worker-pool.ts';
+import {
+  afterPolls,
+  type CheckResponder,
+  instanceStateIn,
+  makeUnit,
+  withSnapshot,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
+import { loopbackTarget } from './target.ts';
 
 const specOf = (unit: string, id: string) => {
   const spec = checkSchema.parse(knownSoftware(`${unit}.service`)?.commands?.find((one) => one.id === id));
@@ -59,12 +66,12 @@ describe('a command check', () => {
       response: { kind: 'text', body: '' },
     };
     const initialFacts: CheckFacts = {
-      target: target(0, specOf('munge', 'sign')),
+      target: loopbackTarget(0, specOf('munge', 'sign')),
       failuresInRow: 0,
       passesInRow: 0,
       history: [],
     };
-    const facts = [passed, passed, ...kinds.map((kind) => failed(1, kind, ''))].reduce(
+    const facts = [passed, passed, ...kinds.map((kind) => failedProbeResult(1, kind, ''))].reduce(
       withCheckResult,
       initialFacts,
     );
@@ -84,19 +91,23 @@ describe('a service with a command check', () => {
   const loaded = loadTopology({
     text: 'name: t\nservices: [{ name: munge, unit: munge.service, checks: [{ id: a, kind: command, run: [munge] }] }]',
   });
-  const instanceWith = (facts: Partial<UnitFacts>, responses?: Answers) => {
+  const instanceWith = (facts: Partial<UnitFacts>, responses?: CheckResponder) => {
     if (!loaded.ok) throw new Error('the topology is wrong');
-    const world = looked(worldOf(1, undefined, loaded.topology), 'node01', [unit('munge', facts)]);
-    return instanceIn(rounds(world, 2, responses), 'munge@node01');
+    const world = withSnapshot(worldWithNodes(1, undefined, loaded.topology), 'node01', [
+      makeUnit('munge', facts),
+    ]);
+    return instanceStateIn(afterPolls(world, 2, responses), 'munge@node01');
   };
 
   it('is down while its unit is stopped, whatever the result of the command', () => {
-    expect(instanceWith(stopped).verdict).toBe('down');
-    expect(instanceWith(stopped, (_, atMs) => failed(atMs, 'status', 'no socket')).verdict).toBe('down');
+    expect(instanceWith(STOPPED_WORKER).verdict).toBe('down');
+    expect(
+      instanceWith(STOPPED_WORKER, (_, atMs) => failedProbeResult(atMs, 'status', 'no socket')).verdict,
+    ).toBe('down');
   });
 
   it('is down with a timeout if the command hangs', () => {
-    expect(instanceWith({}, (_, atMs) => failed(atMs, 'hung', ''))).toMatchObject({
+    expect(instanceWith({}, (_, atMs) => failedProbeResult(atMs, 'hung', ''))).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-answer', failure: 'timeout' },
     });

@@ -5,7 +5,7 @@ import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import { createRoutes } from '../../../../src/observe/checks/routes.ts';
 import { startStopwatch } from '../../../../src/observe/checks/timing.ts';
 import type { SshConnection } from '../../../../src/observe/ssh/types.ts';
-import { target } from './target.ts';
+import { loopbackTarget } from './target.ts';
 
 const ssLine = (address: string, unit: string): string =>
   `tcp LISTEN 0 4096 ${address}:2380 0.0.0.0:* uid:102 ino:1 sk:1 cgroup:/system.slice/${unit} <->`;
@@ -39,7 +39,7 @@ const fakeNodeListeningOn = (...sockets: readonly (readonly [address: string, un
   const spec = { kind: 'tcp', id: 'peers', port: 2380 } as const;
   const check = (host = 'node01', overrides: { readonly host?: string } = {}) =>
     probeViaRoute(
-      target(2380, { ...spec, ...overrides }, { host, via: 'ssh' }),
+      loopbackTarget(2380, { ...spec, ...overrides }, { host, via: 'ssh' }),
       probe,
       new AbortController().signal,
     );

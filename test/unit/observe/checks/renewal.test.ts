@@ -1,7 +1,7 @@
 /** Tests how often the keep-alive connections of checks are reopened, depending on the number of checks. */
 import { expect, it } from 'vitest';
 import { createRenewalPeriods, RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
-import { jsonSpec, target } from './target.ts';
+import { jsonSpec, loopbackTarget } from './target.ts';
 
 /**
  * The renewal period of each check in ms. A first pass registers all checks, because periods depend on their number.
@@ -9,7 +9,7 @@ import { jsonSpec, target } from './target.ts';
 const periodsOf = (checkCount: number, isStable = false): readonly number[] => {
   const periodOf = createRenewalPeriods(() => isStable);
   const targets = Array.from({ length: checkCount }, (_, index) =>
-    target(80, jsonSpec(), { id: `svc@node${index}#web` }),
+    loopbackTarget(80, jsonSpec(), { id: `svc@node${index}#web` }),
   );
   targets.forEach(periodOf);
   return targets.map(periodOf);

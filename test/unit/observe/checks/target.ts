@@ -37,7 +37,11 @@ export const dnsSpec = (spec: Partial<SpecOf<'dns'>> = {}): SpecOf<'dns'> => ({
   ...spec,
 });
 
-export const target = (port: number, spec: CheckSpec, overrides: Partial<CheckTarget> = {}): CheckTarget => ({
+export const loopbackTarget = (
+  port: number,
+  spec: CheckSpec,
+  overrides: Partial<CheckTarget> = {},
+): CheckTarget => ({
   id: `svc@node01#${spec.id}`,
   instance: 'svc@node01',
   service: 'svc',

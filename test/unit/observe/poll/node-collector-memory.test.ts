@@ -5,10 +5,10 @@
 import { expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
 import { type CollectorMemories, createNodeCollector } from '../../../../src/observe/poll/node-collector.ts';
-import { judged, looked, unit, worldOf } from '../../diagnose/world.ts';
+import { evaluateWorld, makeUnit, withSnapshot, worldWithNodes } from '../../diagnose/world.ts';
 
 it('recreated collectors keep log file offsets and blind spots if the ssh connection is the same', async () => {
-  const world = looked(worldOf(1), 'node01', [unit('iam')]);
+  const world = withSnapshot(worldWithNodes(1), 'node01', [makeUnit('iam')]);
   const findOutput = [
     '1:1 9 1 +0000 root root 600 /var/log/iam/a.log',
     'readable',
@@ -44,7 +44,7 @@ it('recreated collectors keep log file offsets and blind spots if the ssh connec
   const options = {
     optInCollectors: [],
     memories: new WeakMap() as CollectorMemories,
-    cluster: () => judged(world),
+    cluster: () => evaluateWorld(world),
   };
   const [original, recreated] = [1, 2].map(() => createNodeCollector(context as never, options));
   const readLogs = (node: typeof original) =>

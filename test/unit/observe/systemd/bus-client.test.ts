@@ -13,8 +13,8 @@ import {
   MESSAGE_TYPE,
   type OutgoingMessage,
 } from '../../../../src/observe/systemd/dbus/message.ts';
-import { cases } from '../../../helpers/cases.ts';
-import { recording } from './bus-recording.ts';
+import { caseCount } from '../../../helpers/cases.ts';
+import { recordedBusBytes } from './bus-recording.ts';
 
 const LOGIN_RESPONSE = Buffer.from('DATA\r\nOK 6d62d92bfbe3575456725c376b0484b4\r\n');
 
@@ -95,7 +95,7 @@ describe('a client of the system bus', () => {
   });
 
   it('reads the signals of a real systemd however the bytes are split', () => {
-    const bytes = recording('dependency');
+    const bytes = recordedBusBytes('dependency');
     const unsplit = createClient();
     unsplit.client.feed(bytes);
     expect(unsplit.subscriptionCount()).toBe(1);
@@ -110,7 +110,7 @@ describe('a client of the system bus', () => {
         }
         expect(signals).toEqual(unsplit.signals);
       }),
-      { numRuns: cases(20) },
+      { numRuns: caseCount(20) },
     );
   });
 
@@ -205,7 +205,7 @@ describe('a client of the system bus', () => {
   });
 
   it('throws no other error than DbusError, whatever the node sends', () => {
-    const bytes = recording('dependency');
+    const bytes = recordedBusBytes('dependency');
     fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat({ max: 8000 }), fc.nat({ max: 255 })), { minLength: 1, maxLength: 12 }),
@@ -221,7 +221,7 @@ describe('a client of the system bus', () => {
           }
         },
       ),
-      { numRuns: cases(1000) },
+      { numRuns: caseCount(1000) },
     );
   });
 });

@@ -8,12 +8,12 @@ import { decodeMessage, Frames, type Message } from '../../../../src/observe/sys
  */
 export type RecordingName = 'stop-start' | 'dependency';
 
-export const recording = (name: RecordingName): Buffer =>
+export const recordedBusBytes = (name: RecordingName): Buffer =>
   readFileSync(new URL(`../../../fixtures/bus/${name}.bin`, import.meta.url));
 
 /** The recording without its login. */
 export const recordedFrames = (name: RecordingName): readonly Buffer[] => {
-  const bytes = recording(name);
+  const bytes = recordedBusBytes(name);
   const from = bytes.indexOf('\n', bytes.indexOf('OK ')) + 1;
   return new Frames().feed(bytes.subarray(from));
 };

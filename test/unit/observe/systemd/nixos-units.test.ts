@@ -5,13 +5,15 @@ import { unitResults } from '../../../../src/commands/doctor/installed-units.ts'
 import { parseHost } from '../../../../src/observe/host/host-command.ts';
 import { manifestCollector } from '../../../../src/observe/software/manifest.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
-import { looked, seen, unit, worldOf } from '../../diagnose/world.ts';
+import { makeUnit, withObservations, withSnapshot, worldWithNodes } from '../../diagnose/world.ts';
 
 /** The units of a node with a disabled iam. `mounts` holds the options that findmnt prints for the unit directory. */
 const unitsWith = (mounts: string) => {
   const host = parseHost(`plasmatop:files\n${mounts}\nplasmatop:end\n`, 0, 0);
-  const world = looked(worldOf(1), 'node01', [unit('iam', { unitFile: 'disabled' })]);
-  return seen(world, [{ kind: 'host', node: 'node01', host }]).facts.units.get('node01')?.units ?? [];
+  const world = withSnapshot(worldWithNodes(1), 'node01', [makeUnit('iam', { unitFile: 'disabled' })]);
+  return (
+    withObservations(world, [{ kind: 'host', node: 'node01', host }]).facts.units.get('node01')?.units ?? []
+  );
 };
 
 it.each([

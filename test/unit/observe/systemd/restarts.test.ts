@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import { restartsCollector } from '../../../../src/observe/systemd/restarts.ts';
 import { collectorOn } from '../../../helpers/collector.ts';
-import { unit } from '../../diagnose/world.ts';
+import { makeUnit } from '../../diagnose/world.ts';
 
 const NOW = 1_800_000_000_000;
 const UPTIME_MS = 86_400_000;
@@ -23,7 +23,7 @@ const startEntry = (agoMs: number, aheadMs: number): string =>
 
 const collectRestarts = async (entries: readonly string[], monotonicMs: number | undefined) => {
   const run = async () => ({ ok: true, exitCode: 0, stdout: `${entries.join('\n')}\n`, stderr: '' });
-  const units = [unit('web', { activeEnterMs: UPTIME_MS - 5000, stateChangeMs: UPTIME_MS - 5000 })];
+  const units = [makeUnit('web', { activeEnterMs: UPTIME_MS - 5000, stateChangeMs: UPTIME_MS - 5000 })];
   const read = collectorOn(restartsCollector, { run, runLine: run, state: () => ({ state: 'up' }) });
   return (await read({ snapshot: { atMs: NOW, monotonicMs, units } }))?.series.get('web.service');
 };

@@ -12,7 +12,7 @@ import {
   type Message,
 } from '../../../../src/observe/systemd/dbus/message.ts';
 import { isFailure, isReloaded, UnitSignals } from '../../../../src/observe/systemd/unit-signals.ts';
-import { cases, deepTest } from '../../../helpers/cases.ts';
+import { caseCount, deepTest } from '../../../helpers/cases.ts';
 import { type RecordingName, recordedMessages } from './bus-recording.ts';
 
 const UNITS = [
@@ -141,7 +141,7 @@ describe('signals of a real systemd', () => {
           expect(seldom.facts).toEqual(often.facts);
           expect(seldom.ends.sort()).toEqual(often.ends.sort());
         }),
-        { numRuns: cases(20, 4) },
+        { numRuns: caseCount(20, 4) },
       );
       expect(replay(name, 10_000).observationCount).toBeLessThan(often.observationCount / 3);
     }

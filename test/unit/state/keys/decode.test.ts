@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createDecoder, type Keys } from '../../../../src/state/keys/decode.ts';
-import { cases } from '../../../helpers/cases.ts';
+import { caseCount } from '../../../helpers/cases.ts';
 
 const ESC_TIMEOUT_MS = 20;
 
@@ -86,7 +86,7 @@ describe('a key that arrives in parts', () => {
           expect(decodeChunks([...parts, 'k'], gapMs)).toEqual([...decodeChunks([sequence]), 'k']);
         },
       ),
-      { numRuns: cases(2000) },
+      { numRuns: caseCount(2000) },
     );
   });
 

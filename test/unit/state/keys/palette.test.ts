@@ -8,7 +8,7 @@ import { selectedRow } from '../../../../src/state/rows.ts';
 import { topFrame } from '../../../../src/state/state.ts';
 import type { AppStore } from '../../../../src/state/store.ts';
 import { watchBoot } from '../../../helpers/boot-cluster.ts';
-import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
+import { planInDialog, withPlanner } from '../../../helpers/planner.ts';
 import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 /** Presses these keys in a sample store, and then opens the palette. */
@@ -127,7 +127,7 @@ describe('the command palette', () => {
     expect(entryTexts(store)[0]).toBe('restart chainfire on node02');
     press(store, ['enter']);
     expect(isOpen(store)).toBe(false);
-    expect(askedPlan(store)).toEqual(askedPlan(keyDrivenStore));
+    expect(planInDialog(store)).toEqual(planInDialog(keyDrivenStore));
     expect(store.getState().ui.stack).toEqual(keyDrivenStore.getState().ui.stack);
   });
 
@@ -136,7 +136,7 @@ describe('the command palette', () => {
     const row = selectedRow(store.getState());
     typeText(store, 'rest chain n2');
     press(store, ['enter']);
-    expect(askedPlan(store).target).toEqual({ kind: 'instance', service: 'chainfire', node: 'node02' });
+    expect(planInDialog(store).target).toEqual({ kind: 'instance', service: 'chainfire', node: 'node02' });
     press(store, ['esc']);
     expect(selectedRow(store.getState())).toBe(row);
     expect(topFrame(store.getState().ui).view).toBe('tree');
@@ -188,8 +188,8 @@ describe('the command palette', () => {
   });
 
   it('jumps to a step of a boot that is long past', () => {
-    const { store, watch } = watchBoot({ scenario: 'steady' });
-    watch(2000);
+    const { store, advanceTo } = watchBoot({ scenario: 'steady' });
+    advanceTo(2000);
     press(store, [':']);
     typeText(store, 'flaredb-cluster-join n2');
     press(store, ['enter']);

@@ -15,7 +15,7 @@ import { createDecoder } from '../../../../src/state/keys/decode.ts';
 import { paste, press } from '../../../../src/state/keys/resolve.ts';
 import { reduce } from '../../../../src/state/reduce.ts';
 import type { AppState, Dialog, Mode } from '../../../../src/state/state.ts';
-import { cases, enough } from '../../../helpers/cases.ts';
+import { caseCount, minMatchingCases } from '../../../helpers/cases.ts';
 import { type Situation, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 const SITUATIONS = ['healthy', 'quorum-lost', 'node-lost', 'dns-lost', 'starting'] as const;
@@ -239,7 +239,7 @@ describe('random key sequences', () => {
           kinds.filter((kind) => NODE_CHANGING_EFFECTS.includes(kind) || kind.startsWith('plan')),
         ).toEqual([]);
       }),
-      { numRuns: cases(150) },
+      { numRuns: caseCount(150) },
     );
   });
 
@@ -252,10 +252,10 @@ describe('random key sequences', () => {
         for (const record of effectLog) expectConfirmed(record, needsReason);
         runCount += effectLog.filter(({ effect }) => effect.kind === 'run-plan').length;
       }),
-      { numRuns: cases(500) },
+      { numRuns: caseCount(500) },
     );
     // With fewer actions, the test would prove nothing.
-    expect(runCount).toBeGreaterThan(enough(10));
+    expect(runCount).toBeGreaterThan(minMatchingCases(10));
   });
 
   it('never prevent Esc alone from leading back to the home view', () => {
@@ -277,7 +277,7 @@ describe('random key sequences', () => {
         expect(ui.marks.size).toBe(0);
         expect(logs).toBeUndefined();
       }),
-      { numRuns: cases(150) },
+      { numRuns: caseCount(150) },
     );
   });
 
@@ -331,9 +331,9 @@ describe('random key sequences', () => {
           expect(sentEffects).toEqual([]);
         },
       ),
-      { numRuns: cases(1000) },
+      { numRuns: caseCount(1000) },
     );
     // With fewer unwanted dialogs, the test would prove nothing.
-    expect(openDialogCount).toBeGreaterThan(enough(300));
+    expect(openDialogCount).toBeGreaterThan(minMatchingCases(300));
   });
 });

@@ -11,7 +11,7 @@ import {
 import { FORBIDDEN_CHORDS, readChord } from '../../../../src/state/keys/chords.ts';
 import { isFixed, keyFaults, remappable, withKeys } from '../../../../src/state/keys/remap.ts';
 import { press, resolve } from '../../../../src/state/keys/resolve.ts';
-import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
+import { planInDialog, withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
 
 const keyMap = (entries: Readonly<Record<string, readonly string[]>>) => new Map(Object.entries(entries));
@@ -25,7 +25,7 @@ describe('a command with a configured key', () => {
     press(store, ['l', 'l', 'r']);
     expect(store.getState().ui.dialog).toBeUndefined();
     press(store, ['ctrl-r']);
-    expect(askedPlan(store).verb).toBe('restart');
+    expect(planInDialog(store).verb).toBe('restart');
     press(store, ['esc']);
     press(store, ['2']);
     expect(resolve(store.getState(), 'Z')).not.toEqual({ kind: 'none' });

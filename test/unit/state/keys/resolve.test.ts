@@ -9,10 +9,10 @@ import { canConfirm } from '../../../../src/state/dialog.ts';
 import type { Effect } from '../../../../src/state/effects.ts';
 import { paste, press, resolve } from '../../../../src/state/keys/resolve.ts';
 import { selectedRow } from '../../../../src/state/rows.ts';
-import { choose } from '../../../helpers/keys.ts';
-import { askedPlan, withPlanner } from '../../../helpers/planner.ts';
+import { confirmDialog } from '../../../helpers/confirm-dialog.ts';
+import { runPaletteCommand } from '../../../helpers/keys.ts';
+import { planInDialog, withPlanner } from '../../../helpers/planner.ts';
 import { sampleStore } from '../../../helpers/sample-cluster.ts';
-import { sayYes } from '../../../helpers/say-yes.ts';
 
 const hasRunPlan = (effects: readonly Effect[]): boolean =>
   effects.some((effect) => effect.kind === 'run-plan');
@@ -29,7 +29,7 @@ describe('resolve', () => {
 
   it('refuses a command that does not apply to the selected row, with a reason', () => {
     const store = sampleStore('healthy');
-    choose(store, 'rerun');
+    runPaletteCommand(store, 'rerun');
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
   });
 
@@ -37,7 +37,7 @@ describe('resolve', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['l', 'l', 'r']);
-    const plan = askedPlan(store);
+    const plan = planInDialog(store);
     press(store, ['esc']);
     const action = { id: '1', plan, phase: 'running', startedAtMs: 0, message: 'runs' } as const;
     store.dispatch({ kind: 'action', action });
@@ -85,7 +85,7 @@ describe('the confirmation', () => {
     const effects = withPlanner(store);
     press(store, ['g', 'l', 'l']);
     press(store, ['r']);
-    expect(askedPlan(store).target).toEqual({
+    expect(planInDialog(store).target).toEqual({
       kind: 'instance',
       service: 'chainfire',
       node: 'node01',
@@ -175,7 +175,7 @@ describe('the confirmation', () => {
 
   it('requires the name of the service if the action would break the quorum', () => {
     const { store, effects } = openConfirmation('node-lost');
-    sayYes(store);
+    confirmDialog(store);
     press(store, ['y']);
     press(store, ['enter']);
     expect(hasRunPlan(effects)).toBe(false);
@@ -183,7 +183,7 @@ describe('the confirmation', () => {
     press(store, ['ctrl-u']);
     press(store, [...'chainfire', 'enter']);
     expect(hasRunPlan(effects)).toBe(false);
-    sayYes(store);
+    confirmDialog(store);
     expect(hasRunPlan(effects)).toBe(true);
   });
 
@@ -203,7 +203,7 @@ describe('the confirmation', () => {
     const effects = withPlanner(store);
     press(store, ['l', 'l']);
     press(store, ['r']);
-    const plan = askedPlan(store);
+    const plan = planInDialog(store);
     press(store, ['esc']);
     store.dispatch({
       kind: 'planned',
@@ -216,9 +216,9 @@ describe('the confirmation', () => {
 
   it('keeps its plan while time passes', () => {
     const { store } = openConfirmation('healthy');
-    const plan = askedPlan(store);
+    const plan = planInDialog(store);
     store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 600_000 });
-    expect(askedPlan(store)).toBe(plan);
+    expect(planInDialog(store)).toBe(plan);
   });
 });
 
@@ -240,7 +240,7 @@ describe('a repeated cancel key after a confirmation has closed', () => {
     expect(store.getState().ui.stack).toHaveLength(1);
     expect(store.getState().ui.notice?.text).toContain('The confirmation is closed');
     press(store, ['r']);
-    expect(askedPlan(store).target).toMatchObject({ service: 'chainfire' });
+    expect(planInDialog(store).target).toMatchObject({ service: 'chainfire' });
     press(store, ['n']);
     store.dispatch({ kind: 'quiet' });
     press(store, ['n']);

@@ -6,7 +6,7 @@ import { subjectName } from '../../../../src/model/finding.ts';
 import { nextProblem, treeRows } from '../../../../src/state/tree/rows.ts';
 
 /** Fails unless the key for the next problem reaches a row of each cause that the header names, in every order of the tree. */
-export const expectReachable = (cluster: Cluster): void => {
+export const expectCausesReachable = (cluster: Cluster): void => {
   const headlineCauseIds = cluster.headline.causes?.map(({ id }) => id) ?? [];
   for (const mode of ['levels', 'dependencies'] as const) {
     const rows = treeRows({ cluster, mode, unfolded: new Set(), filter: '' });

@@ -2,21 +2,33 @@
 
 import { describe, expect, test } from 'vitest';
 import { nextProblem, type TreeInput, type TreeRow, treeRows } from '../../../../src/state/tree/rows.ts';
-import { fail, judged, looked, rounds, sick, unit, type World, worldOf } from '../../diagnose/world.ts';
+import {
+  afterPolls,
+  evaluateWorld,
+  failingProbe,
+  makeUnit,
+  unhealthyResponse,
+  type World,
+  withSnapshot,
+  worldWithNodes,
+} from '../../diagnose/world.ts';
 
-const healthy = rounds(worldOf(3), 3);
+const healthy = afterPolls(worldWithNodes(3), 3);
 /** Chainfire has lost its quorum, which blocks flaredb. Independently, flashdns is down on node02. */
-const broken = rounds(healthy, 2, (target, atMs) => {
+const broken = afterPolls(healthy, 2, (target, atMs) => {
   if (target.service === 'chainfire') {
-    return target.node === 'node01' ? sick(atMs, { raft: 'candidate' }) : fail(atMs, 'refused');
+    return target.node === 'node01'
+      ? unhealthyResponse(atMs, { raft: 'candidate' })
+      : failingProbe(atMs, 'refused');
   }
-  if (target.service === 'flaredb') return sick(atMs, { raft: 'follower', chainfire: 'disconnected' });
-  return target.instance === 'flashdns@node02' ? fail(atMs, 'refused') : undefined;
+  if (target.service === 'flaredb')
+    return unhealthyResponse(atMs, { raft: 'follower', chainfire: 'disconnected' });
+  return target.instance === 'flashdns@node02' ? failingProbe(atMs, 'refused') : undefined;
 });
 
 const rowsOf = (world: World, overrides: Partial<TreeInput> = {}): readonly TreeRow[] =>
   treeRows({
-    cluster: judged(world),
+    cluster: evaluateWorld(world),
     mode: 'levels',
     unfolded: new Set(),
     filter: '',
@@ -154,10 +166,10 @@ describe('nextProblem', () => {
   test('goes to symptoms and unknown rows only if there is nothing else, and never to starting ones', () => {
     const symptomRows = rows.filter((row) => row.id === 'service:flaredb' || row.id === 'service:iam');
     expect(nextProblem(symptomRows, 'service:iam')).toBe('service:flaredb');
-    expect(nextProblem(rowsOf(worldOf(3)), 'service:iam')).toBe('service:plasmavmc');
-    const refusingWorld = rounds(healthy, 2, (target, atMs) =>
+    expect(nextProblem(rowsOf(worldWithNodes(3)), 'service:iam')).toBe('service:plasmavmc');
+    const refusingWorld = afterPolls(healthy, 2, (target, atMs) =>
       target.instance === 'iam@node02' || target.instance === 'k8shost@node02'
-        ? fail(atMs, 'refused')
+        ? failingProbe(atMs, 'refused')
         : undefined,
     );
     const startingFor = (elapsedMs: number) => ({
@@ -165,15 +177,15 @@ describe('nextProblem', () => {
       sub: 'start',
       inactiveExitMs: 1_000_000 - elapsedMs,
     });
-    const startingWorld = looked(refusingWorld, 'node02', [
-      unit('iam', startingFor(2000)),
-      unit('k8shost', startingFor(2000)),
+    const startingWorld = withSnapshot(refusingWorld, 'node02', [
+      makeUnit('iam', startingFor(2000)),
+      makeUnit('k8shost', startingFor(2000)),
     ]);
-    expect(judged(startingWorld).services.get('iam')?.verdict).toBe('starting');
+    expect(evaluateWorld(startingWorld).services.get('iam')?.verdict).toBe('starting');
     expect(nextProblem(rowsOf(startingWorld), 'level:1')).toBeUndefined();
-    const lateWorld = looked(refusingWorld, 'node02', [
-      unit('iam', startingFor(2000)),
-      unit('k8shost', startingFor(90_000)),
+    const lateWorld = withSnapshot(refusingWorld, 'node02', [
+      makeUnit('iam', startingFor(2000)),
+      makeUnit('k8shost', startingFor(90_000)),
     ]);
     expect(nextProblem(rowsOf(lateWorld), 'level:1')).toBe('service:k8shost');
   });

@@ -7,18 +7,25 @@ import type { JournalEvent } from '../../../../src/logs/log-types.ts';
 import type { TimeZone } from '../../../../src/model/text/time-zone.ts';
 import { type Block, toHtml, toMarkdown } from '../../../../src/views/report/document.ts';
 import { reportBlocks } from '../../../../src/views/report/report.ts';
-import { at, HEALTHY, incidentOf, QUORUM, refusing, restart } from '../../history/incident/story.ts';
+import {
+  HEALTHY_PHASE,
+  incidentOf,
+  QUORUM_MAJORITY,
+  refusingPhase,
+  restartAction,
+  timeAtSecond,
+} from '../../history/incident/scenario.ts';
 
-const changes = [{ kind: 'file', path: '/etc/chainfire.toml', atMs: at(10) }] as const;
+const changes = [{ kind: 'file', path: '/etc/chainfire.toml', atMs: timeAtSecond(10) }] as const;
 /** novanet fails on node01 for 20 s. Then chainfire loses its quorum for 60 s, until mara restarts a member. */
 const outage = withOperatorActions(
   incidentOf(
-    HEALTHY,
-    refusing(20, 'novanet@node01'),
-    { ...refusing(60, ...QUORUM), log: 'bad magic', changes },
-    HEALTHY,
+    HEALTHY_PHASE,
+    refusingPhase(20, 'novanet@node01'),
+    { ...refusingPhase(60, ...QUORUM_MAJORITY), log: 'bad magic', changes },
+    HEALTHY_PHASE,
   ),
-  [restart('chainfire@node02', 94, { reason: 'no | <b>votes</b>' })],
+  [restartAction('chainfire@node02', 94, { reason: 'no | <b>votes</b>' })],
 );
 
 const blocksOf = (incident: Incident = outage, zone: TimeZone = 0): readonly Block[] =>
@@ -124,7 +131,7 @@ describe('an incident report', () => {
   });
 
   it('gives lower bounds if the start, a part or the end was not recorded', () => {
-    const down = refusing(20, ...QUORUM);
+    const down = refusingPhase(20, ...QUORUM_MAJORITY);
     const text = markdownOf(incidentOf(down, { seconds: 600, isUnrecorded: true }, down));
     expect(text).toContain('The fault began before the recording.');
     expect(text).toMatch(/Nothing was recorded until [\d:]+\./u);
@@ -133,9 +140,16 @@ describe('an incident report', () => {
   });
 
   it('lists a recurring headline once, and omits a transient one', () => {
-    const episode = [refusing(20, 'iam@node01'), HEALTHY];
+    const episode = [refusingPhase(20, 'iam@node01'), HEALTHY_PHASE];
     const text = markdownOf(
-      incidentOf(HEALTHY, ...episode, ...episode, ...episode, refusing(4, 'novanet@node01'), HEALTHY),
+      incidentOf(
+        HEALTHY_PHASE,
+        ...episode,
+        ...episode,
+        ...episode,
+        refusingPhase(4, 'novanet@node01'),
+        HEALTHY_PHASE,
+      ),
     );
     expect(text.match(/^\| [\d:]+ \| IAM is down.*$/gmu)).toEqual([
       expect.stringContaining('(3 times until'),
@@ -154,8 +168,10 @@ describe('an incident report', () => {
   });
 
   it('names the rollout that preceded the fault, and does not count its steps as a response', () => {
-    const rollout = restart('chainfire on 2 nodes', 38, { targets: QUORUM });
-    const steps = QUORUM.map((target, index) => restart(target, 38 + 8 * index, { partOf: rollout.id }));
+    const rollout = restartAction('chainfire on 2 nodes', 38, { targets: QUORUM_MAJORITY });
+    const steps = QUORUM_MAJORITY.map((target, index) =>
+      restartAction(target, 38 + 8 * index, { partOf: rollout.id }),
+    );
     const text = markdownOf(withOperatorActions(outage, [rollout, ...steps]));
     expect(text.match(/(?<=just before: ).*/gu)).toEqual(['restart chainfire on 2 nodes, by mara.']);
     expect(text).toContain('| First known action | none |');
@@ -178,7 +194,7 @@ describe('an incident report', () => {
   it('lists the failures in the journals and the starts that ended them, and names unreadable journals', () => {
     const event = (service: string, seconds: number, change: 'started' | 'failed'): JournalEvent => ({
       seq: seconds,
-      atMs: at(seconds),
+      atMs: timeAtSecond(seconds),
       subject: { kind: 'instance', service, node: 'node02' },
       from: undefined,
       to: change === 'started' ? 'ok' : 'down',

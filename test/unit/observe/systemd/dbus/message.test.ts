@@ -10,7 +10,7 @@ import {
   encodeMessage,
   MESSAGE_TYPE,
 } from '../../../../../src/observe/systemd/dbus/message.ts';
-import { cases } from '../../../../helpers/cases.ts';
+import { caseCount } from '../../../../helpers/cases.ts';
 import { recordedFrames } from '../bus-recording.ts';
 
 /** A message with this body and this signature, even if they do not match. */
@@ -164,7 +164,7 @@ describe('D-Bus messages', () => {
           isDecodable(bytes.subarray(0, truncateAt % bytes.length));
         },
       ),
-      { numRuns: cases(2000) },
+      { numRuns: caseCount(2000) },
     );
   });
 
@@ -174,7 +174,7 @@ describe('D-Bus messages', () => {
       fc.property(signature, fc.uint8Array({ maxLength: 300 }), (types, body) => {
         isDecodable(forgeMessage(types, Buffer.from(body)));
       }),
-      { numRuns: cases(3000) },
+      { numRuns: caseCount(3000) },
     );
   });
 });

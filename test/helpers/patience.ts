@@ -1,7 +1,0 @@
-/** Defines how long tests wait. It has no imports, because the configurations of the test runner read it, too. */
-
-/** How long to wait for a state. It is long, because a busy machine is slow, and that is not a failure. */
-export const PATIENCE_MS = 40_000;
-
-/** The time limit of a test. A wait runs out before it, because only the error of the wait names what was missing. */
-export const TEST_MS = 3 * PATIENCE_MS;

@@ -1,0 +1,257 @@
+/**
+ * Tests how two consoles avoid conflicting actions. Each announces its running action with a lease note, a symbolic
+ * link in /dev/shm of a node. The nodes are test SSH servers that run a real shell.
+ */
+
+import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { ServerChannel } from 'ssh2';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { Writer } from '../../../../src/act/audit/records.ts';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { readNotes } from '../../../../src/act/run/lease-notes.ts';
+import { type OtherConsoles, watchOtherConsoles } from '../../../../src/act/run/other-consoles.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
+import { finishCommand, realShell, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
+import { waitFor } from '../../../helpers/wait-for.ts';
+import { inventoryOf, topology } from '../../../unit/act/world.ts';
+import { type SshRunnerBench, startSshRunnerBench } from '../bench.ts';
+
+/** Creates a stand-in for /dev/shm, which all accounts of a node share. */
+const sharedMemory = (): string => {
+  const directory = mkdtempSync(join(tmpdir(), 'pt-shm-'));
+  onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+};
+
+/** Starts a node that keeps notes in `shm`. Without `shm` it refuses to write any. */
+const startNode = async (shm: string | undefined): Promise<SshServer> => {
+  const server = await startSshServer({
+    exec: (command, channel) => {
+      if (shm === undefined && command !== 'true')
+        finishCommand(channel, 126, '', 'only read-only commands are allowed');
+      else realShell(command.replaceAll('/dev/shm', shm ?? ''), channel);
+    },
+  });
+  onTestFinished(() => server.close());
+  return server;
+};
+
+const inventory = inventoryOf(3);
+
+/** Connects to `server` as the console `self`, and watches for the actions of other consoles. */
+const startConsoleWatcher = async (
+  server: SshServer,
+  self: Writer,
+  user: string,
+  auditFile = '/nowhere/audit.jsonl',
+): Promise<OtherConsoles> => {
+  const runtimeDir = sharedMemory();
+  const pool = createSshPool({
+    nodes: inventory.nodes.map(({ name }) => ({ name, target: 'node01' })),
+    ssh: { configFile: server.configFile, options: [], connectTimeoutMs: 30_000, maxChannels: 4 },
+    runtimeDir,
+    clock: systemClock,
+    onState: () => {},
+  });
+  onTestFinished(() => pool.close());
+  // Opens the connection, as the polls of a console do.
+  expect(await pool.connection('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
+  const otherConsoles = watchOtherConsoles({
+    ...{ topology, inventory, self, user, auditFile },
+    // All nodes are one server, so only node01 has a connection.
+    connection: (node) => (node === 'node01' ? pool.connection(node) : undefined),
+    clock: systemClock,
+  });
+  onTestFinished(otherConsoles.close);
+  return otherConsoles;
+};
+
+type TestConsole = SshRunnerBench & { readonly restarts: ServerChannel[]; readonly others: OtherConsoles };
+
+/** Starts a console. The restarts that it sends run until the test answers them. */
+const startConsole = async (
+  shm: string | undefined,
+  self: Writer,
+  user: string,
+  auditFile?: string,
+): Promise<TestConsole> => {
+  const otherConsoles = await startConsoleWatcher(await startNode(shm), self, user, auditFile);
+  const runnerSetup = await startSshRunnerBench({ otherConsoles, auditFile });
+  const restarts: ServerChannel[] = [];
+  runnerSetup.server.handle((_command, channel) => restarts.push(channel));
+  return { ...runnerSetup, restarts, others: otherConsoles };
+};
+
+const ALICE: Writer = { host: 'jump1', pid: 101 };
+const BOB: Writer = { host: 'jump2', pid: 101 };
+
+describe('two concurrent restarts from two hosts', () => {
+  it('result in one refusal, which names the other operator', async () => {
+    const shm = sharedMemory();
+    const [alice, bob] = await Promise.all([
+      startConsole(shm, ALICE, 'alice'),
+      startConsole(shm, BOB, 'bob'),
+    ]);
+    // Both dialogs are open, and both operators confirm.
+    const alicePlan = alice.plan('chainfire@node01');
+    const bobPlan = bob.plan('chainfire@node02');
+    expect([alicePlan.risk, bobPlan.risk]).toEqual([undefined, undefined]);
+    const actions = [alice.runner.execute(alicePlan), bob.runner.execute(bobPlan)];
+    const refused = await Promise.race(actions);
+    expect(refused).toMatchObject({ outcome: 'refused' });
+    expect(refused.message).toMatch(
+      /^(?:alice on jump1|bob on jump2) has been restarting chainfire@node0[12] for \d+ s, and this would break a quorum now: wait until it ends, or check the plan again$/u,
+    );
+    await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
+    // The refused restart is not audited.
+    await waitFor(() =>
+      expect([alice.auditRecords().length, bob.auditRecords().length].toSorted()).toEqual([0, 1]),
+    );
+    for (const channel of [...alice.restarts, ...bob.restarts]) finishCommand(channel, 1, '', 'Job failed');
+    expect((await Promise.all(actions)).map(({ outcome }) => outcome).toSorted()).toEqual([
+      'failed',
+      'refused',
+    ]);
+    // The notes are removed when the restarts have ended.
+    expect(readdirSync(shm)).toEqual([]);
+  });
+});
+
+it('names the operator of the other restart, even when polls already show its member as down', async () => {
+  const shm = sharedMemory();
+  const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
+  const plan = bob.plan('chainfire@node02');
+  const first = alice.runner.execute(alice.plan('chainfire@node01'));
+  await waitFor(() => expect(alice.restarts.length).toBe(1));
+  bob.poller.down = ['chainfire@node01'];
+  await waitFor(() => expect(bob.plan('chainfire@node02').risk).toEqual({ kind: 'quorum' }));
+  expect(await bob.runner.execute(plan)).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringMatching(/^alice on jump1 has been restarting chainfire@node01 for /u),
+  });
+  for (const channel of alice.restarts) finishCommand(channel, 1, '', 'Job failed');
+  await first;
+});
+
+it('allows only one of two restarts through a shared audit file when the node refuses notes', async () => {
+  const auditFile = join(sharedMemory(), 'audit.jsonl');
+  const [alice, bob] = await Promise.all([
+    startConsole(undefined, ALICE, 'alice', auditFile),
+    startConsole(undefined, BOB, 'bob', auditFile),
+  ]);
+  const actions = [
+    alice.runner.execute(alice.plan('chainfire@node01')),
+    bob.runner.execute(bob.plan('chainfire@node02')),
+  ];
+  const refused = await Promise.race(actions);
+  expect(refused).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringMatching(/^tester.* has been restarting chainfire@node0[12] for /u),
+  });
+  await waitFor(() => expect(alice.restarts.length + bob.restarts.length).toBe(1));
+  for (const channel of [...alice.restarts, ...bob.restarts]) finishCommand(channel, 1, '', 'Job failed');
+  await Promise.all(actions);
+  expect(alice.auditRecords().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
+});
+
+describe('a forged note that has a new id each time it is read', () => {
+  /** Starts Bob's console against a node that forges a new restart note about `target` before every command. */
+  const consoleWithForgedNote = async (target: string) => {
+    const shm = sharedMemory();
+    const [service, node] = target.split('@');
+    let id = 0;
+    const server = await startSshServer({
+      exec: (command, channel) => {
+        id += 1;
+        const note = join(shm, 'plasmatop-jump-1-1-1');
+        rmSync(note, { force: true });
+        symlinkSync(
+          `verb=restart&target=${target}&node=${node}&user=eve&host=jump&for=1&id=${id}&unit=${service}.service`,
+          note,
+        );
+        realShell(command.replaceAll('/dev/shm', shm), channel);
+      },
+    });
+    onTestFinished(() => server.close());
+    const otherConsoles = await startConsoleWatcher(server, BOB, 'bob');
+    const runnerSetup = await startSshRunnerBench({ otherConsoles });
+    runnerSetup.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+    return { ...runnerSetup, others: otherConsoles };
+  };
+
+  it.each(['chainfire@node02', 'chainfire@node01'])(
+    'does not block a restart if the operator types the service name (note about %s)',
+    async (target) => {
+      const bob = await consoleWithForgedNote(target);
+      const plan = bob.plan('chainfire@node02');
+      expect(await bob.runner.execute(plan)).toMatchObject({ outcome: 'refused' });
+      const secondPlan = planAction({
+        verb: 'restart',
+        target: plan.target,
+        cluster: bob.world.cluster(),
+        sudo: true,
+        running: bob.others.open(),
+      });
+      expect(secondPlan).toMatchObject({ confirmationText: 'chainfire', refusals: [] });
+      // The command has reached the node, which lets it fail.
+      expect(await bob.runner.execute(plan, { hasTypedName: true })).toMatchObject({ outcome: 'failed' });
+    },
+  );
+});
+
+it("refuses a restart confirmed by typed name once polls show that the other console's restart is real", async () => {
+  const shm = sharedMemory();
+  const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
+  const first = alice.runner.execute(alice.plan('chainfire@node01'));
+  await waitFor(() => expect(alice.restarts.length).toBe(1));
+  const second = bob.runner.execute(bob.plan('chainfire@node02'), { hasTypedName: true });
+  await waitFor(() => expect(bob.others.open()).toHaveLength(1));
+  bob.poller.down = ['chainfire@node01'];
+  expect(await second).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringContaining('break a quorum'),
+  });
+  expect(bob.restarts).toEqual([]);
+  for (const channel of alice.restarts) finishCommand(channel, 1, '', 'Job failed');
+  await first;
+});
+
+describe('a lease note on a node', () => {
+  const NOW = 1_800_000_000_000;
+  const note = (atS: number, fields: string): string => `${atS}.5000000000 plasmatop-jump2-7-1 ${fields}`;
+  const RESTART =
+    'verb=restart&target=chainfire%40node01&node=node01&user=bob&host=jump2&for=40&id=x&unit=chainfire.service';
+  /** Parses these notes as listed by a node whose clock shows 1000 s. */
+  const parseNotes = (...lines: readonly string[]) =>
+    readNotes(['1000', ...lines, ''].join('\n'), topology, 'jump1', NOW);
+
+  it('shows who is acting and since when, even when the clocks of the hosts differ', () => {
+    const [parsedNote] = parseNotes(note(990, RESTART));
+    expect(parsedNote?.action).toMatchObject({
+      from: 'bob on jump2',
+      startedAtMs: NOW - 50_000,
+      plan: {
+        verb: 'restart',
+        target: { service: 'chainfire', node: 'node01' },
+        units: ['chainfire.service'],
+      },
+    });
+  });
+
+  it('expires when it is not renewed, even when the clock of the node was set back', () => {
+    expect(parseNotes(note(900, RESTART), note(2000, RESTART))).toEqual([]);
+  });
+
+  it('is untrusted text: invalid notes are ignored, and control characters are replaced', () => {
+    expect(
+      parseNotes('', 'x', '990 plasmatop-a b', note(990, 'verb=constructor&node=node01&user=a&unit=b')),
+    ).toEqual([]);
+    expect(parseNotes(note(990, RESTART.replace('for=40', 'for=x')))).toEqual([]);
+    const [parsedNote] = parseNotes(note(990, RESTART.replace('user=bob', 'user=%1b%5b2Jbob%0a')));
+    expect(parsedNote?.action.from).toBe('·bob on jump2');
+    expect(readNotes('sh: flock: not found', topology, 'jump1', NOW)).toEqual([]);
+  });
+});

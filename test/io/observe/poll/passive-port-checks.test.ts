@@ -1,0 +1,91 @@
+/**
+ * Tests that a plain TCP check avoids connecting while the node's socket list shows the port as listening. Uses a
+ * real port, and the real `ss` over ssh.
+ */
+
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { probeTargetOf } from '../../../../src/discovery/chosen-check.ts';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { createProber } from '../../../../src/observe/checks/prober.ts';
+import { RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
+import { withPassivePortChecks } from '../../../../src/observe/poll/passive-port-checks.ts';
+import { createServers } from '../../../helpers/servers.ts';
+import { openSshPool } from '../../../helpers/ssh-pool.ts';
+import { finishCommand, type SshServerOptions, startSshServer } from '../../../helpers/ssh-server.ts';
+import { missingToolReason } from '../../../helpers/tool.ts';
+
+/** Sets up a TCP check of a local port, and polls it five times. */
+const pollFiveTimes = async (node: SshServerOptions = {}, intervalMs?: number) => {
+  const servers = createServers();
+  onTestFinished(() => servers.closeAll());
+  const service = await servers.tcp((socket) => socket.resume());
+  const ssh = await startSshServer(node);
+  onTestFinished(ssh.close);
+  const { connection } = openSshPool(ssh.configFile);
+  await connection.run(['true'], { timeoutMs: 30_000 });
+  const prober = createProber({
+    tls: { insecure: false },
+    timeoutMs: 30_000,
+    clock: systemClock,
+    random: Math.random,
+  });
+  const runLineSpy = vi.spyOn(connection, 'runLine');
+  let nowMs = 0;
+  let connectCount = 0;
+  const probe = withPassivePortChecks({
+    probe: (...check) => {
+      connectCount += 1;
+      return prober.probe(...check);
+    },
+    connection: () => connection,
+    intervalMs: 2000,
+    clock: { ...systemClock, monotonic: () => nowMs },
+  });
+  const check = {
+    id: 'port',
+    kind: 'tcp',
+    port: service.port,
+    slow: '20s',
+  } as const;
+  const defaultTarget = probeTargetOf('slurmd', { node: 'node01', host: '127.0.0.1' }, check);
+  const target = { ...defaultTarget, spec: { ...defaultTarget.spec, intervalMs } };
+  const poll = (afterMs = 1200) => {
+    nowMs += afterMs;
+    return probe(target, new AbortController().signal);
+  };
+  for (let polls = 0; polls < 5; polls += 1) expect(await poll()).toMatchObject({ ok: true });
+  return { service, poll, runLineSpy, connectCount: () => connectCount };
+};
+
+describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () => {
+  it('connects once while ss lists the port as listening, and again after RENEW_MS', async () => {
+    const { poll, connectCount } = await pollFiveTimes();
+    expect(await poll()).toMatchObject({ response: { isListed: true } });
+    expect(connectCount()).toBe(1);
+    await poll(RENEW_MS);
+    expect(connectCount()).toBe(2);
+  });
+
+  it('skips the socket listing in a poll that connects anyway, and uses it in the next poll', async () => {
+    const { poll, runLineSpy } = await pollFiveTimes();
+    runLineSpy.mockClear();
+    await poll(RENEW_MS);
+    expect(runLineSpy).not.toHaveBeenCalled();
+    expect(await poll()).toMatchObject({ response: { isListed: true } });
+  });
+
+  it('fails at the next poll when the port is closed', async () => {
+    const { service, poll } = await pollFiveTimes();
+    await service.close();
+    expect(await poll()).toMatchObject({ failure: { kind: 'refused' } });
+  });
+
+  it('connects at every poll if the node refuses to list its sockets', async () => {
+    const { connectCount } = await pollFiveTimes({ exec: (_, channel) => finishCommand(channel, 126) });
+    expect(connectCount()).toBe(5);
+  });
+
+  it('connects at every poll if it has a custom interval', async () => {
+    expect((await pollFiveTimes({}, 2000)).connectCount()).toBe(5);
+  });
+});

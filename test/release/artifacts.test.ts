@@ -1,0 +1,44 @@
+/** Checks the released files with the tools that users have: sha256sum, rpm, and an emulated arm64 machine. */
+
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { describe, expect, it } from 'vitest';
+import { missingToolReason } from '../helpers/tool.ts';
+import { packageArchitecture, releasePath, version } from './files.ts';
+
+describe('the release', () => {
+  it('has correct checksums in SHA256SUMS', async () => {
+    const { stdout } = await execa('sha256sum', ['--check', 'SHA256SUMS'], { cwd: releasePath('') });
+    expect(stdout.match(/: OK$/gmu)).toHaveLength(9);
+  });
+
+  it('has an .rpm that rpm checks and installs', async ({ skip }) => {
+    skip(missingToolReason('rpm') !== undefined);
+    const file = releasePath(`plasmatop-${version}-1.${packageArchitecture.rpm}.rpm`);
+    await execa('rpm', ['--checksig', '--nosignature', file]);
+    const root = await mkdtemp(join(tmpdir(), 'pt-rpm-'));
+    try {
+      // This system has no rpm packages that could meet the requirements.
+      await execa('rpm', ['--root', root, '--install', '--nodeps', file]);
+      await execa('rpm', ['--root', root, '--verify', '--nodeps', 'plasmatop']);
+      const { stdout } = await execa(join(root, 'usr/bin/plasmatop'), ['--version']);
+      expect(stdout).toBe(`plasmatop ${version}`);
+    } finally {
+      await rm(root, { recursive: true, force: true });
+    }
+  });
+
+  it('has an executable for arm64', async ({ skip }) => {
+    skip(process.arch !== 'x64' || missingToolReason('qemu-aarch64-static') !== undefined);
+    const run = async (...args: readonly string[]) => {
+      const emulator = ['-L', '/usr/aarch64-linux-gnu', releasePath('plasmatop-linux-arm64')];
+      return execa('qemu-aarch64-static', [...emulator, ...args], { reject: false });
+    };
+    expect((await run('--version')).stdout).toBe(`plasmatop ${version}`);
+    expect((await run('status', '--nodes', '127.0.0.1', '--topology', 'plasmacloud')).stdout).toMatch(
+      /chainfire .*\n.*flaredb/u,
+    );
+  });
+});

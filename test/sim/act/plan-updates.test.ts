@@ -1,0 +1,40 @@
+/**
+ * Tests confirmations whose plan can still change, because a node responds late or the cluster changes. The whole
+ * program runs against the simulated demo cluster in virtual time.
+ */
+import { expect, it } from 'vitest';
+import { READY_FOR_YES, restartTitle } from '../../helpers/screen-text.ts';
+import { HANGING_COMMAND } from '../harness/fake-ssh.ts';
+import { openSimulated } from '../harness/simulated.ts';
+import { confirmDialog, expectNoActionRan, selectOnNode02, untilUnitState } from './helpers.ts';
+
+it('a confirmation offers Ctrl-Y only after a pending query to the node has timed out', async () => {
+  const { screen, fakeSsh, clock } = await openSimulated({ columns: 80, rows: 24 });
+  await selectOnNode02(screen, 'fiberlb');
+  // This is one of the queries that are sent to the node when a confirmation opens.
+  fakeSsh.intercept = ({ line }) => (line.includes('ls /etc') ? HANGING_COMMAND : undefined);
+  expect(await screen.press('r')).toContain(restartTitle('fiberlb', 'node02'));
+  await clock.advance(1500);
+  expect(screen.text()).not.toContain(READY_FOR_YES);
+  await screen.until(READY_FOR_YES, 5000);
+});
+
+it('runs a fix that has gained a step only after the change is acknowledged', async () => {
+  const cluster = await openSimulated({ columns: 130, rows: 40 });
+  const { screen, clock, onNode } = cluster;
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  await screen.until('F fix');
+  await screen.press('F');
+  await screen.until(READY_FOR_YES);
+  await onNode('node03', 'sudo systemctl stop chainfire');
+  await screen.until('updated');
+  for (const waitMs of [1000, 1000, 20_000]) {
+    await clock.advance(waitMs);
+    await screen.press('ctrl-y');
+  }
+  await clock.advance(5000);
+  expectNoActionRan(cluster);
+  await screen.press('enter');
+  await confirmDialog(screen);
+  await untilUnitState(cluster, 'node03', 'chainfire', 'active');
+});

@@ -1,0 +1,153 @@
+/**
+ * Tests `objectionsSinceConfirmation`, which compares the confirmed plan with the current plan just before the
+ * command runs. Any objection refuses the action. Plans target app on node01 unless they name another target.
+ */
+
+import { describe, expect, it } from 'vitest';
+import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
+import { foreignActionsSentence, foreignActionTexts } from '../../../../src/act/plan/risk.ts';
+import type { Action, Verb } from '../../../../src/model/action.ts';
+import { runningAction, unmetCondition } from './situations.ts';
+import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
+
+const RECHECK_HINT = ': check the plan again';
+const THREE_VOTERS: Setup = {
+  services: { app: { quorum: {}, checks: [{ id: 'page', kind: 'http', port: 80 }] } },
+  nodes: 3,
+};
+
+describe('a confirmed action', () => {
+  const services = { db: {}, app: { wants: ['db.service'] }, web: { requires: ['app.service'] } };
+  const withStopped = (...names: string[]): Setup => ({
+    services,
+    units: Object.fromEntries(names.map((name) => [`${name}@node01`, STOPPED])),
+  });
+  const withUnmetCondition = (...units: string[]): Setup => ({
+    services,
+    observations: [unmetCondition(...units)],
+  });
+  const rebootsOnFailure = { settings: [settingsOf('app.service', { FailureAction: ['reboot'] })] };
+  const peerFailed = { units: { 'app@node02': FAILED } };
+
+  // biome-ignore format: one case in a line
+  it.each<[label: string, verb: Verb, before: Setup, after: Setup, objection: string]>([
+    ['a dependant has started', 'restart', withStopped('web'), withStopped(), 'it would stop web as well now'],
+    ['a dependency has stopped', 'start', withStopped('app'), withStopped('app', 'db'), 'it would start db as well now'],
+    ['its last peer has failed', 'restart', {}, peerFailed, 'it would stop the last working instance of app now'],
+    ['its last peer has failed and another hazard was already accepted', 'restart', rebootsOnFailure, { ...rebootsOnFailure, ...peerFailed }, 'it would stop the last working instance of app now'],
+    ['a condition has failed', 'restart', withUnmetCondition(), withUnmetCondition('app.service'), 'ConditionPathExists=/a'],
+    ['a second condition has failed', 'restart', withUnmetCondition('app.service'), withUnmetCondition('app.service', 'web.service'), 'web'],
+  ])('is refused if %s, but not after the reverse change', (_, verb, before, after, objection) => {
+    const saferPlan = planOn(smallCluster(before), verb);
+const riskierPlan = planOn(smallCluster(after), verb);
+    expect(objectionsSinceConfirmation(saferPlan, riskierPlan, 0)).toEqual([expect.stringContaining(objection)]);
+    expect(objectionsSinceConfirmation(riskierPlan, riskierPlan, 0)).toEqual([]);
+    expect(objectionsSinceConfirmation(riskierPlan, saferPlan, 0)).toEqual([]);
+  });
+
+  it('is not refused for a further unit that runs no process', () => {
+    const settings = [settingsOf('app.service', { ConsistsOf: ['a.target'] }), settingsOf('a.target')];
+    const current = planOn(smallCluster({ settings }), 'restart');
+    expect(current.changes).toHaveLength(2);
+    expect(objectionsSinceConfirmation(planOn(smallCluster(), 'restart'), current, 0)).toEqual([]);
+  });
+
+  it.each([
+    [['node02'], 'node02 is'],
+    [['node02', 'node03'], 'node02 and node03 are'],
+  ])(
+    'is refused if a concurrent restart on %j has used up the spare vote, and names those nodes',
+    (nodes, subject) => {
+      const cluster = smallCluster(THREE_VOTERS);
+      const running = nodes.map((node) => runningAction(planOn(cluster, 'restart', `app@${node}`)));
+      const current = planOn(cluster, 'restart', 'app@node01', { running });
+      expect(objectionsSinceConfirmation(planOn(cluster, 'restart'), current, 0)).toEqual([
+        `${subject} restarting, and it would break a quorum now${RECHECK_HINT}`,
+      ]);
+    },
+  );
+});
+
+describe('an action of another console', () => {
+  const WAIT_HINT = ': wait until it ends, or check the plan again';
+  const THREE_STATELESS_NODES: Setup = { services: { app: {}, web: {}, db: {} }, nodes: 3 };
+  /** Plans `localVerb` twice: before and while Alice runs `verb` on `target` from another console. */
+  const plansBeforeAndDuring = (
+    setup: Setup,
+    localVerb: Verb,
+    verb: Verb,
+    target: string,
+    fields: Partial<Action> = {},
+  ) => {
+    const cluster = smallCluster(setup);
+    const running = [
+      runningAction(planOn(cluster, verb, target), { from: 'alice', startedAtMs: 1000, ...fields }),
+    ];
+    return [planOn(cluster, localVerb), planOn(cluster, localVerb, 'app@node01', { running })] as const;
+  };
+
+  it.each<[localVerb: Verb, verb: Verb, target: string, fields: Partial<Action>, expected: string]>([
+    ['restart', 'restart', 'app@node01', {}, 'blocking'],
+    ['restart', 'restart', 'node01', {}, 'blocking'],
+    ['reload', 'reload', 'app@node01', {}, 'blocking'],
+    ['restart', 'restart', 'app@node02', {}, 'displayed'],
+    ['restart', 'reload', 'app@node02', {}, 'ignored'],
+    ['reload', 'restart', 'app@node02', {}, 'ignored'],
+    ['restart', 'restart', 'web@node01', {}, 'ignored'],
+    ['restart', 'restart', 'app@node01', { phase: 'done' }, 'ignored'],
+    ['restart', 'restart', 'app@node02', { from: undefined }, 'ignored'],
+  ])(
+    'during a local %s, a concurrent %s of %s with %j is %s',
+    (localVerb, verb, target, fields, expected) => {
+      const [confirmed, current] = plansBeforeAndDuring(
+        THREE_STATELESS_NODES,
+        localVerb,
+        verb,
+        target,
+        fields,
+      );
+      expect(current.refusals).toEqual([]);
+      expect(current.concurrentActions?.map(({ from }) => from)).toEqual(
+        expected === 'ignored' ? undefined : ['alice'],
+      );
+      expect(current.confirmationText).toBe(expected === 'blocking' ? 'app' : undefined);
+      expect(objectionsSinceConfirmation(confirmed, current, 0)).toHaveLength(
+        expected === 'blocking' ? 1 : 0,
+      );
+      expect(objectionsSinceConfirmation(current, current, 0)).toEqual([]);
+    },
+  );
+
+  it('is named as the reason for a higher risk', () => {
+    expect(
+      objectionsSinceConfirmation(
+        ...plansBeforeAndDuring(THREE_VOTERS, 'restart', 'restart', 'app@node02'),
+        13_000,
+      ),
+    ).toEqual([
+      `alice has been restarting app@node02 for 12 s, and this would break a quorum now${WAIT_HINT}`,
+    ]);
+  });
+
+  it('refuses an action on the same node, even if a higher risk was accepted', () => {
+    expect(
+      objectionsSinceConfirmation(
+        ...plansBeforeAndDuring({ nodes: 1 }, 'restart', 'restart', 'app@node01'),
+        13_000,
+      ),
+    ).toEqual([`alice has been restarting app@node01 for 12 s${WAIT_HINT}`]);
+  });
+
+  it('is described once, however many steps it concerns', () => {
+    const [planAlone, planDuringAction] = plansBeforeAndDuring(
+      THREE_STATELESS_NODES,
+      'restart',
+      'stop',
+      'app@node02',
+    );
+    expect(foreignActionTexts([planAlone, planDuringAction, planDuringAction], 6000)).toEqual([
+      'alice has been stopping app@node02 for 5 s',
+    ]);
+    expect(foreignActionsSentence([], { kind: 'quorum' }, 0)).toBe('');
+  });
+});

@@ -1,0 +1,184 @@
+/**
+ * Tests that an open confirmation is replanned when the sample cluster changes, and that keys typed earlier do not
+ * confirm a changed plan. In the tree, `l` unfolds or enters a service and `r` restarts the selection.
+ */
+
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { planRequest } from '../../../src/act/rollout/fix.ts';
+import { replanWhileConfirming } from '../../../src/app/replan.ts';
+import { systemClock } from '../../../src/lib/clock.ts';
+import type { SshState } from '../../../src/model/observation.ts';
+import type { RolloutPlan } from '../../../src/model/rollout.ts';
+import { planOf } from '../../../src/state/dialog.ts';
+import { press } from '../../../src/state/keys/resolve.ts';
+import type { AppStore } from '../../../src/state/store.ts';
+import { dialogEntries } from '../../../src/views/confirm/confirmation.ts';
+import { planInDialog, withPlanner } from '../../helpers/planner.ts';
+import { sampleStore } from '../../helpers/sample-cluster.ts';
+import { waitFor } from '../../helpers/wait-for.ts';
+
+const REFUSED = { kind: 'refused', detail: 'Connection refused', remedy: 'check sshd' } as const;
+
+/** Sets the ssh state of all nodes. */
+const setSshState = (store: AppStore, next: SshState): void => {
+  const { nowMs, inventory } = store.getState();
+  const observations = inventory.nodes.map(
+    ({ name: node }) => ({ kind: 'connection', node, connection: next }) as const,
+  );
+  store.dispatch({ kind: 'observed', observations, nowMs });
+};
+const refusalsIn = (store: AppStore): readonly string[] | undefined => {
+  const { dialog } = store.getState().ui;
+  return dialog && planOf(dialog)?.refusals;
+};
+
+it.each([
+  ['of one service on its node', ['l', 'l']],
+  ['of a service on all nodes', ['l']],
+])('lifts the refusal of a restart %s when ssh reconnects', async (_, selectionKeys) => {
+  const store = sampleStore('healthy');
+  const effects = withPlanner(store);
+  const planInputs = () => {
+    const { topology, inventory, cluster, facts, options } = store.getState();
+    return { topology, inventory, cluster, facts, options, sudo: true };
+  };
+  onTestFinished(
+    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planInputs() }), systemClock),
+  );
+  setSshState(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
+  for (const key of [...selectionKeys, 'r']) press(store, [key]);
+  expect(refusalsIn(store)?.join()).toContain('Connection refused');
+  press(store, ['y']);
+
+  // A new reason replaces the old one.
+  setSshState(store, { state: 'connecting', sinceMs: 0 });
+  setSshState(store, { state: 'failed', sinceMs: 0, failure: { ...REFUSED, detail: 'timed out' } });
+  await waitFor(() => expect(refusalsIn(store)?.join()).toContain('timed out'));
+
+  setSshState(store, { state: 'up', sinceMs: 0 });
+  await waitFor(() => expect(refusalsIn(store)).toEqual([]));
+  expect(store.getState().ui.dialog).toMatchObject({ typed: '', update: 'allowed' });
+  expect(effects.filter(({ kind }) => kind.startsWith('run'))).toEqual([]);
+
+  setSshState(store, { state: 'failed', sinceMs: 0, failure: REFUSED });
+  await waitFor(() => expect(refusalsIn(store)?.join()).toContain('Connection refused'));
+});
+
+it.each([
+  ['', false],
+  [', and reports the change if the first plan was read', true],
+])("requires the typed name once the unit's settings reveal a hazard%s", async (_, isRead) => {
+  const store = sampleStore('healthy');
+  withPlanner(store);
+  const planInputs = () => ({ cluster: store.getState().cluster, sudo: true });
+  onTestFinished(
+    replanWhileConfirming(store, (request) => planRequest({ ...request, ...planInputs() }), systemClock),
+  );
+  for (const key of ['l', 'l', 'r']) press(store, [key]);
+  const { target, unit, confirmationText } = planInDialog(store);
+  expect(confirmationText).toBeUndefined();
+  if (isRead) store.dispatch({ kind: 'quiet' });
+
+  const response = [
+    { unit, load: 'loaded', isActive: true, values: new Map([['FailureAction', ['reboot']]]) },
+  ];
+  const observations = [{ kind: 'unitSettings', node: target.node, response } as const];
+  store.dispatch({ kind: 'observed', observations, nowMs: store.getState().nowMs });
+  await waitFor(() => expect(planInDialog(store).risk).toEqual({ kind: 'hazard' }));
+  const state = store.getState();
+  const [first] = state.ui.dialog ? dialogEntries(state, state.ui.dialog, 'brief') : [];
+  expect(first?.text.includes('The plan has changed')).toBe(isRead);
+});
+
+/** Opens the confirmation of a restart on three nodes. `replacePlan` puts a variant of the first plan into it. */
+const openConfirmation = () => {
+  const store = sampleStore('healthy');
+  const effects = withPlanner(store);
+  for (const key of ['l', 'r']) press(store, [key]);
+  const displayedPlan = () => (store.getState().ui.dialog as { plan: RolloutPlan }).plan;
+  const first = displayedPlan();
+  return {
+    store,
+    first,
+    /** After a pause in typing, the plan counts as read and can be confirmed. */
+    pauseTyping: () => store.dispatch({ kind: 'quiet' }),
+    replacePlan: (change: Partial<RolloutPlan>) =>
+      store.dispatch({
+        kind: 'replanned',
+        of: displayedPlan(),
+        plan: { ...first, confirmationText: undefined, ...change },
+      }),
+    /** Presses the keys and then the key for yes. Returns whether a plan has run. */
+    confirmsWithKeys: (...keys: readonly string[]): boolean => {
+      for (const key of [...keys, 'ctrl-y']) press(store, [key]);
+      return effects.some(({ kind }) => kind === 'run-plan');
+    },
+  };
+};
+
+it('delays replanning after a slow plan, except when the verification of the nodes finishes', () => {
+  const { store, first } = openConfirmation();
+  let nowMs = 0;
+  const after = vi.fn((_ms: number, _then: () => void) => () => {});
+  const slowPlan = (): RolloutPlan => {
+    nowMs += 100;
+    return first;
+  };
+  onTestFinished(replanWhileConfirming(store, slowPlan, { after, activeMs: () => nowMs }));
+  setSshState(store, { state: 'up', sinceMs: 1 });
+  after.mock.lastCall?.[1]();
+  for (const sinceMs of [2, 3, 4]) setSshState(store, { state: 'up', sinceMs });
+  for (const awaitsNodes of [true, false]) store.dispatch({ kind: 'plan-verifying', awaitsNodes });
+  expect(after.mock.calls.map(([ms]) => ms)).toEqual([0, 1000, 0]);
+});
+
+it('needs no acknowledgement if the plan changes before it could be confirmed', () => {
+  const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+  replacePlan({ gated: false });
+  pauseTyping();
+  expect(confirmsWithKeys()).toBe(true);
+});
+
+it('keeps the partly typed name when only the expected duration changes', () => {
+  const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+  replacePlan({ confirmationText: 'db' });
+  pauseTyping();
+  expect(confirmsWithKeys('d')).toBe(false);
+  replacePlan({ confirmationText: 'db', expectedMs: 1 });
+  expect(confirmsWithKeys('b')).toBe(true);
+});
+
+it('requires Enter after a pause to acknowledge a changed plan, before the name can be typed', () => {
+  const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+  replacePlan({ confirmationText: 'db' });
+  pauseTyping();
+  replacePlan({ confirmationText: 'db', gated: false });
+  expect(confirmsWithKeys('enter')).toBe(false);
+  pauseTyping();
+  expect([confirmsWithKeys('d', 'b'), confirmsWithKeys('enter'), confirmsWithKeys('d', 'b')]).toEqual([
+    false,
+    false,
+    true,
+  ]);
+});
+
+it.each([
+  [false, { gated: false }],
+  [true, {}],
+])(
+  'after several replans, confirms only if the plan equals the one that the operator read (runs: %s)',
+  (isExpectedToRun, finalChange) => {
+    const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
+    for (const change of [
+      {},
+      { gated: false },
+      { gated: false, refusals: ['no ssh'] },
+      finalChange,
+      finalChange,
+    ]) {
+      replacePlan(change);
+      pauseTyping();
+    }
+    expect(confirmsWithKeys()).toBe(isExpectedToRun);
+  },
+);

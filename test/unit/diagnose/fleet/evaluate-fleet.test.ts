@@ -1,0 +1,303 @@
+/**
+ * Tests the evaluation of a large cluster from Prometheus query results. By default there are three racks of ten
+ * nodes, and each node runs the nine services of the built-in topology.
+ */
+
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { builtinTopology } from '../../../../src/config/topology/builtin.ts';
+import { evaluateFleet } from '../../../../src/diagnose/fleet/evaluate-fleet.ts';
+import {
+  type Fleet,
+  type FleetQueryResults,
+  hostIn,
+  type Sample,
+} from '../../../../src/diagnose/fleet/fleet-types.ts';
+import { fleetRows } from '../../../../src/state/tree/fleet-rows.ts';
+import { topologyFromYaml } from '../shop.ts';
+
+const topology = builtinTopology();
+const labels = { node: 'instance', group: 'rack' };
+const sample = (value: number, sampleLabels: Readonly<Record<string, string>>): Sample => ({
+  labels: sampleLabels,
+  value,
+});
+
+const EMPTY_RESULTS: FleetQueryResults = {
+  ...{ nodes: [], silentNodeList: [], lostNodeList: [], staleNodeList: [] },
+  ...{ units: [], inactiveUnitList: [], lostUnitList: [], staleUnitList: [] },
+  ...{ probes: [], failedProbeList: [], silentProbeList: [], passingProbeList: [] },
+  ...{ states: [], queriedNodes: new Set(), isCounted: false },
+};
+
+/** Racks of ten nodes on which every service runs. */
+const racks = (count: number): Pick<FleetQueryResults, 'nodes' | 'units'> => {
+  const names = Array.from({ length: count }, (_, index) => `r${index + 1}`);
+  return {
+    nodes: names.map((rack) => sample(10, { rack })),
+    units: names.flatMap((rack) => topology.services.map(({ unit: name }) => sample(10, { rack, name }))),
+  };
+};
+
+const nodeLabels = (rack: number, index: number) => ({
+  instance: `node${rack}-${index}:9100`,
+  rack: `r${rack}`,
+});
+const unitSample = (service: string, sampleLabels: Readonly<Record<string, string>>): Sample =>
+  sample(0, { ...sampleLabels, name: `${service}.service` });
+
+/** Evaluates three healthy racks, with these query results replaced. */
+const evaluate = (results: Partial<FleetQueryResults>): Fleet =>
+  evaluateFleet({ topology, labels, results: { ...EMPTY_RESULTS, ...racks(3), ...results } });
+
+/** The units of these services on these nodes failed. */
+const failedUnitResults = (
+  instances: readonly (readonly [service: string, rack: number, index: number])[],
+): Partial<FleetQueryResults> => {
+  const inactive = instances.map(([service, rack, index]) => unitSample(service, nodeLabels(rack, index)));
+  return {
+    inactiveUnitList: inactive,
+    queriedNodes: new Set(inactive.map((one) => one.labels.instance ?? '')),
+    states: inactive.map((one) => sample(1, { ...one.labels, state: 'failed' })),
+  };
+};
+
+describe('the evaluation of a cluster from Prometheus data', () => {
+  it('is healthy while everything works', () => {
+    expect(evaluate({})).toMatchObject({
+      verdict: 'ok',
+      sentence: 'All 9 services on 30 nodes work.',
+      faults: [],
+      groups: ['r1', 'r2', 'r3'],
+    });
+  });
+
+  it('reports when Prometheus has no nodes or no services of the cluster', () => {
+    expect(evaluate({ nodes: [], units: [] }).sentence).toBe('Prometheus knows no node of this cluster.');
+    expect(evaluate({ units: [] })).toMatchObject({
+      verdict: 'unknown',
+      sentence: 'Prometheus knows no service of PlasmaCloud on 30 nodes.',
+    });
+  });
+
+  it('names the rack that the failures share, and counts the remaining instances', () => {
+    const rack = Array.from({ length: 10 }, (_, index) => ['flashdns', 2, index] as const);
+    const fleet = evaluate(failedUnitResults([...rack, ['fiberlb', 1, 4]]));
+    expect(fleet).toMatchObject({
+      verdict: 'degraded',
+      sentence: 'FlashDNS failed on all 10 nodes of r2.',
+      users: 'FlashDNS works on 20 of 30 nodes; 1 other service also lost instances.',
+    });
+    expect(fleet.causes[1]?.sentence).toBe('FiberLB failed on node1-4.');
+  });
+
+  it('merges failures of one service in several racks into one cause', () => {
+    const spread = [1, 2, 3].flatMap((rack) => [0, 1].map((index) => ['flashdns', rack, index] as const));
+    expect(evaluate(failedUnitResults(spread)).causes.map(({ sentence }) => sentence)).toEqual([
+      'FlashDNS failed on 6 nodes in 3 groups.',
+    ]);
+  });
+
+  it('blames a dependency on another node only if all its instances are down', () => {
+    const site = topologyFromYaml(
+      '{ name: site, services: [{ name: db, unit: db.service }, { name: web, unit: web.service, needs: [db] }] }',
+    );
+    const causesWith = (databases: number) => {
+      const units = [
+        sample(databases, { rack: 'r1', name: 'db.service' }),
+        sample(5, { rack: 'r1', name: 'web.service' }),
+      ];
+      const results = {
+        ...EMPTY_RESULTS,
+        ...racks(1),
+        units,
+        ...failedUnitResults([
+          ['db', 1, 1],
+          ['web', 1, 2],
+        ]),
+      };
+      return evaluateFleet({ topology: site, labels, results }).causes.flatMap(({ services }) => services);
+    };
+    expect([causesWith(1), causesWith(2)]).toEqual([['db'], ['db', 'web']]);
+  });
+
+  it('does not list a service as a cause if its dependency on the same node has failed', () => {
+    const { causes, faults } = evaluate(
+      failedUnitResults([
+        ['chainfire', 1, 1],
+        ['flaredb', 1, 1],
+        ['iam', 1, 1],
+      ]),
+    );
+    expect(causes.map(({ sentence }) => sentence)).toEqual(['Chainfire failed on node1-1.']);
+    expect(faults).toHaveLength(3);
+  });
+
+  it('reports no fault for a reloading unit, for which no state metric is set', () => {
+    const inactive = unitSample('iam', nodeLabels(1, 1));
+    const fleet = evaluate({
+      inactiveUnitList: [inactive],
+      queriedNodes: new Set([inactive.labels.instance ?? '']),
+    });
+    expect(fleet).toMatchObject({ verdict: 'ok', faults: [] });
+  });
+
+  it('uses probes to distinguish a dead node from a dead exporter', () => {
+    const silentNodeList = [sample(0, nodeLabels(1, 1)), sample(0, nodeLabels(1, 2))];
+    const failedProbeList = [
+      sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
+    ];
+    const fleet = evaluate({ silentNodeList, failedProbeList });
+    expect(fleetRows(fleet, topology).map((row) => [row.node, row.verdict, row.message])).toEqual([
+      ['node1-1', 'down', 'does not answer'],
+      ['node1-2', 'unknown', 'has no exporter that answers'],
+    ]);
+  });
+
+  it('never counts a service without data as working', () => {
+    const lostUnitList = [unitSample('iam', nodeLabels(1, 1))];
+    const staleUnitList = [unitSample('iam', nodeLabels(1, 2))];
+    const units = racks(3).units.map((one) =>
+      one.labels.rack === 'r1' && one.labels.name === 'iam.service' ? { ...one, value: 9 } : one,
+    );
+    const iam = evaluate({ units, lostUnitList, staleUnitList }).services.find(({ name }) => name === 'iam');
+    expect(iam).toMatchObject({ total: 30, down: 0, unknown: 2, verdict: 'unknown' });
+  });
+
+  it('reports a node as not answering only if all its probes fail', () => {
+    const [iam, dns] = ['8080', '8085'].map((port) =>
+      sample(0, { instance: `https://node1-1:${port}/health`, port, rack: 'r1' }),
+    );
+    if (iam === undefined || dns === undefined) throw new Error('no probes');
+    const silentNodeList = [sample(0, nodeLabels(1, 1))];
+    const lostUnitList = topology.services.map(({ name }) => unitSample(name, nodeLabels(1, 1)));
+    const units = racks(3).units.map((one) => (one.labels.rack === 'r1' ? { ...one, value: 9 } : one));
+    const oneProbeFails = evaluate({
+      ...{ units, silentNodeList, lostUnitList },
+      failedProbeList: [iam],
+      passingProbeList: [{ ...dns, value: 1 }],
+    });
+    expect(oneProbeFails.causes.map(({ sentence }) => sentence)).toEqual([
+      'IAM does not answer on node1-1.',
+      'node1-1 has no exporter that answers.',
+    ]);
+    const allProbesFail = evaluate({ units, silentNodeList, lostUnitList, failedProbeList: [iam, dns] });
+    expect(allProbesFail.causes.map(({ sentence }) => sentence)).toEqual(['node1-1 does not answer.']);
+    expect(allProbesFail.services.every(({ down, total }) => down === 1 && total === 30)).toBe(true);
+  });
+
+  /** No exporter answers, and no unit is reported any more. */
+  const allExportersDown = (): Partial<FleetQueryResults> => {
+    const all = [1, 2, 3].flatMap((rack) =>
+      Array.from({ length: 10 }, (_, index) => nodeLabels(rack, index)),
+    );
+    return {
+      units: [],
+      silentNodeList: all.map((one) => sample(0, one)),
+      lostUnitList: all.flatMap((one) => topology.services.map(({ name }) => unitSample(name, one))),
+    };
+  };
+
+  it('calls everything down if no node answers, and unknown if only the exporters are gone', () => {
+    const noExporters = allExportersDown();
+    expect(evaluate(noExporters)).toMatchObject({
+      verdict: 'degraded',
+      sentence: 'All 30 nodes of 3 groups have no exporter that answers.',
+    });
+    expect(evaluate(noExporters).services.map(({ verdict, total }) => [verdict, total])).toEqual(
+      topology.services.map(() => ['unknown', 30]),
+    );
+    const failedProbeList = (noExporters.silentNodeList ?? []).map(
+      ({ labels: { instance = '', rack = '' } }) =>
+        sample(0, { instance: instance.replace('9100', '8080'), port: '8080', rack }),
+    );
+    expect(evaluate({ ...noExporters, failedProbeList })).toMatchObject({
+      verdict: 'down',
+      sentence: 'All 30 nodes of 3 groups do not answer.',
+    });
+  });
+
+  it('marks a service that no node reports any more as unknown, also with aggregated results', () => {
+    const units = racks(3).units.filter(({ labels: { name } }) => name !== 'iam.service');
+    const named = [0, 1, 2].map((index) => unitSample('iam', nodeLabels(1, index)));
+    for (const fleet of [
+      evaluate({ units, lostUnitList: named }),
+      evaluate({ units, lostUnitList: [sample(3, { name: 'iam.service', rack: 'r1' })], isCounted: true }),
+    ]) {
+      expect(fleet.verdict).toBe('unknown');
+      expect(fleet.services.find(({ name }) => name === 'iam')).toMatchObject({ total: 3, unknown: 3 });
+      expect(fleet.sentence).toMatch(/^IAM is not reported on/u);
+    }
+  });
+
+  it('counts the units of a dead node as unknown after Prometheus has dropped them', () => {
+    const units = racks(3).units.map((one) => (one.labels.rack === 'r1' ? { ...one, value: 9 } : one));
+    const { services } = evaluate({ units, silentNodeList: [sample(0, nodeLabels(1, 1))] });
+    expect(services.every(({ total, unknown }) => total === 30 && unknown === 1)).toBe(true);
+  });
+
+  it('counts each sample as one node if the label for the node is missing', () => {
+    const inactiveUnitList = ['r1', 'r1', 'r2'].map((rack) => unitSample('iam', { rack }));
+    const fleet = evaluate({ inactiveUnitList });
+    expect(fleet.verdict).toBe('degraded');
+    expect(fleet.sentence).toBe('IAM is not active on 3 nodes in 2 groups.');
+  });
+
+  it('counts a node once however many of its probes fail', () => {
+    const addresses = ['8080', '9080'].flatMap((port) =>
+      [1, 2, 3].map((index) =>
+        sample(0, { instance: `node1-${index}:${port}`, port, service: 'iam', rack: 'r1' }),
+      ),
+    );
+    const probes = ['8080', '9080'].map((port) => sample(3, { port, service: 'iam', rack: 'r1' }));
+    const units = [sample(1, { name: 'iam.service', rack: 'r1' })];
+    const [iam] = evaluate({ units, probes, failedProbeList: addresses }).services;
+    expect(iam).toMatchObject({ total: 3, down: 3, verdict: 'down' });
+  });
+
+  it('finds a service that is only probed, by its port', () => {
+    const probes = [sample(30, { port: '8080', rack: 'r1' })];
+    const failedProbeList = [
+      sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
+    ];
+    const fleet = evaluate({ units: [], probes, failedProbeList });
+    expect(fleet.services).toMatchObject([{ name: 'iam', total: 30, down: 1 }]);
+    expect(fleet.sentence).toBe('IAM does not answer on node1-1.');
+  });
+
+  it('gives the same counts for per-node and for aggregated results', () => {
+    const one = fc.tuple(
+      fc.constantFrom(...topology.services.map(({ name }) => name)),
+      fc.integer({ min: 1, max: 3 }),
+      fc.integer({ min: 0, max: 9 }),
+    );
+    fc.assert(
+      fc.property(fc.uniqueArray(one, { selector: String, maxLength: 60 }), (broken) => {
+        const named = failedUnitResults(broken);
+        const groups = Map.groupBy(
+          named.inactiveUnitList ?? [],
+          ({ labels: { name, rack } }) => `${name} ${rack}`,
+        );
+        const counted = [...groups.values()].map((same) =>
+          sample(same.length, { name: same[0]?.labels.name ?? '', rack: same[0]?.labels.rack ?? '' }),
+        );
+        const numbers = ({ services }: Fleet) =>
+          services.map(({ name, total, down, byGroup }) => ({ name, total, down, byGroup }));
+        expect(numbers(evaluate({ inactiveUnitList: counted, isCounted: true }))).toEqual(
+          numbers(evaluate(named)),
+        );
+      }),
+    );
+  });
+});
+
+it.each([
+  ['node07:9100', 'node07'],
+  ['https://node07.example:8080/health', 'node07.example'],
+  ['10.0.0.7:9100', '10.0.0.7'],
+  ['[fe80::7]:9100', 'fe80::7'],
+  ['fe80::7', 'fe80::7'],
+  ['node07', 'node07'],
+])('extracts the host from the instance label %s as %s', (instance, host) => {
+  expect(hostIn(instance)).toBe(host);
+});

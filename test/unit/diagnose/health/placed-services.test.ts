@@ -1,0 +1,366 @@
+/**
+ * Tests verdicts, next steps and hazards for a service that should run on only one node, which a cluster manager or a
+ * script chooses. The service is ledger, and a triple such as `[running, DISABLED, DISABLED]` gives its state on the
+ * nodes ash, birch and cedar.
+ */
+
+import { describe, expect, test } from 'vitest';
+import { planAction } from '../../../../src/act/plan/plan.ts';
+import { plannedSteps } from '../../../../src/act/plan/steps.ts';
+import { fixActions } from '../../../../src/act/rollout/fix.ts';
+import { planRollout } from '../../../../src/act/rollout/plan.ts';
+import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
+import { diffEvents } from '../../../../src/history/events.ts';
+import type { Verb } from '../../../../src/model/actions/verbs.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import type { UnitFacts } from '../../../../src/model/observation.ts';
+import { parseShow } from '../../../../src/observe/systemd/unit-facts.ts';
+import { topologyFromYaml } from '../shop.ts';
+import {
+  advanceClock,
+  evaluateWorld,
+  makeUnit,
+  NODE_CLOCK_MS,
+  START_MS,
+  type World,
+  withObservations,
+  withSnapshot,
+  worldWithTopology,
+} from '../world.ts';
+
+const NODES = ['ash', 'birch', 'cedar'];
+type Facts = Partial<UnitFacts>;
+
+const STOPPED: Facts = { active: 'inactive', sub: 'dead' };
+const DISABLED: Facts = { ...STOPPED, unitFile: 'disabled' };
+const FAILED: Facts = { active: 'failed', sub: 'failed', result: 'exit-code', unitFile: 'disabled' };
+/** Started by a person or a script, long ago. */
+const STARTED_BY_HAND: Facts = { unitFile: 'disabled', activeEnterMs: 1000 };
+/** Running, and started by Pacemaker. */
+const MANAGED: Facts = { ...STARTED_BY_HAND, manager: 'Pacemaker' };
+
+/** Three nodes with ledger, a shop that wants it, and these other services. */
+const siteWith = (...others: readonly string[]): World => {
+  const services = [
+    '{ name: ledger, unit: ledger.service, impact: [{ severity: lost, text: No bookings }] }',
+    '{ name: shop, unit: shop.service, wants: [ledger.service] }',
+    ...others.map((name) => `{ name: ${name}, unit: ${name}.service }`),
+  ];
+  const world = worldWithTopology(topologyFromYaml(`{ name: x, services: [${services.join(', ')}] }`), {
+    nodes: 3,
+  });
+  const nodes = world.inventory.nodes.map((node, index) => ({ ...node, name: NODES[index] ?? '' }));
+  const connections = new Map(NODES.map((node) => [node, { state: 'up', sinceMs: START_MS } as const]));
+  return { ...world, inventory: { ...world.inventory, nodes }, facts: { ...world.facts, connections } };
+};
+const pacemaker = siteWith('corosync', 'pacemaker');
+
+type LedgerStates = readonly [
+  ash: Facts,
+  birch: Facts,
+  cedar: Facts,
+  onAsh?: Readonly<Record<string, Facts>>,
+];
+
+/** The evaluation after these states of ledger, 10 s apart. All other units run, unless `onAsh` says otherwise. */
+const evaluateSequence = (site: World, ...sequence: readonly LedgerStates[]): Cluster =>
+  evaluateWorld(
+    sequence.reduce((before, states) => {
+      const next = NODES.reduce(
+        (world, node, index) => {
+          const factsOf = (name: string) =>
+            name === 'ledger' ? states[index] : index === 0 ? states[3]?.[name] : {};
+          const units = site.topology.services.map(({ name }) => makeUnit(name, factsOf(name)));
+          return withSnapshot(world, node, units, NODE_CLOCK_MS + world.nowMs - START_MS);
+        },
+        advanceClock(before, 10_000),
+      );
+      return { ...next, previous: evaluateWorld(next) };
+    }, site),
+  );
+
+const target = (node: string, service = 'ledger') => ({ kind: 'instance', service, node }) as const;
+const plan = (cluster: Cluster, verb: Verb, node: string, service?: string) =>
+  planAction({ cluster, sudo: false, verb, target: target(node, service) });
+const causes = ({ causes: all }: Cluster) => all.map(({ kind, where }) => `${kind} ${where}`);
+
+test.each([
+  ['/run/systemd/system/a.service.d/50-pacemaker.conf', 'Pacemaker'],
+  ['/etc/systemd/system/a.service.d/x.conf /run/systemd/system/a.service.d/reactor.conf', 'drbd-reactor'],
+  ['/etc/systemd/system/a.service.d/50-pacemaker.conf', undefined],
+  ['/run/systemd/system/a.service.d/my-reactor.conf', undefined],
+])('derives from the drop-ins %s that the cluster manager is %s', (paths, manager) => {
+  const [facts] = parseShow(`Id=a.service\nActiveState=active\nSubState=running\nDropInPaths=${paths}\n\n`);
+  expect(facts).toMatchObject({ manager });
+});
+
+describe.each([
+  ['Pacemaker', pacemaker, MANAGED],
+  ['a script', siteWith(), STARTED_BY_HAND],
+])('a single-copy service whose node is chosen by %s', (_, site, running) => {
+  test('is healthy on one node, and its move is an event', () => {
+    const before = evaluateSequence(site, [running, DISABLED, DISABLED]);
+    const moved = evaluateSequence(site, [running, DISABLED, DISABLED], [DISABLED, running, DISABLED]);
+    for (const cluster of [before, moved]) {
+      expect(cluster.headline).toMatchObject({ verdict: 'ok' });
+      expect(cluster.headline.cause).toBeUndefined();
+      expect(plannedSteps(cluster)).toEqual([]);
+    }
+    expect(reasonText(moved.services.get('ledger')?.reason)).toMatch(/^on birch/);
+    expect(diffEvents(before, moved, 0).map(({ reason }) => reason)).toEqual(['moved from ash to birch']);
+  });
+
+  test('is only a warning where it has failed, while it runs elsewhere', () => {
+    const cluster = evaluateSequence(site, [FAILED, running, DISABLED]);
+    expect(cluster.headline.sentence).toBe('ledger has failed on ash.');
+    expect([cluster.verdict, fixActions(cluster)]).toEqual(['ok', []]);
+  });
+
+  test.each<[string, LedgerStates[], string]>([
+    [
+      'stopped',
+      [
+        [running, DISABLED, DISABLED],
+        [DISABLED, DISABLED, DISABLED],
+      ],
+      'stopped ledger on ash',
+    ],
+    [
+      'failed',
+      [
+        [running, DISABLED, DISABLED],
+        [FAILED, FAILED, DISABLED],
+      ],
+      'failed ledger on ash, birch',
+    ],
+    ['never seen to run', [[DISABLED, DISABLED, DISABLED]], 'stopped ledger on ash, birch, cedar'],
+  ])('is down when it runs nowhere, and no step starts it: %s', (_name, sequence, cause) => {
+    const cluster = evaluateSequence(site, ...sequence);
+    expect([cluster.verdict, ...causes(cluster)]).toEqual(['down', cause]);
+    expect(cluster.headline.users).toContain('No bookings');
+    expect(fixActions(cluster)).toEqual([]);
+    expect(plannedSteps(cluster).at(-1)?.why).toMatch(/Pacemaker .* may run it twice|is disabled on/);
+  });
+
+  test('is not known to be down before all nodes have answered', () => {
+    const cluster = evaluateWorld(withSnapshot(site, 'birch', [makeUnit('ledger', DISABLED)]));
+    expect([cluster.services.get('ledger')?.verdict, ...causes(cluster)]).toEqual(['unknown']);
+  });
+
+  test('is down when its only running copy is frozen, although standbys exist', () => {
+    const cluster = evaluateSequence(site, [{ ...running, isFrozen: true }, DISABLED, DISABLED]);
+    expect(cluster.services.get('ledger')?.verdict).toBe('down');
+    expect(cluster.headline.users).toContain('No bookings');
+  });
+
+  test('has a fault when a second copy runs, until one is stopped', () => {
+    const sequence: LedgerStates[] = [
+      [running, DISABLED, DISABLED],
+      [running, STARTED_BY_HAND, DISABLED],
+      [running, STARTED_BY_HAND, DISABLED],
+    ];
+    const cluster = evaluateSequence(site, ...sequence);
+    expect(cluster.headline.sentence).toBe('ledger runs more than once: on ash and birch.');
+    expect(fixActions(cluster)).toEqual([]);
+    expect(evaluateSequence(site, ...sequence, [running, DISABLED, DISABLED]).verdict).toBe('ok');
+  });
+
+  test('has a fault when both sides of a split have started it', () => {
+    const cluster = evaluateSequence(
+      site,
+      [running, DISABLED, DISABLED],
+      [running, running, DISABLED],
+      [running, running, DISABLED],
+    );
+    expect(causes(cluster)).toEqual(['duplicate-instance ledger on ash, birch']);
+  });
+
+  test('is not reported as a duplicate when the new node reports a move before the old node', () => {
+    const justStarted = { ...running, activeEnterMs: NODE_CLOCK_MS + 19_000 };
+    const sequence: LedgerStates[] = [
+      [running, DISABLED, DISABLED],
+      [running, justStarted, DISABLED],
+    ];
+    expect(evaluateSequence(site, ...sequence).verdict).toBe('ok');
+    expect(evaluateSequence(site, ...sequence, [DISABLED, justStarted, DISABLED]).verdict).toBe('ok');
+  });
+
+  test('is restarted only where it runs, and a start elsewhere requires the typed name', () => {
+    const cluster = evaluateSequence(site, [DISABLED, running, DISABLED]);
+    const targets = NODES.map((node) => target(node));
+    const rollout = planRollout({
+      cluster,
+      sudo: false,
+      verb: 'restart',
+      name: 'ledger',
+      batch: 1,
+      targets,
+    });
+    expect(rollout.steps.map((step) => [step.plan.target.node, step.plan.hazards?.length])).toEqual([
+      ['birch', 1],
+    ]);
+    expect(rollout.leftOut.map((one) => one.target.node)).toEqual(['ash', 'cedar']);
+    expect(plan(cluster, 'start', 'ash')).toMatchObject({ confirmationText: 'ledger', refusals: [] });
+  });
+
+  test('adds a hazard to the restart of a unit that would start a second copy through Wants=', () => {
+    const cluster = evaluateSequence(site, [DISABLED, running, DISABLED]);
+    expect(plan(cluster, 'restart', 'ash', 'shop').hazards?.join()).toContain('ledger');
+    expect(plan(cluster, 'restart', 'birch', 'shop').hazards).toBeUndefined();
+  });
+});
+
+describe('Pacemaker', () => {
+  const cluster = evaluateSequence(pacemaker, [MANAGED, DISABLED, DISABLED]);
+
+  test.each<[Verb, string]>([
+    ['restart', 'ash'],
+    ['stop', 'ash'],
+    ['kill', 'ash'],
+    ['start', 'birch'],
+    ['restart', 'birch'],
+  ])('is named in a hazard for a %s of its resource on %s', (verb, node) => {
+    expect(plan(cluster, verb, node)).toMatchObject({
+      confirmationText: 'ledger',
+      hazards: [expect.stringContaining('Pacemaker decides where ledger runs')],
+    });
+  });
+
+  test('is named when it has stopped a unit that is enabled', () => {
+    const stopped = { ...STOPPED, unitFile: 'enabled' };
+    const down = evaluateSequence(
+      pacemaker,
+      [{ ...MANAGED, unitFile: 'enabled' }, stopped, stopped],
+      [stopped, stopped, stopped],
+    );
+    expect(down.headline.sentence).toContain('Pacemaker runs it on no node');
+    expect(fixActions(down)).toEqual([]);
+  });
+
+  test('keeps control of its crash-looping resource: no automatic fix is proposed', () => {
+    const looping = {
+      ...MANAGED,
+      active: 'activating',
+      sub: 'auto-restart',
+      result: 'exit-code',
+      restarts: 3,
+    };
+    expect(fixActions(evaluateSequence(pacemaker, [looping, DISABLED, DISABLED]))).toEqual([]);
+  });
+
+  test.each(['pacemaker', 'corosync'])(
+    'may move resources when %s restarts, which is a hazard on every node',
+    (name) => {
+      expect(plan(cluster, 'restart', 'ash', name).hazards).toEqual([
+        'Pacemaker stops or moves what it runs on ash',
+      ]);
+      expect(plan(cluster, 'restart', 'birch', name).confirmationText).toBe(name);
+    },
+  );
+
+  test('is restarted by the automatic fix without a hazard if it is stopped', () => {
+    const stopped = evaluateSequence(pacemaker, [DISABLED, MANAGED, DISABLED, { pacemaker: STOPPED }]);
+    expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('ash', 'pacemaker') }]);
+    expect(plan(stopped, 'restart', 'ash', 'pacemaker').hazards).toBeUndefined();
+  });
+
+  test('may run a clone on several nodes, whose lost copy is a fault', () => {
+    const grown: LedgerStates[] = [
+      [MANAGED, MANAGED, DISABLED],
+      [MANAGED, MANAGED, MANAGED],
+    ];
+    expect(evaluateSequence(pacemaker, ...grown).headline.verdict).toBe('ok');
+    const missingOneCopy = evaluateSequence(pacemaker, ...grown, [MANAGED, DISABLED, MANAGED]);
+    expect([missingOneCopy.verdict, ...causes(missingOneCopy), ...fixActions(missingOneCopy)]).toEqual([
+      'degraded',
+      'stopped ledger on birch',
+    ]);
+  });
+
+  test('has two copies of a resource reported as a duplicate after a move, or after Pacemaker stopped on one node', () => {
+    const duplicateCauses = ['duplicate-instance ledger on ash, birch'];
+    expect(
+      causes(
+        evaluateSequence(
+          pacemaker,
+          [MANAGED, DISABLED, DISABLED],
+          [DISABLED, MANAGED, DISABLED],
+          [MANAGED, MANAGED, DISABLED],
+        ),
+      ),
+    ).toEqual(duplicateCauses);
+    expect(
+      causes(evaluateSequence(pacemaker, [MANAGED, MANAGED, DISABLED, { pacemaker: STOPPED }])),
+    ).toContain(duplicateCauses[0]);
+  });
+});
+
+describe('a service without a cluster manager', () => {
+  const enabled = { unitFile: 'enabled' };
+
+  test('has a fault where it is stopped, also if it ran disabled on all nodes', () => {
+    expect(
+      evaluateSequence(siteWith(), [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND]).headline.verdict,
+    ).toBe('ok');
+    expect(
+      plan(
+        evaluateSequence(siteWith(), [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND]),
+        'restart',
+        'ash',
+      ).confirmationText,
+    ).toBeUndefined();
+    expect(
+      causes(
+        evaluateSequence(
+          siteWith(),
+          [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND],
+          [STARTED_BY_HAND, DISABLED, STARTED_BY_HAND],
+        ),
+      ),
+    ).toEqual(['stopped ledger on birch']);
+  });
+
+  test('is not a duplicate when it is started on one node after another', () => {
+    const justStarted = { ...STARTED_BY_HAND, activeEnterMs: NODE_CLOCK_MS + 1000 };
+    expect(
+      evaluateSequence(siteWith(), [justStarted, DISABLED, DISABLED], [justStarted, justStarted, justStarted])
+        .verdict,
+    ).toBe('ok');
+  });
+
+  test('is started by the automatic fix only where it is enabled, even on a node with Pacemaker', () => {
+    const stopped = evaluateSequence(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
+    expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('birch') }]);
+    const disabled = evaluateSequence(siteWith(), [enabled, DISABLED, enabled]);
+    expect([causes(disabled), fixActions(disabled)]).toEqual([['stopped ledger on birch'], []]);
+    expect(plannedSteps(disabled)[0]?.why).toContain('ledger is disabled on birch');
+  });
+
+  test('has a fault where it is stopped, if an enabled unit starts it at boot', () => {
+    const response = [
+      {
+        unit: 'shop.service',
+        requires: [],
+        wants: ['ledger.service'],
+        bindsTo: [],
+        after: [],
+      },
+    ];
+    const site = withObservations(
+      siteWith(),
+      NODES.map((node) => ({ kind: 'relations', node, response })),
+    );
+    expect(causes(evaluateSequence(site, [STARTED_BY_HAND, DISABLED, STARTED_BY_HAND]))).toEqual([
+      'stopped ledger on birch',
+    ]);
+  });
+});
+
+test('restarting a stopped unit without [Install] is a hazard while it runs on another node', () => {
+  const running = { unitFile: 'static' };
+  const off = { ...STOPPED, unitFile: 'static' };
+  expect(plan(evaluateSequence(siteWith(), [running, off, off]), 'restart', 'birch').hazards).toEqual([
+    'ledger is stopped on birch, and runs elsewhere: it may be meant to run once',
+  ]);
+  expect(plan(evaluateSequence(siteWith(), [off, off, off]), 'restart', 'birch').hazards).toBeUndefined();
+});

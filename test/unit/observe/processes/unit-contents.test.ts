@@ -1,0 +1,63 @@
+/** Tests the detection of what a restart would affect: the processes and sockets of a unit, and folders on tmpfs. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { parseParts } from '../../../../src/observe/collect/parts.ts';
+import { memoryFoldersIn } from '../../../../src/observe/host/shutdown.ts';
+import { CONTENTS_PARTS, parseContents } from '../../../../src/observe/processes/unit-contents.ts';
+import { makeUnit } from '../../diagnose/world.ts';
+
+/** From Debian 12, twelve seconds after a web page has launched a worker. */
+const OUTPUT = readFileSync(new URL('../../../fixtures/systemd/unit-contents.out', import.meta.url), 'utf8');
+
+/** Parses the output for these units, given as the main process id by unit name. */
+const parse = (mainPids: Readonly<Record<string, number>>, output = OUTPUT) =>
+  parseContents(
+    parseParts(output, CONTENTS_PARTS).parts,
+    Object.entries(mainPids).map(([name, mainPid]) => makeUnit(name, { unit: `${name}.service`, mainPid })),
+  );
+
+it('finds the programs and sockets of each unit', () => {
+  expect(parse({ 'php8.2-fpm': 46, 'postgresql@15-main': 134, containerd: 51 })).toMatchObject([
+    {
+      programs: ['php-fpm8.2', 'php'],
+      detached: ['php'],
+      listensOnNetwork: false,
+      sockets: ['/run/php/php8.2-fpm.sock'],
+    },
+    {
+      programs: ['postgres'],
+      detached: [],
+      listensOnNetwork: true,
+      sockets: ['/run/postgresql/.s.PGSQL.5432'],
+    },
+    { detached: ['containerd-shim'], listensOnNetwork: false },
+  ]);
+});
+
+it('ignores a detached process that has only just started', () => {
+  expect(parse({ 'php8.2-fpm': 46 }, OUTPUT.replace(' 12 php8.2', ' 4 php8.2'))).toMatchObject([
+    { detached: [] },
+  ]);
+});
+
+it('does not guess which instance of a template owns a socket', () => {
+  expect(parse({ 'postgresql@15-main': 134, 'postgresql@15-other': 2 })).toMatchObject([
+    { sockets: [] },
+    { sockets: [] },
+  ]);
+});
+
+it('lists tmpfs folders that hold data, except those meant to be temporary', () => {
+  const standardMounts = [' Used Mounted on', '    0 /tmp', '    0 /dev', ' 1052 /dev/shm', '  164 /run'];
+  const temporary = [
+    '/dev/shm/qb-712-730-9-x1YzAb',
+    '90000 /var/cache/nginx',
+    ' 9000 /run/user/0',
+    '   28 /srv/keys',
+  ];
+  expect(memoryFoldersIn([...standardMounts, ...temporary])).toEqual([]);
+  expect(memoryFoldersIn(['/dev/shm/uploads', ...standardMounts, ' 1024 /srv/new files'])).toEqual([
+    '/dev/shm/uploads',
+    '/srv/new files',
+  ]);
+});
