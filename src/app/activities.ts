@@ -14,7 +14,7 @@ import type { App } from './app.ts';
 const FIRST_PAUSE_MS = 1000;
 const PAUSE_MS = 3000;
 
-/** Returns the function that stops the reading. */
+/** Polls the nodes whose processes are on the screen into the store. Returns the function that stops this. */
 export const pollVisibleProcesses = (app: App): (() => void) => {
   const { store } = app;
   const readers = new Map<NodeName, AbortController>();

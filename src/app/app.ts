@@ -114,6 +114,7 @@ export const createApp = (options: AppOptions): App => {
   /** The problems of the files as they are now, if they are invalid. */
   let invalidStatus: ConfigStatus | undefined;
   const listeners = new Set<(config: Config) => void>();
+  /** The stricter of the restrictions in the current and the pending configuration. */
   const policy: Policy = {
     get readOnly() {
       return config.readOnly || pendingConfig?.readOnly === true;
@@ -138,6 +139,7 @@ export const createApp = (options: AppOptions): App => {
   const measureLoad = options.ignoresConsoleLoad
     ? undefined
     : createLoadMeter(clock, () => session.behindMs());
+  /** Adds the batch to the store, which evaluates the cluster again. An empty batch only advances the time. */
   const evaluateNow = (batch: readonly Observation[]): readonly Observation[] => {
     const before = store.getState();
     const observations = dispatchObserved(store, batch, { nowMs: clock.now(), load: measureLoad?.() });
@@ -210,7 +212,10 @@ export const createApp = (options: AppOptions): App => {
     shutdowns.add(trackedShutdown);
   };
 
-  /** Keeps the connections of unchanged nodes: some were opened with a password that would have to be typed again. */
+  /**
+   * Adapts the ssh connections to the new configuration. If the ssh settings are the same, unchanged nodes keep theirs,
+   * because some were opened with a password that would have to be typed again.
+   */
   const reconnect = (previous: Config): void => {
     if (connections !== undefined && config.ssh.enabled && isSameSsh(previous, config)) {
       connections.update(sshNodesOf(config.inventory));
@@ -282,7 +287,10 @@ export const createApp = (options: AppOptions): App => {
     if (pendingConfig !== undefined) setImmediate(applyPending);
   });
 
-  /** A session that is replaced during the call returns no data, so the call is repeated on the new session. */
+  /**
+   * Runs collectors in the current session. A session that is replaced during the call returns no data, so the call is
+   * then repeated on the new one.
+   */
   const collect: App['collect'] = async (...args) => {
     const queriedSession = session;
     const data = await queriedSession.collect(...args);
@@ -395,6 +403,7 @@ const clusterPartOf = ({ topology, inventory }: Config) => ({ topology, inventor
 /** The parts of the configuration whose change needs a new session. The display and the policy adapt without one. */
 const sessionPartOf = ({ file, files, notes, ui, commands, notify, record, ...settings }: Config) => settings;
 
+/** Whether the ssh settings are equal, apart from those that only affect the commands sent over a connection. */
 const isSameSsh = (previous: Config, next: Config): boolean => {
   const connectionSettings = ({
     ssh: { sudo, sudoNeedsPassword, follow, checkRights, ...settings },

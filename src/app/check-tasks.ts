@@ -67,7 +67,7 @@ type CheckHistory = {
   readonly hangsInRow: number;
   /** How often the same failure, without a response, has been repeated. */
   readonly repeatedFailures: number;
-  /** Until enough polls agree, a long interval is not used: after the start, and for a command after each change. */
+  /** The check has passed, or failed often enough, to use a long interval. A command's new failure resets this. */
   readonly isConfirmed: boolean;
 };
 
@@ -108,13 +108,17 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
   const targetsByNode = Map.groupBy(targets, ({ node }) => node);
   const slowNodes = new Set<NodeName>();
   const unpolledIds = new Set(targets.map(({ id }) => id));
+  /** By check id, the monotonic time from which a command check may be requested again; infinite while it runs. */
   const cooldownEndsMs = new Map<string, number>();
   const idsOn = (node: NodeName, isWanted: (target: CheckTarget) => boolean): readonly string[] =>
     (targetsByNode.get(node) ?? []).filter(isWanted).map(({ id }) => id);
 
   const runUnpolled = (node: NodeName): void => void pollNow(idsOn(node, ({ id }) => unpolledIds.has(id)));
 
-  /** A node counts as lost only when all its checks are silent. So if one is silent, the others do not wait their turn. */
+  /**
+   * Runs a check for the first time. If it is slow or unanswered, the node's unpolled checks run at once, because a
+   * node counts as lost only when all its checks are silent.
+   */
   const probeFirstTime: Prober['probe'] = async (target, signal) => {
     const cancel = clock.afterActiveMs(FIRST_RESPONSE_MS, () => {
       slowNodes.add(target.node);
@@ -129,7 +133,10 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
     for (const { node, service } of targets) if (service === name) stability?.wake(node);
   };
 
-  /** A member of a group wakes the other members too, so that the old and the new leader do not appear together. */
+  /**
+   * Wakes the node if its response has changed significantly. A member of a group wakes the other members too, so that
+   * the old and the new leader do not appear together.
+   */
   const wakeOnChange = (
     target: CheckTarget,
     previous: ResponseVerdict | undefined,
@@ -232,7 +239,9 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       const services = new Set([...units].map((unit) => serviceByUnit(nodeTopology, unit)?.name));
       void pollNow(idsOn(node, ({ service }) => services.has(service)));
     },
-    /** Polls the failing checks of a node now, despite their backoff, because what they waited for may have happened. */
+    /**
+     * Polls the failing checks of a node now, despite their backoff, because what they waited for may have happened.
+     */
     recheckFailing: (node: NodeName): void => {
       const isFailing = ({ id, instance }: CheckTarget): boolean => {
         const check = cluster()

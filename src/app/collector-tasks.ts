@@ -40,12 +40,13 @@ const VIEW_CONCURRENCY = 8;
 /** A call of `collect` that waits for the next run, which fills in `data`. */
 type WaitingCaller = { readonly trigger: Trigger; readonly request: CollectRequest; data?: ViewData };
 
+/** Combines the requests of several callers: their plans are joined, and for other fields the last caller wins. */
 const mergeRequests = (callers: readonly WaitingCaller[]): CollectRequest => {
   const requests = callers.map(({ request }) => request);
   return Object.assign({}, ...requests, { plans: requests.flatMap(({ plans = [] }) => plans) });
 };
 
-/** A fault counts as new when this key changes. A recurring fault keeps its key. */
+/** Returns a key whose change makes a fault count as new. A recurring fault keeps its key. */
 const faultKey = ({ id, kind, where, recurrence }: Finding): string =>
   recurrence ? id : `${id} ${kind} ${where}`;
 
@@ -99,12 +100,14 @@ export const collectorTasks = ({
   const nodesAwaitingSnapshot = new Set<NodeName>();
   let knownFaultKeys: ReadonlySet<string> = new Set();
 
+  /** Marks a run as pending. After `reload` it is due when the cooldown ends, and otherwise at once (-Infinity). */
   const scheduleRun = (collector: CollectorState, trigger: Trigger): void => {
     const replacesPendingRun = trigger === 'fault' || trigger === 'events';
     if (collector.pending && !replacesPendingRun) return;
     const dueMs = trigger === 'reload' ? collector.lastRunMs + COLLECTOR_COOLDOWN_MS : -Infinity;
     collector.pending = { trigger, dueMs, retries: RETRIES };
   };
+  /** Starts the node's pending runs that are due, or defers them until its first snapshot is in the facts. */
   const runPending = (node: NodeName): void => {
     const dueCollectors = collectorsOn(node).filter(
       ({ pending }) => pending && pending.dueMs <= clock.monotonic(),
@@ -135,10 +138,11 @@ export const collectorTasks = ({
     return Object.assign({}, ...(await Promise.all(results)));
   };
 
-  /** A result that the facts already hold need not be evaluated or recorded. */
+  /** Whether the facts already hold this result, which then need not be evaluated or recorded. */
   const isInFacts = (observation: Observation): boolean =>
     'response' in observation &&
     isDeepStrictEqual(cluster().facts[observation.kind].get(observation.node), observation.response);
+  /** Passes the observation on, unless the facts hold it and no different one is still on its way to them. */
   const report = (collector: CollectorState, observation: Observation): void => {
     if (isInFacts(observation) && isInFacts(collector.lastObservation ?? observation)) return;
     collector.lastObservation = observation;
@@ -162,7 +166,7 @@ export const collectorTasks = ({
       (requester) => requester && VIEW_TRIGGERS.includes(requester.trigger),
     );
     const result = await (isForView ? viewQueue.add(read) : read());
-    // `feeds` names a collector that reports data which this one has read. It must run before the first result is used.
+    // `suppliesCollector` reports data that this collector has read, so it runs before the first result is used.
     if (collector.suppliesCollector && isFirstOfKind(result))
       await pollNow([taskId(node.name, collector.suppliesCollector)]);
     if (signal.aborted) return false;
@@ -204,6 +208,7 @@ export const collectorTasks = ({
     ): void => {
       for (const collector of collectorsOn(nodeCollector.node.name)) {
         if (collector.isDue?.(snapshot, previous, nodeCollector)) void pollNow([collector.id]);
+        // The trigger `reload` is used for its cooldown; no daemon-reload need have happened.
         if (collector.repeatsWhile?.(cluster(), nodeCollector.node)) scheduleRun(collector, 'reload');
       }
       runPending(nodeCollector.node.name);

@@ -1,4 +1,6 @@
-/** Reads from the audit log what the consoles have done, so that their restarts and reboots are not taken for a fault. */
+/**
+ * Reads from the audit log what the consoles have done, so that their restarts and reboots are not taken for a fault.
+ */
 
 import { isOfCluster } from '../act/audit/records.ts';
 import { readAuditSince } from '../act/audit-file/read.ts';
@@ -9,7 +11,10 @@ import type { CollectorContext } from '../observe/collect/collector.ts';
 /** An action without a recorded outcome is assumed to last this long, ms. */
 const LONGEST_ACTION_MS = 120_000;
 
-/** If the audit log cannot be read, no action is known, and every restart counts. */
+/**
+ * Returns a function that lists the audited actions on a node since a time, each with its units and its period. If the
+ * audit log cannot be read, the list is empty, so no restart is attributed to a console.
+ */
 export const consoleActionsReader =
   ({ audit, inventory, commands = [] }: Config): NonNullable<CollectorContext['readConsoleActions']> =>
   async (node, sinceMs) =>

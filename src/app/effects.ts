@@ -27,7 +27,7 @@ export type ConsoleEffectKind =
 /** The app handles all other effects. Both the app and the console handle `read-journals`. */
 type AppEffectKind = Exclude<Effect['kind'], ConsoleEffectKind> | 'read-journals';
 
-/** `session` and `links` are functions because they are replaced when the configuration changes. */
+/** `session` and `connections` are functions because they are replaced when the configuration changes. */
 type EffectParts = {
   readonly store: AppStore;
   readonly logs: ReturnType<typeof createLogSessions>;

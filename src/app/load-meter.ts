@@ -20,6 +20,7 @@ type LoadSample = {
   readonly cpuShare: number;
 };
 
+/** Averages over a full window. Missing readings count as 0, so one delay after the start has no extra weight. */
 const mean = (shares: readonly number[]): number =>
   shares.reduce((sum, share) => sum + share, 0) / AVERAGED_READINGS;
 

@@ -37,7 +37,9 @@ import { pollTasks } from './polling.ts';
 
 /** Pause before a failed check is polled again, long enough for a short packet loss to pass. */
 const RETRY_PAUSE_MS = 250;
-/** The time allowed for login and snapshot of `LOGIN_BATCH_SIZE` nodes. More nodes log in in turns, and get more time. */
+/**
+ * The time allowed for login and snapshot of `LOGIN_BATCH_SIZE` nodes. More nodes log in in turns, and get more time.
+ */
 const LOGIN_BATCH_MS = 5000;
 const LOGIN_BATCH_SIZE = 8;
 const LOGIN_MAX_MS = 60_000;
@@ -46,10 +48,13 @@ type ScheduledCollector = NodeCollector['collectors'][number];
 
 const isPeriodic = (collector: ScheduledCollector): boolean =>
   collector.everyMs !== undefined && !runsAtFault(collector);
-/** In the console, these collectors run when a feed or a snapshot shows a change. */
-const replacesFeed = ({ everyMs, isDue }: ScheduledCollector): boolean =>
+/** Whether the console runs this collector only when it sees a change. A single poll must run it explicitly. */
+const runsOnChange = ({ everyMs, isDue }: ScheduledCollector): boolean =>
   everyMs === undefined && isDue !== undefined;
-/** This collector runs after that of the log files, and again at a fault, when any new line may be a clue. */
+/**
+ * Whether this is the collector of log errors. It runs after that of the log files, and again at a fault, when any new
+ * line may be a clue.
+ */
 const reportsLogs = ({ name }: ScheduledCollector): boolean => name === 'logErrors';
 
 export type PollOnceOptions = {
@@ -173,7 +178,7 @@ const createCheckRounds = ({ config, context, targets, poller, results }: PollRu
     if (unconfirmedChecks.length > 0 && !stopped.aborted) await pollAgain(unconfirmedChecks, polls + 1);
   };
 
-  /** Resolves with one check that has passed for each node that has one. */
+  /** Repeats all checks until their results are confirmed. Resolves with one passed check for each node with one. */
   const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
     let unconfirmedChecks = targets;
     for (let polls = 1; unconfirmedChecks.length > 0 && !stopped.aborted; polls += 1) {
@@ -222,10 +227,12 @@ const pollNode = async (
   if (failsAllChecks && !(await takeSnapshot())) return;
   await runCollectors(poller, host, (collector) => isPeriodic(collector) && !reportsLogs(collector));
   // These run afterwards, because sshd may allow only one session.
-  await runCollectors(poller, host, (collector) => replacesFeed(collector) || reportsLogs(collector));
+  await runCollectors(poller, host, (collector) => runsOnChange(collector) || reportsLogs(collector));
 };
 
-/** Reads more evidence from the nodes that have a fault, or are suspected of one. Resolves with the final evaluation. */
+/**
+ * Reads more evidence from the nodes that have a fault, or are suspected of one. Resolves with the final evaluation.
+ */
 const diagnoseNodes = async (
   { poller, evaluator }: PollRun,
   hosts: readonly NodeCollector[],
@@ -249,6 +256,7 @@ const diagnoseNodes = async (
   return evaluator.evaluatePending();
 };
 
+/** Runs the checks, the snapshots, the collectors and the diagnostics, and resolves with the final evaluation. */
 const pollAndEvaluate = async (run: PollRun): Promise<Cluster> => {
   const { config, context, targets, nodes } = run;
   const { pendingObservations, evaluatePending } = run.evaluator;
@@ -342,6 +350,7 @@ export const pollOnce = async (
     pollNow: async () => {},
   });
   const poller = createPoller({
+    // With an infinite interval, a task runs only when `pollNow` requests it.
     tasks: tasks.all.map(({ id, run }) => ({ id, run, intervalMs: Infinity })),
     clock,
     random,
@@ -359,7 +368,7 @@ export const pollOnce = async (
   }
 };
 
-/** A single poll has no interval. Results are evaluated by the time that the whole command took. */
+/** Removes the check's own interval, so that the age of its result is measured against the whole poll's duration. */
 const withoutInterval = (target: CheckTarget): CheckTarget => {
   const { intervalMs: _intervalMs, ...spec } = target.spec;
   return { ...target, spec };

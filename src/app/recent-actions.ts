@@ -24,7 +24,7 @@ export type RecentActionsOptions = {
   readonly collect: Collect;
 };
 
-/** The audit file is read only now and then, so actions that were just sent from here are taken from the state. */
+/** Returns the commands of the actions in the state. The last read of the audit file may not include them yet. */
 export const sentCommands = ({ rollouts }: AppState) =>
   actionsOf(rollouts).map(({ plan, startedAtMs }) => ({
     node: plan.target.node,

@@ -282,6 +282,7 @@ export const createSession = ({
     state: store.getState,
     collect: tasks.collect,
   });
+  /** The wait of the newest `showPlan` call. The end of an older wait must not mark a newer plan as verified. */
   let latestWait: Promise<unknown> | undefined;
   const showPlan = async (request: PlanRequest): Promise<void> => {
     const rolloutPlan = plan(request);
@@ -298,6 +299,7 @@ export const createSession = ({
   };
 
   let stopWatchingAudit: (() => void) | undefined;
+  /** Reads maintenance and failed attempts from the audit file into the facts, unless the session has stopped. */
   const observeAudit = async (): Promise<void> => {
     const observations = await readAuditFacts(config, clock.now(), onProblem, facts());
     if (stopWatchingAudit !== undefined) for (const observation of observations) observe(observation);

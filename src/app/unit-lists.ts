@@ -22,7 +22,7 @@ const PREVIEW_LINES = 60;
 
 const isUnitsViewOpen = ({ ui }: AppState): boolean => topFrame(ui).view === 'units';
 
-/** `close` stops querying the nodes. */
+/** Polls the unit lists, and follows the selected unit's log, into the store until `close` is called. */
 export const pollUnitLists = (app: App, clock: Clock) => {
   const { store } = app;
   const listByNode = new Map<NodeName, UnitList>();
@@ -30,13 +30,14 @@ export const pollUnitLists = (app: App, clock: Clock) => {
   let log: UnitLog | undefined;
   let previewTarget: { node: NodeName; unit: string; cancel?: CancelTimer } = { node: '', unit: '' };
 
+  /** Copies the lists and the log to the store if they have changed, and the operator has not paused them. */
   const publish = (): void => {
     const { unitLists, unitLog, pausedData } = store.getState();
     const hasChanged =
       listByNode.size !== unitLists.size ||
       [...listByNode].some(([node, list]) => unitLists.get(node) !== list);
     const updatesLists = !pausedData && hasChanged;
-    // A paused (`held`) screen keeps its lines until the cursor moves, which clears `log`.
+    // A paused screen keeps its lines until the cursor moves, which clears `log`.
     const isLogFrozen = pausedData && log && unitLog?.lines.length;
     const updatesLog = log !== unitLog && !isLogFrozen;
     if (updatesLists || updatesLog)

@@ -122,7 +122,7 @@ const untilUnitFacts = async (
   return kind === 'value';
 };
 
-/** `close` ends all waits, so that nothing is planned or sent afterwards. */
+/** Returns the handlers that preview and run such an action. After `close`, nothing more is planned or sent. */
 export const unwatchedUnitEffects = (app: App, clock: Clock) => {
   const closeController = new AbortController();
   const refuse = (reason: string): void => app.store.dispatch({ kind: 'refused', reason });

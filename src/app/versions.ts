@@ -42,7 +42,7 @@ const intervalMs = (state: AppState, snapshot: NodeUnits, lastReading: Reading):
   return Math.max(WHILE_DISPLAYED.everyMs, WHILE_DISPLAYED.perNodeMs * state.inventory.nodes.length);
 };
 
-/** Returns the function that stops the reading. */
+/** Reads the versions of each node into the store when they are due. Returns the function that stops this. */
 export const pollVersions = (app: App, clock: Clock): (() => void) => {
   const { store } = app;
   const readings = new Map<NodeName, Reading>();
@@ -75,6 +75,7 @@ export const pollVersions = (app: App, clock: Clock): (() => void) => {
     )
       store.dispatch({ kind: 'loaded', data: { versions: new Map(versions).set(node, nodeVersions) } });
   };
+  /** Returns the monotonic time at which the node is due. The values -1 and 0 sort before every real time. */
   const dueMs = (state: AppState, node: NodeName): number => {
     const snapshot = state.facts.units.get(node);
     const lastReading = readings.get(node);

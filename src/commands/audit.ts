@@ -142,6 +142,7 @@ export const command = defineCommand({
     const path = flags.file ?? readConfig(context).audit.file;
     const { entries, invalidLineCount } = await readEntries(resolve(cwd, path), context);
     const filter = { ...flags, sinceMs: flags.since?.(clock.now()) };
+    // Without --lines, the slice begins at 0 and keeps all entries.
     const selectedEntries = entries
       .filter((entry) => matchesAuditFilter(entry, filter))
       .slice(-(flags.lines ?? 0));

@@ -31,7 +31,7 @@ const openPrivate = (file: string): { readonly handle: number; readonly size: nu
   }
 };
 
-/** Writes at once, so that the last lines before a crash are kept. Throws if the file cannot be written. */
+/** Opens the log, or throws. Its writes are synchronous, so that the last lines before a crash are kept. */
 const openDebugLog = ({ file, now, maxBytes = MAX_BYTES }: Options) => {
   let openFile: ReturnType<typeof openPrivate> | undefined = openPrivate(file);
   const close = (): void => {

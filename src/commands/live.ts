@@ -21,7 +21,7 @@ export const connect = (
   only?: readonly NodeName[],
   onState: Parameters<typeof createSshPool>[0]['onState'] = () => {},
 ): SshPool => {
-  const nodes = sshNodesOf(inventory).filter(({ name }) => only?.includes(name) ?? true);
+  const nodes = sshNodesOf(inventory).filter(({ name }) => only === undefined || only.includes(name));
   return (network?.createSshPool ?? createSshPool)({ nodes, ssh, runtimeDir: tmpdir(), clock, onState });
 };
 
@@ -65,7 +65,10 @@ export const loginMs = (nodes: number): number => FIRST_DATA_MS * Math.ceil(node
 export const firstDataMs = ({ inventory }: Config): number =>
   Math.min(FIRST_DATA_MAX_MS, loginMs(inventory.nodes.length));
 
-/** `util.aborted` would never resolve for a signal of `AbortSignal.any` that has been garbage-collected. */
+/**
+ * Resolves when the signal aborts. `util.aborted` is not used, because it would never resolve for a signal of
+ * `AbortSignal.any` that has been garbage-collected.
+ */
 export const untilAborted = async (signal: AbortSignal): Promise<void> => {
   if (!signal.aborted) await once(signal, 'abort');
 };

@@ -21,8 +21,8 @@ export const hasConfig = (context: CommandContext): boolean =>
   candidateFiles(context).some((path) => existsSync(path));
 
 /**
- * Reads the configuration without throwing. For a reload, `found` is the file in use: searching again could switch to
- * another cluster while that file is missing for a moment.
+ * Reads the configuration without throwing. For a reload, `configFile` is the file in use: searching again could switch
+ * to another cluster while that file is missing for a moment.
  */
 export const tryConfig = (
   { env, cwd, home, flags, stdout }: CommandContext,
@@ -55,6 +55,7 @@ export const tryConfig = (
 export const readConfig = (context: CommandContext, discovered?: LoadOptions['discovered']): Config => {
   const loaded = tryConfig(context, undefined, discovered);
   if (!loaded.ok) throw wrongConfig(loaded.problems);
+  // The call after a discovery reads the same files again, so it does not repeat their notes.
   const notes = discovered === undefined ? (loaded.config.notes ?? []) : [];
   for (const note of notes) context.stderr.write(`plasmatop: ${formatProblems([note])}\n`);
   if (!loaded.config.isFleet || context.takesFleet) return loaded.config;
@@ -110,6 +111,7 @@ export const loadConfigWithServices = async (
   giveUp?: AbortSignal,
 ): Promise<Config> => {
   const config = await loadOrDiscoverConfig(context, giveUp);
+  // The message is empty because a failed discovery has already printed its reason.
   if (hasNoServices(config)) throw new Refusal('', exitCode.config);
   return config;
 };

@@ -289,6 +289,7 @@ const printOnce = async (
     const { entries = [], problem } = journal ?? {};
     const fileQuery = { ...queryFor(part, clock.now()), showsFailures: true };
     const files = shell && (await readFiles(shell, ownersOn(config, part.node), fileQuery));
+    // `shed` counts the lines that a live feed drops. A single read drops none.
     const batch = { node: part.node, entries: [...entries, ...(files?.entries ?? [])], shed: 0 };
     onBatch(batch, problem ? { state: 'failed', ...problem } : { state: 'read' });
   };
@@ -335,6 +336,7 @@ const followUntilStopped = async (
 ): Promise<number> => {
   const { clock, stdout, stderr, stopped } = context;
   const sourceByNode = new Map<NodeName, LogSource>();
+  /** The batches that are held back to be sorted together; undefined once they have been printed. */
   let firstBatches: LogBatch[] | undefined = [];
   const writeLines = droppingWriter(stdout, stderr);
   const write = (rows: readonly LogRow[]): void => writeLines(print(rows), rows.length);

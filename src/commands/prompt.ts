@@ -46,7 +46,9 @@ const discardTypeahead = ({ stdin, stopped }: CommandContext): Promise<void> =>
     timer.start(QUIET_MS, end);
   });
 
-/** Prompts on stderr. Resolves with true only for an explicit yes or, if `requiredName` is set, for exactly that text. */
+/**
+ * Prompts on stderr. Resolves with true only for an explicit yes or, if `requiredName` is set, for exactly that text.
+ */
 export const promptConfirmation = async (
   context: CommandContext,
   requiredName: string | undefined,

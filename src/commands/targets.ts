@@ -30,7 +30,7 @@ export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, na
   ssh.enabled && nodeByName(inventory, name)?.ssh !== undefined;
 
 /**
- * Parses `NAME` or `NAME@NODE`. In the result, `of` is the service or step with this short name or unit name, or
+ * Parses `NAME` or `NAME@NODE`. In the result, `owner` is the service or step with this short name or unit name, or
  * undefined if there is none. If several services share the unit, the node decides.
  */
 export const parseUnitArg = (arg: string, config: ClusterConfig) => {
@@ -114,6 +114,7 @@ const refuseOneOfSeveral = (topology: Topology, arg: string): void => {
   throw refusal(`${unit} is one of several units of ${service.name}`, `Name the service: ${service.name}`);
 };
 
+/** Resolves one argument: `@TAG`, `NODE`, `NAME` or `NAME@NODE`, where NAME is a service or a first-boot step. */
 const readTarget = (
   verb: Verb,
   arg: string,
@@ -123,6 +124,7 @@ const readTarget = (
   const { topology, inventory } = config;
   const wholeNodes = (conflictText: string): readonly ActionTarget[] => {
     const nodes = resolveNodeArg(arg, inventory);
+    // The name is empty because only the refusal of a first-boot step uses it.
     checkKind(verb, 'node', '', nodes);
     if (nodeArgs.length > 0) throw refusal(`${arg} ${conflictText}`, 'Remove --node.');
     return nodes.map((node) => ({ kind: 'node', node }));

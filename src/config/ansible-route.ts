@@ -71,7 +71,10 @@ const parseSshArgs = (args = ''): readonly string[] => {
   }).filter((option) => !SESSION_ONLY.test(option));
 };
 
-/** The old spelling `ansible_ssh_KEY` wins over `ansible_KEY`, wherever each of the two is set. */
+/**
+ * Returns the value of a connection variable. The old spelling `ansible_ssh_KEY` wins over `ansible_KEY`, wherever each
+ * of the two is set.
+ */
 const connectionVar = (vars: AnsibleVars, key: string): string | undefined => vars[`ssh_${key}`] ?? vars[key];
 
 /** Returns the options in the order of Ansible's command line, of which ssh takes the first value. */
@@ -85,7 +88,7 @@ const sshOptionsOf = (vars: AnsibleVars): readonly string[] => [
   ...parseSshArgs(vars.ssh_extra_args),
 ];
 
-/** Throws if the options contradict each other. */
+/** Whether the options lead through a jump host. Throws if they contradict each other. */
 const hasJumpHost = (name: string, options: readonly string[]): boolean => {
   // After ProxyJump=none, ssh still takes a ProxyCommand, but no jump host.
   const [jump = '', ...laterJumps] = options.filter((option) => /^proxyjump=/iu.test(option));
@@ -127,7 +130,9 @@ const sshDestination = (name: string, address: string, options: readonly string[
   return target;
 };
 
-/** Throws a `NodeListError` if the route is unknown. `addNote` gets the ignored settings, which cannot change the host. */
+/**
+ * Throws a `NodeListError` if the route is unknown. `addNote` gets the ignored settings, which cannot change the host.
+ */
 export const ansibleNodeEntry = (
   name: string,
   vars: AnsibleVars,
@@ -146,6 +151,7 @@ export const ansibleNodeEntry = (
   const target = sshDestination(name, address, options);
   // Switches and other devices have a local connection, too: their actions must not run here.
   const isThisHost = connection === 'local' && ['localhost', '127.0.0.1'].includes(address);
+  // As in the configuration, `false` means that the node gets no ssh.
   const ssh = isThisHost ? THIS_HOST : isSsh && target;
   if (!ssh)
     addNote(new NodeListError(`hosts with the connection ${connection} get no ssh`, CONFIGURE_SSH_REMEDY));

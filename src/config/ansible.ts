@@ -183,7 +183,9 @@ const readYaml = (topLevel: Pairs, { ensureGroup, addHosts }: InventoryBuilder):
   for (const [name, body] of topLevel) readGroup(name, body);
 };
 
-/** The groups in the order in which Ansible applies their variables: parents before children, then by priority and name. */
+/**
+ * The groups in the order in which Ansible applies their variables: parents before children, then by priority and name.
+ */
 const groupsByPrecedence = ({ groups }: InventoryBuilder): readonly Group[] => {
   const depths = new Map<Group, number>();
   const path: Group[] = [];
@@ -198,6 +200,7 @@ const groupsByPrecedence = ({ groups }: InventoryBuilder): readonly Group[] => {
       );
     }
     path.push(group);
+    // `all` has the depth 0, and is the implicit parent of every other group.
     const depth = 1 + Math.max(group.name === 'all' ? -1 : 0, ...[...group.parents].map(depthOf));
     path.pop();
     depths.set(group, depth);
@@ -220,6 +223,7 @@ const readHosts = (path: string, text: string, builder: InventoryBuilder): void 
 
 /** Reads the files of the inventory at `path`. It collects their paths, and a note on each part that is skipped. */
 const createFileReader = (path: string) => {
+  // `PATH/.` exists only if the path is a folder.
   const folder = existsSync(`${path}/.`) ? path : dirname(path);
   const files = [join(folder, 'group_vars'), join(folder, 'host_vars')];
   const notes = new Map<string, NodeListError>();
@@ -244,6 +248,7 @@ const createFileReader = (path: string) => {
       else onFile(file, content.text);
     } catch (error) {
       if (!(error instanceof NodeListError)) throw error;
+      // Only `needsAnsibleError` gives this remedy.
       const isSkippable = error.remedy === EXPORT_REMEDY;
       if (!isSkippable) throw Object.assign(error, { file: error.file ?? file });
       addNote(error, file);
@@ -282,7 +287,10 @@ const noteExternalSettings = ({ env, cwd, home }: Environment, { folder, addNote
     if (cwd !== folder && existsSync(join(cwd, name))) addNote(externalSettingNote(`./${name}`));
 };
 
-/** A selector is `[user@]host` or `[user@]@tag`. A tag may select any host, because the configuration can add tags. */
+/**
+ * Whether an item of `--nodes` may select the host. A selector is `[user@]host` or `[user@]@tag`. A tag may select any
+ * host, because the configuration can add tags.
+ */
 const maySelect = (selector: string, host: string): boolean =>
   /(?:^|@)@/u.test(selector) || selector.split('@').at(-1) === host;
 

@@ -195,7 +195,7 @@ const readSshConfig = ({ settings: { ssh }, resolvePath, files }: Context): stri
   });
 };
 
-/** Returns undefined for a name without a slash, which is looked for in the operator's PATH. */
+/** The absolute path of the notification program; undefined for a name without a slash, which is looked for in PATH. */
 const resolveNotifyProgram = ({ settings, files }: Context): string | undefined => {
   const [program] = settings.notify.command;
   return program?.includes('/') ? files.program(program, ['notify', 'command']) : undefined;
@@ -259,7 +259,10 @@ const notifySettings = (
   command: program === undefined ? notify.command : notify.command.with(0, program),
 });
 
-/** A topology needs no trust if a flag names it, or if it was discovered and so has only checks of known software. */
+/**
+ * Returns the topology if its checks need the operator's trust. They need none if a flag names the topology, or if it
+ * was discovered and so has only checks of known software.
+ */
 const untrustedTopology = ({ topologyFile }: LoadOptions, topology: Topology): Topology | undefined =>
   topologyFile === undefined && !topology.isDiscovered ? topology : undefined;
 

@@ -1,4 +1,7 @@
-/** Reads the schedule of the checks from `poll`, and applies the `services` block, which changes it for single services. */
+/**
+ * Reads the blocks of the configuration that concern checks: `poll` has their schedule, `services` changes it for
+ * single services, and `users` adds requests like those of users.
+ */
 import { COMMAND_LIMITS, isHttp } from '../model/checks/kinds.ts';
 import { STABLE_INTERVAL_MS } from '../model/topology/check-schedule.ts';
 import {
@@ -20,8 +23,8 @@ const MIN_INTERVAL_MS = 100;
 type Timing = { readonly interval?: number; readonly timeout?: number };
 
 /**
- * The interval and timeout of the block at `path`; what it lacks comes from `poll`. Reports an interval that is too short,
- * and a timeout that is not shorter than the interval.
+ * The interval and timeout of the block at `path`; what it lacks comes from `poll`. Reports an interval that is too
+ * short, and a timeout that is not shorter than the interval.
  */
 const resolveTiming = (path: readonly string[], overrides: Timing, poll: Timing, report: Report) => {
   const { interval, timeout } = { ...poll, ...overrides };
@@ -67,13 +70,19 @@ export const readUserChecks = (
     return { title: name, check: { ...ENTRY_POINT_SCHEDULE, ...check }, ...(from !== undefined && { from }) };
   });
 
-/** Metrics pages and member lists are expensive for a node, and rarely show a fault that other checks miss. */
+/**
+ * Whether the check reads a metrics page or a member list. Both are expensive, and rarely show a fault that others
+ * miss.
+ */
 const isCostly = (check: CheckSpec): boolean =>
   isHttp(check) &&
   (/^\/metrics\b/u.test(check.path) ||
     (check.fields.length > 0 && check.fields.every(({ role }) => role === 'cluster-size')));
 
-/** Makes the costly checks of a service secondary, if it has another check and no interval of its own. */
+/**
+ * Makes the costly checks of a service secondary, so that they run less often while its node is stable. That requires
+ * another check that runs at the common interval.
+ */
 const withSecondaryChecks = (service: Service, { intervalMs }: Config['poll']): Service => {
   const { checks } = service;
   // A TCP check does not count, because a stable node's ports are probed less often, too.

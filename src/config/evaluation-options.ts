@@ -6,8 +6,8 @@ import { readServiceHistory } from './service-history.ts';
 import type { Config } from './types.ts';
 
 /**
- * How long a silent service is not yet considered down while the first systemd snapshot is awaited. A first ssh connection
- * takes a second or two, and a few more to a node that is still booting.
+ * How long a silent service is not yet considered down while the first systemd snapshot is awaited. A first ssh
+ * connection takes a second or two, and a few more to a node that is still booting.
  */
 const FIRST_POLL_MS = 10_000;
 const CERTIFICATE_WARN_MS = 14 * 86_400_000;

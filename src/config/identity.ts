@@ -54,8 +54,8 @@ const findStoredClusterId = (
 };
 
 /**
- * Gives the watched nodes and their cluster their ids. `configuredNodes`: the nodes of the configuration file. If only some of
- * those are watched, the cluster is still that of all. Writes nothing.
+ * Gives the watched nodes and their cluster their ids. `configuredNodes`: the nodes of the configuration file. If only
+ * some of those are watched, the cluster is still that of all. Writes nothing.
  */
 export const withIdentity = (
   inventory: Inventory,

@@ -53,7 +53,7 @@ export const sharedUnitConflicts = (
 ): readonly string[] => {
   const servicesSharingUnits = servicesSharingUnit(topology);
   const services = topology.services.filter(
-    ({ name }) => names?.includes(name) !== false && servicesSharingUnits.has(name),
+    ({ name }) => (names === undefined || names.includes(name)) && servicesSharingUnits.has(name),
   );
   return services.flatMap((service, index) =>
     services.slice(index + 1).flatMap((other) => {
@@ -139,8 +139,8 @@ const selectorProblems = (selector: string, inventory: Inventory, topology: Topo
 };
 
 /**
- * The nodes of `--nodes a,@storage,ops@c`, in that order. Nodes in the configuration keep their settings; others are known
- * by name alone.
+ * The nodes of `--nodes a,@storage,ops@c`, in that order. Nodes in the configuration keep their settings; others are
+ * known by name alone.
  */
 export const selectInventoryNodes = (
   source: NodeDefaults & { readonly inventory: Inventory; readonly selectors: readonly string[] },
@@ -190,6 +190,7 @@ export type NodeFlagSelection = {
 export const nodesFromFlags = (options: NodeFlags & Environment): NodeFlagSelection | Problem => {
   const { nodes, inventoryFile, hostName = '', cwd } = options;
   const file = inventoryFile === undefined ? undefined : resolve(cwd, inventoryFile);
+  // The input that is being read, which is blamed for an error that names no file.
   let source = '--nodes';
   const problemOf = ({ file = source, line, message, remedy }: NodeListError): Problem => {
     return { file, ...(line && { line }), path: '', message: sanitiseLine(message, 300), remedy };

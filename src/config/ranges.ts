@@ -1,4 +1,6 @@
-/** Expands the ranges in names of nodes: `node[01-03,07]` as Slurm and pdsh write them, `web[01:09:2]` as Ansible does. */
+/**
+ * Expands the ranges in names of nodes: `node[01-03,07]` as Slurm and pdsh write them, `web[01:09:2]` as Ansible does.
+ */
 
 /** The limit is higher than the number of nodes that one console can watch over ssh. */
 export const MAX_NODES = 1000;

@@ -1,6 +1,6 @@
 /**
  * Reads a file only if no other account can change or replace it. Every folder and symbolic link in its path is checked
- * too, so the path is also safe to pass to ssh.
+ * too, so the path is also safe to pass to ssh. Also writes the files of the state folder.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -37,7 +37,10 @@ const STICKY = 0o1000;
 /** The limit of Linux. */
 const MAX_LINKS = 40;
 
-/** In a user namespace root has another number: that of the owner of `/`. */
+/**
+ * Whether the uid is that of the operator, root or one of `owners`. In a user namespace root has another number: that
+ * of the owner of `/`.
+ */
 const isTrustedOwner = (uid: number, owners: TrustedOwners): boolean =>
   owners === 'any' ||
   uid === 0 ||
@@ -176,8 +179,8 @@ const withServiceAccounts = (owners: TrustedOwners): TrustedOwners =>
 const COPY_REMEDY = 'if you trust it, copy it to a folder of your own';
 
 /**
- * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself, which
- * has these `owners`.
+ * Reads the files that a configuration names. All must be as safe from other accounts as the configuration itself,
+ * which has these `owners`.
  */
 export const createSafeFileReader = (
   resolvePath: (path: string) => string,

@@ -18,7 +18,9 @@ type Setting = Scope & { readonly key: string; readonly value: string };
 
 const EVERYWHERE: Scope = { applies: () => true, isConditional: false };
 
-/** Most patterns are plain names, and a generated file has thousands of them. */
+/**
+ * Compiles a `Host` pattern. A plain name gets no regular expression, because a generated file has thousands of them.
+ */
 const patternTest = (pattern: string): HostPredicate => {
   if (!/[*?]/u.test(pattern)) return (host) => host === pattern;
   const source = pattern

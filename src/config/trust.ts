@@ -130,7 +130,10 @@ export const trustNeeded = (
   return { riskySettings, digest: sha256(JSON.stringify([texts, riskySettings])) };
 };
 
-/** A copy in another folder is not trusted: its relative paths mean other files. */
+/**
+ * The path of a configuration's trust record, which depends on where the configuration is. A copy in another folder is
+ * not trusted: its relative paths mean other files.
+ */
 const recordPath = (file: string, environment: Environment): string =>
   join(statePath(environment, 'trusted'), sha256(file));
 

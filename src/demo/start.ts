@@ -68,7 +68,7 @@ const takePorts = async (
   return { sshPort: (await pool.next()).value, ports };
 };
 
-/** The servers of one node. All ports are closed until `reflect` is called. */
+/** The servers of one node. All ports are closed until `syncWithWorld` is called. */
 const buildNode = (
   options: DemoOptions,
   context: { readonly ssh2: Ssh2; readonly runner: Runner; readonly pki: Pki; readonly clientKey: ParsedKey },

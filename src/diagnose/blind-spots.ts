@@ -1,7 +1,8 @@
 /**
  * The one list of what should be visible but is not: the subjects that could not be read on a node, such as its logs,
  * and the checks that cannot run there. Each entry has a reason and a remedy. The console, `status` and `doctor` all
- * show this list. Pure.
+ * show this list. An entry `hides` either `faults`, which a healthy verdict may then miss, or `changes` on the node.
+ * Pure.
  */
 import { type BlindSpot, splitRemedyText } from '../model/blind-spot.ts';
 import type { ClusterFacts } from '../model/cluster.ts';

@@ -1,9 +1,9 @@
 /**
  * Turns the causes of an outage into an ordered list of repair steps. Each cause's detector proposes its own steps.
  * This file adds those that span causes: starting what is left down on a node (a "bring-up"), undoing a recent change,
- * repairing ssh, and waiting for a service that is starting. A `Proposal` is a step before it is ordered: `position`
- * is its place in the order, and `brings` lists the instances that it restores. A "last resort" is a restart that may
- * not help. Pure.
+ * repairing ssh, and waiting for a service that is starting. A `Proposal` is a step before it is ordered: `position` is
+ * its place in the order, and `restoredInstances` lists the instances that it should bring back. A "last resort" is a
+ * restart that may not help. Pure.
  */
 
 import { targetPhrase, unitLabel } from '../model/actions/action-name.ts';
@@ -109,7 +109,8 @@ const startStepsOn = (
     restoredInstances,
   };
   const remainingStarts = withObstacles(cluster, singleStarts).flatMap((proposal): Proposal[] => {
-    // A unit whose requirement is missing cannot be started, so that step comes before the bring-up.
+    // A proposal outside `singleStarts` is a manual step that `withObstacles` has added. The unit cannot start until
+    // that step is done, so it comes before the bring-up.
     if (!singleStarts.includes(proposal))
       return [{ ...proposal, position: positionBefore([proposal, bringUp]) }];
     return starts.includes(proposedUnit(cluster, proposal) ?? '') ? [] : [proposal];
@@ -140,6 +141,7 @@ const withAdvice = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]
   ];
 };
 
+/** Says how to undo a recent change, or else a file or package that differs from the healthy nodes. */
 const undoRemedy = (cause: Finding, cluster: Cluster): Undo | undefined => {
   const undo = undoOf(cause, cluster);
   if (undo !== undefined) return undo;
@@ -174,7 +176,10 @@ const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]):
   ];
 };
 
-/** A restart as a last resort is a guess, so it is never the first step for its cause and that cause's suspects. */
+/**
+ * Inserts "read the log" before the first last resort that no step for its cause or that cause's suspects precedes.
+ * Such a restart is only a guess.
+ */
 const withLogFirst = ({ causes }: Cluster, steps: readonly NextStep[]): readonly NextStep[] => {
   const comesFirst = (step: NextStep): boolean => {
     const related = [step.cause, ...(causes.find(({ id }) => id === step.cause)?.suspects ?? [])];
@@ -197,7 +202,10 @@ const withLogFirst = ({ causes }: Cluster, steps: readonly NextStep[]): readonly
   });
 };
 
-/** The advice about slow or failing requests comes before the repair of a fault that does not explain them. */
+/**
+ * Moves the first step of the headline's cause to the front, if it is manual advice about slow or failing requests. It
+ * then precedes the repair of faults that do not explain those requests.
+ */
 const withHeadlineFirst = (cluster: Cluster, steps: readonly NextStep[]): readonly NextStep[] => {
   const leading = leadingCause(cluster);
   const first = steps.find(({ cause }) => cause === leading?.id);
@@ -207,6 +215,7 @@ const withHeadlineFirst = (cluster: Cluster, steps: readonly NextStep[]): readon
   return isAboutRequests ? [...new Set([first, ...steps])] : steps;
 };
 
+/** `off` means that ssh is not configured for the node. */
 type SshObstacle = 'off' | SshFailure;
 
 /** Why no action can run on a node; undefined if it can, or while its connection is being made. */
@@ -264,7 +273,7 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
       nodes,
       lastResort: false,
       ...sshStepText(first.obstacle, nodesPhrase(nodes, cluster.inventory.nodes.length), nodes),
-      // All other steps on the node need ssh.
+      // All other steps on the node need ssh, and -1 sorts before every service.
       position: servicePosition(-1),
       restoredInstances: group.filter(isReplaced).flatMap(({ proposal }) => proposal.restoredInstances),
     };
@@ -276,6 +285,7 @@ const withSshFirst = (cluster: Cluster, proposals: readonly Proposal[]): readonl
 const isComingUp = (instance: InstanceState): boolean =>
   instance.verdict === 'starting' || isBooting(instance);
 
+/** Proposes to wait for the quorum's starting members and, as a last resort, to read their logs. */
 const quorumWaitSteps = (cluster: Cluster, quorum: QuorumState): readonly Proposal[] => {
   const { topology } = cluster;
   const { service, votes, expected, needed } = quorum;

@@ -131,7 +131,7 @@ const sortKey = (
  * If the first finding may be only the effect of a lost node, an outage that this loss has certainly caused takes its
  * place as the headline. All others keep their order.
  */
-const withLostHostFirst = (ranked: readonly Finding[]): readonly Finding[] => {
+const withLostNodeFirst = (ranked: readonly Finding[]): readonly Finding[] => {
   const [first] = ranked;
   if (first === undefined || priorityIndex(first.priority) < priorityIndex('service-down')) return ranked;
   const causeIds = causesOf(first).map(({ id }) => id);
@@ -153,7 +153,7 @@ export const rank = (findings: readonly Finding[], cluster: ClusterHealth): read
       .filter(yieldsToCause)
       .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
   );
-  return withLostHostFirst(
+  return withLostNodeFirst(
     sortByScores(findings, (finding) => sortKey(finding, urgentIds, cluster).map((part) => -part)),
   );
 };

@@ -48,8 +48,8 @@ export const backendsWith = (backends: readonly ResolvedBackend[], service: stri
   namesOf(backends.filter(({ services }) => services.includes(service)));
 
 /**
- * The backends that a client of the balancer may call. A connection to a listener with one backend makes the client need
- * the services behind it, so such a backend is ruled out if the client needs none of them.
+ * The backends that a client of the balancer may call. A connection to a listener with one backend makes the client
+ * need the services behind it, so such a backend is ruled out if the client needs none of them.
  */
 export const backendsCalledBy = (
   backends: readonly ResolvedBackend[],

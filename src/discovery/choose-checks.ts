@@ -72,7 +72,9 @@ const guessDefaultChecks = (
   return [{ check: { ...check, port, ...route }, source, isProvisional: true, ...(isVoter && { isVoter }) }];
 };
 
-/** MariaDB and MySQL block a host that connects often without logging in, so they get only login checks. */
+/**
+ * Whether the software may get only login checks. MariaDB and MySQL block a host that often connects without a login.
+ */
 const requiresLogin = ({ checks }: KnownSoftware): boolean =>
   checks.some(({ kind }) => kind === 'mariadb' || kind === 'mysql');
 
@@ -95,7 +97,10 @@ const findLogin = async (
   return undefined;
 };
 
-/** Tries the program's usual port, else the lowest. The others are for members of its group, and expect no login. */
+/**
+ * Chooses at most one login check, on the program's usual port or else the lowest one. The other ports are for the
+ * members of its group, and expect no login.
+ */
 const loginChecks = async (
   software: KnownSoftware,
   { ports, localPorts }: DraftService,
@@ -181,7 +186,10 @@ const findFirstHealthPage = async (
   return [];
 };
 
-/** A port behind a packet filter or with a full accept queue keeps a check. Otherwise the service would look healthy. */
+/**
+ * Returns a provisional TCP check for each port that timed out and that no route reached, as behind a packet filter or
+ * with a full accept queue. Without a check, the service would look healthy.
+ */
 const unreachablePortChecks = (
   { localPorts }: DraftService,
   node: NodeName,
@@ -290,7 +298,7 @@ const chooseUnlessHanging = async (
   let hasResponded = false;
   let firstTimeout: ProbeResult | undefined;
   const probe: Prober['probe'] = async (target, probeSignal) => {
-    // Each further check would take as long.
+    // Each further check would time out too, so it gets the same result without being sent.
     if (firstTimeout !== undefined) return firstTimeout;
     const result = await prober.probe(target, probeSignal);
     if (target.spec.kind === 'tcp') return result;
@@ -322,7 +330,10 @@ export const chooseChecksAmongMembers = async (
   // Timeouts are normal on a load balancer's ports, so they do not mean that it hangs.
   const choose = (member: ProbedMember) =>
     (software?.isLoadBalancer ? chooseChecks : chooseUnlessHanging)(service, member, prober, signal);
-  /** How many of the checks are provisional, or go over ssh to a port that listens for everybody. */
+  /**
+   * How many of the checks are provisional, or go over ssh to a port that listens for everybody. Having no checks
+   * counts as the worst choice.
+   */
   const countWeakChecks = (checks: readonly ChosenCheck[] | undefined): number =>
     checks === undefined || checks.length === 0
       ? Number.MAX_SAFE_INTEGER

@@ -1,6 +1,6 @@
 /**
- * Chooses the checks that request a site under its own name. A web server answers differently under the name of its node,
- * and presents the site's certificate only to a client that names the site.
+ * Chooses the checks that request a site under its own name. A web server answers differently under the name of its
+ * node, and presents the site's certificate only to a client that names the site.
  */
 
 import type { CheckDefinition } from '../config/topology/schema.ts';
@@ -13,16 +13,19 @@ import type { NodeFindings } from './node-findings.ts';
 import { isBadRequest, probeHttpStatus, probeSummary } from './port-probing.ts';
 import { configurationOn, isSiteName } from './server-configuration.ts';
 
-/** Each site costs a request every few seconds. */
+/** At most this many sites of a service are checked, because each costs a request every few seconds. */
 const MAX_SITES = 6;
 /** A certificate need not cover every alias of a site, so this many names are tried. */
 const MAX_NAMES_TRIED = 3;
 
 const MAX_MEMBERS_TRIED = 2;
 
+/** The kind of failure; empty if the probe has passed. */
 const failureOf = (result: ProbeResult): string => (result.ok ? '' : result.failure.kind);
 
-/** The sites of one member. Each is requested once, over TLS if possible, because its plain port usually only redirects. */
+/**
+ * The sites of one member. Each is requested once, over TLS if possible, because its plain port usually only redirects.
+ */
 const sitesOn = (service: DraftService, node: string, nodes: readonly NodeFindings[]): readonly Site[] => {
   const ports = service.ports.get(node) ?? [];
   const listeningSites =
@@ -129,6 +132,7 @@ export const chooseSites = async (
     (await Promise.all(pendingChoices)).flat().map((choice) => [choice.check.id, choice]),
   );
   const source = `only the first ${MAX_SITES} of its ${groups.length} sites are checked. Remedy: in the topology file, which "plasmatop discover" writes, add checks for the others, and delete this entry of "blindSpots"`;
+  // This check never runs. It only carries `source`, which the topology lists as a blind spot.
   const skippedSitesNote: ChosenCheck = {
     check: { id: 'sites', kind: 'tcp', port: 443 },
     source,

@@ -16,9 +16,11 @@ export type ChosenCheck = {
   readonly isOff?: true;
   /** The answer shows a version whose members need a majority. */
   readonly isVoter?: true;
-  /** The check has not passed yet, so it may not fit. It is not saved, and is chosen again when its response changes. */
+  /**
+   * The check has not passed yet, so it may not fit. It is not saved, and is chosen again when its response changes.
+   */
   readonly isProvisional?: true;
-  /** The `summaryOf` the failing response from which a provisional check was chosen; absent if there was none. */
+  /** The `probeSummary` of the failing response from which a provisional check was chosen; absent if there was none. */
   readonly response?: string;
   /** The port listens on all addresses, and answers neither this host nor other nodes. */
   readonly isClosed?: true;

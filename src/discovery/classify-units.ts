@@ -68,7 +68,10 @@ const isServer = (unit: FoundUnit): boolean =>
     ? /^(?:notify|forking)/u.test(unit.type ?? '')
     : unit.source.startsWith('/etc/init.d/') && isKnownSoftware(unit);
 
-/** A unit that only graphical.target wants does not count, because a server does not boot into a desktop. */
+/**
+ * Whether the unit is enabled for the boot of a server. A unit that at most graphical.target wants counts only if an
+ * administrator wrote it, or if it runs known software.
+ */
 const startsAtBoot = (unit: FoundUnit): boolean =>
   isEnabled(unit) && (unit.isUnwanted !== true || isWrittenByAdmin(unit) || isKnownSoftware(unit));
 
@@ -76,7 +79,10 @@ const BOOT_TARGET = 'multi-user.target';
 
 const isService = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
 
-/** Dependencies are not followed through the units of the operating system, whose helpers are no services. */
+/**
+ * Returns the units that the boot starts, directly or through Requires= and Wants=. Dependencies are not followed
+ * through the units of the operating system, whose helpers are no services.
+ */
 const pulledInAtBoot = (byName: ReadonlyMap<string, FoundUnit>): ReadonlySet<FoundUnit> => {
   const isRoot = (unit: FoundUnit): boolean =>
     unit.wantedBy.includes(BOOT_TARGET) || (isService(unit) && isDaemon(unit) && startsAtBoot(unit));
@@ -99,6 +105,7 @@ export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[]
     !socket.hasRun &&
     !pulledIn.has(socket);
   const requirementsOf = ({ requires }: FoundUnit) => requires.flatMap((name) => byName.get(name) ?? []);
+  // The boot would have started the unit, but one of its requirements failed first.
   const wasCancelled = (unit: FoundUnit): boolean =>
     pulledIn.has(unit) &&
     !unit.wasRequested &&
@@ -121,7 +128,7 @@ const runsOrShouldRun = (unit: FoundUnit): boolean =>
   unit.triggers.length > 0 ||
   ((!unit.isDone || isServer(unit)) && (startsAtBoot(unit) || isPulledInDaemon(unit) || unit.hasRun));
 
-/** systemd starts such a unit for each connection to a socket with `Accept=yes`. */
+/** Whether the unit is one of those that systemd starts for each connection to a socket with `Accept=yes`. */
 const isPerConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
 
 /** The unit has a unit file, or had one when it started. */

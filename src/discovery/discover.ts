@@ -1,7 +1,8 @@
 /**
  * Discovers a cluster that has no topology file. It first reads the units of each node. Several rounds then probe the
  * ports for health checks, and sample the connections for dependencies. In watch mode (`watchMs`), it keeps looking for
- * changes afterwards.
+ * changes afterwards. A node's findings are the units and sockets that were read from it. The draft lists the services
+ * and boot steps that are derived from them.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -64,6 +65,7 @@ const haveSameTopology = (a: DiscoveryResult, b: DiscoveryResult): boolean =>
 const firstFindings = (
   reads: readonly Promise<NodeFindings | undefined>[],
 ): Promise<NodeFindings | undefined> =>
+  // A node without an answer is turned into a rejection, which `Promise.any` skips.
   Promise.any(reads.map(async (read) => (await read) ?? Promise.reject(new Error('no answer')))).catch(
     () => undefined,
   );
@@ -76,6 +78,7 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   const state = createDiscoveryState(options);
   if ((await firstFindings(readMissingNodes(state))) === undefined) return;
   const nodes = currentFindings(state);
+  // The draft is built from no nodes, so this result has only the raw findings.
   yield { ...discoveryResultFrom(state, []), nodes, silent: nodesMissingFrom(state, nodes) };
   // The operator may have typed a password meanwhile.
   retryMissingNodes(state);
@@ -87,7 +90,9 @@ export async function* discover(options: DiscoverOptions): AsyncGenerator<Discov
   yield* runRounds(state, firstResult);
 }
 
-/** Returns the services to probe. `lastResult` is still current in the first round, unless a node has responded late. */
+/**
+ * Returns the services to probe. `lastResult` is still current in the first round, unless a node has responded late.
+ */
 const servicesToProbe = (
   state: DiscoveryState,
   lastResult: DiscoveryResult,
@@ -166,7 +171,7 @@ async function* runRounds(
 }
 
 /**
- * Returns true if most nodes have several of the `expectedUnits` units. One node is not enough, and a single unit may be
+ * Returns true if most nodes have several of the `expectedUnits`. One node is not enough, and a single unit may be
  * another program of the same name. With `isComplete`, the remaining nodes have had time to answer and may be dead, so
  * it is also enough that every node that answered has most of the units.
  */

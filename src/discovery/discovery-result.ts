@@ -1,6 +1,7 @@
 /**
  * Defines the result of discovery, and derives from it which services and ports each node has. A topology lists one set
- * of ports for a service, so a node that uses other ports needs overrides. Pure.
+ * of ports for a service, so a node that uses other ports needs overrides. Pure. A node's findings are the units and
+ * sockets that were read from it.
  */
 
 import type { NodeEntry } from '../config/schema.ts';
@@ -19,6 +20,7 @@ export type DiscoveryResult = {
   /** By service; absent until its ports have been probed. */
   readonly checks: ReadonlyMap<string, readonly ChosenCheck[]>;
   readonly nodes: readonly NodeFindings[];
+  /** The listening ports that may be entry points: see entry-points.ts. */
   readonly ports?: readonly SeenPort[];
   /** Whether the service ran on the node when it was last observed there, and is still meant to be watched. */
   readonly wasRunning?: (
@@ -48,6 +50,7 @@ const topologyPortsOf = ({ ports, software }: DraftService): readonly number[] =
 /** The node from which the ports and the checks of a service are taken. */
 export const referenceNode = (service: DraftService): NodeName | undefined => {
   const topologyPorts = topologyPortsOf(service);
+  // `topologyPortsOf` returns one node's own array, so its identity finds that node.
   return [...service.ports].find(([, ports]) => ports === topologyPorts)?.[0];
 };
 
@@ -125,8 +128,9 @@ export const discoveryGaps = (discovery: DiscoveryResult): readonly string[] => 
 };
 
 /**
- * The manager of the service runs on the node, and may move it there at any time. systemd does not list a disabled unit
- * that is stopped. A group that votes is left as it was found: each further node would count as a member.
+ * Whether the service's cluster manager, such as Pacemaker, is on the node and may move the service there. The unit
+ * itself cannot show that, because systemd does not list a disabled unit that is stopped. False for a group that votes,
+ * in which each further node would count as a member.
  */
 const mayMoveTo = (
   { name, unit, software }: DraftService,

@@ -1,4 +1,7 @@
-/** The options and the mutable state of one run of service discovery, whose main loop is in discover.ts. */
+/**
+ * The options and the mutable state of one run of service discovery, whose main loop is in discover.ts. A node's
+ * findings are the units and sockets that were read from it.
+ */
 
 import type { ClusterNode, NodeName } from '../model/inventory.ts';
 import type { UnitName } from '../model/topology.ts';
@@ -120,5 +123,6 @@ export const discoveryResultFrom = (
   silent: nodesMissingFrom(state, nodes),
 });
 
+/** Returns the result so far, without the nodes whose data would make the topology invalid. */
 export const currentDiscoveryResult = (state: DiscoveryState): DiscoveryResult =>
   buildWithoutInvalidNodes(currentFindings(state), (nodes) => discoveryResultFrom(state, nodes));

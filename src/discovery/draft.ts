@@ -76,6 +76,7 @@ export type Draft = {
   readonly gaps: readonly string[];
 };
 
+/** Describes the nodes whose sockets could not be read, or could not be attributed to units. */
 const gapsOf = (nodes: readonly NodeFindings[]): readonly string[] => {
   const gap = (
     subject: string,
@@ -116,7 +117,7 @@ const localPortsOf = (listeners: readonly Listener[]): readonly number[] => {
   return [...new Set(listeners.map(({ port }) => port))].filter((port) => !publicPorts.has(port));
 };
 
-/** `existingNames` holds the services and the steps. */
+/** Lists the units that are watched besides the services and the boot steps, whose names are in `existingNames`. */
 const minorUnits = (
   nodes: readonly NodeFindings[],
   existingNames: ServiceNamesById,

@@ -21,6 +21,7 @@ import { type ConnectionEnds, openPortEntry, type SeenPort } from './node-querie
 import { isBadRequest } from './port-probing.ts';
 import { FIRST_EPHEMERAL_PORT, MARIADB_PORT, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
 
+/** Identifies a port by its node or, if it may move between nodes, by its floating address. */
 export const portKey = ({ sort, node, host, port }: SeenPort): string =>
   `${sort === 'moving' ? host : node} ${port}`;
 
@@ -35,6 +36,7 @@ type Candidate = SeenPort & { readonly kindsToTry: readonly ('http' | 'tcp')[] }
 const serviceAt = ({ draft }: DiscoveryResult, node: string, unit: string) =>
   draft.services.find((one) => one.unit.unit === unit && one.ports.has(node));
 
+/** The kinds of the service's checks that go to this port of the node. */
 const checkKindsAt = ({ checks }: DiscoveryResult, service: DraftService, node: string, port: number) =>
   checksUsedOn(checks, service, node).flatMap((check) =>
     (portOverrides(service, node, checks)?.get(check.port) ?? check.port) === port ? check.kind : [],
@@ -114,6 +116,7 @@ export const entryPointCandidates = (discovery: DiscoveryResult): readonly Candi
   });
 };
 
+/** Builds the entry point of a port with the check that has worked there, or else with a TCP check. */
 const entryPointFor = ({
   node,
   unit,
@@ -194,6 +197,7 @@ export const mergeSavedPorts = (
   savedPorts: readonly SeenPort[],
   nowMs: number,
 ) => {
+  // Each saved port counts as missing since now at the latest. The loop replaces those that this run has seen.
   const portsByKey = new Map<string, SeenPort>(
     savedPorts.map((seenPort) => [portKey(seenPort), { missedMs: nowMs, ...seenPort }]),
   );

@@ -42,7 +42,9 @@ export type FoundUnit = {
   readonly wasRequested?: true;
   /** The unit has `ExecStop=`, or is active and has processes. */
   readonly hasSomethingToStop?: true;
-  /** The source from which a generator made the unit file: the description of a container, a script of `/etc/init.d`. */
+  /**
+   * The source from which a generator made the unit file: the description of a container, a script of `/etc/init.d`.
+   */
   readonly source: string;
   /** The name of the program that it starts: `etcd`. */
   readonly program: string;

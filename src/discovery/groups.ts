@@ -106,7 +106,10 @@ const labelGroups = (groups: readonly MemberGroup[]): readonly Group[] => {
   }));
 };
 
-/** Members that name the same group belong together, also while they hang or are cut off and have no connections. */
+/**
+ * Adds the members' reports to the draft: which nodes have responded, and whether they form a group. Members that name
+ * the same group belong together, also while they hang or are cut off and have no connections.
+ */
 export const withMemberships = (draft: Draft, memberships: Memberships): Draft => ({
   ...draft,
   services: draft.services.map((service): DraftService => {

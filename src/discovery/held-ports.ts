@@ -48,6 +48,7 @@ export const avoidingHeldPorts = async (
   const heldPorts = new Set<number>();
   const readAcceptQueue = async ({ node, port }: CheckTarget) =>
     queueContentOf((await listQueues(node)) ?? [], port);
+  /** Whether the accept queue still holds our probe after the program has had time to accept it. */
   const staysQueued = async (target: CheckTarget, signal: AbortSignal): Promise<boolean> => {
     let content = await readAcceptQueue(target);
     for (let samples = 1; samples < SAMPLES && content !== 'empty' && !signal.aborted; samples += 1) {
@@ -56,7 +57,10 @@ export const avoidingHeldPorts = async (
     }
     return content === 'probes';
   };
-  /** While clients wait too, the port may only be busy, so the same connection must stay in the queue. */
+  /**
+   * Whether an earlier probe has still not been accepted. While clients wait too, the port may only be busy, so the
+   * same connection must stay in the queue.
+   */
   const holdsEarlierProbe = async ({ node, port }: CheckTarget, signal: AbortSignal): Promise<boolean> => {
     const lines = (await listQueues(node)) ?? [];
     if (queueContentOf(lines, port) === 'probes') return true;

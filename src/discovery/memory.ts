@@ -1,6 +1,7 @@
 /**
  * Fills in from earlier runs what cannot be seen now: an outage closes the connections that show dependencies, and the
- * ports that show how to check a service. Current data always takes precedence. Pure.
+ * ports that show how to check a service. Current data always takes precedence. Pure. The saved form of the services is
+ * called the memory.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -184,7 +185,10 @@ const hasFallenBack = ({ kind, port }: CheckDefinition, currentChecks: readonly 
   return isPortOnly && kind !== 'tcp';
 };
 
-/** A site whose certificate was trusted earlier must stay trusted: its clients would refuse any other certificate. */
+/**
+ * Removes `allowUnknownCa` from a check that passed without it in an earlier run. The site's clients would refuse a
+ * certificate that is no longer trusted, so the check must fail too.
+ */
 const withEarlierTrust = (choice: ChosenCheck, savedChecks: SavedService['checks']): ChosenCheck => {
   const { allowUnknownCa, ...strictCheck } = choice.check;
   const wasTrusted = allowUnknownCa && savedChecks.some(({ check }) => isDeepStrictEqual(check, strictCheck));
@@ -207,7 +211,10 @@ const addSavedChecks = (
   return [...retainedChecks, ...restoredChecks.map((one) => ({ ...one, source: 'it answered earlier' }))];
 };
 
-/** A provisional check is not saved. The check with its id that passed in an earlier run is kept instead. */
+/**
+ * Returns the enabled, harmless checks. A provisional check is not saved. The check with its id that passed in an
+ * earlier run is kept instead.
+ */
 const checksToSave = (
   currentChecks: readonly ChosenCheck[],
   savedChecks: SavedService['checks'],
@@ -293,6 +300,7 @@ const mergeNeeds = (
   );
   const nameOf = ({ id }: { readonly id: string }): string => names.get(id) ?? '';
   return {
+    // The value is the number of connections seen, which is 0 for a restored dependency.
     needs: new Map([...needs, ...restoredNeeds.map((need) => [nameOf(need), 0] as const)]),
     sameNodeNeeds: [...sameNodeNeeds, ...restoredNeeds.filter(({ isHere }) => isHere).map(nameOf)],
     needsToSave: [...observedNeeds, ...restoredNeeds, ...unwatchedNeeds].toSorted((a, b) =>
@@ -321,7 +329,10 @@ const propertiesToSave = (
   };
 };
 
-/** A node that was only restored keeps its old time, so that it is forgotten eventually. */
+/**
+ * Returns the nodes of a service with their ports, and when each was last seen. A node that was only restored keeps its
+ * old time, so that it is forgotten eventually.
+ */
 const nodesToSave = (
   service: DraftService,
   mergedPorts: DraftService['ports'],

@@ -1,6 +1,10 @@
 /**
- * Merges later readings of a node's units and sockets into the earlier ones, called its findings. A unit that is down
- * still belongs to the cluster, so nothing is removed, except a port that another one has replaced. Pure.
+ * Combines a new reading of a node's units and sockets (its findings) with the stored one. Pure.
+ * - Merging is the usual case. A unit that is down still belongs to the cluster, so no unit is removed, and a unit's
+ *   listeners change only when it opens a new port.
+ * - Replacing is for findings from a boot or an outage, which do not show the usual state of the node.
+ * - Connections accumulate, because their counts reveal dependencies. Once discovery only watches for changes, each
+ *   route (a connection without the client's port) seen so far is "counted", and no more connections on it are stored.
  */
 
 import { isUserUnit } from '../model/topology/service-units.ts';
@@ -30,11 +34,16 @@ const mergeListeners = (
   ];
 };
 
-/** A unit that was seen running keeps that state. So does a failed job, to stay listed when it runs again. */
+/**
+ * Whether a stored unit keeps its state in a merge: it ran, or is a failed job, which must stay listed when it reruns.
+ */
 const keepsEarlierState = (unit: FoundUnit | undefined): boolean =>
   isRunning(unit) || (unit?.type === 'oneshot' && hasFailed(unit));
 
-/** Once its failed requirement has been repaired, nothing shows any more that a unit was cancelled. */
+/**
+ * Copies `wasRequested` from the earlier reading. Once a failed requirement has been repaired, the new reading no
+ * longer shows that systemd cancelled the start of the unit.
+ */
 const withEarlierRequest = (unit: FoundUnit, oldUnit: FoundUnit | undefined): FoundUnit =>
   oldUnit?.wasRequested ? { ...unit, wasRequested: true } : unit;
 
@@ -52,6 +61,7 @@ export const replaceNodeFindings = (
   return { ...newFindings, units: units.map((unit) => withEarlierRequest(unit, oldUnits.get(unit.unit))) };
 };
 
+/** Adds the new, stable units that may be watched. Stored units get their latest dependencies and configuration. */
 const mergeUnits = (
   oldFindings: NodeFindings,
   newUnits: readonly FoundUnit[],
@@ -76,7 +86,10 @@ const mergeUnits = (
   return [...units.values()];
 };
 
-/** `stableEntries` holds the units and ports seen in two polls in a row. Others, such as nightly jobs, are ignored. */
+/**
+ * Adds new units, listeners and addresses to the stored findings. `stableEntries` holds the `UNIT STATE` and `port N`
+ * entries seen in two polls in a row. Other system units and listeners, such as those of nightly jobs, are not added.
+ */
 export const mergeNodeFindings = (
   oldFindings: NodeFindings,
   { units: newUnits, sockets: newSockets }: Pick<NodeFindings, 'units' | 'sockets'>,
@@ -103,7 +116,7 @@ export const mergeNodeFindings = (
   };
 };
 
-/** The owner of a closed connection is not known. */
+/** An open or a closed connection. A closed one has no `unit`, because its owner is not known. */
 type SeenConnection = ConnectionEnds & { readonly unit?: string };
 
 const keyOf = ({ unit = '', local, peer }: SeenConnection): string =>
@@ -144,5 +157,6 @@ export const connectionRouteKeys = (nodes: Iterable<NodeFindings>): ReadonlySet<
     ),
   );
 
+/** Whether the connection is on one of the routes from `connectionRouteKeys`, and so need not be stored. */
 export const isCounted = (routeKeys: ReadonlySet<string>, connection: SeenConnection): boolean =>
   routeKeysOf(connection).some((key) => routeKeys.has(key));

@@ -67,7 +67,10 @@ const socketOwner = (path: string, services: readonly DraftService[]): DraftServ
   return otherOwners.length === 0 ? owner : undefined;
 };
 
-/** An upstream is a guess, because a configuration names it whether or not requests are passed to it. */
+/**
+ * Finds the services behind the upstreams of a web server or load balancer. An upstream is a guess, because a
+ * configuration names it whether or not requests are passed to it.
+ */
 const fromConfiguration: NeedSource = (service, services, nodes) => {
   if (service.software?.configuration === undefined) return [];
   const { nodeAt } = createAddressIndex(nodes);
@@ -86,7 +89,10 @@ const fromConfiguration: NeedSource = (service, services, nodes) => {
   return needs.toSorted((a, b) => Number(!!a.need.sameNode) - Number(!!b.need.sameNode));
 };
 
-/** `After=` may be the only sign of a dependency that is reached over a Unix socket. */
+/**
+ * Guesses dependencies from the start order on a node. `After=` may be the only sign of a dependency that is reached
+ * over a Unix socket.
+ */
 const fromOrdering: NeedSource = (service, services) =>
   services
     .filter(
@@ -127,7 +133,8 @@ const withBackends = (
 /**
  * Returns the dependencies by service name, except for the units that a service already `requires`. A dependency that
  * would close a cycle is omitted, because in a cycle a symptom may be mistaken for the cause. Dependencies on a load
- * balancer are added last, so that a service behind it keeps only its dependency on the service that it calls through it.
+ * balancer are added last, so that a service behind it keeps only its dependency on the service that it calls through
+ * it.
  */
 export const needsIn = (
   { services }: Draft,
@@ -147,6 +154,7 @@ export const needsIn = (
   );
   const candidates = SOURCES.flatMap((source) =>
     services
+      // A monitoring program needs only what its description names, and not the services that it observes.
       .filter(({ software }) => !software?.isMonitor || source === fromKnownSoftware)
       .flatMap((service) => source(service, services, nodes).map((foundNeed) => ({ service, ...foundNeed }))),
   );

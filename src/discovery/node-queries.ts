@@ -51,8 +51,8 @@ const PROPERTIES = [
 
 /**
  * Lists who owns the folders in which services keep data, and the services that systemd has loaded: those that run,
- * failed or should start at boot. The targets and sockets show which of them are started. Without `--all`, a pattern matches
- * no inactive unit.
+ * failed or should start at boot. The targets and sockets show which of them are started. Without `--all`, a pattern
+ * matches no inactive unit.
  */
 const UNITS_PARTS = {
   uptime: [['cat', '/proc/uptime']],
@@ -151,9 +151,14 @@ const SHORT_RUN_US = 60_000_000;
 /** `ExecMainCode` for a process that exited by itself and not by a signal (CLD_EXITED). */
 const EXITED = '1';
 
+/**
+ * The time of a unit's event, in µs since the boot. 0 means never, and NaN that the property is missing. A negated
+ * comparison such as `!(time > 0)` covers both.
+ */
 const timeUs = (properties: Properties, event: string): number =>
   Number(properties.get(`${event}TimestampMonotonic`));
 
+/** Whether the main process has ended by itself, soon and successfully, and the unit is inactive. */
 const isDone = (properties: Properties): boolean => {
   const beganUs = timeUs(properties, 'ExecMainStart');
   const endedUs = timeUs(properties, 'ExecMainExit');
@@ -172,7 +177,10 @@ const isDone = (properties: Properties): boolean => {
   );
 };
 
-/** A finished one-shot unit stays active, too, when its package is removed. Its main process has an exit time. */
+/**
+ * Whether the unit still runs although its file was deleted. A finished one-shot unit stays active then, too, and is
+ * excluded by the exit time of its main process.
+ */
 const runsWithoutFile = (properties: Properties): boolean =>
   properties.get('LoadState') === 'not-found' &&
   properties.get('ActiveState') === 'active' &&
@@ -198,7 +206,7 @@ const folderOf = (user: string, owners: Owners): string | undefined => {
   return first !== undefined && others.every((other) => other.startsWith(first)) ? first : undefined;
 };
 
-/** The account of each unit whose processes all have the same one, unless that is root. */
+/** Maps each unit that has processes to their account; to an empty string if that is root, or if they have several. */
 const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
   const accounts = new Map<string, string>();
   for (const line of lines) {
@@ -211,6 +219,7 @@ const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
 /** When a node was read. `listedUs` is its uptime just before its processes were listed, in microseconds. */
 type ReadAt = { readonly isBootRecent: boolean; readonly listedUs: number };
 
+/** Converts the properties from `systemctl show` to a unit; undefined if its name is not valid. */
 const unitOf = (
   properties: Properties,
   owners: Owners = new Map(),
@@ -226,7 +235,7 @@ const unitOf = (
   const wantedBy = properties.get('WantedBy');
   const isUnwanted = (wantedBy === '' || wantedBy === 'graphical.target') && !get('RequiredBy');
   const hasJob = Number.parseInt(get('Job'), 10) > 0;
-  // A step that has finished since the processes were listed is still in that list.
+  // A one-shot unit that has finished since the processes were listed is still in that list.
   const hasProcesses =
     get('ActiveState') === 'active' && accounts?.has(unit) === true && !(readyUs > listedUs);
   return {
@@ -264,6 +273,7 @@ const unitOf = (
 
 /** Creates a unit with default properties, for a remembered service that no node reports now. */
 export const placeholderUnit = (unit: string, description: string): FoundUnit | undefined => {
+  // `unitOf` rejects patterns and the names of user units, so the real name is set afterwards.
   const defaults = unitOf(new Map(Object.entries({ Id: 'placeholder.service', Description: description })));
   return defaults && { ...defaults, unit };
 };

@@ -26,7 +26,10 @@ const httpResponseOf = ({ response }: ProbeResult) => (response?.kind === 'http'
 /** Returns the HTTP status, or 0 if there was no HTTP response. */
 export const probeHttpStatus = (result: ProbeResult): number => httpResponseOf(result)?.status ?? 0;
 
-/** A TLS port answers plain HTTP with 400, and a server may log each such request, so it is never chosen as a check. */
+/**
+ * Whether the status is 400. A TLS port answers plain HTTP with it and may log each such request, so such a request
+ * makes a bad check.
+ */
 export const isBadRequest = (result: ProbeResult): boolean => probeHttpStatus(result) === 400;
 
 /** Summarises a response, so that a change of its outcome or status shows. */
@@ -56,7 +59,9 @@ const isBlankForEveryPath = async (
   );
 };
 
-/** A failing page is still the right one, so that a check is also found during an incident. */
+/**
+ * Whether the service itself reports a fault. Such a page is still chosen, so that checks are found during an incident.
+ */
 const reportsFailure = (result: ProbeResult): boolean =>
   isFailureStatus(probeHttpStatus(result)) ||
   (result.response?.kind === 'text' && !result.ok && result.failure.kind === 'status');
@@ -82,7 +87,10 @@ const withBothSchemes = (check: CheckDefinition): readonly CheckDefinition[] => 
   return check.kind === 'https' ? [check, { ...check, kind: 'http' }] : [check];
 };
 
-/** A redirect, often to the server's own port for https, says nothing about the health of the page behind it. */
+/**
+ * Whether the status is 3xx. A redirect, often to the server's own port for https, says nothing about the health of the
+ * page behind it.
+ */
 const isRedirecting = (result: ProbeResult): boolean =>
   probeHttpStatus(result) >= 300 && probeHttpStatus(result) < 400;
 

@@ -133,7 +133,10 @@ const probeForChecks = async (
   return [...networkChecks, ...(await chooseCommands(service, firstMember, networkChecks, prober, signal))];
 };
 
-/** A provisional choice does not replace a check that has passed, because the service may have just begun to fail. */
+/**
+ * Whether newly chosen checks replace the stored ones. A provisional choice does not replace a check that has passed,
+ * because the service may have just begun to fail.
+ */
 const shouldReplace = (oldChecks: readonly ChosenCheck[], newChecks: readonly ChosenCheck[]): boolean => {
   const hasConfirmedCheck = newChecks.some(({ isProvisional }) => !isProvisional);
   const isNoWorse =

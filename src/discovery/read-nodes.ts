@@ -37,7 +37,10 @@ const MAX_ADDRESSES = 64;
 /** Closed connections are listed again at this interval of rounds, because there are few soon after a boot. */
 export const ROUNDS_PER_REFRESH = 5;
 
-/** Runs a command and parses its output; undefined if that is incomplete. Without `isShared`, it gets its own session. */
+/**
+ * Runs a command and parses its output; undefined if that is incomplete. With `isShared: false`, it gets an ssh session
+ * of its own.
+ */
 export const runAndParse = async <T>(
   { connection, signal }: DiscoverOptions,
   node: NodeName,
@@ -100,12 +103,17 @@ export const readMissingNodes = (state: DiscoveryState): readonly Promise<NodeFi
   return reads;
 };
 
-/** Does not wait for the responses, because a dead node takes longer to time out than a round lasts. */
+/**
+ * Reads the missing nodes again, unless that is under way. Does not wait for the responses, because a dead node takes
+ * longer to time out than a round lasts.
+ */
 export const retryMissingNodes = (state: DiscoveryState): void => {
   if (state.pendingReads === undefined && !state.options.signal.aborted) readMissingNodes(state);
 };
 
-/** Lists the connections of a node once more, and adds the new ones to its findings. Connections reveal dependencies. */
+/**
+ * Lists the connections of a node once more, and adds the new ones to its findings. Connections reveal dependencies.
+ */
 export const sampleConnections = async (
   state: DiscoveryState,
   findings: NodeFindings,

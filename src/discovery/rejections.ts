@@ -1,4 +1,8 @@
-/** Keeps discovery from sending requests that a service will reject, because each one may be an error in its log. */
+/**
+ * Keeps discovery from sending requests that a service will reject, because each one may be an error in its log.
+ * Rejected requests are remembered in a file, and the port of an unknown program is tested for its protocol before it
+ * gets HTTP.
+ */
 
 import { hash } from 'node:crypto';
 import { inspect } from 'node:util';
@@ -25,6 +29,7 @@ const MAX_FILE_KIB = 16 * 1024;
 
 /** A service may change without a restart. So a request is repeated after a pause, which grows with each rejection. */
 const PAUSE = { minMs: 15 * 60_000, factor: 4, maxMs: 86_400_000 };
+/** The result that stands in for a request that was withheld. */
 const NOT_SENT = {
   ok: false,
   phases: { totalMs: 0 },
@@ -33,7 +38,10 @@ const NOT_SENT = {
 /** How long an unknown program gets to speak first, as mail servers and some databases do. */
 const GREETING_MS = 200;
 
-/** Server errors, timeouts and overload are temporary faults. So is a dropped connection on a program's usual port. */
+/**
+ * Whether the service has refused the request itself, and would do so again. Server errors, timeouts and overload are
+ * only temporary faults. So is a dropped connection on a program's usual port.
+ */
 const isRejection = (result: ProbeResult, isUsualPort: boolean): boolean => {
   const { response } = result;
   if (response?.kind === 'http')
@@ -61,8 +69,8 @@ const protocolTest = (target: CheckTarget): CheckTarget => ({
 });
 
 /**
- * The kinds of request that the result of a `protocolTest` rules out. A plain-text response is neither HTTP nor TLS. A port
- * for TLS answers with a binary alert, or only closes the connection.
+ * The kinds of request that the result of a `protocolTest` rules out. A plain-text response is neither HTTP nor TLS. A
+ * port for TLS answers with a binary alert, or only closes the connection.
  */
 const ruledOutBy = (result: ProbeResult): readonly string[] => {
   if (result.response?.kind !== 'text')
@@ -91,7 +99,10 @@ const probeIfHttp = async (probe: Probe, target: CheckTarget, signal: AbortSigna
   return { failure: probeFailure('protocol', 'not HTTP'), ...result, ok: false } as const;
 };
 
-/** After a timeout: a web server that hangs answers a malformed request, or hangs again. Another program just closes. */
+/**
+ * Whether the `first` request timed out only because the program does not speak HTTP. A malformed request tests that: a
+ * web server answers it or hangs again, while another program closes the connection.
+ */
 const ignoresHttp = async (probe: Probe, target: CheckTarget, first: ProbeResult, signal: AbortSignal) => {
   if (first.ok || first.failure.kind !== 'timeout' || first.phases.tlsMs !== undefined) return false;
   if (!target.id.endsWith(NONEXISTENT_PATH) || first.phases.connectMs === undefined) return false;

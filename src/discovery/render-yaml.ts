@@ -25,8 +25,8 @@ const startDurationText = ({ startMs }: DraftService['unit']): string | undefine
   startMs === undefined ? undefined : `${Math.max(1, Math.ceil(startMs / 1000))}s`;
 
 /**
- * Returns the impact of losing a service: the `impactWithoutNeeds` text of dependants that need nothing else, or else the
- * software's known impact. Dependants are ignored for a cache, and so is a load balancer that has other backends.
+ * Returns the impact of losing a service: the `impactWithoutNeeds` text of dependants that need nothing else, or else
+ * the software's known impact. Dependants are ignored for a cache, and so is a load balancer that has other backends.
  */
 const impactOf = (service: DraftService, { services }: Draft): NonNullable<KnownSoftware['impact']> => {
   const knownImpact = service.software?.impact ?? [];
@@ -35,10 +35,12 @@ const impactOf = (service: DraftService, { services }: Draft): NonNullable<Known
     (other) => other.needs.has(service.name) && other.software?.impactWithoutNeeds !== undefined,
   );
   const soleDependants = dependants.filter((other) => other.needs.size === 1);
-  const cutOff = (soleDependants.length > 0 || knownImpact.length > 0 ? soleDependants : dependants).flatMap(
-    (other) => other.software?.impactWithoutNeeds ?? [],
-  );
-  return cutOff.length === 0 ? knownImpact : [...new Set(cutOff)].map((text) => ({ severity: 'lost', text }));
+  const dependantImpacts = (
+    soleDependants.length > 0 || knownImpact.length > 0 ? soleDependants : dependants
+  ).flatMap((other) => other.software?.impactWithoutNeeds ?? []);
+  return dependantImpacts.length === 0
+    ? knownImpact
+    : [...new Set(dependantImpacts)].map((text) => ({ severity: 'lost', text }));
 };
 
 /** Renders `key: value # comment`, or nothing if the value is undefined or an empty list. */
@@ -100,7 +102,7 @@ const portsOf = (service: DraftService) =>
     }),
   );
 
-/** A stage of cloud-init fails with the unit that does its work. */
+/** Returns `needs` for a stage of cloud-init, which fails with the unit that does its work; nothing for other units. */
 const minorNeeds = ({ unit, nodes }: MinorUnit, minorUnits: readonly MinorUnit[]): object => {
   const main = minorUnits.find(
     (minorUnit) => minorUnit.unit.unit === CLOUD_INIT_MAIN && minorUnit.unit !== unit,
@@ -263,7 +265,9 @@ export const topologyText = (discovery: DiscoveryResult, name: string): string =
   return `${[...header, ...services, ...minor, ...firstBootLines(draft, relationsOf)].join('\n')}\n`;
 };
 
-/** Returns the YAML text of the configuration for the file `topology`. The nodes keep their `configuredNodes` settings. */
+/**
+ * Returns the YAML text of the configuration for the file `topology`. The nodes keep their `configuredNodes` settings.
+ */
 export const configurationText = (
   discovery: DiscoveryResult,
   topology: string,

@@ -9,7 +9,9 @@ import type { DraftService } from './draft.ts';
 import type { FoundUnit } from './found-unit.ts';
 import type { NodeFindings } from './node-findings.ts';
 
-/** A name that a client can request, unlike a wildcard, a pattern or an address. It also serves as the id of a check. */
+/**
+ * A name that a client can request, unlike a wildcard, a pattern or an address. It also serves as the id of a check.
+ */
 export const isSiteName = (name: string): boolean =>
   name.length <= 63 && HOST_NAME.test(name) && /^[a-z0-9].*\.[a-z][a-z0-9-]*$/u.test(name);
 

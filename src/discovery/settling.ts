@@ -16,8 +16,8 @@ import type { FoundUnit } from './found-unit.ts';
 import type { NodeFindings } from './node-findings.ts';
 
 /**
- * Returns true while a service or a step of the node awaits its first start. A step from a package is ignored, because
- * its service is queued while it runs.
+ * Returns true while a service or a boot step (a one-shot setup unit) of the node awaits its first start. A step from a
+ * package is ignored, because its service is queued while it runs.
  */
 export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
   units.some(
@@ -27,7 +27,7 @@ export const isBooting = ({ units }: Pick<NodeFindings, 'units'>): boolean =>
       (isServiceCandidate(unit) || (mayBeBootStep(unit) && isWrittenByAdmin(unit))),
   );
 
-/** Returns the node's steps that had failed when its units were last read. */
+/** Returns the node's boot steps that had failed when its units were last read. */
 export const failedSteps = ({ units }: NodeFindings): readonly FoundUnit[] =>
   units.filter((unit) => mayBeBootStep(unit) && hasFailed(unit));
 
@@ -35,7 +35,9 @@ export const failedSteps = ({ units }: NodeFindings): readonly FoundUnit[] =>
 const shouldRun = (unit: FoundUnit): boolean =>
   isServiceCandidate(unit) && unit.triggers.length === 0 && (isDaemon(unit) || isPulledInDaemon(unit));
 
-/** Returns true if every node has answered, every service is up, no step has failed, and every check has passed once. */
+/**
+ * Returns true if every node has answered, every service is up, no step has failed, and every check has passed once.
+ */
 export const isSettled = ({ nodes, silent, checks }: DiscoveryResult): boolean =>
   silent.length === 0 &&
   !nodes.some(isBooting) &&

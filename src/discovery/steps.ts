@@ -28,7 +28,9 @@ type Service = {
 const RELATIONS = ['requires', 'wants', 'after'] as const;
 type Relation = (typeof RELATIONS)[number];
 
-/** Returns `unit` with the dependencies of all its `copies`. A join step, for example, may be absent on the first node. */
+/**
+ * Returns `unit` with the dependencies of all its `copies`. A join step, for example, may be absent on the first node.
+ */
 export const withRelationsOf = (unit: FoundUnit, copies: readonly FoundUnit[]): FoundUnit => {
   const unionOf = (relation: Relation) => [...new Set(copies.flatMap((copy) => copy[relation]))].toSorted();
   return { ...unit, requires: unionOf('requires'), wants: unionOf('wants'), after: unionOf('after') };
@@ -41,8 +43,8 @@ const areRelated = (unit: FoundUnit, other: FoundUnit, relations: readonly Relat
   refersTo(unit, other, relations) || refersTo(other, unit, relations);
 
 /**
- * Packages bring many one-shot units that have nothing to do with the cluster. Such a unit is a step only if it pulls
- * in a service, or a service pulls it in.
+ * Whether a one-shot unit is a boot step of the cluster: an administrator wrote it, it pulls in a service, or a service
+ * pulls it in. Packages bring many others that have nothing to do with the cluster.
  */
 const belongsToCluster = (unit: FoundUnit, services: readonly Service[]): boolean =>
   isWrittenByAdmin(unit) || services.some((service) => areRelated(unit, service.unit, ['requires', 'wants']));

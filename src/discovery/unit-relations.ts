@@ -1,4 +1,4 @@
-/** Derives systemd's dependencies among the discovered services and steps, and the order of their boot. Pure. */
+/** Derives systemd's dependencies among the discovered services and boot steps, and the order of their boot. Pure. */
 
 import { transitiveClosure } from '../model/topology/graph.ts';
 import { isUnitGlob } from '../model/topology/service-units.ts';
@@ -42,6 +42,7 @@ export const relationsIn = ({
   const isOrdered = ({ from, to }: Edge): boolean =>
     ordering.some((edge) => edge.from === from && edge.to === to);
   const requirements = edgesOf('requires', watchedUnits);
+  // Earlier edges win, so the requirements that agree with After= come first. Their duplicates are dropped.
   const pullInEdges = withoutCycles([
     ...requirements.filter(isOrdered),
     ...requirements,

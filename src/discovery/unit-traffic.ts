@@ -11,6 +11,7 @@ import type { ConnectionEnds, Listener } from './node-queries.ts';
 export type UnitTraffic = {
   /** How many connections were seen from one unit to another. */
   readonly needs: Map<string, Map<string, number>>;
+  /** By unit: the ports on which its instances on different nodes are connected to each other. */
   readonly peerPorts: Map<string, Set<number>>;
   /** By `NODE UNIT`: the units on that node that have a connection to the unit. */
   readonly callers: Map<string, Set<string>>;
@@ -58,6 +59,7 @@ const backendUnits = (
   return new Set(servers.flatMap((server) => addresses.listenerAt(node, server)?.listener.unit ?? []));
 };
 
+/** Adds the outgoing connections of one node. A call to a load balancer also counts for the units behind its port. */
 const addOpenConnections = (
   traffic: UnitTraffic,
   { node, sockets }: NodeFindings,

@@ -1,6 +1,8 @@
 /**
  * Polls the nodes for new units and ports after the first rounds of discovery. A change sets `state.hasChanges`, which
- * starts another round. Deleting a service from `state.probedTargets` makes that round choose its checks again.
+ * starts another round. Deleting a service from `state.probedTargets` makes that round choose its checks again. A
+ * node's findings are the units and sockets that were read from it. A poll is cheaper: it lists only the names of units
+ * and the open ports.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -71,8 +73,9 @@ export const pollNodeForChanges = async (state: DiscoveryState, findings: NodeFi
   const stableEntries = entries.intersection(lastPoll?.entries ?? new Set());
   const examined = entries.intersection(lastPoll?.examined ?? new Set());
   lastPolls.set(node, { entries, examined });
+  // The first poll has nothing to compare with, so every missing entry counts as having disappeared.
   const hasDisappeared = (entry: string): boolean =>
-    !entries.has(entry) && lastPoll?.entries.has(entry) !== false;
+    !entries.has(entry) && (lastPoll === undefined || lastPoll.entries.has(entry));
   state.hasChanges ||= [...seenPorts.values()].some(
     (seenPort) => seenPort.node === node && hasDisappeared(openPortEntry(seenPort.port)),
   );
@@ -95,7 +98,10 @@ const reprobeIfSettingsChanged = (state: DiscoveryState): void => {
   state.hasChanges = true;
 };
 
-/** Schedules new probes, because the operator may have enabled a disabled check, or a hung service may work again. */
+/**
+ * Has the checks chosen again for services with a provisional check, or with only fallbacks such as TCP checks. The
+ * operator may have enabled a disabled check, or a hung service may work again.
+ */
 const reprobeWeakChecks = (state: DiscoveryState): void => {
   for (const [service, checks] of state.checks) {
     const hasOnlyFallbacks =

@@ -1,6 +1,7 @@
 /**
  * Counts the crashes of a unit that comes up, crashes, and is started again by systemd. Between two crashes such a unit
- * looks healthy, so one snapshot does not show it. Pure.
+ * looks healthy, so one snapshot does not show it. A series without `firstMs` began before the first snapshot, and is
+ * known only from systemd's `NRestarts`. Pure.
  */
 
 import { episodeIntervalMs, MAX_EPISODE_GAP_MS, seriesQuietMs } from '../model/fault-series.ts';

@@ -29,7 +29,9 @@ import { mergeWithPreviousSnapshot, NOTHING_PUSHED, withPushed, withUnit } from 
 /** Poll results kept per check, and clock readings kept per node: two minutes at the default interval. */
 export const HISTORY_LENGTH = 60;
 
-/** The facts before the first poll. `applyObservations` ignores checks and nodes that are not in `targets` and `nodes`. */
+/**
+ * The facts before the first poll. `applyObservations` ignores checks and nodes that are not in `targets` and `nodes`.
+ */
 export const emptyFacts = (
   targets: readonly CheckTarget[],
   nodes: readonly { readonly name: NodeName }[],
@@ -91,6 +93,7 @@ export const carryOverFacts = (
       [...blankFacts.checks].map(([id, blankCheck]) => {
         const previous = facts.checks.get(id);
         if (previous === undefined) return [id, blankCheck];
+        // `reuseIfEqual` returns its first argument if both are deeply equal.
         if (reuseIfEqual(previous.target, blankCheck.target) === previous.target) return [id, previous];
         // Only the schedule or a threshold has changed: the old results stay valid and are evaluated anew.
         const request = requestOf(previous.target);
@@ -117,7 +120,10 @@ export const failureOf = ({ spec }: CheckTarget, result: ProbeResult): ProbeFail
 const appendToHistory = <T>(history: readonly T[], item: T): readonly T[] =>
   (history.length < HISTORY_LENGTH ? history : history.slice(1 - HISTORY_LENGTH)).concat([item]);
 
-/** A front-page check accepts any status, but fails if a page that was served now gives 403 or 404. */
+/**
+ * Turns the result of a front-page check into a failure if a page that was served now gives 403 or 404. Such a check
+ * otherwise accepts any status.
+ */
 const comparedWithLast = ({ target, lastOk }: CheckFacts, result: ProbeResult): ProbeResult => {
   const previous = lastOk?.response;
   const current = result.response;
@@ -147,7 +153,10 @@ export const withCheckResult = (facts: CheckFacts, rawResult: ProbeResult): Chec
   };
 };
 
-/** A reboot resets the monotonic clock, so readings from an earlier boot are dropped. */
+/**
+ * Appends the snapshot's clock reading. A reboot resets the monotonic clock, so readings from an earlier boot are
+ * dropped.
+ */
 const withClockReading = (
   readings: readonly ClockReading[] = [],
   previous: NodeUnits | undefined,
@@ -160,7 +169,7 @@ const withClockReading = (
   return appendToHistory(isSameBoot ? readings : [], { atMs, monotonicMs });
 };
 
-/** While ssh reconnects, its state keeps the reason of the last failure and the time when the last connection ended. */
+/** Adds to a new ssh state when the last connection ended and, while it reconnects, the last failure (`after`). */
 const withSshHistory = (previous: SshState | undefined, sshState: SshState): SshState => {
   if (sshState.state === 'none') return sshState;
   const lastState = previous?.state === 'none' ? undefined : previous;
@@ -172,7 +181,10 @@ const withSshHistory = (previous: SshState | undefined, sshState: SshState): Ssh
   return lastFailure === undefined ? next : { ...next, after: lastFailure };
 };
 
-/** An unchanged response keeps the old object, so that values derived from it are not recomputed. */
+/**
+ * Whether a collector's response replaces the stored one. An unchanged response keeps the old object, so that values
+ * derived from it are not recomputed.
+ */
 const isNewResult = <Name extends ResultName>(
   previous: unknown,
   { kind, response }: ResultObservation<Name>,

@@ -33,7 +33,10 @@ export const isNoResponse = (kind: ProbeFailureKind): boolean =>
 export const isRejectingConnections = (kind: string | undefined): boolean =>
   kind === 'new-connections-fail' || kind === 'remote-connections-fail';
 
-/** Converts the failure of a check to the reason for a verdict. `interpretResponse` gives the details of a wrong response. */
+/**
+ * Converts the failure of a check to the reason for a verdict. `interpretResponse` gives the details of a wrong
+ * response.
+ */
 export const failureReason = ({ kind, detail }: Failure): Reason => {
   switch (kind) {
     case 'timeout':

@@ -13,7 +13,10 @@ const isDisk = ({ mounts: [mount = ''], sizeKib, isDeliberate }: FileSystem): bo
 export const isEmptyHostReading = ({ fileSystems, load, memoryKib }: HostFacts): boolean =>
   fileSystems.length === 0 && load === undefined && memoryKib === undefined;
 
-/** As in the percentage of `df`, the space that is reserved for root counts neither as used nor as free. */
+/**
+ * The capacity of a file system, KiB. As in the percentage of `df`, the space that is reserved for root counts neither
+ * as used nor as free.
+ */
 export const usableKib = ({ sizeKib, usedKib, freeKib }: FileSystem): number =>
   usedKib ? usedKib + freeKib : sizeKib;
 
@@ -23,7 +26,7 @@ export const disksOf = ({ fileSystems }: HostFacts): readonly FileSystem[] =>
     .filter(isDisk)
     .toSorted((one, other) => one.freeKib / usableKib(one) - other.freeKib / usableKib(other));
 
-/** Rounded down: 100 % means that nothing is free. */
+/** The used share in percent. It is rounded down, so that 100 means that nothing is free. */
 const usedPercent = (free: number, total: number): number =>
   Math.max(0, Math.floor((1 - free / total) * 100));
 
@@ -49,7 +52,10 @@ const FRESH_MS = 300_000;
 
 /** With a smaller share available, the kernel can hardly keep the programs' code in memory. */
 const MIN_MEMORY_SHARE = 1 / 50;
-/** On a large host, that share is still a lot. ZFS leaves no more free, and its cache does not count as available. */
+/**
+ * Memory counts as exhausted only below this amount too, because that share is still a lot on a large host. ZFS leaves
+ * no more free, and its cache does not count as available.
+ */
 const MIN_MEMORY_KIB = 256 * 1024;
 
 /** Below this share, memory pressure means a shortage. Above it, the pressure may come from a unit's own limit. */
@@ -102,8 +108,8 @@ const cpuBetween = (
 };
 
 /**
- * Adds a reading to the history. The history also keeps an old reading, as the base for the fill rate of disks, and one
- * of half that age, which replaces the old one when that expires.
+ * Adds a reading to the history. The history also keeps an old reading (`before`), as the base for the fill rate of
+ * disks, and one of half that age (`between`), which replaces the old one when that expires.
  */
 export const withReading = (history: HostHistory | undefined, reading: HostFacts): HostHistory => {
   const shortages = shortagesOf(reading, history && isFresh(history, reading.atMs) ? history.shortages : []);

@@ -22,7 +22,10 @@ export const nodeTimeAt = (readings: readonly ClockReading[], atMs: number): num
   );
 };
 
-/** The local time, ms, at which the node's clock showed `monotonicMs`; undefined without a reading. */
+/**
+ * The local time, ms, at which the node's clock showed `monotonicMs`; undefined without a reading. This is `nodeTimeAt`
+ * with the two clocks swapped.
+ */
 export const localTimeAt = (readings: readonly ClockReading[], monotonicMs: number): number | undefined =>
   nodeTimeAt(
     readings.map((reading) => ({ atMs: reading.monotonicMs, monotonicMs: reading.atMs })),

@@ -85,7 +85,7 @@ export const mergeWithPreviousSnapshot = (
 const includesLine = (lines: readonly LogLine[], { atMs, text }: LogLine): boolean =>
   lines.some((line) => line.atMs === atMs && line.text === text);
 
-/** Prepends the older lines of a `backlog` to the `storedLines` lines of a unit. Both are oldest first. */
+/** Prepends the older lines of a `backlog` to the stored lines of a unit. Both are oldest first. */
 export const withBacklog = (
   storedLines: readonly LogLine[],
   backlog: readonly LogLine[],

@@ -30,9 +30,9 @@ export type ReadableObservations = {
 };
 
 /**
- * Finds the observations for which `tryEvaluate` throws. `tryEvaluate` must have no side effects. Such a check result is
- * replaced by an `internal-error` failure. Other observations are dropped, so that the facts of their node go stale. Throws if
- * `tryEvaluate` throws even without any observation.
+ * Finds the observations for which `tryEvaluate` throws. `tryEvaluate` must have no side effects. Such a check result
+ * is replaced by an `internal-error` failure. Other observations are dropped, so that the facts of their node go stale.
+ * Throws if `tryEvaluate` throws even without any observation.
  */
 export const isolateUnreadable = (
   candidates: readonly Observation[],

@@ -1,4 +1,7 @@
-/** Lists what changed between two cluster states, one line each, for the events view and the plain output. */
+/**
+ * Lists what changed between two evaluations of the cluster, one event each, for the events view and the plain output.
+ * A subject (node, instance, service or cluster) gets no event if a wider one already reports the same change.
+ */
 
 import { concurrentLeadersOf } from '../diagnose/health/split.ts';
 import { asObserved } from '../diagnose/impact/dependants.ts';
@@ -22,6 +25,7 @@ const reachabilityOf = (node: NodeState | undefined): 'unreachable' | 'overdue' 
   return node?.overdue === undefined ? 'responding' : 'overdue';
 };
 
+/** Returns a change if the node has become unreachable, has stopped answering checks in time, or has recovered. */
 const nodeChange = (before: NodeState | undefined, node: NodeState): Change[] => {
   const oldReachability = reachabilityOf(before);
   const newReachability = reachabilityOf(node);
@@ -37,9 +41,11 @@ const hasNoResult = (instance: InstanceState | undefined): boolean =>
   (instance.verdict === 'unknown' &&
     (instance.ageMs === undefined || ['unseen', 'rechecking'].includes(instance.reason?.kind ?? '')));
 
+/** True if the instance's data are stale while the console itself is too slow to poll. */
 const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | undefined): boolean =>
   cluster?.oldestOutdatedAgeMs !== undefined && instance?.reason?.kind === 'stale';
 
+/** Returns the change of an instance's verdict, unless it is routine or another event reports it. */
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
   const previousInstance = previous?.instances.get(instance.id);
   const before = previousInstance && asObserved(previousInstance);
@@ -70,6 +76,7 @@ const quorumStatus = (service: ServiceState | undefined): string | undefined => 
 const awaitsFirstResults = (next: Cluster, instances: Iterable<InstanceId>): boolean =>
   [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
 
+/** Returns a change if the status of the service's quorum has changed. Missing data at the start are no change. */
 const serviceChange = (before: ServiceState | undefined, service: ServiceState, next: Cluster): Change[] => {
   const status = quorumStatus(service);
   const oldStatus = quorumStatus(before);
@@ -104,7 +111,7 @@ const clusterEvent = (previous: Cluster | undefined, next: Cluster, reason: stri
   reason,
 });
 
-/** At the start, the headline may still say "Checking …" when all instances are known to run. */
+/** Returns the text of a cluster event: the headline, unless that still says "Checking …" for a healthy cluster. */
 const sentenceOf = ({ verdict, headline }: Cluster): string =>
   verdict === 'ok' && headline.verdict === 'unknown' ? 'All units are running.' : headline.sentence;
 
@@ -115,6 +122,7 @@ const clusterChange = (previous: Cluster | undefined, next: Cluster): Change[] =
   return isStartingUp ? [] : [clusterEvent(previous, next, sentenceOf(next))];
 };
 
+/** True if the subject of the change is at fault in the cause, or is affected by it. */
 const isAbout = (cause: Finding, { subject }: Change): boolean => {
   if (subject.kind === 'node') return hasSubject(cause, { kind: 'node', node: subject.name });
   if (subject.kind === 'service') return cause.services.includes(subject.name);
@@ -127,7 +135,10 @@ const isAbout = (cause: Finding, { subject }: Change): boolean => {
 const recurringCauses = (cluster: Cluster | undefined): readonly Finding[] =>
   cluster?.causes.filter(({ recurrence }) => (recurrence?.count ?? 0) > EPISODES_TO_RECUR) ?? [];
 
-/** After its first episodes, a recurring fault gets only two events: when it starts and when it stops recurring. */
+/**
+ * Removes the changes that only repeat a recurring fault. Adds one cluster event when a fault starts to recur, and one
+ * when it stops.
+ */
 const withoutRepeats = (
   changes: readonly Change[],
   previous: Cluster | undefined,

@@ -12,6 +12,7 @@ const IDLE_BEAT_MS = 1000;
 const LATE_MS = 25;
 const BUSY_PERIOD_MS = 3000;
 
+/** Creates a clock that subtracts the delays of its beats from `monotonic`. The caller runs the timer for `beat`. */
 export const createActiveClock = (monotonic: () => number) => {
   let dueMs = monotonic() + BEAT_MS;
   let stalledMs = 0;
@@ -44,8 +45,10 @@ let nextBeat = {
   dueMs: Number.POSITIVE_INFINITY,
 };
 let busyUntilMs = 0;
+/** The running waits of `afterActiveMs`, each identified by its `wait` function. Only their number is used. */
 const pendingDeadlines = new Set<unknown>();
 
+/** Records the delay of this heartbeat, and schedules the next one. */
 const beat = (): void => {
   const nowMs = monotonic();
   if (nowMs - nextBeat.dueMs > LATE_MS) busyUntilMs = nowMs + BUSY_PERIOD_MS;
@@ -70,8 +73,8 @@ export const activeTimeMs = (): number => {
 const ROUNDING_MS = 1;
 
 /**
- * Calls `onElapsed` once this process could run for `ms`, so that a response that arrived in time but is still unread is
- * not missed. Returns the function that cancels the wait.
+ * Calls `onElapsed` once this process could run for `ms`, so that a response that arrived in time but is still unread
+ * is not missed. Returns the function that cancels the wait.
  */
 export const afterActiveMs = (ms: number, onElapsed: () => void): (() => void) => {
   const deadlineMs = activeTimeMs() + ms;

@@ -4,7 +4,7 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 
 const MB = 1024 * 1024;
 
-/** Several threads for a small collection, and a second compilation of the WebAssembly, cost more than they save. */
+/** Turns off parallel minor collections and the recompilation of WebAssembly, which cost more than they save. */
 const FIXED_FLAGS = '--no-parallel-scavenge --no-wasm-tier-up --no-wasm-dynamic-tiering';
 
 /**
@@ -30,7 +30,10 @@ const currentFlags = (): string => {
   return flagsFor(growthPercent, (youngSpace?.space_size ?? 0) < 0.75 * youngBytes);
 };
 
-/** `--max-semi-space-size` has no effect after the start, so the growth is switched on or off after each collection. */
+/**
+ * Applies `LIMITS` for the rest of this process. `--max-semi-space-size` has no effect after the start, so the growth
+ * is switched on or off after each collection.
+ */
 export const limitHeapGrowth = (): void => {
   let flags = flagsFor(LIMITS.small.growthPercent, false);
   setFlagsFromString(`${FIXED_FLAGS} ${flags}`);

@@ -19,7 +19,10 @@ const cpuTimeMs = (): number => {
   return (user + system) / 1000;
 };
 
-/** Uses `vm`, because only its timeout can interrupt a running regular expression or loop. */
+/**
+ * Calls `read`, and throws if it takes too long. Uses `vm`, because only its timeout can interrupt a running regular
+ * expression or loop.
+ */
 const runWithTimeLimit = <T>(read: () => T, limitMs: number): T => {
   context ??= createContext();
   context.read = read;

@@ -18,7 +18,10 @@ export type BalancerEntry = {
 
 /** The syslog priorities of changes of state. Requests are logged with others: info, or err if they have failed. */
 export const STATE_PRIORITIES = [0, 1, 5];
-/** HAProxy cuts a line at 1024 bytes, so a visitor could use a long header to remove the rest of a request's line. */
+/**
+ * Longer lines are ignored. HAProxy cuts a line at 1024 bytes, so with a long header a visitor could make a request's
+ * line look like a change of state.
+ */
 const LINE_CHARS = 500;
 const NAME_CHARS = 60;
 const REASON_CHARS = 120;
@@ -31,7 +34,9 @@ const SETTLED_MS = 30_000;
 const FAILURES_TO_FLAP = 4;
 const FLAP_WINDOW_MS = 180_000;
 
-/** Versions before 2.5 put the day and the time before the process id. "config" marks the lines of a start or reload. */
+/**
+ * Versions before 2.5 put the day and the time before the process id. "config" marks the lines of a start or reload.
+ */
 const STDERR_PREFIX = /^\[(?:NOTICE|WARNING|ALERT)\] +(?:\d+\/\d+ )?\((\d+)\) : (?:config : )?/u;
 const WORKER = /^(?:(?<isReady>New)|Initializing new) worker (?:#1 )?\((?<pid>\d+)\)(?: forked)?$/u;
 const LOADED = 'Loading success.';
@@ -167,22 +172,26 @@ const keepEarlierState = (
   history.usual = usualCountAt(previousHistory, atMs);
 };
 
+/** Applies a line about a server or a backend to the state of the worker `pid`. Other lines are ignored. */
 const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number): void => {
   const [, emptyBackend] = NO_SERVER.exec(text) ?? [];
   const [, backend = emptyBackend, server = '', message = ''] =
     SERVER.exec(text) ?? FAILED_CHECK.exec(text) ?? [];
   if (backend === undefined) return;
   const history = ensureHistory(ensureWorker(log, pid), backend, atMs);
+  // Only the text that `FAILED_CHECK` captures begins with a comma.
+  const isFailedCheck = message.startsWith(',');
   if (emptyBackend !== undefined) setUsable(history, 0, atMs);
-  else if (message.startsWith(',')) history.failedCheck = { server, text: message };
+  else if (isFailedCheck) history.failedCheck = { server, text: message };
   else changeServer(history, server, message, atMs);
   if (message.startsWith(RESTORED))
     keepEarlierState(history, log.workers.get(log.current ?? '')?.backends.get(backend), server, atMs);
 };
 
 /**
- * Since version 3.1, a new worker is announced before it is known whether its configuration loads. In earlier versions
- * the master loads it, so the worker inherits the states that the master has restored.
+ * Tracks which worker is loading and which is current, from a line of the master process. Since version 3.1, a new
+ * worker is announced before it is known whether its configuration loads. In earlier versions the master loads it, so
+ * the worker inherits the states that the master has restored.
  */
 const addMasterLine = (log: BalancerLog, master: string, text: string, atMs: number): void => {
   const { pid, isReady } = WORKER.exec(text)?.groups ?? {};
@@ -217,6 +226,7 @@ export const addBalancerEntry = (log: BalancerLog, entry: BalancerEntry): void =
     log.workers.delete(oldPid);
 };
 
+/** The state of a backend; an empty list, for `flatMap`, if it has no problem or its number of servers is unknown. */
 const backendAt = (name: string, history: BackendHistory, nowMs: number): Backend | [] => {
   const { usable, changedMs } = history;
   const servers = [...history.servers.values()].toSorted((a, b) => b.sinceMs - a.sinceMs);

@@ -1,6 +1,7 @@
 /**
  * Merges the logs of all nodes. Each node has its own limit, so that a flood of lines from one node does not push out
- * those of others.
+ * those of others. Lines are `shed` if they were dropped on arrival because they came too fast, and `evicted` if they
+ * were removed later to make room.
  */
 import type { NodeName } from '../model/inventory.ts';
 import type { LogLine } from '../model/observation.ts';

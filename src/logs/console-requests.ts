@@ -1,7 +1,7 @@
 /**
- * Removes the log lines with which a service rejects a request of plasmatop. Only the log is used, so the requests of
- * other consoles are recognised too. A client that imitates them hides only its own requests. Such a line is called an
- * echo. No I/O.
+ * Recognises the log lines that plasmatop causes itself, and lists the paths that discovery probes for a health page.
+ * An echo is a line with which a service rejects one of our requests. Only the log is used, so the requests of other
+ * consoles are recognised too. A client that imitates them hides only its own requests. No I/O.
  */
 
 import type { LogLine } from '../model/observation.ts';
@@ -32,6 +32,9 @@ export const NONEXISTENT_PATH = '/no-such-page-of-plasmatop';
 
 /** Whether a page with this status reports a fault of the service. Gitea's health page uses 424, Failed Dependency. */
 export const isFailureStatus = (status: number): boolean => status >= 500 || status === 424;
+
+/** The first digit of the HTTP status in an access log line. The pattern has one group for each log format. */
+const statusClassOf = (text: string): string | undefined => ACCESS_STATUS.exec(text)?.slice(1).join('');
 
 const CLIENT_ERROR = /(?<=[ ="]|":)40[0-5](?![\w.])/u;
 const SERVER_ERROR = /(?:status|code)"?[=:] ?"?5\d\d\b/iu;
@@ -71,7 +74,10 @@ const createComplaintTest = () => {
 /** How far a request's line may follow the line with the reason for its rejection. */
 const LOOKAHEAD = { lines: 3, ms: 100 };
 
-/** Some programs log the reason just before the request: "code 404, message File not found". */
+/**
+ * Whether the line gives the reason for an echo that follows it: "code 404, message File not found". `nextEchoes` has
+ * the next lines, with undefined in place of those that are no echoes.
+ */
 const announcesEcho = (
   { unit, atMs, text }: LogLine,
   nextEchoes: readonly (LogLine | undefined)[],
@@ -93,7 +99,7 @@ export const createEchoFilter = () => {
     const isSearching = Math.abs(atMs - (searchStartByUnit.get(unit) ?? -Infinity)) < SEARCH_MS;
     if (!CONSOLE_REQUEST.test(text) && !(isSearching && PROBED_PATH.test(text))) return false;
     // A server error is kept as evidence, even if our own request caused it.
-    const status = SERVER_ERROR.test(text) ? '5' : ACCESS_STATUS.exec(text)?.slice(1).join('');
+    const status = SERVER_ERROR.test(text) ? '5' : statusClassOf(text);
     return status === undefined ? CLIENT_ERROR.test(text) || REJECTION.test(text) : status === '4';
   };
   return (lines: readonly LogLine[]): readonly LogLine[] => {
@@ -110,7 +116,7 @@ export const createEchoFilter = () => {
  * checks. Without a user agent in the log, a visitor's request for the same page looks alike.
  */
 export const isHealthCheckLine = ({ text }: LogLine, paths: readonly string[]): boolean => {
-  const status = ACCESS_STATUS.exec(text)?.slice(1).join('');
+  const status = statusClassOf(text);
   if ((status !== '2' && status !== '3') || text.includes('Mozilla/')) return false;
   // The text after a question mark has been masked.
   const [, path] = /"GET (?:https?:\/\/[^/ ]+)?([^ ?]+\??)/u.exec(text) ?? [];

@@ -1,4 +1,7 @@
-/** Chooses the one log record that best explains a fault. Every quotation of a failure comes from here. Pure. */
+/**
+ * Chooses the one log record that best explains a fault. Every quotation of a failure comes from here. Pure. A record
+ * is a line or a whole stack trace, and a run is one invocation of a unit by systemd.
+ */
 
 import type { Cluster } from '../model/cluster.ts';
 import type { NodeName } from '../model/inventory.ts';
@@ -126,7 +129,7 @@ const lastUsefulRecord = (records: readonly LogRecord[]): LogRecord | undefined 
 };
 
 /** The record that explains why a run has exited. `isCompared` is described at `errorLine`. */
-const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared: boolean) => {
+const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared = false) => {
   const finalRecords = finalRecordsOf(unit, lines).filter(({ invocation }) => invocation !== undefined);
   const best = bestError(finalRecords);
   if (best !== undefined && best.rank >= RANK.error) return best.record;
@@ -144,7 +147,10 @@ const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared: bo
 /** systemd's `ExecMainCode` for a process that exited and was not killed. */
 const CLD_EXITED = 1;
 
-/** At a daemon-reload, systemd forgets the exit status of control processes, but the journal still has it. */
+/**
+ * Describes the failure of a helper command such as ExecStartPre=, if only the journal has it. systemd forgets that
+ * exit status at a daemon-reload.
+ */
 const controlProcessExit = (unit: UnitFacts, lines: readonly LogLine[]): string | undefined => {
   if (
     !exitedWithError(unit) ||
@@ -196,7 +202,7 @@ export const recordToShow = (
   const runLines = lines.filter(
     ({ from, invocation }) => from === 'unit' && (!newestRun || invocation === newestRun),
   );
-  const exitRecord = unit && endedByItself(unit, lines) ? recordOfExit(unit, lines, false) : undefined;
+  const exitRecord = unit && endedByItself(unit, lines) ? recordOfExit(unit, lines) : undefined;
   return exitRecord ?? lastUsefulRecord(recordsOf(runLines));
 };
 

@@ -84,8 +84,9 @@ const silenceMsOf = (pauses: readonly number[]): number => {
 const CHANCE_FACTOR = 3;
 
 /**
- * Occasional events form clusters by chance, and some sources have regular bursts. `earlierEnds` holds the last bin of
- * each earlier episode, and `earlierCount` is the number of all their events.
+ * Whether the episode is like earlier ones, and so is usual. Occasional events form clusters by chance, and some
+ * sources have regular bursts. `earlierEnds` holds the last bin of each earlier episode, and `earlierCount` is the
+ * number of all their events.
  */
 const resemblesEarlierEpisodes = (
   { fromMs, count }: Bin,

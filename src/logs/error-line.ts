@@ -47,7 +47,10 @@ const REQUEST =
 /** Whether a client may have chosen parts of the text. */
 export const isAboutRequest = (text: string): boolean => REQUEST.test(text);
 
-/** A field, a tag such as `[error]`, `[core:crit]` or `[E]`, the prefix of glog or of etcd 3.4, `error:`, or a word in capitals. */
+/**
+ * A field, a tag such as `[error]`, `[core:crit]` or `[E]`, the prefix of glog or of etcd 3.4, `error:`, or a word in
+ * capitals.
+ */
 const LEVEL_NOTATIONS =
   /\b(?:level(?:_?name)?|lvl|severity)"?[=:] ?"?(\w+)|[[<](?:\w*:)?([A-Za-z]+)[\]>]|^([EFWI])\d{4} |\d ([EW]) \| |^([A-Za-z]{4,8}): |(?<![\p{L}\d_/=-])(\p{Lu}{3,11})(?![\p{L}\d_=])/gu;
 /** The numbers are those of pino and bunyan. The translations are those of PostgreSQL and Java. */
@@ -68,6 +71,7 @@ export const levelOf = (text: string): number | undefined =>
 export const reportsFailure = (line: LogLine): boolean => {
   if (line.from !== 'unit' || VISITOR_REFUSED.test(line.text)) return false;
   const level = levelOf(line.text);
+  // Only one group of the pattern matches, so joining them gives the first digit of the status.
   const status = ACCESS_STATUS.exec(line.text)?.slice(1).join('');
   if (status !== undefined && !(level === ERROR && hasFields(line.text))) return status === '5';
   // The text is searched for error words only in a warning, and in a line without a level.

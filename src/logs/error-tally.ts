@@ -61,6 +61,7 @@ const addToGroup = (series: LineGroups, group: string, line: LogLine, template: 
 /** The key under which records with this template are counted together. */
 export const groupOf = (template: string): string => template.split(' ', GROUP_WORDS).join(' ');
 
+/** Adds a record to its group, and evicts the rarest unprotected group if there are too many. */
 const countRecord = (tally: ErrorTally, line: LogLine): void => {
   if (line.from !== 'unit') return;
   const isFailure = reportsFailure(line);

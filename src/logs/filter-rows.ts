@@ -66,10 +66,10 @@ export const matchRanges = (line: string, search: string): readonly (readonly [n
     match === '' ? [] : [[index, index + match.length] as const],
   );
 
-/** RE2JS is slow, and the rows are filtered again with each new batch. */
+/** Caches whether a row matches. RE2JS is slow, and the rows are filtered again with each new batch. */
 const matchCache = new WeakMap<RE2JS, WeakMap<LogRow, boolean>>();
 
-/** A line in JSON matches both as it was written and as it is shown. */
+/** Whether the row is a line that matches. A line in JSON matches both as it was written and as it is shown. */
 const matches = (regex: RE2JS | undefined, row: LogRow): boolean => {
   if (regex === undefined || row.kind !== 'line') return false;
   const cache = matchCache.get(regex) ?? new WeakMap<LogRow, boolean>();

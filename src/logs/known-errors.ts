@@ -13,22 +13,19 @@ export type Obstacle = {
   readonly remedy: string;
 };
 
-/**
- * A client can forge a whole line with a line break, so a step that rests on a log line never stops or deletes
- * anything.
- */
-type HarmlessStep = `${'check' | 'find' | 'correct' | 'raise' | 'renew' | 'restore'} ${string}`;
+/** A remedy that never stops or deletes anything, because a client can forge the log line on which it rests. */
+type HarmlessRemedy = `${'check' | 'find' | 'correct' | 'raise' | 'renew' | 'restore'} ${string}`;
 
 type ErrorPattern = Pick<Obstacle, 'why'> & {
-  readonly remedy: HarmlessStep;
+  readonly remedy: HarmlessRemedy;
   /** A match must begin in the program's own text, outside of `CLIENT_TEXT`. */
   readonly pattern: RegExp;
   /** Restricts the writer of the line. Absent for messages of the operating system, which any program may pass on. */
   readonly isFrom?: (line: LogLine) => boolean;
   /** A second pattern that the line must match. */
   readonly contextPattern?: RegExp;
-  /** Takes the place of `first` if the line names a file. */
-  readonly remedyForFile?: (path: string, line?: string) => HarmlessStep;
+  /** Takes the place of `remedy` if the line names a file. */
+  readonly remedyForFile?: (path: string, line?: string) => HarmlessRemedy;
   /** Restricts the files to which `remedyForFile` applies. */
   readonly file?: RegExp;
   /** The error is a shortage on the node, and not a fault in the unit's files. */
@@ -164,7 +161,7 @@ const LINE = /\bline:? (\d{1,6})/iu;
 /** Programs name themselves at the beginning of their lines. */
 const PROGRAM = /\/s?bin\//u;
 
-/** The first step for a known error, with the file that its line names. */
+/** The remedy for a known error, with the file that its line names. */
 const remedyFor = ({ remedy, remedyForFile, file }: ErrorPattern, text: string): string => {
   const files = [...text.matchAll(FILE)].filter(([match]) => file?.test(match) ?? true);
   const [, path, line = LINE.exec(text)?.[1]] =
@@ -186,6 +183,7 @@ const patternIn = (record: LogRecord): ErrorPattern | undefined => {
   const { text, source } = record;
   if (isTolerated(text) || isAboutRequest(text)) return undefined;
   const message = messageOf(text);
+  // NUL marks the text that a client may have chosen, and keeps the positions of the rest.
   const masked = message.replace(CLIENT_TEXT, (part) => '\0'.repeat(part.length));
   const context = source === undefined ? text : `${source} ${text}`;
   const matchesOutsideClientText = (pattern: RegExp): boolean =>
@@ -244,7 +242,7 @@ export const blamesNode = (records: readonly LogRecord[]): boolean =>
 /**
  * Returns the newest known error with its remedy; undefined if there is none. The result is only a `Guess`, unless the
  * error is final, comes from systemd, or names a file during a failed start. `hadClients` means that the run had
- * started, so a client may have written the line. `ask` names the node facts that could confirm the error.
+ * started, so a client may have written the line. `confirmWith` names the node facts that could confirm the error.
  */
 export const knownError = (
   records: readonly LogRecord[],

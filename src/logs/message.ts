@@ -51,7 +51,9 @@ export const withoutPrefix = (text: string): string => {
 /** Whether the line is JSON, or pairs such as `level=error msg="cannot start" err="port in use"`. */
 export const hasFields = (text: string): boolean => /^(?:\{"|[a-z]+=\S)/u.test(text);
 
-/** Matches a field's value, which is quoted or is one word in a pair. The closing quote is missing if the line was cut. */
+/**
+ * Matches a field's value, which is quoted or is one word in a pair. The closing quote is missing if the line was cut.
+ */
 const fieldPattern = (names: string): RegExp =>
   new RegExp(
     `\\b(?:${names})(?:"?[=:] ?"((?:[^"\\\\]|\\\\.)+)(?:"|$)|=(?!<?(?:nil|null|none)\\b)([^\\s"]+))`,

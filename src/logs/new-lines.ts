@@ -35,7 +35,10 @@ const hashOf = ({ text }: LogLine): string => {
   return (hash >>> 0).toString(16);
 };
 
-/** A known error is never usual, because a unit that has survived it before may fail from it this time. */
+/**
+ * Whether the record is not among the usual ones. A known error is never usual, because a unit that has survived it
+ * before may fail from it this time.
+ */
 const isNew = (record: LogRecord, usual: ReadonlySet<string> | undefined): boolean =>
   !usual?.has(hashOf(record)) || knownRecord([record]) !== undefined;
 
@@ -68,7 +71,10 @@ export const withFileLines = (log: readonly AgedLine[], lines: readonly LogLine[
 /** `agoMs`: how long ago the fault began; undefined if that is not known. `run`: the newest InvocationID. */
 export type FaultOnset = { readonly agoMs: number | undefined; readonly run: string | undefined };
 
-/** Splits a unit's log, oldest first, into usual and new lines. `onset` is undefined for a healthy peer. */
+/**
+ * Splits a unit's log, oldest first, into the hashes of its usual lines and the new lines. `onset` is undefined for a
+ * healthy peer.
+ */
 export const sampleOf = (
   log: readonly AgedLine[],
   onset?: FaultOnset,

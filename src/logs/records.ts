@@ -1,6 +1,7 @@
 /**
  * Groups log lines into records. A stack trace or a report of several lines is one record, also if every line repeats
- * the time, process id, level and logger. The lines have lost their indentation, so their words decide. Pure.
+ * the time, process id, level and logger. The lines have lost their indentation, so their words decide. Pure. A frame
+ * is one call in a stack trace.
  */
 
 import type { LogLine } from '../model/observation.ts';
@@ -62,7 +63,7 @@ const kindOf = ({ text, from }: LogLine, body: string): LineKind => {
   return PATTERNS.find(([, pattern]) => pattern.test(body))?.[0] ?? 'text';
 };
 
-/** The kept lines of a failing unit are grouped again at each evaluation. */
+/** Caches `partOf`, because the kept lines of a failing unit are grouped again at each evaluation. */
 const partCache = new WeakMap<LogLine, Part>();
 
 const partOf = (line: LogLine): Part => {
@@ -79,11 +80,15 @@ const GAP_MS = 1000;
 /** Python quotes at most this many source lines for a frame. The limit keeps a broken traceback from hiding errors. */
 const SOURCE_LINES = 10;
 
-/** These lines mean nothing without the line that they belong to. */
+/** The kinds of lines that make a record a stack trace. */
 const FRAMES: readonly LineKind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
+/** The kinds of lines that mean nothing without the line that they belong to. */
 const DEPENDENT: readonly LineKind[] = [...FRAMES, 'detail', 'location', 'underline', 'empty'];
 
-/** The line reports an error, and may look like a frame or a detail only by chance: "ERROR at least one is needed (see …)". */
+/**
+ * The line reports an error, and may look like a frame or a detail only by chance: "ERROR at least one is needed (see
+ * …)".
+ */
 const mayBeSeparateError = ({ kind, line }: Part): boolean =>
   (kind === 'frame' || kind === 'detail') && levelOf(line.text) === ERROR;
 

@@ -23,7 +23,7 @@ export type UsualDurations = Map<
 export const isMuchSlower = (ms: number, usualMs: number): boolean =>
   ms >= Math.max(SLOW.leastMs, SLOW.factor * usualMs);
 
-/** Undefined until the path has been answered in time often enough. */
+/** The path's usual duration; undefined until it has been answered in time often enough. */
 export const usualMsOf = (usual: UsualDurations, path: string): number | undefined => {
   const { count = 0, ms } = usual.get(path) ?? {};
   return count >= MIN_REQUESTS ? ms : undefined;
@@ -44,6 +44,7 @@ export const withRelativeSlowness = (
   if (isMuchSlower(meanMs, usualMsOf(usual, path) ?? Infinity)) return { ...request, outcome: 'slow' };
   const past = usual.get(path) ?? { count: 0, ms: 0 };
   const ms = (past.ms * past.count + meanMs * count) / (past.count + count);
+  // Deleting the key first moves the path to the end of the map, so the least recently used one is dropped.
   usual.delete(path);
   usual.set(path, { count: Math.min(PAST_WEIGHT, past.count + count), ms, atMs });
   if (usual.size > MAX_PATHS) usual.delete(usual.keys().next().value ?? '');

@@ -1,7 +1,9 @@
 /**
- * Finds the requests that keep failing in the access log of one unit, by comparing each path with its own past. The
- * input is the counts of consecutive intervals. A history is changed in place, and has no I/O and no clock. Each path
- * has three series, for errors, rejections and delays. The empty path stands for all paths together.
+ * Finds the requests that keep failing in the access log of one unit, by comparing each path with its own past, and
+ * sums up the unit's traffic. The input is the counts of consecutive intervals. A history is changed in place, and has
+ * no I/O and no clock.
+ * Each path has three series, for errors, rejections and delays. A run is a stretch of a series with unusually many bad
+ * requests. The time 0 marks an undated sample from the older part of the log.
  */
 
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
@@ -54,6 +56,11 @@ export type RequestHistory = {
   firstMs?: number;
 };
 
+/** The path of the series that count all paths together. */
+const ALL_PATHS = '';
+/** The path under which `pathTraffic` sums up those that it does not list. */
+const OTHER_PATHS = '';
+
 export const INTERVAL_MS = 5000;
 const INTERVALS_KEPT = 60;
 const RATE_WINDOW_MS = 30_000;
@@ -72,7 +79,8 @@ const EXPECTED_FAILURES = 5;
 /** A path has worked before if its earlier successes are less likely than this at the present share of failures. */
 const COINCIDENCE = 0.02;
 /**
- * Every site has a background of errors. Thousands of runs a day are tested, so a confirmed one must be very unlikely.
+ * The values of `surpriseOf` from which a run is suspected and confirmed. Every site has a background of errors.
+ * Thousands of runs a day are tested, so a confirmed one must be very unlikely.
  */
 const SURPRISE = { suspected: 4, confirmed: 12 };
 /** A run ends if no failure follows for eight times the usual gap between them, within these limits, ms. */
@@ -109,12 +117,13 @@ const sumCounts = (list: readonly Counts[]): Counts => ({
 });
 
 /**
- * Many paths always redirect, so a redirect counts as a rejection only for all paths together, as in a redirect loop.
+ * Whether the outcome counts as bad in this series. Many paths always redirect, so a redirect counts as a rejection
+ * only for all paths together, as in a redirect loop.
  */
 const isBad = ({ path, category }: Series, outcome: string): boolean => {
   if (category === 'delays' || outcome === 'slow') return category === 'delays' && outcome === 'slow';
   if (category === 'errors' || isServerError(outcome)) return category === 'errors' && isServerError(outcome);
-  return outcome !== 'ok' && (path === '' || !outcome.startsWith('3'));
+  return outcome !== 'ok' && (path === ALL_PATHS || !outcome.startsWith('3'));
 };
 
 /** The share of bad requests that is unusual for the series. */
@@ -179,6 +188,7 @@ const hasRecovered = (series: Series, run: FailureRun): boolean => {
   return firstIndex >= 0 && badShare(sumCounts(series.recent.slice(firstIndex))) < limit;
 };
 
+/** Whether the last failure is so long ago that the run is over: see `EXPIRY_MS`. */
 const hasExpired = ({ sinceMs, lastBadMs, bad, good }: FailureRun, nowMs: number): boolean => {
   // The first failures of a quiet site do not show yet how far apart its requests are.
   const gapMs = good === 0 && bad < CONFIRMED.bad ? Infinity : (lastBadMs - sinceMs + INTERVAL_MS) / bad;
@@ -192,7 +202,7 @@ const addToUsual = ({ usual }: Series, { good, bad }: Counts): void => {
   usual.bad = usual.bad * weight + bad;
 };
 
-/** An outage must not raise the share of failures that counts as usual. */
+/** Ends the run and adds its counts to the usual ones, unless it was an outage, which must not become usual. */
 const endRun = (series: Series, run: FailureRun): void => {
   if (classifyRun(series, run) !== 'new') addToUsual(series, run);
   series.run = undefined;
@@ -200,7 +210,10 @@ const endRun = (series: Series, run: FailureRun): void => {
 
 const isSuccess = ({ outcome }: RequestCount): boolean => outcome === 'ok' || outcome === 'slow';
 
-/** For server errors, any other answer below 400 shows that the server works. For rejections, only a fast success does. */
+/**
+ * Whether the request counts as good in this series. For errors, any answer below 400 does, because it shows that the
+ * server works. For rejections and delays, only a fast success does.
+ */
 const isGood = ({ category }: Series, request: RequestCount): boolean =>
   category === 'errors' ? isSuccess(request) || request.outcome.startsWith('3') : request.outcome === 'ok';
 
@@ -227,6 +240,7 @@ const extendRun = (
     run.outcomes.set(outcome, (run.outcomes.get(outcome) ?? 0) + count);
 };
 
+/** Adds one interval to the series, and begins, extends or ends its run. */
 const addToSeries = (
   series: Series,
   atMs: number,
@@ -307,7 +321,7 @@ const addToPath = (
     const series = history.series.get(key) ?? { path, category, usual: { good: 0, bad: 0 }, recent: [] };
     // A path that has never been fast, such as a long poll, does not slow down the whole site.
     const isComparable = (one: RequestCount): boolean =>
-      path !== '' || one.outcome !== 'slow' || usualMsOf(history.durations, one.path) !== undefined;
+      path !== ALL_PATHS || one.outcome !== 'slow' || usualMsOf(history.durations, one.path) !== undefined;
     addToSeries(series, atMs, pathRequests.filter(isComparable), history.delayMs);
     // The map keeps its keys in the order of their last use, and the least recently used ones are dropped.
     history.series.delete(key);
@@ -337,10 +351,11 @@ export const addRequests = (
     if (!isAlwaysRejected || hasEverWorked(history, path)) addToPath(history, atMs, path, pathRequests);
   }
   const knownPathRequests = requests.filter(({ path }) => hasEverWorked(history, path));
-  addToPath(history, atMs, '', knownPathRequests);
+  addToPath(history, atMs, ALL_PATHS, knownPathRequests);
   for (const key of [...history.series.keys()].slice(0, -SERIES_MAX)) history.series.delete(key);
 };
 
+/** The current runs that are worth reporting, the largest first. */
 const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFailure[] =>
   [...history.series.values()]
     .flatMap((series): RequestFailure | [] => {
@@ -365,13 +380,14 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
             ...times,
             novelty: status,
             isSurprising,
-            ...(path !== '' && !hasEverWorked(history, path) && { hasNeverWorked: true }),
+            ...(path !== ALL_PATHS && !hasEverWorked(history, path) && { hasNeverWorked: true }),
           }
         : [];
     })
     .toSorted((one, other) => other.count - one.count)
     .slice(0, PATHS_REPORTED);
 
+/** When requests stopped being logged, and their rate until then; undefined unless that silence is suspicious. */
 const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraffic['silence'] => {
   const sinceMs = recent.at(-1)?.atMs ?? 0;
   const lastIntervals = recent.filter(({ atMs }) => sinceMs - atMs < RATE_WINDOW_MS);
@@ -408,7 +424,7 @@ const pathTraffic = (
     .toSorted(([, one], [, other]) => countOf(other) - countOf(one))
     .slice(0, PATHS_REPORTED)
     .map(([path]) => path);
-  const nameOf = ({ path }: RequestCount): string => (busiestPaths.includes(path) ? path : '');
+  const nameOf = ({ path }: RequestCount): string => (busiestPaths.includes(path) ? path : OTHER_PATHS);
   const latestByPath = Map.groupBy(latest, nameOf);
   return [...Map.groupBy(inWindow, nameOf)].map(([path, pathRequests]) => {
     const requests = latestByPath.get(path) ?? pathRequests;
@@ -425,7 +441,10 @@ const pathTraffic = (
 /** The busiest paths that succeed at present. */
 const workingPathsOf = (history: RequestHistory): string[] =>
   [...history.series.values()]
-    .filter(({ path, category, run, hasWorked }) => path && category === 'errors' && !run && hasWorked)
+    .filter(
+      ({ path, category, run, hasWorked }) =>
+        path !== ALL_PATHS && category === 'errors' && !run && hasWorked,
+    )
     .filter(({ usual }) => usual.good > usual.bad)
     .toSorted((one, other) => other.usual.good - one.usual.good)
     .slice(0, PATHS_REPORTED)
@@ -440,7 +459,8 @@ export const trafficOf = (history: RequestHistory, nowMs: number): Omit<UnitTraf
   const failures = failuresOf(history, nowMs);
   const outages = failures.filter(({ novelty }) => novelty === 'new');
   const hasFailed = ({ path, outcome }: RequestCount): boolean =>
-    isServerError(outcome) || outages.some((one) => one.outcome === outcome && ['', path].includes(one.path));
+    isServerError(outcome) ||
+    outages.some((one) => one.outcome === outcome && [ALL_PATHS, path].includes(one.path));
   const isError = (request: RequestCount): boolean => request.outcome !== 'slow' && hasFailed(request);
   // The share describes the outage, so the requests before its beginning are left out.
   const onsetMs = outages.length === 0 ? 0 : Math.min(...outages.map(({ sinceMs }) => sinceMs));

@@ -19,7 +19,7 @@ const readableTexts = new WeakMap<LogLine, string>();
 
 type Fields = readonly (readonly [name: string, value: unknown])[];
 
-/** The closing quote is missing if the line was cut. */
+/** Matches `name=value` or `name="value"`. The closing quote is missing if the line was cut. */
 const LOGFMT_PAIR = /([\w.@-]+)=(?:"((?:[^"\\]|\\.)*)(?:"|$)|(\S*))(?: +|$)/guy;
 
 /** The fields of a line in logfmt; none if any part of the line is not a pair, so that no text is lost. */
@@ -32,6 +32,7 @@ const logfmtFields = (text: string): Fields => {
   ]);
 };
 
+/** Rewrites a structured line as `LEVEL message  name=value …`. A line without a message field stays as it is. */
 const withMessageFirst = (text: string): string => {
   const fields: Fields = text.startsWith('{') ? Object.entries(parseJson(text) ?? {}) : logfmtFields(text);
   const message = fields.find(([name, value]) => MESSAGE_FIELD.test(name) && typeof value === 'string');
@@ -50,7 +51,8 @@ const withMessageFirst = (text: string): string => {
 };
 
 /**
- * The text for the screen. A line in JSON or logfmt becomes its level and message, and then its other fields as `name=value`.
+ * The text for the screen. A line in JSON or logfmt becomes its level and message, and then its other fields as
+ * `name=value`.
  */
 export const readableText = (line: LogLine): string => {
   if (!line.text.startsWith('{') && !hasFields(line.text)) return line.text;

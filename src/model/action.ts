@@ -46,8 +46,10 @@ export type ActionRequest = Shape<typeof requestSchema>;
 
 export const forecastSchema = z.object({
   service: z.string(),
+  /** The number of voters, and how many of their votes a quorum needs. */
   expected: number,
   needed: number,
+  /** Votes at present, and while the action runs. */
   now: number,
   during: number,
   /** Votes after the action, once everything that it starts is back. */
@@ -183,6 +185,7 @@ const rolloutPartSchema = z.object({
   rollout: z.string(),
   /** Counted from 1. */
   step: number,
+  /** The number of steps in the rollout. */
   of: number,
 });
 /** The position of an action in its rollout. */

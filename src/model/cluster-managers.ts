@@ -1,4 +1,7 @@
-/** Describes the cluster managers: programs that decide on which node a unit runs, and start and stop it. Pure. */
+/**
+ * Describes the cluster managers: programs that decide on which node a unit runs, and start and stop it. Also lists the
+ * units whose stop ends containers or virtual machines. Pure.
+ */
 
 import type { ManagerName, NodeUnits } from './observation.ts';
 import type { UnitName } from './topology.ts';

@@ -92,7 +92,7 @@ export type StepState = {
   readonly service?: ServiceName;
   readonly state: 'failed' | 'late' | 'not-started' | 'held';
   readonly reason: Reason;
-  /** The unit after which the step was left behind, or which holds it. */
+  /** The required unit whose stop took the step down (`not-started`), or which is down (`held`). */
   readonly by?: UnitName;
   readonly sinceMs: number;
 };
@@ -122,7 +122,7 @@ export type InstanceState = {
   /** Undefined for a healthy instance, unless it has a warning. */
   readonly reason: Reason | undefined;
   readonly blockedBy?: Blocker;
-  /** Set only while the instance is down because its unit was left behind. */
+  /** Set only while the instance is down because it stopped with a dependency, and was not started again. */
   readonly left?: StoppedWithDependency;
   /** The first-boot step that the instance lacks; set only while it is degraded because of that step. */
   readonly unmet?: UnitName;
@@ -189,8 +189,9 @@ export type ServiceState = {
    */
   readonly lastLeader?: NodeName;
   readonly primaries?: Primaries;
-  /** Set only for a discovered service. */
+  /** For each node, the boot in which the service last ran there. Set only for a discovered service. */
   readonly lastRuns?: readonly LastRun[];
+  /** Where the service runs, if a cluster manager or an operator chooses its node. */
   readonly placed?: ManagedPlacement;
   readonly sinceMs: number;
 };
@@ -334,8 +335,8 @@ export type ClusterHealth = ObservedCluster & {
 };
 
 /**
- * All that is known of a cluster at one moment, as `judge` returns it. The states of its instances and services include
- * the findings. `lookup.ts` answers questions about it.
+ * All that is known of a cluster at one moment, as `evaluateCluster` returns it. The states of its instances and
+ * services include the findings. `lookup.ts` answers questions about it.
  */
 export type Cluster = ClusterHealth & {
   /** Every problem, the most important first. All fields below are derived from this list. */

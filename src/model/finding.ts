@@ -67,6 +67,7 @@ export type Guess = { readonly maybe: string };
 
 export type FindingId = string;
 
+/** The id of a cause: its kind and its first subject. */
 export const causeId = ({ kind, subjects: [first] }: Pick<Finding, 'kind' | 'subjects'>): FindingId =>
   `${kind}:${first ? subjectName(first) : ''}`;
 

@@ -38,6 +38,7 @@ export const DEFAULT_CLUSTER_NAME = 'cluster';
 export const instanceId = (service: ServiceName, node: NodeName): InstanceId => `${service}@${node}`;
 export const checkId = (instance: InstanceId, check: string): CheckId => `${instance}#${check}`;
 
+/** Binds the check of an entry point to its address. The target's `node` is empty if the check runs from this host. */
 export const entryPointTarget = ({ check: spec, from: node = '' }: EntryPoint): CheckTarget => {
   const { host = '', port } = spec;
   const instance = instanceId(ENTRY_POINT_SERVICE, node);

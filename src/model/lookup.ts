@@ -75,6 +75,7 @@ export const isSymptomStep = (
   node: NodeName,
   { service = '', unit }: StepState,
 ): boolean => {
+  // A step without a service looks up the empty name, which finds no instance.
   const { verdict, unmet } = instanceAt(cluster, { service, node }) ?? {};
   if (unmet !== undefined || (verdict !== 'down' && verdict !== 'blocked')) return false;
   // A step that runs before its service cannot fail for want of it.
@@ -151,7 +152,7 @@ export const oncePerCluster = <T>(
   };
 };
 
-/** Undefined unless the subject is a first-boot step with a problem. */
+/** The state of a first-boot step; undefined for other subjects, and for a step without a problem. */
 export const subjectStep = (
   { nodes }: Pick<ClusterHealth, 'nodes'>,
   subject: Subject,

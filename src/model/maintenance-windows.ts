@@ -42,7 +42,9 @@ const keepsUnitDown = (
   if (!isDownSince(unit, runs?.get(name))) return false;
   if (stoppedMs === undefined) return true;
   const { atMs = 0, monotonicMs } = cluster.facts.units.get(target.node) ?? {};
-  /** Takes a time on the node's monotonic clock. Undefined if that time or the clock is not known. */
+  /**
+   * Whether a time on the node's monotonic clock is after the stop. Undefined if that time or the clock is not known.
+   */
   const isAfterStop = (eventMs: number | undefined): boolean | undefined =>
     eventMs && monotonicMs ? atMs - (monotonicMs - eventMs) > stoppedMs + SLACK_MS : undefined;
   const hasStartedAgain = isAfterStop(unit?.inactiveExitMs) === true;
@@ -50,6 +52,7 @@ const keepsUnitDown = (
   return !hasStartedAgain && !mayHaveFailedLater;
 };
 
+/** The node's windows that have not expired and, if they are tied to runs, still have a unit that is down. */
 const maintenanceOnNode = (cluster: FactsAtTime, node: NodeName): readonly Maintenance[] =>
   (cluster.facts.maintenance.get(node) ?? []).filter(
     (maintenance) =>
@@ -74,7 +77,10 @@ export const maintenanceOnUnit = (
 ): Maintenance | undefined =>
   maintenanceOnNode(cluster, node).find((maintenance) => keepsUnitDown(cluster, maintenance, unit));
 
-/** The maintenance that covers the subject. A fault of a group as a whole is never covered. */
+/**
+ * The maintenance that covers the subject. A fault of a group as a whole is never covered. `kind` is the kind of the
+ * finding; by default, that of the subject's cause or warning.
+ */
 export const maintenanceFor = (
   cluster: WithFindings,
   subject: Subject,

@@ -102,6 +102,7 @@ export const recurrenceSchema = z.object({ count: number, firstMs: optionalNumbe
 const crashSeriesSchema = recurrenceSchema.extend({
   /** The time between the last two crashes: the interval of a series that began before the first snapshot. */
   gapMs: optionalNumber,
+  /** The unit has stayed up for long enough to count as working, but the series is not over yet. */
   isPaused: z.literal(true).optional(),
   /** `NRestarts` of the present run. */
   restarts: number,
@@ -341,7 +342,10 @@ export const nodeResultsSchema = z.object({
   rights: rightsSchema,
   /** When units were started, by our clock, as far as it counts towards a start limit that a plan cannot clear. */
   starts: mapOf(z.string(), z.array(number)),
-  /** The latest series of restarts of each unit, and of `BOOTS`, and when this boot was first seen, by our clock. */
+  /**
+   * The latest series of restarts of each unit, and of the node (`BOOT_SERIES_KEY`), and when this boot was first seen,
+   * by our clock.
+   */
   restarts: z.object({
     bootId: z.string().optional(),
     bootSeenMs: optionalNumber,
@@ -367,7 +371,9 @@ export const nodeResultsSchema = z.object({
   /** The blind spots of all collectors. */
   blindSpots: z.array(blindSpotSchema),
 });
-/** A node's answers to the collectors of which only the latest answer counts. `collector-results.ts` has a row for each. */
+/**
+ * A node's answers to the collectors of which only the latest answer counts. `collector-results.ts` has a row for each.
+ */
 export type NodeResults = Shape<typeof nodeResultsSchema>;
 
 export type ResultObservation<Name extends keyof NodeResults = keyof NodeResults> = {

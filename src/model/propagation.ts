@@ -109,7 +109,10 @@ type Propagation = {
 
 type PropagatedJob = {
   readonly job: UnitJob;
-  /** The job goes on to further units even if it leaves its own unit unchanged. */
+  /**
+   * The job goes on to further units even if it leaves its own unit unchanged. That holds for a start, except of a
+   * system target, and for a stop that does not come from Conflicts=.
+   */
   readonly passesThrough: boolean;
 };
 

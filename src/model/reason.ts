@@ -18,8 +18,9 @@ import type { InternalFault } from './unit-internals.ts';
 export type ResponseDefect =
   /**
    * A status field has a bad value. `field` is set if the value is meaningless without it, like `false` or `1`. The
-   * other properties come from the topology: `message` describes the fault in plain words, `rejectsClients` says that the
-   * service rejects its clients or their writes, and `causedByPeer` that another member of its group causes the fault.
+   * other properties come from the topology: `message` describes the fault in plain words, `rejectsClients` says that
+   * the service rejects its clients or their writes, and `causedByPeer` that another member of its group causes the
+   * fault.
    */
   | ({ readonly kind: 'status'; readonly value: string; readonly field?: string } & Pick<
       BodyField,
@@ -61,7 +62,10 @@ export type CheckReason =
   /** The endpoint's certificate has expired, is not trusted, or has the wrong name. */
   | { readonly kind: 'certificate'; readonly failure: TlsFailure }
   | { readonly kind: 'no-answer'; readonly failure: 'timeout' | 'refused' | 'unreachable' | 'dns' }
-  /** The service answers only on an existing connection (`new-connections-fail`), or only from its own node (`remote-connections-fail`). */
+  /**
+   * The service answers only on an existing connection (`new-connections-fail`), or only from its own node
+   * (`remote-connections-fail`).
+   */
   | {
       readonly kind: 'connections-rejected';
       readonly failure: 'new-connections-fail' | 'remote-connections-fail';

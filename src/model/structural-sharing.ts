@@ -19,7 +19,10 @@ const isDeepEqual = (a: unknown, b: unknown): boolean => {
   return hasSameFields(a, b);
 };
 
-/** This runs for every instance at every poll, so it builds no lists of keys. */
+/**
+ * Compares two objects deeply, field by field. This runs for every instance at every poll, so it builds no lists of
+ * keys.
+ */
 const hasSameFields = (
   a: Readonly<Record<string, unknown>>,
   b: Readonly<Record<string, unknown>>,

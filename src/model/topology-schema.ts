@@ -40,7 +40,10 @@ const commonCheckKeys = {
   allowUnknownCa: z.boolean().optional(),
   slowMs: number.optional(),
   intervalMs: number.optional(),
-  /** `intervalMs` applies only while the node is stable (see observe/poll/node-stability.ts); otherwise the common one does. */
+  /**
+   * `intervalMs` applies only while the node is stable (see observe/poll/node-stability.ts); otherwise the common one
+   * does.
+   */
   isSecondary: z.boolean().optional(),
   timeoutMs: number.optional(),
   fall: number.optional(),
@@ -141,7 +144,10 @@ const entryPointSchema = z.object({
   check: checkSchema,
   /** The node from which the entry point is checked; this host if absent. */
   from: text.optional(),
-  /** Where the entry point was discovered. Absent for a user request that the operator has configured. */
+  /**
+   * Where the entry point was discovered. Absent for a user request that the operator has configured. `moves`: its
+   * address is a floating one, which a cluster manager may move to another node.
+   */
   holder: z.object({ node: text, service: text.optional(), moves: z.boolean().optional() }).optional(),
   /** The unit of another account that listens on the entry point's port. */
   userUnit: text.optional(),

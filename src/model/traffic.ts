@@ -1,4 +1,7 @@
-/** The real traffic of a node's services: the requests in their access logs, and their accept queues. */
+/**
+ * The real traffic of a node's services, and what slows it down: the requests in their access logs, their accept
+ * queues, the connections on which they wait, and the resource limits that they have reached.
+ */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 

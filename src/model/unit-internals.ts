@@ -38,8 +38,9 @@ export const titleRulesBlock = ({ text, shortName, block }: ValueSchemas, patter
     archive: block({ written: pattern, awaited: pattern }).exactOptional(),
     /**
      * The first rule that holds for several seconds gives the fault. One process must match `has` all that time,
-     * another one must match `with`, and none may match `excludes`. In `message`, `{match}` stands for the first group of
-     * `has`, and `{other}` and `{pid}` for the first group and the process of `with`. Nothing else of a title is kept.
+     * another one must match `with`, and none may match `excludes`. In `message`, `{match}` stands for the first group
+     * of `has`, and `{other}` and `{pid}` for the first group and the process of `with`. Nothing else of a title is
+     * kept.
      */
     faults: z.array(
       block({

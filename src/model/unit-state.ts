@@ -102,7 +102,7 @@ export const loadFaultOf = ({
   );
 };
 
-/** Also for a unit that is enabled until the next boot only. */
+/** Whether the unit is enabled, permanently or until the next boot. */
 export const isEnabled = ({ unitFile }: Pick<UnitFacts, 'unitFile'>): boolean =>
   unitFile?.startsWith('enabled') === true;
 
@@ -134,13 +134,19 @@ export const isTriggerActive = ({ active = 'active' }: TriggerUnit): boolean => 
 
 type Result = Pick<UnitEnd, 'result' | 'exitCode' | 'execMainCode'>;
 
-/** Also true while the unit starts again, because systemd resets the previous result at each start. */
+/**
+ * Whether the result is `success`. Also true while the unit starts again, because systemd resets the previous result at
+ * each start.
+ */
 export const hasSucceeded = ({ result }: Result): boolean => result === 'success';
 
 /** The unit's last run failed because a command exited with an error. */
 export const exitedWithError = ({ result }: Result): boolean => result === 'exit-code';
 
-/** From systemd 262 on this replaces the result of the last run. */
+/**
+ * Whether systemd refused a start because there were too many. From systemd 262 on this replaces the result of the last
+ * run.
+ */
 export const hitStartLimit = ({ result }: Result): boolean => result === 'start-limit-hit';
 
 export const ranOutOfMemory = ({ result }: Result): boolean => result === 'oom-kill';
@@ -158,7 +164,9 @@ export const hasCommandFailed = ({ result }: Result): boolean =>
 const SIGABRT = 6;
 const SIGKILL = 9;
 
-/** The values of `execMainCode`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal. */
+/**
+ * The values of `execMainCode`, which is systemd's `ExecMainCode`. All values above `CLD_EXITED` stand for a signal.
+ */
 const CLD_EXITED = 1;
 const CLD_KILLED = 2;
 

@@ -1,6 +1,8 @@
 /**
  * Provides the rows of the first-boot view. The view has a matrix with a row for each node or group of nodes, and below
- * it a chart with a row for each service or step of one node, the unfolded node.
+ * it a chart with a row for each service or step of one node, the unfolded node. A step is a one-shot unit of the boot.
+ * The chain is the sequence of units that must start one after another, and `heldBy` names the unit and the node that
+ * the boot waits for.
  */
 
 import type { BootEntry, BootState, NodeBoot } from '../diagnose/first-boot/boot-types.ts';

@@ -27,12 +27,13 @@ export const customCommandTargets = (
   // A row of the units view may have fewer nodes than its service.
   const rowNodes = selectedUnit(state)?.nodes;
   const targets = state.inventory.nodes.flatMap(({ name: node, services: nodeServices }): ActionTarget[] => {
-    if (rowNodes?.includes(node) === false) return [];
+    if (rowNodes !== undefined && !rowNodes.includes(node)) return [];
     const selectionOnNode = selection.filter((subject) =>
       'node' in subject ? subject.node === node : nodeServices.includes(subject.service),
     );
     // The row of an unwatched unit has nodes, but belongs to no service.
     const isChosen = selectionOnNode.length > 0 || (marked.length === 0 && rowNodes !== undefined);
+    // A command that names no services applies to whole nodes.
     if (services.length === 0) return isChosen ? [{ kind: 'node', node }] : [];
     const service = services.find(
       (name) =>

@@ -19,7 +19,7 @@ const REASON_MAX = 200;
 /** Control characters and invisible characters: neither an audit line nor a search text may contain them. */
 export const INVISIBLE_CHARACTERS = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu;
 
-/** A dialog asks for these in turn, as far as it needs them: a reason, the review of a change, the name, and a yes. */
+/** Returns what the dialog needs next: a reason, the review of a changed plan, a `typed` name, or a yes. */
 export const awaitedInput = (dialog: Dialog): 'reason' | 'review' | 'typed' | 'yes' => {
   if (dialog.why?.given === false) return 'reason';
   if (dialog.kind === 'confirm' && dialog.update === 'changed') return 'review';

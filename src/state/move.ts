@@ -1,6 +1,6 @@
 /**
  * Moves the cursor, scrolls pages, and folds, unfolds or sorts rows. A view's anchor is the row on which the operator
- * has put the cursor. Without an anchor, the view chooses the row.
+ * has put the cursor. Without an anchor, the view chooses the row. A frame is the entry of a view on the view stack.
  */
 
 import { sentenceList } from '../model/text/phrases.ts';
@@ -125,6 +125,7 @@ export const moveColumn = (state: AppState, delta: number): AppState => {
   const group = selectedGroup(state);
   if (group !== undefined) return withFolded(state, group.id, delta > 0);
   const frame = topFrame(state.ui);
+  // The column `undefined` is the node itself.
   const columns = [undefined, ...mainServices(state.topology).map((service) => service.name)];
   const columnIndex = Math.min(Math.max(columns.indexOf(frame.column) + delta, 0), columns.length - 1);
   return withTopView(state, { column: columns[columnIndex] });

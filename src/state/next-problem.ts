@@ -1,4 +1,4 @@
-/** Moves to the next unhealthy row: in the tree, among the nodes, or in a boot, even inside folded nodes. */
+/** Moves the cursor to the next unhealthy row of the tree, the nodes, the units or the boot view. */
 
 import type { BootEntry, BootState } from '../diagnose/first-boot/boot-types.ts';
 import { worst } from '../diagnose/health/rollup.ts';

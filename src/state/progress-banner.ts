@@ -1,6 +1,7 @@
 /**
- * Decides whether the header shows a progress banner for a boot or an action, instead of the temporary faults that it
- * causes. This affects only the screen. Verdicts, events, notifications and the guard see every change. Pure.
+ * Decides what the header shows: a progress banner for a boot or an action instead of the temporary faults that it
+ * causes, the previous evaluation during a transient change, or a single sentence while nothing is wrong. This affects
+ * only the screen. Verdicts, events, notifications and the safety checks of actions see every change. Pure.
  */
 
 import { touchedUnits } from '../act/plan/conflicts.ts';
@@ -79,6 +80,7 @@ const isNodeBootPending = (
   bootSinceMs: number,
 ): boolean => {
   if (!hasSnapshot) return cluster.nodes.get(node)?.verdict !== 'ok' && nowMs - bootSinceMs < POWER_ON_MS;
+  // The entry named `ready` is the systemd target that ends the boot, and no step.
   const hasUnfinishedStep = entries.some(({ name, state }) => state !== 'done' && name !== 'ready');
   const awaitsFirstVerdict =
     cluster.headline.verdict === 'unknown' && Math.abs(nowMs - readyAtMs) < 2 * SETTLE_MS;
@@ -139,7 +141,7 @@ const isExpectedDuringBoot = (state: AppState, cause: Finding, bootSinceMs: numb
     const wasPoweredOff = isStarting || (!wasSeenBooting && cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS);
     return wasPoweredOff && nowMs - bootSinceMs < POWER_ON_MS;
   }
-  // A service may be late. A late step may hang, so the header shows it with its log instead of the progress.
+  // A service may be late. A late boot step may hang, so the header shows its log instead of the progress.
   if (cause.verdict === 'late' && cause.subjects.every(({ kind }) => kind !== 'step')) return true;
   if (!isTransient || phase !== 'booting') return false;
   const isBriefSlowdown = cause.verdict !== 'down' && nowMs - cause.sinceMs < BOOT_SLOWDOWN_MS;

@@ -83,11 +83,11 @@ const applyConfiguration = (
   return { ...evaluatedState, pausedData: undefined, ui: { ...evaluatedState.ui, marks: new Set(marks) } };
 };
 
-/** A restored confirmation waits for a quiet keyboard again before it accepts a yes. */
+/** Makes a restored confirmation wait for a quiet keyboard again before it accepts a yes. */
 const disarmDialog = (dialog: Dialog | undefined): Dialog | undefined =>
   dialog && { ...dialog, armedFor: undefined };
 
-/** Restores from `before` everything that an Esc can change; changes from other sources stay. */
+/** Undoes an Esc that was in fact the start of another key, by restoring from `before` all that an Esc can change. */
 const undoEsc = (state: AppState, before: AppState): StateChange => {
   // The Esc has left a recording for the live view, so return to the recorded moment.
   if (before.liveStatus !== undefined && state.liveStatus === undefined) {

@@ -1,6 +1,8 @@
 /**
  * Determines the targets of an action: the marked instances, the target that the selected row names, or those below the
- * row that the verb applies to.
+ * row that the verb applies to. A verb is a kind of action, such as restart, or bring-up, which starts all that is down
+ * on a node. A step is a one-shot unit of the first boot. The end of the file chooses a row's default verb, and its
+ * node for a shell.
  */
 
 import { isOffered, REQUIRED_STATES } from '../act/plan/eligibility.ts';
@@ -138,10 +140,13 @@ const filteredInstances = (state: AppState, service: string): readonly InstanceS
   if (state.ui.filter.text === '' || topFrame(state.ui).view !== 'tree') return [];
   const id = `service:${service}`;
   const rows = treeRowsOf(state);
-  if (rows.find((row) => row.id === id)?.foldable !== false) return [];
+  const serviceRow = rows.find((row) => row.id === id);
+  // A row that the filter has unfolded cannot be folded.
+  if (serviceRow === undefined || serviceRow.foldable) return [];
   return rows.flatMap((row) => (row.kind === 'instance' && parentOf(row.id) === id ? [row.instance] : []));
 };
 
+/** Chooses what to restart below a row: its worst instances, or the whole node if several of its services qualify. */
 const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
   const { cluster } = displayedData(state);
   if (ref.kind === 'instance') return instanceAt(cluster, ref) ? { targets: [ref] } : noTarget();
@@ -183,6 +188,7 @@ const failingBelow = (state: AppState, ref: ResourceRef): readonly ActionTarget[
   return [...new Set(ids)].flatMap((id) => targetOf(id) ?? []);
 };
 
+/** Chooses what to run again: the selected step or failing instance, or else the only failing one below the row. */
 const resolveRerun = (state: AppState, ref: ResourceRef): ResolvedTarget => {
   if (ref.kind === 'step') return { targets: [ref] };
   if (targetsBelow(state, ref).length === 0) return noTarget();
@@ -194,7 +200,7 @@ const resolveRerun = (state: AppState, ref: ResourceRef): ResolvedTarget => {
   return noTarget(`${withNames(`${targets.length} have failed`, names)}; choose one`);
 };
 
-/** A bring-up applies to the row's node, or else to the only node on which it would start something. */
+/** Chooses the row's node, or else the only node on which a bring-up would start something. */
 const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): ResolvedTarget => {
   if (ref?.kind === 'node') return { targets: [ref] };
   if (ref !== undefined && 'node' in ref)
@@ -202,8 +208,8 @@ const resolveBringUp = (state: AppState, ref: ResourceRef | undefined): Resolved
   const { units, conditions } = displayedData(state).facts;
   const nodes = state.inventory.nodes.flatMap((node) => {
     const snapshot = units.get(node.name);
-    const dead = snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name));
-    return dead?.starts.length ? [node.name] : [];
+    const prediction = snapshot && predictBringUp(state.topology, node, snapshot, conditions.get(node.name));
+    return prediction?.starts.length ? [node.name] : [];
   });
   const [node] = nodes;
   if (node === undefined) return noTarget('no node has anything to bring up');

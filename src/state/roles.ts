@@ -5,7 +5,7 @@ import type { InstanceState } from '../model/cluster.ts';
 import { serviceByName } from '../model/topology/graph.ts';
 import type { Topology } from '../model/topology-schema.ts';
 
-/** A member of a Raft group is its "leader" or a "follower". A replicated database has a "primary" and a "standby". */
+/** Returns "leader" or "follower" in a Raft group, and "primary" or "standby" in a replicated database. */
 export const roleText = (
   topology: Topology,
   { service, raft, fixedRole }: InstanceState,

@@ -1,4 +1,7 @@
-/** Handles rollouts on the screen: the targets that a key would cover, and rollouts that run or have ended. */
+/**
+ * Builds the requests and dialogs that start, pause, cancel or continue a rollout, which is an action on one or more
+ * targets. A verb is a kind of action, such as restart.
+ */
 
 import { type InterruptedRollout, serviceOfRemainingTargets } from '../act/audit/interrupted.ts';
 import { isOffered } from '../act/plan/eligibility.ts';
@@ -59,6 +62,7 @@ export const continuationRequest = ({ interrupted, topology }: AppState): Rollou
   const targets: ActionTarget[] = [];
   for (const target of remainingTargets) {
     const { name, node } = splitInstanceId(target);
+    // A target without an @ is a whole node.
     if (node === '') targets.push({ kind: 'node', node: name });
     else if (serviceByName(topology, name) !== undefined)
       targets.push({ kind: 'instance', service: name, node });

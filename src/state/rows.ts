@@ -1,4 +1,8 @@
-/** Computes the rows of each view as the screen shows them now, and finds the row under the cursor. Pure. */
+/**
+ * Computes the rows of each view as the screen shows them now, and finds the row under the cursor. A frame is the entry
+ * of a view on the view stack, and its anchor is the row on which the operator has put the cursor. A subject is the
+ * service, instance, boot step or node that a command acts on. Pure.
+ */
 
 import { reasonText } from '../diagnose/reasons/text.ts';
 import {
@@ -50,22 +54,29 @@ import { foldedLevelsOf } from './tree-folding.ts';
 import { unitRowSubject, unitRowsOf } from './unit-rows.ts';
 import { NEEDS_REBOOT, NEEDS_RESTART, needsRestart, rebootReasonOf } from './versions.ts';
 
-/** Returns each action once, newest first, from any console or run by hand. A rollout replaces its steps. */
+/**
+ * Returns a row for each action, newest first, from any console or run by hand. The steps of a listed rollout get no
+ * rows. Tracked actions are those in `state.rollouts`; the others come from the audit, sudo logs or a recording.
+ */
 const actionEventsOf = (state: AppState): readonly OperatorActionEvent[] => {
   const { rollouts, laterEvents, laterActions, mode } = state;
   const consoleName = mode.source === 'past' ? 'the recording console' : 'this console';
   const byId = new Map<string, OperatorActionEvent>();
-  const add = (records: readonly OperatorAction[], isRunning: boolean): void => {
+  const add = (records: readonly OperatorAction[], { isRunning }: { isRunning: boolean }): void => {
     for (const record of records) byId.set(record.id, operatorActionEvent(record, isRunning));
   };
   const withAuthor = (record: OperatorAction): OperatorAction =>
     record.operator === '' ? { ...record, operator: consoleName } : record;
-  add([...state.earlierActions, ...state.manualActions], false);
-  add(laterActions.map(withAuthor), true);
-  // Tracked actions come last, so that they replace other records. An unsent one also gets a row, to show why.
+  add([...state.earlierActions, ...state.manualActions], { isRunning: false });
+  add(laterActions.map(withAuthor), { isRunning: true });
+  // Tracked actions come last, so that they replace other records. `operatorActionsOf` would drop an
+  // unsent one, so that flag is removed: its row must show why it was not sent.
   const requestedActions = actionsOf(rollouts).map(({ isUnsent: _isUnsent, ...action }) => action);
   const trackedRecords = operatorActionsOf([], requestedActions, rollouts).map(withAuthor);
-  add(trackedRecords, true);
+  add(trackedRecords, { isRunning: true });
+  const trackedIds = new Set(trackedRecords.map(({ id }) => id));
+  const isStepOfListedRollout = ({ partOf }: OperatorAction): boolean =>
+    partOf !== undefined && byId.has(partOf);
   // A recording lists only the actions up to shortly after the displayed moment.
   const lastMs = Math.max(
     displayedData(state).nowMs,
@@ -74,13 +85,12 @@ const actionEventsOf = (state: AppState): readonly OperatorActionEvent[] => {
   );
   return [...byId.values()]
     .filter(
-      ({ atMs, action }) =>
-        (atMs <= lastMs || trackedRecords.includes(action)) && !byId.has(action.partOf ?? ''),
+      ({ atMs, action }) => (atMs <= lastMs || trackedIds.has(action.id)) && !isStepOfListedRollout(action),
     )
     .toSorted((one, other) => other.atMs - one.atMs);
 };
 
-/** The row under the cursor, unless it is a level or a service, which are always listed. */
+/** Returns the tree's row under the cursor, which must stay listed. Levels and services always do, and are skipped. */
 const pinnedRowId = ({ ui }: AppState): ResourceId | undefined => {
   const { id } = treeFrame(ui).anchor ?? {};
   return /^(?:level|service):/u.test(id ?? '') ? undefined : id;
@@ -105,6 +115,7 @@ const buildTreeRows = (state: AppState): readonly TreeRow[] => {
   );
 };
 
+/** Lists the values on which `buildTreeRows` depends, for its cache. */
 const treeInputsOf = (state: AppState): readonly unknown[] => {
   const { ui, fleet, versions } = state;
   const layout = [
@@ -155,8 +166,9 @@ const nodeRow = (node: NodeState): NodeRow => ({ kind: 'node', id: nodeRowId(nod
 const UNGROUPED_MAX = 20;
 
 /**
- * The node under the cursor keeps its row even in a folded group. Otherwise a recovery would move the cursor, and the
- * next action would apply to another node.
+ * Returns a row for each group of nodes, followed by its members if it is unfolded. The node under the cursor keeps its
+ * row even in a folded group. Otherwise a recovery would move the cursor, and the next action would apply to another
+ * node.
  */
 const groupedRows = (state: AppState, nodes: readonly NodeState[]): readonly NodeRow[] => {
   const cursorId = state.ui.stack.find(({ view }) => view === 'nodes')?.anchor?.id;
@@ -177,6 +189,7 @@ export const nodeRowsOf = oncePerState((state): readonly NodeRow[] => {
   return nodes.length > UNGROUPED_MAX ? groupedRows(state, nodes) : nodes.map(nodeRow);
 });
 
+/** Returns the name of what an event is about: "chainfire@node02", "node02", "cluster". */
 export const eventSubject = (event: ClusterEvent, isOneHost = false): string => {
   if (isChange(event)) return listNodes(event.change.nodes);
   const { subject } = event;
@@ -348,6 +361,7 @@ const currentTarget = (rollout: Rollout | undefined): ActionTarget | undefined =
   return step?.plan.target;
 };
 
+/** Returns the subject that commands act on while this event is selected; undefined if it has none. */
 const eventTarget = ({ topology }: AppState, event: ClusterEvent | undefined): ResourceId | undefined => {
   if (event === undefined || event.subject.kind === 'cluster') return undefined;
   if (isQueued(event)) return event.target && subjectOf(event.target);

@@ -1,4 +1,8 @@
-/** Defines the application state: facts, the verdicts from them, events, actions, and the user interface. */
+/**
+ * Defines the application state: facts, the verdicts from them, events, actions, and the user interface. The user
+ * interface is a stack of views, whose entries (`ViewState`) are also called frames. "The past" means that the screen
+ * shows a recording.
+ */
 
 import type { InterruptedRollout } from '../act/audit/interrupted.ts';
 import type { FleetReport } from '../diagnose/fleet/headline.ts';
@@ -92,7 +96,7 @@ export type ViewState = {
 export type NoticeTone = 'info' | 'refused' | 'good' | 'bad';
 export type Notice = { readonly text: string; readonly tone: NoticeTone; readonly untilMs: number };
 
-/** The operator's reason. Where the configuration requires one, it is asked for before anything else. */
+/** The operator's reason for an action, which is asked for first. `given`: the text has been submitted. */
 export type ReasonInput = { readonly text: string; readonly given: boolean };
 
 type Confirmation = {
@@ -115,7 +119,7 @@ export type ActionDialog = Confirmation & {
   readonly targetNote?: string;
   /** Recent actions of others on the same targets, as sentences. */
   readonly recent?: readonly string[];
-  /** `allowed`: a refused plan became possible. `changed`: the plan goes beyond `read`, and accepts no yes. */
+  /** `allowed`: a refused plan became possible. `changed`: the plan goes beyond `reviewedPlan`; no yes counts. */
   readonly update?: 'allowed' | 'changed';
   /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
   readonly page?: number;
@@ -136,7 +140,7 @@ export type RolloutControlDialog = Confirmation & {
   readonly name: string;
 };
 
-/** Asks for the reason of maintenance, or of its end. It changes no node, so it needs no yes. */
+/** Asks for the reason of maintenance or, with `ends`, of its end. It changes no node, so it needs no yes. */
 export type MaintenanceDialog = Confirmation &
   Pick<MaintenanceRequest, 'scopes'> & { readonly kind: 'maintenance'; readonly ends: boolean };
 
@@ -164,6 +168,7 @@ export type Ui = {
   readonly stack: readonly [ViewState, ...ViewState[]];
   /** Cursor and scroll position of views that are not on the stack. */
   readonly remembered: ReadonlyMap<ViewId, ViewState>;
+  /** The ids of the rows that the operator has unfolded, and `shut:<id>` for those that were folded. */
   readonly unfolded: ReadonlySet<ResourceId>;
   /** The node whose boot chart the operator has chosen; empty if the chart was folded. */
   readonly bootNode?: NodeName;
@@ -176,7 +181,10 @@ export type Ui = {
   /** Targets of the next action, instead of the selected row. */
   readonly marks: ReadonlySet<InstanceId>;
   readonly treeMode: TreeMode;
-  /** The first-boot view opens by itself at most once. `open`: it has, and no key was pressed since. */
+  /**
+   * The automatic opening of the first-boot view, which happens at most once. `due`: it may still happen. `open`: it
+   * has, and no key was pressed since. `over`: the view no longer opens or closes by itself.
+   */
   readonly autoBoot: 'due' | 'open' | 'over';
   readonly dialog: Dialog | undefined;
   readonly palette: Palette | undefined;
@@ -197,7 +205,9 @@ export type Ui = {
   readonly unreadable?: string;
 };
 
-/** Configured keys by command name, in the notation of src/state/keys. An empty list leaves the command without a key. */
+/**
+ * Configured keys by command name, in the notation of src/state/keys. An empty list leaves the command without a key.
+ */
 export type KeyMap = ReadonlyMap<string, readonly string[]>;
 
 export type Mode = {
@@ -249,7 +259,10 @@ export type ConfigStatus =
   /** The new configuration is applied when this action has ended: "restart chainfire@node01". */
   | { readonly kind: 'waiting'; readonly until: string };
 
-/** The result of reading the configuration again. */
+/**
+ * The result of reading the configuration again. `holds`: the new one is in effect. `waits`: it takes effect when the
+ * running action has ended. `bad`: it is invalid, and the old one stays.
+ */
 export type ReloadResult = 'holds' | 'waits' | 'unchanged' | 'bad';
 
 /** The configuration as it would be if `unit` were watched on `nodes`, and what was read to plan an action on it. */
@@ -307,6 +320,7 @@ export type AppState = DisplayedData & {
   readonly liveStatus: LiveStatus | undefined;
 };
 
+/** Creates the stack entry of a newly opened view. */
 export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
   view,
   anchor: undefined,
@@ -318,6 +332,7 @@ export const frameOf = (view: ViewId, subject?: ResourceId): ViewState => ({
 /** True for pages that open on top of another view: they scroll, and have no rows. */
 export const isPage = (view: ViewId): boolean => PAGES.some((page) => page === view);
 
+/** Returns the stack entry of the view on the screen. */
 export const topFrame = (ui: Ui): ViewState => ui.stack.at(-1) ?? ui.stack[0];
 
 /** Returns the data on the screen: the copy held while paused, otherwise the live state. */
@@ -326,6 +341,7 @@ export const displayedData = (state: AppState): DisplayedData => state.pausedDat
 export const isOneHost = ({ inventory, mode }: Pick<AppState, 'inventory' | 'mode'>): boolean =>
   inventory.nodes.length === 1 && !mode.isFleet;
 
+/** Returns the stack entry of the tree, or that of the home view if the tree is not open. */
 export const treeFrame = ({ stack }: Ui): ViewState => stack.find(({ view }) => view === 'tree') ?? stack[0];
 
 export const isThisHost = (state: AppState): boolean =>

@@ -20,7 +20,7 @@ export const withFold = (
   return next;
 };
 
-/** The level of the operating system stays folded until one of its units fails or the operator unfolds it. */
+/** True unless a unit of the operating system has failed recently, or the operator has unfolded that level. */
 const isSystemLevelFolded = (state: AppState): boolean => {
   const systemServices = state.topology.services.filter(isFolded);
   if (systemServices.length === 0 || state.ui.unfolded.has(`level:${SYSTEM_LEVEL}`)) return false;

@@ -1,6 +1,6 @@
 /**
- * A plan needs its unit to be watched, but watching a unit changes verdicts and events. Until its confirmation, an action
- * on an unwatched unit is therefore planned on a copy of the state in which that unit is watched. Pure.
+ * A plan needs its unit to be watched, but watching a unit changes verdicts and events. Until its confirmation, an
+ * action on an unwatched unit is therefore planned on a copy of the state in which that unit is watched. Pure.
  */
 
 import { evaluateCluster } from '../diagnose/evaluate.ts';
@@ -15,7 +15,9 @@ import { unitIn } from '../model/unit-state.ts';
 import { oncePerState } from './derived.ts';
 import type { AppState, UnitPreview } from './state.ts';
 
-/** A snapshot of the preview only adds units, so that the plan keeps following the watched ones. */
+/**
+ * Adds an observation of the preview. A snapshot only adds its new units, so the watched ones keep their live state.
+ */
 const withObservation = (facts: ClusterFacts, observation: Observation): ClusterFacts => {
   if (observation.kind !== 'units') return applyObservations(facts, [observation]);
   const { node, snapshot } = observation;

@@ -20,7 +20,7 @@ import type { AppState, ResourceId } from './state.ts';
 import { targetOf, unitSubject } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
 
-/** The fields of a unit that belongs to an instance. `word` is its short status, such as "exit 1" or "leader". */
+/** The fields of a unit that belongs to an instance. `label` is its short status, such as "exit 1" or "leader". */
 type InstanceStatus = Partial<
   Pick<InstanceState, 'verdict' | 'label'> & Record<'isCause' | 'isSystem', boolean>
 >;

@@ -36,7 +36,10 @@ export const rebootReasonOf = (state: AppState, node: NodeName): string | undefi
   return bootId === displayedData(state).facts.units.get(node)?.bootId ? rebootReason : undefined;
 };
 
-/** A unit may run a program such as podman or gunicorn, whose version is not that of the service. */
+/**
+ * True if the package and the unit have similar names. Otherwise the package may be a runtime such as podman or
+ * gunicorn, whose version is not that of the service.
+ */
 const isNamedAfter = (packageName: string, unit: UnitName): boolean => {
   const stemOf = (name: string): string => /^[a-z]*/iu.exec(name)?.[0] || name;
   return unit.includes(stemOf(packageName)) || packageName.includes(stemOf(unit));

@@ -25,7 +25,7 @@ export const openSelectedRow = (state: AppState): AppState => {
   return subject === undefined ? state : pushView(state, frameOf('detail', subject));
 };
 
-/** In the first-boot view nodes unfold; services and steps open as a page. */
+/** Folds or unfolds the selected node of the first-boot view, or opens the page of a service or boot step. */
 export const toggleBootRow = (state: AppState): AppState => {
   const change = bootToggleChange(state, selectedRow(state));
   return change === undefined ? openSelectedRow(state) : withUi(state, change);

@@ -55,7 +55,7 @@ const GuardedPart = ({
   );
 };
 
-/** The dialog is below the view, not over it, so that the rows that it is about stay visible if there is space. */
+/** Shows the open confirmation, command input or palette below the view, so that the view's rows can stay visible. */
 const Dialog = () => {
   const dialog = useSelector(({ ui }) => ui.dialog);
   const palette = useSelector(({ ui }) => ui.palette);

@@ -9,7 +9,7 @@ import { formatAge, formatClock } from '../model/text/durations.ts';
 import { wallMs } from '../model/text/time-zone.ts';
 import { type AppState, displayedData } from '../state/state.ts';
 
-/** Only errors and warnings are coloured. */
+/** Returns the colour of a line by its syslog priority. Only errors and warnings are coloured. */
 export const logTone = ({ priority }: LogLine): Tone => {
   if (priority <= ERROR) return 'down';
   return priority === WARNING ? 'degraded' : 'plain';

@@ -22,7 +22,7 @@ const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', 
 export const escapeMarkup = (text: string): string =>
   text.replace(/[&<>"]/gu, (character) => ENTITIES[character] ?? '');
 
-/** `textLength` keeps the columns aligned, whatever font there is. */
+/** Draws one run of text and its background. `textLength` keeps the columns aligned in any font. */
 const runSvg = (
   { text, columns, fill, background: back, isBold }: TextRun,
   column: number,

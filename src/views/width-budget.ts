@@ -1,8 +1,8 @@
 /** Hands out the width of a row to its columns, in the order of their importance. */
 
 /**
- * After the first request that does not fit, nothing more is granted. Otherwise a narrow column could use the rest, and
- * would disappear again as soon as the wide one fits.
+ * Creates a budget of `columns` terminal columns. After the first request that does not fit, nothing more is granted.
+ * Otherwise a narrow column could use the rest, and would disappear again as soon as the wide one fits.
  */
 export const createWidthBudget = (columns: number) => {
   let free = Math.max(0, columns);

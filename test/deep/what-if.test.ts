@@ -125,7 +125,7 @@ describe.each([1, 2, 3, 4, 5])('the forecast for a healthy cluster of %i nodes',
   );
 });
 
-test('the forecast is also right after any earlier stops', () => {
+test('the forecast of a stop matches its real effect when other units are already stopped', () => {
   const earlierStops = fc.array(
     fc.record({
       at: fc.integer({ min: 0, max: 4 }),
@@ -157,7 +157,7 @@ test('the forecast is also right after any earlier stops', () => {
   );
 });
 
-test('starting the stopped unit again leaves down exactly the units that the forecast listed', () => {
+test('the forecast of a stop lists exactly the units that stay down after the stopped unit is started again', () => {
   for (const service of serviceNames) {
     const watched = watchHealthyCluster(3);
     const forecast = forecastStop(watched, { kind: 'instance', service, node: 'node02' });

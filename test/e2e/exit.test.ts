@@ -130,7 +130,7 @@ it('the next demo removes the files of a killed demo', async () => {
   expect((await next.exited).code).toBe(EXIT.sigint);
 });
 
-it('a console with a closed standard input prints lines, and ends at Ctrl-C', async () => {
+it('a console with a closed standard input prints plain status lines, and exits on Ctrl-C', async () => {
   const session = await openTestConsole(await startTestCluster(), { script: 'exec "$@" <&-', columns: 120 });
   await session.until(/^[\d-]+ \d\d:\d\d:\d\d {2}ok {2}All 9 services/mu);
   expect(session.output()).not.toContain('\u001b');

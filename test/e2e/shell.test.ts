@@ -34,7 +34,7 @@ const killFirstMatching = (clients: readonly string[], substring: string): void 
   process.kill(Number.parseInt(clients.find((line) => line.includes(substring)) ?? '', 10), 'SIGKILL');
 };
 
-it('the shell runs typed commands undisturbed, is audited, and returns to the console at the new terminal size', async () => {
+it('a node shell gets all typed keys, is audited, and on exit returns to the console at the current terminal size', async () => {
   const cluster = await startTestCluster('--speed', '5');
   const session = await openTestConsole(cluster);
   await openShell(session);

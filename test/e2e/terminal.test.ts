@@ -23,7 +23,7 @@ import {
 /** The help page of a screen. It has no clock or counter, so two frames can be compared. */
 const helpOf = (text: string): string => /^.*HELP[\s\S]*/mu.exec(text)?.[0].trimEnd() ?? '';
 
-it('redraws the same frame after 200 resizes, and after a resize has erased the screen', async () => {
+it('the console restores its screen after 200 resizes, and after a resize has erased it', async () => {
   // Where CI is set, Ink would draw only its last frame.
   const session = await openTestConsole(await startTestCluster(), { env: { CI: 'true' } });
   const help = helpOf(await session.press('?'));
@@ -65,7 +65,7 @@ it('accepts a paste of two megabytes into the filter', async () => {
 });
 
 it.skipIf(missingToolReason('tmux'))(
-  'draws in tmux as on a plain terminal, and ends with its pane',
+  'the console draws the same screen inside and outside tmux, and exits when its pane closes',
   async () => {
     const cluster = await startTestCluster();
     const help = helpOf(await (await openTestConsole(cluster)).press('?'));

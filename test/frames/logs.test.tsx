@@ -198,7 +198,7 @@ it.each([
   [{ state: 'opening' }, '1 line, searching on 1 of 3 nodes'],
   [{ state: 'failed', detail: 'no permission', remedy: '' }, '1 line, incomplete on 1 of 3 nodes'],
 ] as const)(
-  'the search summary counts a node as unfinished although it already has matches: %j',
+  'the log search summary counts a node with matches as unfinished while its search is in the state %j',
   (source, text) => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'command', command: 'logs' });

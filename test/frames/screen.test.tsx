@@ -284,14 +284,14 @@ describe('redrawing', () => {
   });
 });
 
-describe('colour', () => {
-  it('of a healthy service is green and not bold', async () => {
+describe('the screen', () => {
+  it('shows a healthy service in green, and not in bold', async () => {
     const screen = await openScreen(sampleStore('healthy'), 120, 40);
     expect(screen.find('● ok  42 VMs')).toMatchObject({ color: 0x009e73, bold: false });
     screen.close();
   });
 
-  it('marks the verdicts in every view', async () => {
+  it('colours the verdicts in every view', async () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     const screen = await openScreen(store, 120, 40);
@@ -323,13 +323,16 @@ describe('colour', () => {
     screen.close();
   });
 
-  it.each(['mono', 'none'] as const)('is not needed to see the selection: %s', async (color: ColorMode) => {
-    const screen = await openScreen(sampleStore('quorum-lost'), 80, 24, { ascii: true, color });
-    await screen.press('j');
-    expect(screen.find('5 restarts').inverse).toBe(color === 'mono');
-    expect(screen.lines().filter((line) => line.startsWith('*'))).toHaveLength(1);
-    expect(screen.find(`X ${NO_QUORUM}`).color).toBeUndefined();
-    expect(screen.cell(1, 79).inverse).toBe(color === 'mono');
-    screen.close();
-  });
+  it.each(['mono', 'none'] as const)(
+    'marks the selected row without colour in the colour mode %s',
+    async (color: ColorMode) => {
+      const screen = await openScreen(sampleStore('quorum-lost'), 80, 24, { ascii: true, color });
+      await screen.press('j');
+      expect(screen.find('5 restarts').inverse).toBe(color === 'mono');
+      expect(screen.lines().filter((line) => line.startsWith('*'))).toHaveLength(1);
+      expect(screen.find(`X ${NO_QUORUM}`).color).toBeUndefined();
+      expect(screen.cell(1, 79).inverse).toBe(color === 'mono');
+      screen.close();
+    },
+  );
 });

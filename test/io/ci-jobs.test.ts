@@ -43,7 +43,7 @@ it.each(['plasmacloud', 'cloud', 'shop'])('has a job for the first boot of %s', 
   expect(commands).toContainEqual(expect.stringContaining(`LAB_CLUSTER=${cluster} LAB_FIRST_BOOT=1`));
 });
 
-it('has jobs for each incident script, for the fixed faults, and for each healthy cluster', () => {
+it('has CI jobs for each incident script, for the --fixed run, and for each healthy cluster', () => {
   for (const file of incidentFiles().filter((path) => basename(path) !== 'run.sh'))
     expectAllShards(`--incidents --cluster ${parseScript(readFileSync(file, 'utf8')).cluster} `);
   expectAllShards('--fixed');

@@ -36,7 +36,7 @@ it('queries the processes of a stable node every 14 s, while health checks still
   ).toHaveLength(14);
 });
 
-it('shows a stopped unit at once, polls the other nodes at the full rate, and slows down after the repair', async () => {
+it('polls the other nodes at the full rate while a unit is stopped, and slows down again after its repair', async () => {
   const simulation = await openStableCluster();
   const { world, screen, clock } = simulation;
   world.request('node02', 'stop', 'k8shost.service');

@@ -98,7 +98,7 @@ it.each([
   ['help status', 'status --help'],
   ['help watch', 'watch --help'],
   ['version', '--version'],
-])('plasmatop %s is the same as plasmatop %s', async (args, flags) => {
+])('plasmatop %s prints the same output as plasmatop %s', async (args, flags) => {
   const { run } = simulate();
   const result = await run(...args.split(' '));
   expect(result).toEqual(await run(...flags.split(' ')));

@@ -44,7 +44,7 @@ it('an invalid configuration is not applied, and its errors are listed until the
   expect(await screen.until('STAGING')).not.toContain('old configuration');
 });
 
-it('a reload applies readOnly at once, even to an open confirmation, but renames the cluster only after a running action', async () => {
+it('a configuration reload applies readOnly at once, but defers a new cluster name until a running action ends', async () => {
   const { screen, configure, clock, audit, fakeSsh } = await openSimulated(SMALL_TERMINAL);
   await screen.press(...KEYS_TO_FIBERLB_ON_NODE02, 'r');
   await screen.until(READY_FOR_YES);

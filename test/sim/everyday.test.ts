@@ -79,7 +79,7 @@ it('shows the missing sudoers rule when sudo refuses a reboot', async () => {
   await screen.until(/NOPASSWD: \S*systemctl reboot/u);
 });
 
-it('shows every attempt of a join step, and names it as the delay of the boot', async () => {
+it('the first-boot view shows every attempt of a failing join step, and reports that the step delayed the boot', async () => {
   const screen = await simulate({ scenario: 'join-failure', speed: 4 }).open([], TERMINAL_SIZE);
   await screen.until(/No other unit waits for it.*✖ flaredb-cluster-join +[─✖]*✖─*✖/su);
   await screen.press('n', 'r');

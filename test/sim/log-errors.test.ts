@@ -38,7 +38,7 @@ const logEverySecond = (
   return stop;
 };
 
-it('replaces the healthy headline with a repeating new log error, and sends no notification', async () => {
+it('the headline shows a repeating new log error instead of "healthy", but no notification is sent', async () => {
   const simulation = await openSimulated({ ...SMALL_TERMINAL, config: { notify: { terminal: true } } });
   const { screen, clock } = simulation;
   const stop = logEverySecond(simulation, 'flaredb', TOO_MANY_CLIENTS);
@@ -78,7 +78,7 @@ it('marks a service with new log errors as degraded while another service is dow
   expect((await run('status')).stdout).toMatch(/flaredb +degraded +new errors/u);
 });
 
-it('reports errors that began before the program started, server before client, until maintenance silences them', async () => {
+it("reports log errors that began before plasmatop started, the server's first, unless the instance is in maintenance", async () => {
   const simulation = simulate();
   const { run, clock, onNode } = simulation;
   await clock.advance(60_000);
@@ -198,7 +198,7 @@ it.each([
   ['node01', 600, 'succeeded', /^recovered/u],
   ['node02', 25, 'succeeded', /^recovered/u],
 ])(
-  'after a restart on %s, errors of an unrelated service on node02 for %i s give the outcome %s',
+  'if a restart on %s is followed by log errors of another service on node02 for %i s, its outcome is %s',
   async (node, seconds, outcome, expectedMessage) => {
     const simulation = simulate();
     const outcomeRecord = await restartWith(

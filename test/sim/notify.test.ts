@@ -28,7 +28,7 @@ it('sends one notification for a lost quorum, to the terminal and to notify.comm
   expect(screen.output()).toContain(`\u0007\u001b]9;demo: ${lostQuorum('Chainfire')}`);
 });
 
-it('notifies of a recovery, shows the error of a failed notify.command, and rings no bell with notify.terminal off', async () => {
+it('with notify.terminal off, alerts go only to notify.command, whose failure is shown on the screen', async () => {
   const config = {
     notify: { terminal: false, command: ['sh', '-c', `${APPEND_ALERT_SCRIPT}; echo no pager >&2; exit 1`] },
   };

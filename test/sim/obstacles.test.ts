@@ -48,11 +48,14 @@ it.each([
 it.each([
   ['node02', 2, /^refused: .*no permission for `systemctl restart -- fiberlb\.service` on node02/mu],
   ['node03', 1, /^failed .*Interactive authentication required/mu],
-])('a restart without sudo on %s exits with %d', async (node, exitCode, text) => {
-  const { run } = simulate({ scenario: 'no-sudo', config: { ssh: { sudo: false } } });
-  const result = await run('restart', `fiberlb@${node}`, '--yes');
-  expect(result).toMatchObject({ exitCode, stdout: expect.stringMatching(text) });
-});
+])(
+  'with ssh.sudo off, a restart that the account may not run on %s prints the reason and exits with %d',
+  async (node, exitCode, text) => {
+    const { run } = simulate({ scenario: 'no-sudo', config: { ssh: { sudo: false } } });
+    const result = await run('restart', `fiberlb@${node}`, '--yes');
+    expect(result).toMatchObject({ exitCode, stdout: expect.stringMatching(text) });
+  },
+);
 
 it('restarting a unit with an unmet start condition requires --confirm, and then fails', async () => {
   const { run } = simulate({ scenario: 'missing-file' });

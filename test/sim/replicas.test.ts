@@ -48,7 +48,7 @@ const runStatus = async (recording: string, isLost = (_poll: number) => false) =
 };
 
 it.each(['unfed', 'unfed-idle'])(
-  'finds disconnected replicas although ssh is slower than the checks: %s',
+  'status reports disconnected replicas although ssh responds later than the health checks (recording %s)',
   async (recording) => {
     const { stdout, exitCode } = await runStatus(recording);
     expect(stdout).toContain('replica lacks writes of node03');

@@ -100,7 +100,7 @@ it('reports one cause for all units that stay stopped after their dependency was
   expect(exitCode).toBe(1);
 });
 
-it('reports a network fault for a node that responds only to ssh, and a local fault if all nodes do', async () => {
+it("blames the network of a node whose checks time out while ssh works, but the console's network if all nodes do so", async () => {
   const simulation = simulate();
   const { world, run } = simulation;
   const endpoint = world.endpoint.bind(world);

@@ -69,8 +69,8 @@ const imports = files.flatMap(importsOf);
 const targetOf = ({ file, specifier }: Import): string | undefined =>
   specifier.startsWith('.') ? normalize(join(dirname(file), specifier)) : undefined;
 
-describe('import graph', () => {
-  it('covers the source files', () => {
+describe('the source tree', () => {
+  it('is covered by the import graph that these tests check', () => {
     expect(files.length).toBeGreaterThan(20);
     expect(imports.length).toBeGreaterThan(files.length);
   });
@@ -101,7 +101,7 @@ describe('import graph', () => {
     expect(imports.filter((entry) => PURE.test(entry.file) && isImpure(entry))).toEqual([keyboard]);
   });
 
-  it('has the system time and random numbers only in lib/clock.ts and cli.ts', () => {
+  it('reads the system time and random numbers only in lib/clock.ts and cli.ts', () => {
     const offenders = files.filter(
       (file) =>
         file !== 'lib/clock.ts' &&
@@ -112,7 +112,7 @@ describe('import graph', () => {
     expect(offenders).toEqual([]);
   });
 
-  it("has systemd's state strings compared only in model/unit-state.ts", () => {
+  it("compares systemd's state strings only in unit-state.ts and unit-end.ts", () => {
     const field = String.raw`\b(?:active|sub|load|result|unitFile|systemState)\b`;
     const comparison = new RegExp(
       [
@@ -172,7 +172,7 @@ describe('import graph', () => {
     expect(loadedWith('commands/table-lines.tsx')).toContain('ink');
   });
 
-  it('has no cycles', () => {
+  it('has no import cycles', () => {
     const graph = new Map(
       files.map((file) => [file, importsOf(file).flatMap((entry) => targetOf(entry) ?? [])]),
     );

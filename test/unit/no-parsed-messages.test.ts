@@ -43,7 +43,7 @@ const PARSES_MESSAGE = new RegExp(
 /** In these files, `message` is a log line or an error of another program. */
 const READS_FOREIGN_MESSAGES = /^(?:logs\/|diagnose\/link\/relations|observe\/processes\/process-stats)/u;
 
-test('only the messages of other programs are parsed', () => {
+test('only the modules that read the output of other programs parse message texts', () => {
   expect(filesWith(PARSES_MESSAGE).filter((file) => !READS_FOREIGN_MESSAGES.test(file))).toEqual([]);
 });
 

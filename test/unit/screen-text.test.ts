@@ -12,11 +12,11 @@ test('the pattern tag groups the alternatives of an interpolated regular express
   expect('a').not.toMatch(pattern`${/a|b/u}!`);
 });
 
-test('a pattern has the flags that it is given', () => {
+test('the pattern tag sets the regular expression flag u, and patternWith sets the given flags', () => {
   expect([pattern`a`.flags, patternWith('su')`a`.flags]).toEqual(['u', 'su']);
 });
 
-test('the pattern of a healthy cluster checks the counts that it is given, and allows line breaks', () => {
+test('healthyPattern matches the healthy headline only with the given numbers of services and nodes', () => {
   const sentence = healthySentence(9, 3);
   expect(sentence.replaceAll(' ', '\n  ')).toMatch(HEALTHY);
   expect(sentence).toMatch(healthyPattern({ services: 9, nodes: 3 }));

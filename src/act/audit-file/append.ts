@@ -59,7 +59,7 @@ const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: 
   }
 };
 
-/** After a crash or on a full disk the last line may be incomplete. The next record must start on a new line. */
+/** Whether the last line is incomplete, as after a crash. The next record must then start on a new line. */
 const endsMidLine = async (handle: FileHandle, size: number): Promise<boolean> => {
   if (size === 0) return false;
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(1), 0, 1, size - 1);

@@ -88,6 +88,7 @@ const sanitiseDeep = (value: unknown): unknown => {
   return value;
 };
 
+/** The version of the record format, which is written as the field `v`. */
 const VERSION = 1;
 
 /** Formats a record as one JSON line, with control characters removed from its texts. */
@@ -154,6 +155,7 @@ export type AuditSettings = Rotation & {
 
 const LOCK_WAIT_MS = 2000;
 
+/** Returns the user ids, besides root, that may own the audit file: this process's user and the caller of sudo. */
 const ownerIds = (sudoUid = process.env.SUDO_UID): readonly number[] => [
   ...(process.geteuid === undefined ? [] : [process.geteuid()]),
   ...(sudoUid !== undefined && /^\d{1,10}$/u.test(sudoUid) ? [Number(sudoUid)] : []),

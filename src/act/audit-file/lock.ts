@@ -25,8 +25,10 @@ const hasDeadHolder = async (path: string, clock: Clock): Promise<boolean> => {
   return !isRunning(Number(pid), start === '' ? undefined : start);
 };
 
+/** Makes the names of this process's temporary files unique. */
 let attemptCount = 0;
 
+/** Returns the content of this process's lock files: its pid, its start time if known, and the host name. */
 const holderLine = (): string => `${process.pid} ${processStart(process.pid) ?? ''} ${hostname()}\n`;
 
 /**

@@ -62,7 +62,10 @@ const readIfUnmoved = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Pr
   }
 };
 
-/** Sorts the files by the time of their first record, since the numbering depends on who rotated them. */
+/**
+ * Returns the lines of all files, oldest file first. The first record decides the order, because the numbering of the
+ * files depends on who rotated them.
+ */
 const linesInOrder = (contents: readonly string[]): readonly string[] =>
   contents
     .map((text) => ({ text, first: /"ts":"([^"]*)"/u.exec(text)?.[1] ?? '' }))
@@ -90,12 +93,13 @@ const DEFAULT_MAX_BYTES = 32 * RECENT_BYTES;
 /** The console skips compressed files above this size to save memory; `plasmatop audit` reads them. */
 const RECENT_UNPACKED_BYTES = 64 * 1024 ** 2;
 
-/** Drops the first line if the bytes start in the middle of it. */
+/** Decodes the end of a file. Unless the bytes are the whole file, the first line may be partial and is dropped. */
 const tailOf = (bytes: Buffer, isCompleteFile: boolean): string => {
   const text = bytes.toString('utf8');
   return isCompleteFile ? text : text.slice(text.indexOf('\n') + 1);
 };
 
+/** Resolves with the complete lines in the last `bytes` of the file; empty for an oversized compressed file. */
 const readTail = async (path: string, bytes: number): Promise<string> => {
   const handle = await open(path, 'r');
   try {
@@ -140,7 +144,7 @@ export const readAuditSince = async (
     linesByFile.unshift(recentLines);
     remainingBytes -= Buffer.byteLength(text);
     if (recentLines.length < lines.length) break;
-    // A tail lacks its first line, so `remainingBytes` never quite reaches 0.
+    // A tail lacks its first line, so `remainingBytes` never quite reaches 0. A small rest counts as used up.
     if (remainingBytes < maxBytes / 32)
       return { ...readAudit(linesByFile.flat()), problem: 'the audit is too long' };
   }

@@ -75,8 +75,10 @@ const replaceWithEmpty = async (file: string): Promise<void> => {
   await rename(newPath, file);
 };
 
+/** Renumbers the files, replaces the current one with an empty file, and deletes those numbered above `keep`. */
 const shiftFiles = async (file: string, keep: number): Promise<void> => {
   const firstFree = await freeNumber(file);
+  // If both names are the same file, an interrupted rotation has already renumbered the files.
   if ((await inodeOf(file)) !== (await inodeOf(`${file}.1`))) {
     for (let number = firstFree; number > 1; number -= 1) {
       await link(`${file}.${number - 1}`, `${file}.${number}`);

@@ -1,4 +1,6 @@
-/** Derives the recent failed attempts from the audit log, so that all consoles and `status` know the same ones. Pure. */
+/**
+ * Derives the recent failed attempts from the audit log, so that all consoles and `status` know the same ones. Pure.
+ */
 
 import { RETRY_AFTER_MS } from '../../diagnose/clues/failed-attempts.ts';
 import { isGoodOutcome, STARTING_VERBS } from '../../model/actions/verbs.ts';
@@ -7,10 +9,13 @@ import type { NodeName } from '../../model/inventory.ts';
 import type { ResultObservation } from '../../model/observation.ts';
 import { type AuditEntry, type ClusterDescription, isAboutMachineOf, recordedTarget } from './records.ts';
 
-/** The other outcomes do not show that the action itself has failed. */
+/** The outcomes that show that the action itself has failed, unlike a refusal or a lost result. */
 const FAILED_OUTCOMES = ['failed', 'not-healthy', 'timeout'];
 
-/** A bring-up usually fails because of one unit, so any later success on its node may have removed the reason. */
+/**
+ * Whether the `later` attempt makes an earlier failure irrelevant: it has the same target, or it succeeded on a node
+ * whose start as a whole had failed. Such a start usually fails because of a single unit.
+ */
 const supersedes = (later: AuditEntry, { target, node }: AuditEntry): boolean =>
   later.target === target || (target === node && later.node === node && isGoodOutcome(later.end?.outcome));
 
@@ -39,8 +44,8 @@ export const failedAttemptsIn = (
 };
 
 /**
- * Returns one observation for each node with attempts, and for each of the `previousNodes` nodes, which had some
- * before.
+ * Returns one observation for each node with attempts. The `previousNodes` had attempts before, and get an empty
+ * observation if they have none now, which clears the old ones.
  */
 export const failedAttemptObservations = (
   attempts: readonly FailedAttempt[],

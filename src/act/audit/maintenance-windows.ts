@@ -20,7 +20,10 @@ import {
 /** A stop without a recorded end counts as maintenance for this long, because its console may have died. */
 const STOPPING_MS = 300_000;
 
-/** A stop has a window of its own, so that it does not shorten the maintenance that it is part of. */
+/**
+ * Returns the map key of a stop's window. Explicit maintenance is keyed by the bare target, so a stop during that
+ * maintenance does not replace it.
+ */
 const stopKey = (target: string): string => `stop ${target}`;
 
 /** Removes the units that this entry has started from the windows of earlier stops. */

@@ -2,7 +2,7 @@
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A maintenance record names the kind of finding that it covers. */
+/** Maps old kinds of finding to the current ones. A maintenance record names such a kind in `cause`. */
 const RENAMED_KINDS = new Map<unknown, string>(
   Object.entries({
     backend: 'backend-failed',

@@ -36,6 +36,7 @@ const operatorOf = (value: unknown): Operator => {
   };
 };
 
+/** Returns the process that wrote the record; undefined if the record has no valid pid. */
 const writerOf = ({ host, pid, pidStart }: Fields): Writer | undefined => {
   const processId = asNumber(pid);
   if (processId === undefined || !Number.isSafeInteger(processId) || processId <= 0) return undefined;
@@ -56,6 +57,7 @@ const endOf = (fields: Fields, atMs: number): AuditEnd => ({
   interrupted: fields.interrupted === true,
 });
 
+/** Converts a record to an entry without an end. Missing or mistyped fields get a default, or are left out. */
 const entryOf = (fields: Fields, id: string, atMs: number): AuditEntry => {
   const node: NodeName = asText(fields.node);
   const writer = writerOf(fields);

@@ -36,6 +36,7 @@ const endingText = ({ end }: AuditEntry): string => {
   return end.message === '' ? end.outcome : end.message;
 };
 
+/** The operator and the process of this console. */
 export type Actor = { readonly user: Operator; readonly writer: Writer };
 
 export type RecentAction = { readonly atMs: number; readonly text: string };
@@ -89,6 +90,7 @@ const SENT_AFTER_MS = 30_000;
 /** An entry may lie this far in the future: the node's clock may run ahead. */
 const MAX_CLOCK_LEAD_MS = 60_000;
 
+/** Removes a leading `sudo` and its options, so that the command can be compared with the sudo log. */
 const withoutSudo = (argv: readonly string[]): readonly string[] =>
   argv[0] === 'sudo'
     ? argv.slice(argv.findIndex((argument, index) => index > 0 && !argument.startsWith('-')))

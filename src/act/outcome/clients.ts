@@ -34,7 +34,10 @@ const DETECT_MS = 25_000;
 const CLOCK_ERROR_MS = 2000;
 const QUOTE_CHARS = 120;
 
-/** An instance as it was before the action. */
+/**
+ * An instance that may use the restarted service, as it was before the action. `isKnownDependant` is false if it merely
+ * runs on the same node.
+ */
 type Client = InstanceState & { readonly isKnownDependant: boolean };
 
 /** Returns the working dependants, and the node's other services, whose use of a local socket may not be known. */

@@ -74,6 +74,7 @@ type StateCondition = {
   readonly success: (units: readonly UnitFacts[]) => string;
 };
 
+/** Turns a `StateCondition` into a row of `GOALS`. */
 const stateGoal =
   ({ isReached, unreached, success }: StateCondition) =>
   ({ options, plan, snapshotBefore }: SentAction): Goal => ({
@@ -94,7 +95,7 @@ const stateGoal =
 const namesOf = (units: readonly UnitFacts[]): string =>
   sentenceList(units.map(({ unit }) => unitLabel(unit)));
 
-/** Every verb needs a row here. */
+/** For each verb, the function that builds the goal of an action whose command has been sent. */
 export const GOALS: Readonly<Record<Verb, (action: SentAction) => Goal>> = {
   start: startGoal,
   restart: startGoal,

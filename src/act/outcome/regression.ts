@@ -82,12 +82,14 @@ export const regressionOf = (
   previous: Inspection | undefined,
   current: Inspection,
 ): Regression | undefined => {
+  // If one inspection lacks the sockets or the log, the fallbacks below yield no difference.
   const closedSockets = lostSockets(units, before.sockets ?? [], current.sockets ?? before.sockets ?? []);
   if (closedSockets.length > 0) {
     const ports = sentenceList([...new Set(closedSockets.map(socketText))].slice(0, 3));
     return { message: `it no longer listens on ${ports}`, isSettled: false };
   }
   const errors = newErrors(before.lines ?? current.lines ?? [], current.lines ?? []);
+  // An error counts if this is the first inspection after the command, or if it has recurred since the previous one.
   const earlierTemplates = templatesOf(previous?.lines);
   const earlierAtMs = previous?.lines?.[0]?.atMs ?? 0;
   const repeatedErrors = errors.filter(
@@ -158,7 +160,10 @@ type Baseline = {
   readonly inspectUnits: () => Promise<Inspection>;
 };
 
-/** Some programs, such as ZooKeeper, have a port that only their leader opens, so a former leader's ports are ignored. */
+/**
+ * Returns the inspection from before the command, without its ports if a unit has lost its leadership since. Some
+ * programs, such as ZooKeeper, have a port that only their leader opens.
+ */
 const comparableInspection = ({ options, plan, leaderCount, inspection }: Baseline): Inspection => {
   const hasSteppedDown = countLeaders(options.cluster(), plan) < leaderCount;
   return hasSteppedDown ? { ...inspection, sockets: undefined } : inspection;
@@ -214,8 +219,8 @@ const compareWithBaseline = async (
 };
 
 /**
- * Inspects the running units of a restart or a reload before its command. Resolves with undefined if there is nothing
- * to compare.
+ * Inspects the running units of a restart or a reload before its command. Resolves with the function that compares them
+ * afterwards, and also verifies the real requests and the clients; undefined if there is nothing to compare.
  */
 export const beginComparison = async (
   options: RunnerOptions,

@@ -26,7 +26,10 @@ export type RequestFailuresByService = ReadonlyMap<ServiceName, FailingRequests>
 export const requestFailuresByService = (cluster: Cluster): RequestFailuresByService =>
   new Map(failingRequests(cluster).map((failing) => [failing.service, failing]));
 
-/** Describes failures after `sinceMs` that are new, or far more than `before`; undefined if there are none. */
+/**
+ * Describes the first service whose requests have failed after `sinceMs`, and did not fail `before` or failed far less;
+ * undefined if there is none. With the default arguments, every failure counts.
+ */
 export const worsenedRequestsText = (
   cluster: Cluster,
   before: RequestFailuresByService = new Map(),

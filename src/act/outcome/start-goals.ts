@@ -117,7 +117,8 @@ const CLD_EXITED = 1;
 
 /** Returns the status of a unit that shows no run since the command. */
 const statusWithoutNewRun = (action: SentAction, unit: UnitFacts): UnitStatus => {
-  const run = runStatus(action, unit, false);
+  const hasStarted = false;
+  const run = runStatus(action, unit, hasStarted);
   if (run.outcome !== 'failed') return run;
   // systemd unloads a one-shot unit that no other unit refers to as soon as it has succeeded.
   const wasUnloaded = serviceOf(action, unit.unit)?.job && isInactive(unit) && !unit.stateChangeMs;
@@ -132,7 +133,7 @@ const runGoal = (action: SentAction): Goal => {
   const { node } = plan.target;
   const previous = readableUnitIn(snapshotBefore, plan.unit);
   let failedAtMs: number | undefined;
-  /** A job without `Type=oneshot` is active while it works. */
+  /** Whether the run is still in progress. A job without `Type=oneshot` is active, not activating, meanwhile. */
   const isWorking = (unit: UnitFacts): boolean =>
     isActivating(unit) || (plan.isJob === true && unit.type !== 'oneshot' && isUp(unit));
 
@@ -148,8 +149,9 @@ const runGoal = (action: SentAction): Goal => {
   const statusOf = (name: UnitName, { cluster, snapshot }: GoalEvidence): UnitStatus => {
     const unit = readableUnitIn(snapshot, name);
     if (unit === undefined) return NO_DATA;
-    if (!isNewRun(unit, previous)) return statusWithoutNewRun(action, unit);
-    const run = runStatus(action, unit, true);
+    const hasStarted = isNewRun(unit, previous);
+    if (!hasStarted) return statusWithoutNewRun(action, unit);
+    const run = runStatus(action, unit, hasStarted);
     // The job of a timer, such as a backup, may take hours. Unless its end is awaited, having started is a success.
     if ((plan.isJob || isTriggeredOneshot(unit)) && run.outcome !== 'failed' && isWorking(unit))
       return {
@@ -191,8 +193,9 @@ export const startGoal = (action: SentAction): Goal => {
 };
 
 /**
- * `ExecReload=` often only sends a signal, which the service may ignore or die of. A healthy service is therefore only
- * `unverified`, and the runner then looks for proof in its processes and its log.
+ * Requires that the reloaded units stay healthy, keep their run and report no error. The best result is `unverified`,
+ * because `ExecReload=` often only sends a signal, which the service may ignore. The runner then looks for proof in the
+ * service's processes and log.
  */
 export const reloadGoal = (action: SentAction): Goal => ({
   ...healthGoal(action, action.plan.units, 'reloaded'),
@@ -223,6 +226,7 @@ export const customCommandGoal = (action: SentAction): Goal => {
   const units = [...plan.units, ...plan.propagatesTo].filter(
     (unit) => serviceOf(action, unit) && isRunning(readableUnitIn(snapshotBefore, unit)),
   );
+  // The success text is empty because `conclude` is replaced below.
   const health = healthGoal(action, units, '');
   const successText = reboots ? 'rebooted' : 'exit 0';
   return {

@@ -245,7 +245,8 @@ const stillStoppedText = ({ options, plan, sinceMs }: TrackedAction): string => 
 };
 
 /**
- * A wrapper script may exit with 0 although its work has failed. Resolves with its last message if that is an error.
+ * Resolves with the last log message of the job that the action ran, if that is an error; otherwise with undefined. A
+ * wrapper script may exit with 0 although its work has failed.
  */
 const errorAtExit = async ({
   options,
@@ -279,6 +280,7 @@ export const trackAction = async (action: TrackedAction): Promise<ActionEnd> => 
       message: `${lostResult.why}; its end is not known`,
     };
   let end: ActionEnd | Goal = GOALS[plan.verb](action);
+  // Only a result has an `outcome`. Anything else is a further goal to wait for.
   while (!('outcome' in end)) end = await awaitGoal(action, end);
   if (end.outcome === 'cancelled' || end.outcome === 'unknown') return end;
   const error = end.outcome === 'succeeded' ? await errorAtExit(action) : undefined;

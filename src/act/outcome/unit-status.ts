@@ -105,7 +105,8 @@ export const healthStatus = (
   if (polledAtMs < sinceMs) return pending('unknown', 'no health check since the command');
   const { verdict, reason } = instance;
   const outcome = verdict === 'unknown' ? 'unknown' : 'not-healthy';
-  // Failing requests may have another cause than the action, so `createRequestVerifier` compares them with those before it.
+  // Failing requests may have another cause than the action, so they do not count here.
+  // `createRequestVerifier` compares them with those before the action.
   if (verdictIgnoringSplit(instance) !== 'ok' && !passesChecks(instance)) {
     const detail = [verdict, reasonText(reason)].filter(Boolean).join(', ');
     return { ...pending(outcome, detail), stage: `${verdict} ${reason?.kind}` };

@@ -62,10 +62,12 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
   let fileVersion: string | undefined;
   let isClosed = false;
   let isReading = false;
+  /** The last value that `onInterrupted` received. 'unread' differs from every value, which forces the first call. */
   let lastInterrupted: InterruptedRollout | undefined | 'unread' = 'unread';
   /** The last reported text of each action, by id. */
   const reportedMessages = new Map<string, string>();
 
+  /** Reports another console's unfinished action, and every later change of its text, including its end. */
   const report = (entry: AuditEntry): void => {
     const { id, verb, atMs, units, writer, end } = entry;
     const isOpen = end === undefined && units.length > 0 && clock.now() - atMs < MAX_AGE_MS;
@@ -78,7 +80,7 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
     options.onAction({ id, plan, from: personOf(entry.user), startedAtMs: atMs, ...progress });
   };
 
-  const readFile = async (): Promise<void> => {
+  const readAndReport = async (): Promise<void> => {
     const stats = await stat(file).catch(() => undefined);
     const version = `${stats?.ino} ${stats?.size} ${stats?.mtimeMs}`;
     if (version !== fileVersion) {
@@ -98,7 +100,7 @@ export const watchUnresolved = (options: UnresolvedOptions) => {
   const readUnlessBusy = (): void => {
     if (isReading) return;
     isReading = true;
-    void readFile().finally(() => {
+    void readAndReport().finally(() => {
       isReading = false;
     });
   };

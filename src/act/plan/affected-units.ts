@@ -79,6 +79,11 @@ export const newestUnitFacts = (
   return unitIn(snapshot, name) ?? instanceAt(cluster, { service, node: clusterNode?.name ?? '' })?.unit;
 };
 
+/**
+ * The units of an action: `units` are named in the command, `propagatesTo` stop or restart with them, and `starts` are
+ * started in addition. `leavesStopped` are dependants that are down and stay down, `leftDown` cannot start, and
+ * `pending` are the jobs that systemd already has for the units.
+ */
 export type AffectedUnits = Pick<
   Plan,
   'units' | 'propagatesTo' | 'leavesStopped' | 'starts' | 'leftDown' | 'pending'
@@ -167,6 +172,7 @@ const commandUnitsForService = (
   return { units: unitsNeedingVerb.length === 0 ? units : unitsNeedingVerb, leftDown: [] };
 };
 
+/** Returns the units that the action's command names, or that a custom command is assumed to touch. */
 const commandUnitsOf = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
   const { topology, target, clusterNode, snapshot } = input;
   if (isAdHoc(input.customCommand)) return { units: [], leftDown: [] };

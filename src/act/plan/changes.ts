@@ -88,12 +88,13 @@ const withSystemdJobs = (
   ];
 };
 
-/** A daemon-reload applies the changed files of all units on the node, whichever unit it was meant for. */
+/** Returns a change for each other unit whose file was edited, because a daemon-reload applies all of them. */
 const otherChangedUnits = ({ snapshot, node }: NodeFacts, { units }: AffectedUnits): readonly UnitChange[] =>
   (snapshot?.units ?? [])
     .filter(({ unit, needsReload }) => needsReload && !units.includes(unit))
     .map(({ unit }) => ({ kind: 'daemon-reload', node, unit, origin: 'systemd' }));
 
+/** Returns the changes of a systemctl verb: those that the topology predicts, and those that systemd adds. */
 const systemctlChanges = (
   context: ActionContext,
   affected: AffectedUnits,
@@ -109,7 +110,10 @@ const systemctlChanges = (
   return withSystemdJobs(facts, topologyChanges(context, affected), roots, verbs[context.verb].change);
 };
 
-/** A custom command may do anything. Unless it is ad hoc, it is forecast as a reboot or as a restart of its services. */
+/**
+ * Returns the changes of a reboot or a custom command. A custom command may do anything, so it has an unknown change.
+ * If it is configured rather than typed ad hoc, it also counts as a reboot or as a restart of its services.
+ */
 const commandChanges = (
   command: CustomCommand,
   { units, propagatesTo }: AffectedUnits,
@@ -156,7 +160,9 @@ export const changeSetOf = (context: ActionContext, affected: AffectedUnits): Ch
   return { ...facts, changes: changes.map((change) => withStartObstacle(facts, change)) };
 };
 
-/** Adds the polled units that systemd changes in the same way as the named ones, so that their result is verified too. */
+/**
+ * Adds the polled units that systemd changes in the same way as the named ones, so that their result is verified too.
+ */
 export const withUnitsToVerify = (
   { verb }: ActionContext,
   affected: AffectedUnits,

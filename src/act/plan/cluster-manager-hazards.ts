@@ -22,6 +22,7 @@ import {
 import { newestUnitFacts } from './affected-units.ts';
 import type { ChangeSet } from './changes.ts';
 
+/** Returns one sentence if somebody else decides, or may decide, where the changed unit runs; otherwise none. */
 const unitHazard = (
   { cluster, topology, node }: ChangeSet,
   { kind, origin }: UnitChange,

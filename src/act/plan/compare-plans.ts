@@ -54,7 +54,9 @@ const newlySkipped = (current: Plan, confirmed: Plan): readonly string[] =>
     .filter(({ unit }) => !confirmed.skips?.some((confirmedSkip) => confirmedSkip.unit === unit))
     .map((skipped) => `${skippedText(current, skipped)}: check the plan again`);
 
-/** Reports changes that are no longer safe, if the operator has accepted only a risk that has nothing to do with them. */
+/**
+ * Reports changes that are no longer safe, if the operator has accepted only a risk that has nothing to do with them.
+ */
 const newlyUnproved = (current: Plan, confirmed: Plan): readonly string[] => {
   const acceptedRisk = confirmed.risk?.kind;
   if ((acceptedRisk !== 'hazard' && acceptedRisk !== 'system') || isHigherRisk(current.risk, confirmed.risk))

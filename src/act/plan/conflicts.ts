@@ -33,8 +33,9 @@ const sharesUnit = (cluster: Cluster, plan: UnitsOfPlan, otherPlan: UnitsOfPlan)
   );
 
 /**
- * Returns the cost of the action, and the actions that it waits for: earlier ones on its node, and those on
- * other nodes whose end lowers its risk. `costs` forecasts the action while the given actions are running.
+ * Returns the forecast of the action as `costs`, and as `behind` the actions that it must wait for: earlier ones on the
+ * same units of its node, and those on other nodes whose end lowers its risk. The argument `costs` forecasts the action
+ * while the given actions are running.
  */
 export const resolveConflicts = <Costs extends { readonly risk?: Risk }>(
   { cluster, running = [] }: { readonly cluster: Cluster; readonly running?: readonly Action[] },

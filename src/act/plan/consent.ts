@@ -5,11 +5,13 @@ import { targetName } from '../../model/actions/action-name.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { objectionsSinceConfirmation } from './compare-plans.ts';
 
+/** Whether `current` has the confirmed target and main command, and neither a new side effect nor a new objection. */
 const coversStep = (confirmed: Plan, current: Plan): boolean =>
   targetName(confirmed.target) === targetName(current.target) &&
-  // Any earlier command only clears the start limit of the affected units.
+  // The last command is the main one. Earlier ones only prepare for it, for example by clearing start limits.
   JSON.stringify(confirmed.commands.at(-1)) === JSON.stringify(current.commands.at(-1)) &&
   (current.effects ?? []).every((effect) => confirmed.effects?.includes(effect)) &&
+  // The time 0 affects only the wording of the objections, which is not used.
   objectionsSinceConfirmation(confirmed, current, 0).length === 0;
 
 /**

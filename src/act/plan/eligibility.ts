@@ -91,7 +91,7 @@ export type RequiredState = {
   /** These two explain why the verb's key is disabled: on a row of one unit, and on a row of several. */
   readonly unitHint: string;
   readonly groupHint: string;
-  /** Replaces `not` and `none` when systemd keeps restarting one of the units. */
+  /** Replaces `unitHint` and `groupHint` when systemd keeps restarting one of the units. */
   readonly autoRestartHint?: string;
 };
 
@@ -113,7 +113,7 @@ const whyNoReload = (unit: UnitFacts): string => {
   return unit.isFrozen ? 'is frozen: thaw it first' : `is ${unit.active}: only a running unit can reload`;
 };
 
-/** The states by the name that a verb gives in its `fits` field. */
+/** The states by the name that a verb gives in its `requiredState` field. */
 export const REQUIRED_STATES: Readonly<Record<NonNullable<VerbSpec['requiredState']>, RequiredState>> = {
   down: {
     matches: (unit) => unit !== undefined && !isTriggered(unit) && isDownForGood(unit),

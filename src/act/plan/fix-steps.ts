@@ -16,7 +16,7 @@ import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import { hazardsOf } from './hazards.ts';
 import { actionsFor, plannedSteps, runGuard } from './steps.ts';
 
-/** The steps that the fix considers. A last resort is only a guess, and is never run automatically. */
+/** Returns the repair steps that have an action to run. Last resorts are only guesses, and are left out. */
 export const fixCandidateSteps = (cluster: Cluster): readonly NextStep[] =>
   plannedSteps(cluster).filter((step) => !step.lastResort && actionsFor(cluster, step).length > 0);
 

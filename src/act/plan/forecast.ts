@@ -412,6 +412,7 @@ const forecastCosts = (
     unitsDownDuring(scope, transition !== 'start' ? units : []),
   );
   const { cluster, node } = scope;
+  // The votes of a service with unwatched peers cannot be counted, so interrupting it is an `unknown-votes` risk.
   const affectedServices = topologyAt(cluster, node).services.filter((service) =>
     units.some((unit) => hasUnit(service, unit)),
   );
@@ -420,6 +421,7 @@ const forecastCosts = (
     partlyWatched.includes(service) ? [] : quorumForecast(scope, service, transition, consequences),
   );
   if (transition === 'start') return { quorum, users: [] };
+  // A service whose watched members are all out of service has nothing to lose.
   const uncertainServices = partlyWatched.flatMap(({ name }) =>
     membersOf(cluster, name).some(({ unit }) => !unit || !isOutOfService(unit)) ? name : [],
   );
@@ -438,7 +440,10 @@ const forecastCosts = (
   };
 };
 
-/** Adds to the costs of an action those of the units that it leaves stopped. */
+/**
+ * Adds to the costs of an action those of the units that it leaves stopped. If both forecast the same quorum, the
+ * forecast in `stopCosts` wins.
+ */
 const withStopCosts = (costs: ActionCosts, stopCosts: ActionCosts): ActionCosts => ({
   quorum: [
     ...new Map(

@@ -1,6 +1,6 @@
 /**
- * Finds the hazards in a list of planned changes: known ways in which they may do harm, such as the loss of writes when a
- * database primary is restarted. The operator must type the target's name to accept a hazard, and the automatic fix
+ * Finds the hazards in a list of planned changes: known ways in which they may do harm, such as the loss of writes when
+ * a database primary is restarted. The operator must type the target's name to accept a hazard, and the automatic fix
  * skips such an action. The sentence of a hazard must not change while it lasts, because a new sentence refuses an
  * action that was already confirmed. Pure.
  */

@@ -91,8 +91,9 @@ const skippedUnits = (
   });
 
 /**
- * Returns the units that the commands name. A bring-up names each unit as well as the boot target, because a start of the
- * target does not reach the units behind one that is already active.
+ * Returns the units that the main command names, and as `separately` those that need a command each because sudo allows
+ * only single units. A bring-up (the start of a whole node) names each unit as well as the boot target, because a start
+ * of the target does not reach the units behind one that is already active.
  */
 const commandUnits = (
   { verb, cluster, target }: ActionContext,
@@ -120,6 +121,7 @@ type Privileges = {
   readonly account?: UnitFacts['account'];
 };
 
+/** Decides whether the commands use sudo: not at all (`none`), with a password (`asks`) or without (`silent`). */
 const privilegesFor = (
   request: PlanInput,
   context: ActionContext,

@@ -1,4 +1,6 @@
-/** Lists the changes of a reboot: the services that restart, those that do not come back, and those that start. Pure. */
+/**
+ * Lists the changes of a reboot: the services that restart, those that do not come back, and those that start. Pure.
+ */
 
 import { fileObstacle } from '../../diagnose/health/units-to-start.ts';
 import type { UnitFacts } from '../../model/observation.ts';

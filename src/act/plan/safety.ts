@@ -69,7 +69,8 @@ const remainingMembers = (input: SafetyInput, { service }: Member): readonly Ins
 };
 
 /**
- * A member that waits for a quorum has no vote to lose now, but earlier steps may have formed one with it by its turn.
+ * Decides whether a member that has no vote now may be interrupted. That is safe, unless earlier rollout steps repair
+ * some peers, and the quorum that they form by this member's turn may need its vote.
  */
 const votelessSafety = (input: SafetyInput, member: Member, needed: number): Safety => {
   const remainingPeers = remainingMembers(input, member);
@@ -85,6 +86,7 @@ const votelessSafety = (input: SafetyInput, member: Member, needed: number): Saf
     : safe('it adds no vote to a quorum now');
 };
 
+/** Decides whether the member's quorum group can do without its vote. */
 const quorumSafety = (input: SafetyInput, member: Member): Safety => {
   const { cluster, node, repairedBefore } = input;
   const forecast = input.quorum.find(({ service }) => service === member.service.name);
@@ -101,7 +103,10 @@ const quorumSafety = (input: SafetyInput, member: Member): Safety => {
     : unproved('the quorum does not hold without it');
 };
 
-/** A healthy peer is not enough for a database, because that peer may be read-only or hold other data. */
+/**
+ * Decides whether a database can do without this member. A primary needs an up-to-date replica that takes over, and a
+ * replica needs a working primary. A peer that is merely healthy may be read-only or hold other data.
+ */
 const replicationSafety = (input: SafetyInput, member: Member): Safety => {
   const { service, instance } = member;
   const peers = remainingMembers(input, member).filter(({ node }) => node !== input.node);
@@ -121,6 +126,7 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
     : unproved('it is a replica, and no primary is known to work meanwhile');
 };
 
+/** Decides whether another instance serves meanwhile: a healthy one, or one that an earlier rollout step repairs. */
 const peerSafety = (input: SafetyInput, member: Member): Safety => {
   const isInMaintenance = (peer: InstanceState): boolean =>
     maintenanceFor(input.cluster, instanceSubject(peer)) !== undefined;
@@ -148,6 +154,7 @@ const redundancySafety = (input: SafetyInput, member: Member): Safety => {
   return voteSafety ?? peerSafety(input, member);
 };
 
+/** Decides whether the unit may go down, in a stop, a kill or a restart. */
 const interruptionSafety = (input: SafetyInput, { unit: name, staysDown }: UnitChange): Safety => {
   const unit = unitIn(input.snapshot, name);
   const member = memberOf(input, name);
@@ -162,6 +169,7 @@ const interruptionSafety = (input: SafetyInput, { unit: name, staysDown }: UnitC
   return member === undefined ? NOT_WATCHED : redundancySafety(input, member);
 };
 
+/** Decides whether the unit may start or be thawed. */
 const unitStartSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
   const { cluster, topology, settings, changes } = input;
   const member = memberOf(input, unit);
@@ -176,6 +184,7 @@ const unitStartSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
   return startsBootTarget ? safe('every boot starts it') : NOT_WATCHED;
 };
 
+/** Decides whether the unit may restart, which requires that both its start and its interruption are safe. */
 const restartSafety = (input: SafetyInput, change: UnitChange): Safety => {
   const start = unitStartSafety(input, change);
   return start.isSafe ? interruptionSafety(input, change) : start;
@@ -204,7 +213,10 @@ const reconfigurationSafety = (input: SafetyInput, change: UnitChange): Safety =
 /** The default of `StartLimitIntervalSec=`. So short a limit ends by itself before anybody could reset it. */
 const DEFAULT_START_LIMIT_MS = 10_000;
 
-/** A reset also clears the start limit, which may be all that keeps a timer from running a broken job again. */
+/**
+ * Decides whether a `reset-failed` is safe. A reset also clears the start limit, so it is not safe if that limit may be
+ * all that keeps a timer or a socket from starting a broken unit again.
+ */
 const resetSafety = ({ cluster, snapshot, node }: SafetyInput, { unit }: UnitChange): Safety => {
   const trigger = unitIn(snapshot, unit)?.triggers?.find(isTriggerActive);
   const relations = cluster.facts.relations.get(node)?.find((entry) => entry.unit === unit);
@@ -215,7 +227,7 @@ const resetSafety = ({ cluster, snapshot, node }: SafetyInput, { unit }: UnitCha
     : NOTHING_CHANGES;
 };
 
-/** The compiler demands a case for every kind of change. */
+/** Applies the rule for the kind of change. The compiler demands a case for every kind. */
 const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
   switch (change.kind) {
     case 'start':

@@ -112,6 +112,7 @@ const manualRefusalRule =
       ? [['refusal', `systemd refuses to ${job.kind} ${name} on ${input.node} (${setting}=yes)`]]
       : [];
 
+/** Reports each `Requisite=` unit that is down and is not started, because the job's unit then cannot start. */
 const requisiteRule: Rule = (units, context) =>
   units
     .filter(
@@ -124,6 +125,7 @@ const requisiteRule: Rule = (units, context) =>
       `systemd does not start ${context.name} while ${unitLabel(unit)} is down (Requisite=)`,
     ]);
 
+/** Builds the rule for a setting that lists the units which start a stopped unit again. */
 const reactivationRule =
   (kind: SideEffectKind, when: string): Rule =>
   (units, context) =>
@@ -132,6 +134,7 @@ const reactivationRule =
       `${unitLabel(unit)} starts ${context.name} again ${when}`,
     ]);
 
+/** Reports the dependencies that may stop with the job's unit, because they have `StopWhenUnneeded=`. */
 const stopWhenUnneededRule: Rule = (units, context) =>
   stillRunning(context, units)
     .filter((unit) => settingValues(context.settingsByUnit.get(unit), 'StopWhenUnneeded').length > 0)
@@ -140,6 +143,7 @@ const stopWhenUnneededRule: Rule = (units, context) =>
       `${unitLabel(unit)} stops too, unless another unit needs it (StopWhenUnneeded=)`,
     ]);
 
+/** Reports the units that keep running, but share a runtime directory that systemd removes for this job. */
 const sharedDirectoryRule: Rule = (_, context) => {
   const { name, job, settings, settingsByUnit } = context;
   const directories = removedDirectories(settings, job.kind);
@@ -208,6 +212,7 @@ const workloadEffects = ({ job, name, settings }: Context): readonly SideEffect[
   if (settings?.workloads === undefined || job.kind === 'start' || job.kind === 'reload') return [];
   // Containers outlive a crash of Docker, which ends them when it starts again.
   if (!settings.isActive && settings.workloads.length === 0) return [];
+  // Shortens a container's id from 64 hexadecimal digits to the usual 12.
   const shortIds = settings.workloads.map((scope) => scope.replace(/(?:[\da-f]{52})?\.scope$/u, ''));
   const kind = name.startsWith('libvirt') ? 'virtual machines' : 'containers';
   return [
@@ -248,7 +253,9 @@ const allSideEffects = (input: ChangeSet): readonly SideEffect[] => {
     : [...sideEffects, ['effect', `systemd runs ${unitList(oneshots)} again`]];
 };
 
-/** Returns the sentences about side effects, by kind. There are none until the settings have been read from the node. */
+/**
+ * Returns the sentences about side effects, by kind. There are none until the settings have been read from the node.
+ */
 export const sideEffectsOf = (input: ChangeSet) => {
   const sideEffects = allSideEffects(input);
   const sentences = (wantedKind: SideEffectKind): readonly string[] => [

@@ -1,7 +1,7 @@
 /**
  * Checks the proposed repair steps against the guard, which refuses actions that would do harm, such as losing a
- * quorum. A refused step stays in the list as a manual one, with the reason, and so does a step that has just failed. The
- * screen, `status` and the automatic fix all use this list. Pure.
+ * quorum. A refused step stays in the list as a manual one, with the reason, and so does a step that has just failed.
+ * The screen, `status` and the automatic fix all use this list. Pure.
  */
 
 import { nextSteps, RUNNING_UNIT_STATE } from '../../diagnose/next-steps.ts';
@@ -20,7 +20,8 @@ import { guardedAction } from './plan.ts';
 import { withFailedSteps } from './retries.ts';
 
 /**
- * Returns a copy of the cluster in which some facts about the node's units are changed. Verdicts are not recomputed.
+ * Returns a copy of the cluster in which some facts about the node's units are changed. `change` returns the fields to
+ * replace in a unit, or false to keep it as it is. Verdicts are not recomputed.
  */
 export const withUnits = (
   cluster: Cluster,
@@ -75,7 +76,9 @@ const blockingMaintenance = (cluster: Cluster, { target }: ActionRequest, units:
   maintenanceFor(cluster, target) ??
   units.flatMap((unit) => maintenanceOnUnit(cluster, target.node, unit) ?? [])[0];
 
-/** The reasons for which steps would be refused, by step id. Each step is evaluated as if those before it had worked. */
+/**
+ * The reasons for which steps would be refused, by step id. Each step is evaluated as if those before it had worked.
+ */
 const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<string, string> => {
   const startedUnitsByNode = new Map<NodeName, readonly UnitName[]>();
   const refusalsById = new Map<string, string>();

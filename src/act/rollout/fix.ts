@@ -35,6 +35,7 @@ import { conflictingRollout, type Planning, planRollout, TARGETS_MAX, totalsOf }
 export const fixActions = (cluster: Cluster): readonly ActionRequest[] =>
   fixCandidateSteps(cluster).flatMap((step) => actionsFor(cluster, step));
 
+/** The systemd state of a stopped unit. The job id 0 means that no job is queued. */
 const STOPPED = { active: 'inactive', sub: 'dead', job: 0 } as const;
 
 /** Plans the action on a copy of the cluster in which the `earlierPlans` have succeeded. */
@@ -68,6 +69,7 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
   for (const action of [...actions, ...followUpBringUps]) {
     const { node } = action.target;
     const name = targetName(action.target);
+    // False for the follow-up bring-ups, which are added only after a planned rerun on their node.
     const isRecommended = actions.includes(action);
     if (plans.has(name) || leftOut.has(name)) continue;
     if (plans.size === TARGETS_MAX) {
@@ -89,6 +91,7 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
   return { plans: [...plans.values()], leftOut: [...leftOut.values(), ...unconsideredTargets] };
 };
 
+/** Plans the recommended actions that are proved safe, in stages whose steps run in parallel on different nodes. */
 const planFix = (input: Planning): RolloutPlan => {
   const { cluster, rollouts = [] } = input;
   const { plans: provedPlans, leftOut } = safePlans(input);
@@ -116,6 +119,7 @@ const planFix = (input: Planning): RolloutPlan => {
     gated: true,
     why: '',
     leftOut,
+    // A fix may interrupt units, so `true` evaluates each quorum at the worst step instead of at the end.
     quorum: worstQuorumForecasts(plans, plans, true),
     refusals: [...(plans.length === 0 ? [noStepsReason] : []), ...conflictingRollout(targets, rollouts)],
   };

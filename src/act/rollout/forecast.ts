@@ -23,6 +23,7 @@ const restoredGroups = (topology: Topology, { plan, role }: PlannedStep): readon
         })
     : [];
 
+/** Adds `votes` to the counts before, during and after the step, up to the size of the group. */
 const withMoreVotes = (forecast: QuorumForecast, votes: number): QuorumForecast => {
   const { expected, needed } = forecast;
   const addVotes = (count: number): number => Math.min(expected, count + votes);
@@ -74,7 +75,10 @@ export const highestRisk = (plans: readonly Plan[]): Pick<Plan, 'confirmationTex
       };
 };
 
-/** Returns the votes that an action adds or removes for good, without those that other actions take away meanwhile. */
+/**
+ * Returns the votes that an action adds or removes for good. The voters in `away`, which are down for other reasons
+ * meanwhile, do not count as its loss.
+ */
 const voteGainOf = ({ now, after, away = [] }: QuorumForecast): number => after - (now - away.length);
 
 /**

@@ -141,7 +141,9 @@ const unconfirmedVoter = (
     return polls.some((check) => !hasRespondedSince(check, sinceMs));
   });
 
-/** Returns what the gate waits for in one quorum group; undefined if the group has all the votes that are `required`. */
+/**
+ * Returns what the gate waits for in one quorum group; undefined if the group has all the votes that are `required`.
+ */
 const quorumObjection = (
   quorum: QuorumState,
   required: { readonly voters: ReadonlySet<NodeName>; readonly held: boolean },
@@ -179,6 +181,7 @@ const waitsForNextBatch = (
 
 // Each of the following functions tests one condition of the gate, and returns what the gate waits for, if anything.
 
+/** Every quorum group must have the voters, and the quorum, that it has in the baseline. */
 const votesObjection = (
   baseline: Baseline,
   cluster: Cluster,
@@ -197,6 +200,7 @@ const votesObjection = (
   return undefined;
 };
 
+/** On the nodes that the rollout has acted on, every instance that was healthy must pass its checks again. */
 const healthObjection = (
   baseline: Baseline,
   cluster: Cluster,
@@ -212,6 +216,7 @@ const healthObjection = (
   return `waiting for ${unhealthy.service} on ${unhealthy.node}: ${unhealthy.verdict}${detail}`;
 };
 
+/** A former primary that was started must lead again, unless it needs the votes of other members for that. */
 const promotionObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
   const primary = baseline.primaries.find(
     (instance) =>
@@ -221,6 +226,7 @@ const promotionObjection = (baseline: Baseline, cluster: Cluster): string | unde
   return primary && `waiting for ${primary.service} on ${primary.node} to become the primary`;
 };
 
+/** Every healthy replica that the baseline lists as up to date must have caught up again. */
 const replicationObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
   const replica = [...cluster.instances.values()].find(
     (instance) =>
@@ -237,6 +243,7 @@ const requestsObjection = (baseline: Baseline, cluster: Cluster): string | undef
   return failures === undefined ? undefined : `waiting for requests to succeed: ${failures}`;
 };
 
+/** No cause, and no warning with the verdict `down`, may have appeared. A mere series of restarts does not count. */
 const newProblemObjection = ({ knownProblems }: Baseline, cluster: Cluster): string | undefined => {
   const isNew = ({ subjects, isRestartSeries }: Finding): boolean =>
     !isRestartSeries && subjects.some((subject) => !knownProblems.has(subjectName(subject)));

@@ -19,6 +19,7 @@ import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { hostRoleOf } from '../plan/shutdown.ts';
 
+/** Lower ranks run first. `alone` is a leader that most members have left, and `plain` has no known role. */
 const RANK: Readonly<Record<StepRole, number>> = {
   down: 0,
   alone: 1,
@@ -29,6 +30,9 @@ const RANK: Readonly<Record<StepRole, number>> = {
   'jump-host': 4,
   'console-host': 5,
 };
+
+/** The last primary of a group that has none now runs before all roles. */
+const AWAITED_LEADER_RANK = -1;
 
 type Step = Pick<Plan, 'target' | 'customCommand'>;
 
@@ -62,7 +66,8 @@ const isHealthyTarget = (cluster: Cluster, target: ActionTarget): boolean =>
 
 /**
  * Sorts items by the present role of their targets. The last primary of a group that has none now comes first, because
- * its replicas may have older data. Within a role, faulty instances come before the healthy ones, which serve meanwhile.
+ * its replicas may have older data. Within a role, faulty instances come before the healthy ones, which serve
+ * meanwhile.
  */
 export const inRolloutOrder = <T>(
   cluster: Cluster,
@@ -71,7 +76,7 @@ export const inRolloutOrder = <T>(
 ): readonly T[] => {
   const rankOf = (step: Step): number =>
     step.target.kind === 'instance' && isAwaitedLeader(cluster, step.target)
-      ? -1
+      ? AWAITED_LEADER_RANK
       : RANK[roleOf(cluster, step)];
   const ranks = new Map(items.map((item) => [item, rankOf(stepOf(item))]));
   const healthRank = (item: T): number => Number(isHealthyTarget(cluster, stepOf(item).target));

@@ -206,6 +206,7 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
     ? unorderedPlans
     : inRolloutOrder(cluster, unorderedPlans, (plan) => plan);
   const leftOut = skippedTargets(input, independentPlans, gated);
+  // `leftOut` holds the target objects of these same plans, so they can be compared by reference.
   const includedPlans = independentPlans.filter(
     (plan) => !leftOut.some(({ target }) => target === plan.target),
   );
@@ -232,7 +233,10 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   };
 };
 
-/** Plans the steps in the order in which they would run now. */
+/**
+ * Plans the steps, one for each target, in the order in which they would run now. This function also decides whether
+ * the rollout is gated, which means that each batch waits until the cluster is healthy after the previous one.
+ */
 export const planRollout = (input: RolloutInput): RolloutPlan => {
   const [target, ...otherTargets] = uniqueTargets(input.targets);
   if (target !== undefined && otherTargets.length === 0)

@@ -29,6 +29,7 @@ export const createRollouts = (options: RolloutsOptions) => {
   const interruptedIds = new Set<string>();
   let rolloutCount = 0;
 
+  /** Checks the first step, and runs the rollout between its two audit records. Nothing runs without the first. */
   const runAudited = async (scheduler: Scheduler, request: ExecuteOptions): Promise<Rollout> => {
     const { id, plan, steps } = scheduler.current();
     const auditFields = () => ({

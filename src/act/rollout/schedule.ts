@@ -75,13 +75,13 @@ const dueSteps = (cluster: Cluster, rollout: Rollout): readonly Plan[] => {
     .filter(({ target }) => running.every((step) => step.plan.target.node !== target.node));
 };
 
-/** After the last step of an ordinary rollout there is nothing to pause. */
+/** Whether a requested pause applies. After the last step of an ordinary rollout there is nothing to pause. */
 const mustPause = (rollout: Rollout): boolean =>
   rollout.pendingRequest === 'pause' && (rollout.plan.verb === 'fix' || rollout.steps.some(isWaiting));
 
 export type Scheduler = ReturnType<typeof createScheduler>;
 
-/** `initial` is the rollout with all steps waiting. Nothing happens until `run` is called. */
+/** Creates the scheduler for `initial`, a rollout whose steps all wait. Nothing happens until `run` is called. */
 export const createScheduler = (options: SchedulerOptions, initial: Rollout, request: ExecuteOptions) => {
   const { clock } = options;
   const { plan } = initial;
@@ -98,7 +98,9 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   let lastEndMs: number | undefined;
   /** The targets that have succeeded since the gate was last open. */
   let succeededTargets: readonly ActionTarget[] = [];
+  /** A step has failed or was cancelled, and no further step may begin. */
   let hasFatalFailure = false;
+  /** A step of a rollout without health gates has failed, which skips only the other steps of its node. */
   let hasFailedNode = false;
 
   const updateRollout = (fields: Partial<Rollout>): void => {
@@ -144,6 +146,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     }
   };
 
+  /** Runs one step, records what its result means for the rollout, and makes the scheduler decide again. */
   const runStep = async (step: Plan): Promise<void> => {
     const cluster = options.cluster();
     const isHarmlessFixStep = isFix && isHarmless(cluster, step);
@@ -280,6 +283,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
         interruption = new AbortController();
         const decision = await awaitDecision();
         if (decision === 'cancelled' || interruption.signal.aborted) continue;
+        // A decision with a `state` is an `Ending`; any other is the plan of the next step.
         const hasPassedGate =
           !rollout.steps.some(isRunning) && !('state' in decision && decision.state === 'stopped');
         if (hasPassedGate) succeededTargets = [];

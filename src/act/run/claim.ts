@@ -42,12 +42,16 @@ export const claimAction = async (
   const { audit, otherConsoles } = options;
   const { intent } = request;
   let objections: readonly string[] = [];
+  /** Checks the plan again, and keeps the reasons for a refusal in `objections`. */
   const mayRun = (): boolean => {
     objections = request.objections();
     return objections.length === 0;
   };
 
   let lease: Lease | undefined;
+  /** Removes the note of an action that will not be sent. */
+  const withdrawNote = () => lease?.end(false);
+  // 'busy' also stands for "not written yet": in both cases the record is written without the lock below.
   let auditResult: AuditResult | 'done-already' | 'busy' = 'busy';
   // An action that interrupts nothing cannot conflict with another one. An ad hoc command has no units to announce.
   if (otherConsoles !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.customCommand)) {
@@ -70,17 +74,18 @@ export const claimAction = async (
   }
   // `writeOnce` reports this if `mayRun` has found an objection while the audit log was locked.
   if (auditResult === 'done-already') {
-    await lease?.end(false);
+    await withdrawNote();
     return { ok: false, objections };
   }
   // If the lock of the audit log is not available, the notes on the nodes have to be enough.
   if (auditResult === 'busy' || !auditResult.ok) auditResult = await audit.write(intent);
   if (!auditResult.ok) {
-    await lease?.end(false);
+    await withdrawNote();
     return { ok: false, objections: [`nothing ran: ${auditResult.problem} – ${auditResult.remedy}`] };
   }
   return {
     ok: true,
+    // If the action may still be running, its note stays until it expires.
     release: async ({ outcome, isAbandoned = false }) =>
       lease?.end(isAbandoned || outcome === 'unknown' || outcome === 'timeout'),
   };

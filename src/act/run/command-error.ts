@@ -11,7 +11,10 @@ import { touchedUnits } from '../plan/conflicts.ts';
 const INHIBITOR_REMEDY = 'wait for the work that `systemd-inhibit --list` shows there, or end it';
 const RIGHTS_REMEDY = 'set ssh.sudo: true, or allow it with polkit';
 
-/** systemd 257 denies a reboot even to root while an inhibitor blocks it, and does not say why. */
+/**
+ * Returns the remedy for "Access denied". For a reboot it mentions inhibitors, because systemd 257 denies an inhibited
+ * reboot even to root, and does not say why.
+ */
 const denialRemedy = ({ customCommand, commands }: Plan): string => {
   if (!customCommand?.reboots) return RIGHTS_REMEDY;
   const inhibitorHint = `an inhibitor may block the shutdown: ${INHIBITOR_REMEDY}`;

@@ -20,6 +20,7 @@ export const captureLimits = (command: CustomCommand): RunOptions => ({
 
 const clean = (text: string): string => sanitiseBlock(text, MAX_BYTES).trimEnd();
 
+/** Converts the result on one node for display: `end` says how the command ended, and `text` is what it printed. */
 export const outputOf = (command: CustomCommand, node: string, result: RunResult): CommandOutput => {
   if (!result.ok) return { node, end: result.failure.detail, text: clean(result.partialStdout ?? '') };
   const end = result.truncated

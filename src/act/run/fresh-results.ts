@@ -1,7 +1,7 @@
 /**
  * Polls the cluster again before a confirmed command is sent. A member of a quorum can die silently between two polls,
- * and one failed poll does not change its health verdict yet. A plan may therefore rely only on responses that are newer
- * than its confirmation.
+ * and one failed poll does not change its health verdict yet. A plan may therefore rely only on responses that are
+ * newer than its confirmation.
  */
 
 import { evaluateCluster } from '../../diagnose/evaluate.ts';
@@ -59,8 +59,8 @@ type UnconfirmedInstance = {
 };
 
 /**
- * Returns the instance's responses that are older than `sinceMs`, or `[]` if there are none. Checks that count as failing
- * are skipped, because no plan relies on them.
+ * Returns the instance's responses that are older than `sinceMs`, or `[]` if there are none. Checks that count as
+ * failing are skipped, because no plan relies on them.
  */
 const unconfirmedSince = (
   cluster: Cluster,
@@ -99,9 +99,9 @@ const evaluateWithout = (cluster: Cluster, unconfirmed: readonly UnconfirmedInst
 };
 
 /**
- * Polls the instances that the plan relies on, until the plan holds on their new responses alone or is seen not to hold.
- * `objections` checks the plan against a cluster. Resolves with the reasons why nothing may be sent, which are none if
- * the command may be sent now. Never rejects.
+ * Polls the instances that the plan relies on, until the plan holds on their new responses alone or is seen not to
+ * hold. `objections` checks the plan against a cluster. Resolves with the reasons why nothing may be sent, which are
+ * none if the command may be sent now. Never rejects.
  */
 export const checkWithFreshResults = async (
   options: RunnerOptions,

@@ -72,7 +72,7 @@ export const createLeases = (options: LeaseOptions) => {
   const run = (connection: SshConnection, command: readonly string[]) =>
     connection.run(command, { timeoutMs: COMMAND_TIMEOUT_MS });
 
-  /** Reads the notes of a node, after running `noteCommand` if given. Resolves with true if the node has answered. */
+  /** Reads the notes of a node, after running `write` if given. Resolves with true if the node has answered. */
   const fetchNotes = async (connection: SshConnection, write?: readonly string[]): Promise<boolean> => {
     const result = await run(connection, listCommand(write));
     if (!result.ok || result.exitCode !== 0) return false;
@@ -112,7 +112,9 @@ export const createLeases = (options: LeaseOptions) => {
     localNotes.add(content.name);
     const startedAtMs = clock.monotonic();
     const noteCommand = (): readonly string[] => writeCommand(content, clock.monotonic() - startedAtMs);
+    /** The newest write on each connection, which must end before the note is removed there. */
     const lastWrites = new Map<SshConnection, Promise<boolean>>();
+    /** The connections whose nodes have confirmed the note. Only their notes are renewed. */
     const holders = new Set<SshConnection>();
     const writeNote = async (connection: SshConnection): Promise<void> => {
       const pendingWrite = fetchNotes(connection, noteCommand());

@@ -86,7 +86,7 @@ export const createRunner = (options: RunnerOptions) => {
   /** Returns the unfinished actions, oldest first. */
   const running = (): readonly Action[] => [...activeExecutions.values()].map(({ action }) => action);
 
-  /** Returns the unfinished actions that were admitted before this one. */
+  /** Returns the unfinished actions that were admitted before this one; all of them if it is not admitted yet. */
   const earlierThan = (id: string): readonly Action[] => {
     const index = running().findIndex((action) => action.id === id);
     return index < 0 ? running() : running().slice(0, index);
@@ -103,6 +103,7 @@ export const createRunner = (options: RunnerOptions) => {
     wakeWaiting();
   };
 
+  /** Changes the action. If the change is visible, reports it and lets the waiting actions check their turn. */
   const update = (execution: Execution, change: Partial<Action>): void => {
     const previous = execution.action;
     execution.action = { ...previous, ...change };
@@ -112,7 +113,10 @@ export const createRunner = (options: RunnerOptions) => {
     wakeWaiting();
   };
 
-  /** Plans the action again. Returns the objections to it, and the actions that it must wait for. */
+  /**
+   * Plans the action again. Returns the objections to it, and the actions that it must wait for. `id` is omitted for an
+   * action that is not yet among the active executions.
+   */
   const replan = (plan: Plan, request: ExecuteOptions, id = '', cluster = options.cluster()) => {
     const policyRefusals = policyObjections(options, request.reason);
     if (policyRefusals.length > 0) return { objections: policyRefusals, waitsFor: [] };
@@ -200,7 +204,10 @@ export const createRunner = (options: RunnerOptions) => {
     };
   };
 
-  /** `input` is the sudo password, if one is needed. */
+  /**
+   * Sends the commands, waits for the verb's goal, and then lets `compare` look for regressions. `input` is the sudo
+   * password, if one is needed.
+   */
   const sendAndVerify = async (
     execution: Execution,
     connection: SshConnection,
@@ -226,6 +233,7 @@ export const createRunner = (options: RunnerOptions) => {
     if ('outcome' in result) return result;
     const { lost: lostResult, lastLine } = result;
     const { awaitsJobEnd } = execution.request;
+    // With `hasReturned`, the action is only being watched, and no longer makes others on its node be refused.
     // The job of a timer runs in parallel with other work, just as when its timer starts it.
     const hasReturned =
       lostResult === undefined &&

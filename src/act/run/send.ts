@@ -24,13 +24,16 @@ import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
  */
 type SentCommand = { readonly lost?: LostResult; readonly lastLine?: string };
 
-/** systemd has signalled some of the processes, or has lost systemctl (daemon-reexec) and continues with the job. */
+/**
+ * Errors of systemctl after which the command may still take effect: systemd has signalled some of the processes, or
+ * has lost systemctl (daemon-reexec) and continues with the job.
+ */
 const MAY_HAVE_WORKED =
   /^(?:Failed to kill unit \S+ (?!Access denied|Interactive|Unit )|Failed to wait for response)/mu;
 
 const verbOf = (command: readonly string[]): string => command[command.indexOf('systemctl') + 1] ?? '';
 
-/** Returns an empty text for a line without letters or digits, such as the border of a table. */
+/** Returns the last line, sanitised; empty if it has no letters or digits, such as the border of a table. */
 const lastLineOf = (text: string): string => {
   const line = sanitiseMessage(text.trimEnd().split('\n').at(-1) ?? '', 200);
   return /[\p{L}\p{N}]/u.test(line) ? line : '';
@@ -55,7 +58,7 @@ type SendOptions = {
   readonly onOutput?: (output: CommandOutput) => void;
 };
 
-/** An ad hoc command has no effect to verify, so its action ends with it. */
+/** Converts the result of an ad hoc command to the end of its action, because there is no effect to verify. */
 const adHocEnd = (result: RunResult, message: string): ActionEnd => {
   if (result.ok) {
     const exitCode = result.truncated ? undefined : result.exitCode;
@@ -77,7 +80,8 @@ const sendAdHoc = async (
   connection: SshConnection,
   { signal, onCommand, onOutput }: SendOptions,
 ): Promise<ActionEnd> => {
-  onCommand(argv, true);
+  const isLast = true;
+  onCommand(argv, isLast);
   const result = await connection.run(argv, { ...captureLimits(command), signal });
   const output = outputOf(command, connection.node, result);
   const end = adHocEnd(result, output.end);
@@ -141,8 +145,9 @@ const sshFailureResult = (
 };
 
 /**
- * Resolves with an `ActionEnd` if the action is already over, and never rejects. The last command decides: those before
- * it only clear the start limit, and the start may work without that.
+ * Sends the plan's commands in order. Resolves with an `ActionEnd` if the action is already over, and otherwise with a
+ * `SentCommand`. Never rejects. Only the last exit code counts: earlier commands prepare for the last, for example by
+ * clearing the start limit, and it may work without them.
  */
 export const sendCommands = async (
   options: RunnerOptions,

@@ -14,7 +14,10 @@ type SudoInput =
   { readonly ok: true; readonly input: string } | { readonly ok: false; readonly message: string };
 
 const VERIFY_TIMEOUT_MS = 20_000;
-/** A wrong password is tried only once, because some nodes lock the account after a few. */
+/**
+ * Checks the password from stdin without running a command. A wrong password is tried only once, because some nodes
+ * lock the account after a few.
+ */
 const VERIFY_COMMAND = ['sudo', '-S', '--prompt=', '-v'];
 const WRONG_PASSWORD = /incorrect password|no password was provided|try again|authentication/iu;
 
@@ -33,6 +36,7 @@ export const createSudoPassword = (promptForPassword: PromptForPassword) => {
       // Actions on several nodes at once share one prompt.
       sharedPrompt ??= promptForPassword(`sudo on ${node} asks for your password: `);
       const awaitedPrompt = sharedPrompt;
+      /** Makes the next action prompt again, unless another action has already opened a new prompt. */
       const forget = (): void => {
         if (sharedPrompt === awaitedPrompt) sharedPrompt = undefined;
       };

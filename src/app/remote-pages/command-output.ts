@@ -16,7 +16,10 @@ const OUTPUT_CHARS = 400;
 /** Shared by the groups, so that a long output does not push the others off the page. */
 const PAGE_LINES = 450;
 
-/** Texts are redacted only for display, after they were compared: nodes that differ in a password are not identical. */
+/**
+ * Splits a text into lines for display, with secrets hidden. Texts must be compared before this, because nodes that
+ * differ in a password are not identical.
+ */
 export const redactedLines = (text: string, lineChars: number): readonly string[] =>
   redact(text.trimEnd(), text.length)
     .split('\n')
@@ -43,9 +46,10 @@ const groupLines = (group: readonly CommandOutput[], maxLines: number): readonly
   ];
 };
 
-/** Nodes with the same output and exit are shown once. The largest group comes first. */
+/** Returns the page's lines, with one group for all nodes that have the same output and exit, largest first. */
 export const groupedOutput = (outputs: readonly CommandOutput[]): readonly RemotePageLine[] => {
   const groups = [...Map.groupBy(outputs, ({ end, text }) => `${end}\n${text}`).values()];
+  // Two lines of each group are reserved for its heading and the note about omitted lines.
   const linesPerGroup = Math.max(1, Math.floor(PAGE_LINES / groups.length) - 2);
   return groups.toSorted((a, b) => b.length - a.length).flatMap((group) => groupLines(group, linesPerGroup));
 };

@@ -25,7 +25,7 @@ const LINE_CHARS = 400;
 const EDITS_MAX = 400;
 
 type NodeSample = UnitOnNode & { readonly connection: SshConnection };
-/** The nodes that have the same value of a trait, and the first of them. */
+/** The nodes that share a value of a trait. `nodes` is their label; the file is read from the first of them. */
 type ValueGroup = {
   readonly nodes: string;
   readonly value: string;
@@ -76,6 +76,7 @@ const diffLines = async (
 
 type DiffSide = { readonly label: string; readonly text: string };
 
+/** Renders a unified diff with secrets hidden, or a note that says why no diff is shown. */
 export const patchLines = (from: DiffSide, to: DiffSide): readonly RemotePageLine[] => {
   const header: readonly RemotePageLine[] = [
     { text: `--- ${from.label}`, as: 'removed' },
@@ -119,6 +120,7 @@ const summaryText = (differingTraits: readonly Trait[], scopeText: string, isInc
   return `${isIncomplete ? 'Everything that could be compared' : 'The service'} is identical on ${scopeText}.`;
 };
 
+/** Renders a summary, each differing trait as a diff or a list of values, and the names of the identical traits. */
 const comparisonLines = async (
   samples: readonly NodeSample[],
   scopeText: string,
@@ -157,7 +159,9 @@ const comparisonLines = async (
 
 const isHealthy = ({ verdict }: InstanceState): boolean => verdict === 'ok';
 
-/** Chooses the selected instance, some unhealthy ones, and healthy ones to compare them with. The healthy come first. */
+/**
+ * Chooses the selected instance, some unhealthy ones, and healthy ones to compare them with. The healthy come first.
+ */
 const chooseMembers = (request: RemotePageRequest, cluster: Cluster, members: readonly InstanceState[]) => {
   const selectedMembers = members.filter(({ node }) => node === request.node);
   const faultyMembers = members.filter((member) => !isHealthy(member));
@@ -176,6 +180,7 @@ const chooseMembers = (request: RemotePageRequest, cluster: Cluster, members: re
   return { chosenMembers, preferredUnit: unitNameAt(cluster, reference) };
 };
 
+/** Reads the traits of the requested service from up to `NODES_MAX` nodes, and resolves with the page's lines. */
 export const readDifferences = async (
   request: RemotePageRequest,
   cluster: Cluster,

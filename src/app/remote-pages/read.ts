@@ -54,7 +54,9 @@ const nodeList = (nodeResults: readonly { readonly node: NodeName }[]): string =
 
 /** Reads the unit file of a service with its drop-ins, and folds the nodes on which it is the same. */
 const readUnitFile: Reader = async (request, cluster, connectionTo) => {
-  const members = instancesOf(cluster, request.service).filter(({ node }) => node === (request.node ?? node));
+  const members = instancesOf(cluster, request.service).filter(
+    ({ node }) => request.node === undefined || node === request.node,
+  );
   const results = await Promise.all(
     members.slice(0, NODES_MAX).map(async ({ node, unit }) => {
       const connection = isSshUp(cluster, node) ? connectionTo(node) : undefined;

@@ -39,6 +39,7 @@ const changedRuns = (before: readonly StyledChar[], after: readonly StyledChar[]
   return runs;
 };
 
+/** Returns the escape sequences that change one row of the screen from `before` to `after`. */
 const rowUpdate = (row: number, before: string, after: string, rewritesWholeRow: boolean): string => {
   if (before === after) return '';
   if (before === '') return `${moveCursor(row, 0)}${after}`;
@@ -91,7 +92,10 @@ const LEAVE_ALT_SCREEN = '\u001b[?1049l';
 const SCREEN_ON = '\u001b[?25l\u001b[?7l\u001b[?1007s\u001b[?1007h';
 const SCREEN_OFF = '\u001b[?1007r\u001b[?7h\u001b[?25h';
 
-/** `transformFrame` transforms each frame before it is drawn. Nothing is drawn outside the alternate screen. */
+/**
+ * Wraps the terminal in a stream for Ink. A frame is the text of one whole screen, and passes through `transformFrame`
+ * before it is drawn. Nothing is drawn outside the alternate screen.
+ */
 export const createFrameStream = (
   terminal: NodeJS.WriteStream,
   transformFrame: (frame: string) => string,
@@ -114,6 +118,7 @@ export const createFrameStream = (
     needsDraw = isOnScreen;
     process.nextTick(draw);
   };
+  /** Tracks whether the alternate screen is on, and adds our own modes to the sequences that enter and leave it. */
   const switchModes = (text: string): string => {
     if (text !== ENTER_ALT_SCREEN && text !== LEAVE_ALT_SCREEN) return text;
     needsDraw = false;

@@ -87,6 +87,9 @@ export const chooseBatch = (
   return rolling || (isAlwaysRolling && !allAtOnce) ? Math.min(batch ?? 1, count) : count;
 };
 
+const STDERR_FD = 2;
+
+/** Validates the flags, targets and policy, and then plans and runs the action. Resolves with the exit code. */
 const runAction = async (verb: Verb, targetArgs: readonly string[], context: Context): Promise<number> => {
   const { node = [], reason, timeout: timeoutMs, 'dry-run': isDryRun = false, yes, confirm } = context.flags;
   if (timeoutMs === 0)
@@ -113,7 +116,7 @@ const runAction = async (verb: Verb, targetArgs: readonly string[], context: Con
   }
   const { planAndRun } = await import('./plan-and-run.ts');
   const request = { ...selection, verb, batch, reason, timeoutMs, isDryRun, yes, confirm };
-  const promptPassword = canPrompt(context) ? (prompt: string) => readHidden(prompt, 2) : undefined;
+  const promptPassword = canPrompt(context) ? (prompt: string) => readHidden(prompt, STDERR_FD) : undefined;
   return withApp({ config, promptPassword }, context, (app) => planAndRun(app, request, context));
 };
 
@@ -129,7 +132,10 @@ const targetArguments = { usage: 'TARGET…', type: text('TARGET', 'targets'), m
 
 const commonSpec = { flags, exits: ACTION_EXITS, reportsByExitCode: true } as const;
 
-/** `specialCases`: the targets for which the verb is replaced or extended; see act/plan/choose-verb.ts. */
+/**
+ * Defines the command for one verb. `specialCases` are the help rows about the targets for which the verb is replaced
+ * or extended; see act/plan/choose-verb.ts.
+ */
 const verbCommand = (verb: Verb, specialCases: readonly Row[], examples: readonly Row[]): Command =>
   defineCommand({
     ...commonSpec,

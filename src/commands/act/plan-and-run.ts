@@ -78,9 +78,11 @@ const waitForPlanData = async (
   targetNodes: readonly NodeName[],
   context: CommandContext,
 ): Promise<string | undefined> => {
-  const isPolled = ({ cluster }: AppState): boolean => isFirstPollComplete(cluster, true, targetNodes);
+  // Actions are refused earlier if ssh is off.
+  const usesSsh = true;
+  const isPolled = ({ cluster }: AppState): boolean => isFirstPollComplete(cluster, usesSsh, targetNodes);
   const waitResult = await untilState(store, isPolled, firstDataMs(config()), context);
-  if (waitResult === 'timeout' && !isFirstPollComplete(store.getState().cluster, true))
+  if (waitResult === 'timeout' && !isFirstPollComplete(store.getState().cluster, usesSsh))
     return missingText(store.getState());
   // The plan can object to missing rights only once they are known, even if all other data came earlier.
   const hasFact =
@@ -91,7 +93,7 @@ const waitForPlanData = async (
     await untilState(store, hasFact('rights'), OPTIONAL_FACT_TIMEOUT_MS, context);
   // Only the process stats show a suspended process.
   if (verb === 'thaw') await untilState(store, hasFact('processStats'), OPTIONAL_FACT_TIMEOUT_MS, context);
-  // They also have the addresses at which the peer port of a group is tested.
+  // The process stats also have the addresses at which the peer port of a group is tested.
   const { topology, cluster } = store.getState();
   const peers = topology.services
     .filter(peerPortOf)
@@ -106,6 +108,7 @@ const waitForPlanData = async (
   return undefined;
 };
 
+/** `given`: the flags confirm the action. `ask`: the operator is prompted. An object explains a refusal. */
 type Consent = 'given' | 'ask' | { readonly message: string; readonly remedy: string };
 
 /**

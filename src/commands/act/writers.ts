@@ -15,8 +15,8 @@ import { jsonLine, printedLine } from '../print.ts';
 
 /**
  * How the command ended: the action's outcome, or why no action ran. `incomplete`: only some of several targets are
- * done; `could-run`: a dry run without objections; `unconfirmed`: the action was not confirmed; `no-data`: there was too
- * little data for a plan; `stopped`: a signal came before anything ran.
+ * done; `could-run`: a dry run without objections; `unconfirmed`: the action was not confirmed; `no-data`: there was
+ * too little data for a plan; `stopped`: a signal came before anything ran.
  */
 export type ActionCommandOutcome =
   ActionOutcome | 'incomplete' | 'could-run' | 'unconfirmed' | 'read-only' | 'no-data' | 'stopped';

@@ -37,7 +37,10 @@ const unknownFlag = ({ name, rawName }: FlagToken, flags: Flags, command: Comman
   return refusal(`unknown flag "${rawName}"`, `Choose one of: ${candidates.join(', ')}. ${seeHelp(command)}`);
 };
 
-/** meow takes a `true` or `false` after a switch as its value, so `--dry-run false` would run the action. */
+/**
+ * Refuses a value for a flag that takes none. meow reads a following `true` or `false` as such a value, so `--dry-run
+ * false` would run the action.
+ */
 const checkSwitch = (
   { name, value }: FlagToken,
   nextArgument: string | undefined,
@@ -52,7 +55,7 @@ const checkSwitch = (
     );
 };
 
-/** `--config --ascii` has a forgotten value, and does not name a file called --ascii. */
+/** Whether the flag lacks its value. `--config --ascii` does, because it does not name a file called --ascii. */
 const isValueMissing = ({ value, inlineValue }: FlagToken, type: ValueType<unknown>): boolean => {
   if (value === undefined) return true;
   if (inlineValue) return value === '';
@@ -60,7 +63,10 @@ const isValueMissing = ({ value, inlineValue }: FlagToken, type: ValueType<unkno
   return value.startsWith('-') && value !== '-';
 };
 
-/** meow strips the quotes from a value after `=`, and reads `-perr` as four flags. It understands `-n50`. */
+/**
+ * Refuses the attached values that meow misreads: it strips the quotes from a value after `=`, and reads `-perr` as
+ * four flags. It understands `-n50`.
+ */
 const checkAttachedValue = ({ name, rawName, value = '' }: FlagToken): void => {
   const isShort = !rawName.startsWith('--');
   if (isShort && !INTEGER.test(value))

@@ -64,7 +64,8 @@ const candidates = async (
 
 /**
  * Returns one candidate per line; the shell completes file names if there is none. `line` is the command line up to the
- * cursor. `part` is the end of its last word that the shell will replace: bash splits words at `@` and `:`. Never rejects.
+ * cursor. `part` is the end of its last word that the shell will replace: bash splits words at `@` and `:`. Never
+ * rejects.
  */
 export const completionLines = async (
   [line = '', part]: readonly string[],

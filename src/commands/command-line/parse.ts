@@ -33,8 +33,8 @@ type Located = {
 };
 
 /**
- * Finds and loads the command: the first argument that is neither a flag nor a flag's value. Flags may stand before it, and
- * only the command knows which of them take a value, so each argument that names a command is tried.
+ * Finds and loads the command: the first argument that is neither a flag nor a flag's value. Flags may stand before it,
+ * and only the command knows which of them take a value, so each argument that names a command is tried.
  */
 export const locateCommand = async (argv: readonly string[]): Promise<Located> => {
   for (const [at, name] of argv.entries()) {
@@ -53,7 +53,7 @@ export const locateCommand = async (argv: readonly string[]): Promise<Located> =
   // The first positional argument is a node or a mistake. The flags of all commands are needed to skip their values.
   const all = await Promise.all(COMMANDS.map(loadCommand));
   const at = firstPositional(Object.assign({}, ...all.map(({ flags }) => flags), allFlags(watch)));
-  const name = argv[at ?? -1] ?? '';
+  const name = at === undefined ? '' : (argv[at] ?? '');
   // A command may follow a flag that it does not accept.
   return isCommand(name)
     ? { name, command: await loadCommand(name), at }
@@ -79,7 +79,7 @@ const readValue = (type: ValueType<unknown>, typed: string, flag = ''): unknown 
   return value;
 };
 
-/** meow names flags in camel case, and reads `--no-color` as `color: false`. */
+/** Returns meow's name for a flag: in camel case, and without `no-`, because `--no-color` becomes `color: false`. */
 const meowName = (name: string): string =>
   name.replace(/^no-/u, '').replace(/-(.)/gu, (_, letter: string) => letter.toUpperCase());
 
@@ -97,7 +97,7 @@ type ParsedArguments = {
   readonly input: readonly string[];
 };
 
-/** The arguments must have passed `checkArguments`, because meow exits the process at an unknown flag. */
+/** Parses arguments that have passed `checkArguments`. At an unknown flag, meow would exit the process. */
 const parseWithMeow = async (argv: readonly string[], flags: Flags): Promise<ParsedArguments> => {
   const { default: meow } = await import('meow');
   // meow sets process.title, which would erase the arguments that `ps` shows. Deleting Node's property prevents that.
@@ -162,6 +162,7 @@ const withValues = (invocation: Invocation, parsed: ParsedArguments): Invocation
   const flags = convertFlags(allFlags(invocation.command), parsed);
   const expected = invocation.command.args;
   if (expected === undefined || positionals.length === 0) return { ...invocation, flags };
+  // Commands that take nodes as arguments all use this one definition object.
   if (expected === nodeArguments) {
     const nodes = [flags.nodes ?? [], positionals].flat().join(',');
     return { ...invocation, flags: { ...flags, nodes } };
@@ -174,7 +175,7 @@ const withValues = (invocation: Invocation, parsed: ParsedArguments): Invocation
 /** Parses the arguments after the program's name. Rejects with a `Refusal`. */
 export const parseCommandLine = async (argv: readonly string[]): Promise<Invocation> => {
   const { name, command, at } = await locateCommand(argv);
-  const first = argv[at ?? -1];
+  const first = at === undefined ? undefined : argv[at];
   // `plasmatop help status` is an alias of `plasmatop --help status`.
   if (first === 'help' || first === 'version')
     return parseCommandLine([`--${first}`, ...argv.filter((_, index) => index !== at)]);

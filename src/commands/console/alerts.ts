@@ -12,6 +12,7 @@ import { type Finding, subjectName } from '../../model/finding.ts';
 import { sshFailureOf } from '../../model/lookup.ts';
 import { isSystemStopping } from '../../model/unit-state.ts';
 
+/** The texts of an alert: `sentence` is the summary, and `users` the impact on users. The last two may be empty. */
 export type Alert = {
   readonly verdict: Verdict;
   readonly sentence: string;
@@ -37,7 +38,10 @@ export type AlertState = {
   readonly hasUnreportedRecovery?: true;
 };
 
-/** Within one grade, only a new cause raises an alert. One more service that waits for the same cause does not. */
+/**
+ * The severity that alerts distinguish. Within one grade, only a new cause raises an alert; one more service that waits
+ * for the same cause does not.
+ */
 type Grade = 'healthy' | 'degraded' | 'down';
 
 /** A cause, or undefined for a fault without a known cause, such as failing user requests. */
@@ -172,7 +176,7 @@ const currentGrade = ({ verdict, services }: Cluster): Grade | undefined => {
   return verdict === 'degraded' && hasLostQuorum ? 'down' : GRADES[verdict];
 };
 
-/** The faults outside maintenance. */
+/** Returns the causes outside maintenance, and an additional `undefined` if no cause explains the grade. */
 const activeFaults = ({ causes }: Cluster, grade: Grade | undefined): readonly Fault[] => {
   if (grade === undefined || grade === 'healthy') return [];
   const activeCauses = causes.filter((cause) => !cause.inMaintenance);
@@ -200,7 +204,9 @@ const alertForNewCause = (
   };
 };
 
-/** Alerts about a new grade, or about the state after an unreported recovery, unless that would repeat a recent alert. */
+/**
+ * Alerts about a new grade, or about the state after an unreported recovery, unless that would repeat a recent alert.
+ */
 const alertForGrade = (
   state: AlertState,
   cluster: Cluster,
@@ -232,6 +238,7 @@ const alertForGrade = (
   };
 };
 
+/** Updates how long each fault has lasted, and decides whether a new grade or a new cause is due for an alert. */
 const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
   const grade = currentGrade(cluster);
   const faults = activeFaults(cluster, grade);

@@ -110,7 +110,7 @@ const headStartMs = ({ facts }: AppState): number => {
   return nodeCount <= SMALL_CLUSTER_NODES ? 0 : Math.min(HEAD_START.maxMs, nodeCount * HEAD_START.perNodeMs);
 };
 
-/** ssh may ask for a passphrase or about a host key. It must do so before the screen takes the terminal. */
+/** Logs in interactively if ssh needs a passphrase or a host key confirmed, before the screen takes the terminal. */
 const promptForLogins = async ({ connections }: App, { stderr, stopped }: CommandContext): Promise<void> => {
   if (!(await connections?.needsPrompt(PREFLIGHT_MS, stopped))) return;
   await connections?.preflight({

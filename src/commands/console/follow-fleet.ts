@@ -19,7 +19,10 @@ const MAX_INTERVAL_MS = 30_000;
 const SCRAPES_TO_STALE = 3;
 const MIN_STALE_MS = 60_000;
 
-/** `load` reads the configuration, with the nodes that were opened. */
+/**
+ * Returns the updater that queries Prometheus periodically, and watches the configuration files. `load` reads the
+ * configuration, with the nodes that were opened.
+ */
 export const followFleet =
   (load: ConfigLoader, { clock }: Pick<CommandContext, 'clock'>): StartUpdater =>
   (app: App) => {

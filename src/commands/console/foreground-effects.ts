@@ -32,7 +32,10 @@ const withTerminalHandedOver = async (
   if (notice !== undefined) store.dispatch({ kind: 'notice', text: notice.text, tone: notice.tone });
 };
 
-/** `screenStore` is the displayed store, which may show a recording. Only `app.store` may act on the nodes. */
+/**
+ * Returns the handlers of these effects. `screenStore` is the displayed store, which may show a recording. Only
+ * `app.store` may act on the nodes.
+ */
 export const foregroundEffectHandlers = (
   app: App,
   screenStore: StateStore,

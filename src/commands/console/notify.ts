@@ -9,7 +9,7 @@ import { type Alert, NO_ALERTS, nextAlert } from './alerts.ts';
 const COMMAND_TIMEOUT_MS = 10_000;
 const REASON_CHARS = 100;
 
-/** tmux passes on only what is wrapped for it, and only with `allow-passthrough`. */
+/** Wraps escape sequences so that tmux passes them to the outer terminal, provided `allow-passthrough` is on. */
 const throughTmux = (text: string): string =>
   `\u001bPtmux;${text.replaceAll('\u001b', '\u001b\u001b')}\u001b\\`;
 

@@ -34,7 +34,7 @@ export type PagerOptions = {
 };
 
 /**
- * Shows the text until the pager ends, removes the file, and calls `after` before the screen is back. Resolves with the
+ * Shows the text until the pager ends, removes the file, and calls `onEnd` before the screen is back. Resolves with the
  * problem, or with undefined. Never rejects.
  */
 export const showInPager = async (

@@ -6,6 +6,7 @@ import type { CommandContext } from '../command.ts';
 import { readHidden } from '../prompt.ts';
 
 const KILL_AFTER_MS = 500;
+const STDOUT_FD = 1;
 const CLOSING: ChildEnd = { kind: 'not-started', reason: 'the console is closing' };
 
 export type ProgramArgv = readonly [string, ...string[]];
@@ -85,7 +86,7 @@ export const createForegroundRunner = (
         const onChild = (reader: ChildProcess): void => {
           child = reader;
         };
-        const input = await readHidden(prompt, 1, onChild);
+        const input = await readHidden(prompt, STDOUT_FD, onChild);
         child = undefined;
         return input;
       }),

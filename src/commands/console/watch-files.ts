@@ -14,7 +14,9 @@ import type { ReloadResult } from '../../state/state.ts';
 /** How often the files are checked. A changed configuration takes effect after two checks. */
 const WATCH_MS = 500;
 
-/** Loads the configuration from the file `configFile`. `discovered` supplies the services if the file describes none. */
+/**
+ * Loads the configuration from the file `configFile`. `discovered` supplies the services if the file describes none.
+ */
 export type ConfigLoader = (configFile?: string, discovered?: LoadOptions['discovered']) => LoadedConfig;
 
 /** The running source of a console's cluster, with handlers for the effects that this kind of source can answer. */
@@ -33,6 +35,7 @@ const mayHaveChangedSinceStart = (file: string): boolean => {
   return !changedMs.ok || changedMs.value >= performance.timeOrigin - TIME_PRECISION_MS;
 };
 
+/** Reloads the app's configuration with `load` whenever one of its files changes, until `stop` is called. */
 export const followFiles = (app: App, load: (configFile?: string) => LoadedConfig): AppUpdater => {
   const reread = (): ReloadResult => app.reload(load(app.config().file));
   // The files may have changed while ssh asked for a password. A large inventory is slow to read a second time.

@@ -10,11 +10,11 @@ import { hasUnit, matchesUnitPattern, unitNames } from '../../model/topology/ser
 import { topologyOn } from '../../model/topology/shared-unit-names.ts';
 import type { Service, Topology } from '../../model/topology.ts';
 
-/** A discovered service may be one of several units of a configured service, or all instances of a template. */
+/** Whether the discovered service is one of the configured service's units, or an instance of its template. */
 const matches = (service: Service, { unit: { unit } }: DraftService): boolean =>
   hasUnit(service, unit) || unitNames(service).some((name) => matchesUnitPattern(unit, name));
 
-/** Several configured services may have the unit, on different nodes. */
+/** Returns the configured services that have the discovered unit. There may be several, on different nodes. */
 const configuredMatches = (topology: Topology, draftService: DraftService): readonly Service[] =>
   topology.services.filter((service) => matches(service, draftService));
 

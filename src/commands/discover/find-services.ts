@@ -44,8 +44,8 @@ const SNAPSHOT_WAIT_MS = 500;
 const WATCH_MS = 10_000;
 
 /**
- * How often connections are listed: for a console that stays open, for a single command, and to write files, which
- * takes half a minute. Many connections are open for moments only.
+ * How many times the nodes' network connections are listed: for a console that stays open, for a single command, and to
+ * write files, which takes half a minute. One round would miss the connections that are open for moments only.
  */
 const ROUNDS = { console: 20, command: 2, files: 15 } as const;
 
@@ -190,7 +190,7 @@ export const discoverInBackground = (load: ConfigLoader, context: CommandContext
   const stopController = new AbortController();
   const stopped = stopController.signal;
 
-  /** Returns false when no node could be reached. */
+  /** Applies each discovery result to the app until the search ends. Resolves with false if no node was reached. */
   const discoverContinuously = async (app: App): Promise<boolean> => {
     const isQuietFor = (node: NodeName, ms: number) =>
       hasNoSignalSince(app.signalFeed(node), context.clock.monotonic() - ms);

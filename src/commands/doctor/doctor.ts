@@ -60,6 +60,7 @@ const sshResults = async (doctor: DoctorContext, node: ClusterNode): Promise<rea
   return [...login.findings, ...(await nodeResults({ node, connection, config, clock, signal }))];
 };
 
+/** Checks one node: its name, its login and what can be read over ssh, and its endpoints. */
 const sectionOf = async (doctor: DoctorContext, node: ClusterNode): Promise<Section> => {
   const { config, context, endpoints } = doctor;
   if (context.stopped.aborted) return { title: node.name, findings: [] };
@@ -88,7 +89,7 @@ const sectionOf = async (doctor: DoctorContext, node: ClusterNode): Promise<Sect
 
 const flags = { ...nodeFilterFlag, ...nodes, ...json };
 
-/** The first section is that of this host. The field `schema` counts breaking changes. */
+/** Formats the results for --json. The first section must be this host's. `schema` counts breaking changes. */
 const sectionsJson = (cluster: string, sections: readonly Section[]): string => {
   const [localSection, ...nodes] = sections.map(({ title, findings }) => ({
     name: title,
@@ -103,7 +104,9 @@ const doctor = async (context: CommandContext<typeof flags>): Promise<number> =>
   const config = await loadOrDiscoverConfig(context);
   const { stdout, clock, random, stopped } = context;
   const requestedNames = context.flags.node?.flatMap((arg) => resolveNodeArg(arg, config.inventory));
-  const selectedNodes = config.inventory.nodes.filter(({ name }) => requestedNames?.includes(name) ?? true);
+  const selectedNodes = config.inventory.nodes.filter(
+    ({ name }) => requestedNames === undefined || requestedNames.includes(name),
+  );
   const textFormat = context.flags.json ? undefined : await import('./format.ts');
   const options = { ascii: config.ui.ascii, columns: stdout.columns || undefined };
   const withPasteableRemedy = (result: CheckResult): CheckResult =>

@@ -68,6 +68,7 @@ const clockResult = async ({ connection, clock, signal }: NodeAccess): Promise<C
   return warning('clock', summary, 'synchronise both with NTP: timedatectl set-ntp true', ms);
 };
 
+/** Returns a warning for each hang that the node's host facts show. */
 const hostResults = ({ hosts }: ClusterFacts): readonly CheckResult[] => {
   // The facts cover only this one node.
   const [hostFacts] = hosts.values();
@@ -172,7 +173,10 @@ const signalsResult = async ({ connection, clock, signal }: NodeAccess): Promise
   }
 };
 
-/** Without `facts`, the node was not read, and only the checks that cannot run are listed. */
+/**
+ * Returns a warning for each thing that plasmatop cannot observe on the node. Without `facts`, the node was not read,
+ * and only the health checks that cannot run are listed.
+ */
 export const blindSpotResults = (
   { topology, inventory }: Config,
   node: ClusterNode,

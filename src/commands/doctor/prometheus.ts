@@ -64,7 +64,7 @@ const probeResults = (unmatchedProbes: QueryResponse): readonly CheckResult[] =>
   return [warning('its probes', `probes that match no known node: ${firstFew(names)}`, remedy)];
 };
 
-/** Resolves with no results if the configuration names no Prometheus. */
+/** Checks the configured Prometheus and its series. Resolves with no results if the configuration names none. */
 export const prometheusResults = async (
   { prometheus, topology, cluster }: Config,
   { clock }: Pick<CommandContext, 'clock'>,

@@ -30,7 +30,9 @@ export type Metric = {
   readonly collect?: (scrape: Scrape) => readonly Series[];
 };
 
-/** Returns builders for the gauges about one kind of item, such as nodes. `names` are the labels that identify an item. */
+/**
+ * Returns builders for the gauges about one kind of item, such as nodes. `names` are the labels that identify an item.
+ */
 const gaugesFor = <Name extends string, Item extends Record<Name, string | number>>(
   names: readonly Name[],
   itemsOf: (scrape: Scrape) => Iterable<Item>,
@@ -123,6 +125,7 @@ const unitLabels = ({ active, result }: UnitFacts): Labels => ({
   result: orOther(UNIT_RESULTS, result),
 });
 
+/** Returns one label set for each node and service of a cause. The service is empty if the cause names none. */
 const causeLabels = ({ kind, services, nodes, inMaintenance }: Finding): readonly Labels[] =>
   nodes.flatMap((node) =>
     (services.length === 0 ? [''] : services).map((service) => ({

@@ -34,7 +34,10 @@ export type PlayerOptions = {
   readonly returnToLive?: () => void;
 };
 
-/** The result of a jump. After `missing` and `failed`, a notice says why. `busy`: another jump is still running. */
+/**
+ * The result of a jump. `there`: the moment is displayed. After `missing` and `failed`, a notice says why. `busy`:
+ * another jump is still running.
+ */
 type JumpResult = 'there' | 'missing' | 'failed' | 'busy';
 
 /** The events after a moment are listed for this time, and up to this number. */
@@ -102,13 +105,13 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
   let playback = new AbortController();
 
   const showNotice = (text: string): void => store.dispatch({ kind: 'notice', text, tone: 'info' });
-  const show = (moment: Moment, isPaused: boolean): void =>
+  const show = (moment: Moment, { isPaused }: { isPaused: boolean }): void =>
     store.dispatch({
       kind: 'moment',
       moment: { ...moment, events: moment.events.map(renumberByTime) },
       isHeld: isPaused,
     });
-  /** The later events are read after the moment is on the screen. */
+  /** Loads the events and actions that follow a paused moment, after that moment is on the screen. */
   const showUpcomingEvents = async (
     recording: Recording,
     { nowMs }: Moment,
@@ -150,7 +153,9 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
       signal.addEventListener('abort', end, { once: true });
     });
 
-  /** Shows a moment at `dueMs`, or after the operator's pause. Resolves with that time, or with undefined if aborted. */
+  /**
+   * Shows a moment at `dueMs`, or after the operator's pause. Resolves with that time, or with undefined if aborted.
+   */
   const showWhenDue = async (
     moment: Moment,
     dueMs: number,
@@ -161,7 +166,7 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
     const wasPaused = isPaused();
     if (wasPaused) await untilResumed(signal);
     if (signal.aborted) return undefined;
-    show(moment, false);
+    show(moment, { isPaused: false });
     return wasPaused ? clock.monotonic() : dueMs;
   };
 
@@ -181,11 +186,15 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
     else returnToLive();
   };
 
-  const playFrom = (recording: Recording, from: Moment, startsPaused: boolean): void => {
+  const playFrom = (
+    recording: Recording,
+    from: Moment,
+    { startsPaused }: { startsPaused: boolean },
+  ): void => {
     playback.abort();
     playback = new AbortController();
     const { signal } = playback;
-    show(from, startsPaused);
+    show(from, { isPaused: startsPaused });
     if (startsPaused) void showUpcomingEvents(recording, from, signal);
     playAfter(recording, from.nowMs, signal).catch((error: unknown) => {
       if (!signal.aborted) showNotice(`the rest of the recording cannot be read: ${reasonIn(error)}`);
@@ -225,7 +234,7 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
       showNotice(notFoundText(recording, to));
       return 'missing';
     }
-    playFrom(recording, moment, true);
+    playFrom(recording, moment, { startsPaused: true });
     if (to === 'incident-start') showNotice(firstFailureText(moment));
     warnOfGap(moment, atMs);
     return 'there';
@@ -259,7 +268,7 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
     onTravel,
     /** Starts the playback at this moment. */
     play: (recording: Recording, from: Moment): void => {
-      playFrom(recording, from, false);
+      playFrom(recording, from, { startsPaused: false });
       const [problem] = recording.problems;
       if (problem !== undefined) showNotice(`a part cannot be read: ${problem}`);
     },

@@ -23,7 +23,10 @@ const replayConfig = (localConfig: Config, { topology, inventory }: Moment): Con
   };
 };
 
-/** A recording from another host needs no configuration here. */
+/**
+ * Loads the operator's configuration. A recording that is named on the command line needs none, so a failed load is
+ * then repeated with the placeholder node `localhost`, unless --config was given.
+ */
 const loadLocalConfig = (context: CommandContext): Config => {
   const firstAttempt = tryConfig(context);
   const needsConfig = context.flags.config !== undefined || context.args.length === 0;

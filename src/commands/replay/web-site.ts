@@ -7,11 +7,14 @@ import type { CommandContext } from '../command.ts';
 import { readConfig } from '../load-config.ts';
 import { replay } from './replay.ts';
 
-/** The first check fails after 63 s of the recording. */
+/** The playback starts this far into the recording, 5 s before the first check fails. */
 const SKIP_MS = 58_000;
 const HINT = 'A real recording. Try: when it fails, press enter for details, < to go back.';
 
-/** The files are unpacked into a temporary directory, with a configuration that replaces the operator's. */
+/**
+ * Unpacks the bundled recording into a temporary directory, and replays it with a configuration that replaces the
+ * operator's. Resolves with the exit code.
+ */
 export const replayWebSite = async (context: CommandContext, speed: number): Promise<number> => {
   const path = await mkdtemp(join(tmpdir(), 'plasmatop-demo-'));
   try {

@@ -183,7 +183,7 @@ const nodeJson = (node: NodeState, cluster: Cluster) => {
   };
 };
 
-/** Times are ms since the epoch; durations are ms. The field `schema` counts breaking changes. */
+/** Formats the whole state. Times are ms since the epoch; durations are ms. `schema` counts breaking changes. */
 export const statusJson = (cluster: Cluster): string => {
   const { inventory, headline } = cluster;
   const fields = {

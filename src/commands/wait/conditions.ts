@@ -24,8 +24,8 @@ import { isWholeBoot, type WaitGoal } from './goal.ts';
 type NodeContact = 'unconnected' | 'connected' | 'lost' | 'reachable' | 'unreachable';
 
 /**
- * `failing`: the unit has failed, and systemd will try again. `absent`: the node does not have this step. `settling`: the
- * instance is healthy, but is being stopped, has failed its last check, or has a recurring fault.
+ * `failing`: the unit has failed, and systemd will try again. `absent`: the node does not have this step. `settling`:
+ * the instance is healthy, but is being stopped, has failed its last check, or has a recurring fault.
  */
 export type ConditionState =
   BootState | Verdict | QuorumState['status'] | NodeContact | 'failing' | 'absent' | 'settling';
@@ -85,13 +85,14 @@ const systemdCondition = (cluster: Cluster, boot: NodeBoot): Condition => {
   };
 };
 
+/** Returns, for each node, the condition that its systemd can be read and, if so, one for each awaited unit. */
 const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly Condition[] => {
   const boots = bootProgress(cluster, nodes).nodes;
   const readyUnit = cluster.topology.firstBoot.ready.unit;
-  const isCovered = ({ unit }: BootEntry): boolean =>
+  const isAwaited = ({ unit }: BootEntry): boolean =>
     only ? unit === only.unit : unit === readyUnit || !unit.endsWith('.target');
   // A step may be absent on some nodes. If it is absent on all, it can never run.
-  const isMet = boots.some(({ entries }) => entries.some(isCovered));
+  const isMet = boots.some(({ entries }) => entries.some(isAwaited));
   const absentCondition = {
     type: 'unit',
     state: isMet ? 'absent' : 'failed',
@@ -102,7 +103,7 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
     const systemd = systemdCondition(cluster, boot);
     if (!systemd.isMet) return [systemd];
     const units = boot.entries
-      .filter(isCovered)
+      .filter(isAwaited)
       .toSorted((a, b) => Number(a.unit === readyUnit) - Number(b.unit === readyUnit))
       .map((entry) => unitCondition(cluster, boot.node, entry));
     return only && units.length === 0
@@ -132,6 +133,7 @@ const instanceCondition = (cluster: Cluster, service: ServiceName, node: NodeNam
   };
 };
 
+/** Returns, for each node, the condition that it is reachable and, if so, one for each awaited service. */
 const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly Condition[] =>
   nodes.flatMap((node): readonly Condition[] => {
     const { reachable = true, reason } = cluster.nodes.get(node) ?? {};
@@ -142,7 +144,9 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
     return [{ ...base, state: 'reachable', message: '' }, ...instances];
   });
 
-/** Met if the quorum is held and its members do not contradict each other. A service without a quorum has no condition. */
+/**
+ * Met if the quorum is held and its members do not contradict each other. A service without a quorum has no condition.
+ */
 const quorumConditions = ({ name, quorum, verdict, reason }: ServiceState): readonly Condition[] => {
   if (quorum === undefined) return [];
   const { status, faults, leader } = quorum;

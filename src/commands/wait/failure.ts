@@ -29,7 +29,10 @@ import {
 } from '../../model/unit-state.ts';
 import type { WaitGoal } from './goal.ts';
 
-/** A slow node can take several seconds for a snapshot. With a long poll interval, three intervals apply instead. */
+/**
+ * The age up to which a snapshot is used: the poll interval of a stable node, plus some seconds for a slow response.
+ * Three configured poll intervals apply instead if they are longer.
+ */
 const SNAPSHOT_MAX_AGE_MS = STABLE_INTERVAL_MS + 10_000;
 
 /** The newest systemd snapshot of a node; undefined if it is too old, or if the connection is lost. */
@@ -81,6 +84,7 @@ const failureText = (unit: UnitFacts, snapshot: NodeUnits, nowMs: number): strin
   const obstacle = loadFault(unit)?.message ?? (by && reasonText({ kind: 'skipped', by }));
   if (obstacle) return obstacle;
   if (!hasFailed(unit)) return 'down, and nothing will start it';
+  // `false` leaves out the word "failed", with which the output line already begins.
   return failedText(failureOf(unit, snapshot, nowMs), false) || 'failed';
 };
 

@@ -53,8 +53,8 @@ const parseGoal = (text: string, config: GoalConfig): WaitGoal => {
 };
 
 /**
- * Returns the goal, and the nodes that it skips because their boot cannot be read without ssh. Throws a `Refusal` if the
- * text names no goal, or if no node is left.
+ * Returns the goal, and the nodes that it skips because their boot cannot be read without ssh. Throws a `Refusal` if
+ * the text names no goal, or if no node is left.
  */
 export const readGoal = (
   text: string,

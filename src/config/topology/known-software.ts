@@ -48,7 +48,9 @@ const knownSchema = strict({
   isLoadBalancer: z.boolean().exactOptional(),
   /** The program logs the state of its backend servers in HAProxy's format. Applies to the units named in `units`. */
   logsBackends: z.boolean().exactOptional(),
-  /** The program's HTTP ports answer an empty connection with 400. Other ports may lead to a database, and get no HTTP. */
+  /**
+   * The program's HTTP ports answer an empty connection with 400. Other ports may lead to a database, and get no HTTP.
+   */
   rejectsEmptyRequests: z.boolean().exactOptional(),
   /** The program logs an error for each page that is forbidden or missing, so such a page is not chosen as a check. */
   logsMissingPages: z.boolean().exactOptional(),
@@ -74,8 +76,8 @@ const knownSchema = strict({
   /** Has the same meaning as in a topology. It does not apply to the installations that match `votesIf`. */
   replication: z.enum(['async', 'sync']).exactOptional(),
   /**
-   * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the value
-   * `equals` in `field`. With `exists`, only they have the field; with neither, only the others have it.
+   * Instead of `quorum`, if only some installations vote: those that answer the check, or its other `path`, with the
+   * value `equals` in `field`. With `exists`, only they have the field; with neither, only the others have it.
    */
   votesIf: strict({
     check: shortNameSchema,

@@ -93,7 +93,8 @@ const checkNames = (topology: Topology, report: Report): void => {
 };
 
 /**
- * A unit may belong to one step, or to several services that run on different nodes. A service may list it only once.
+ * Reports units that are claimed twice, and patterns for user units. A unit may belong to one first-boot step, or to
+ * several services that run on different nodes. A service may list it only once.
  */
 const checkOwners = (topology: Topology, report: Report): void => {
   const claims: { readonly name: UnitName; readonly owner: Unit }[] = [];
@@ -192,6 +193,7 @@ const checkHealthChecks = (
 
 /** Validates the checks of known software. Port checks may share an id there, because they are alternatives. */
 export const checkKnownChecks = (checks: readonly CheckSpec[], report: Report): void => {
+  // A port check is represented by its index, which is never a duplicate.
   const ids = checks.map(({ kind, id }, index) => (kind === 'command' ? id : index));
   checkUnique('command', ids, (index) => ['checks', index, 'id'], report);
   const refuse: ServiceNameCheck = (name, path, report) =>

@@ -62,7 +62,10 @@ const flag = z.boolean().exactOptional();
 
 const isFieldName = (name: string): boolean => !name.startsWith('$') || tryRead(() => parseJsonPath(name)).ok;
 
-/** jsonpath-rfc9535 1.3.0 reads `a && b && c` as `a && (b || c)`. */
+/**
+ * Whether a JSONPath joins three conditions with `&&`. That is refused, because jsonpath-rfc9535 1.3.0 reads `a && b &&
+ * c` as `a && (b || c)`.
+ */
 const hasAndChain = (path: string): boolean => {
   // For each open bracket, the number of && in a row.
   const andCounts = [0];
@@ -150,10 +153,10 @@ const commandCheckKeys = {
 /** A check as a file has it, except that a command has no `port` there. */
 export type CheckDefinition = z.input<z.ZodObject<typeof commonCheckKeys>> & CheckSettingsInput;
 
-const kindSchemas = CHECK_KINDS.map(({ names: servicesWhere, settings }) =>
+const kindSchemas = CHECK_KINDS.map(({ names, settings }) =>
   strict({
-    kind: z.enum(servicesWhere),
-    ...(servicesWhere[0] === 'command' ? commandCheckKeys : commonCheckKeys),
+    kind: z.enum(names),
+    ...(names[0] === 'command' ? commandCheckKeys : commonCheckKeys),
     ...settings(SETTING_SCHEMAS),
   }),
 );

@@ -40,7 +40,10 @@ export const dnsResponseTo = (query: Buffer, spec: Check<'dns'>): Buffer | undef
   });
 };
 
-/** A silent node keeps the port open, but does not answer. */
+/**
+ * Returns the server of one DNS port, which is open while its service runs. A silent node keeps the port open, but does
+ * not answer.
+ */
 export const dnsPort = ({ runner, node, service, spec, port }: DnsOptions): PortServer => {
   let socket: Socket | undefined;
   let retry: NodeJS.Timeout | undefined;

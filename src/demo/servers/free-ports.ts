@@ -25,8 +25,8 @@ const isFree = (socket: Closable): Promise<boolean> => isListening(socket).final
 
 /**
  * Yields ports on which both a TCP and a UDP server can listen on loopback, and throws when there are no more. A UDP
- * socket on the first port of each slot claims that slot until `claims` are closed. Two demos that run at once then never
- * try the same port, even while one of them has closed it because its unit is down. `randomShare` is in [0, 1).
+ * socket on the first port of each slot claims that slot until `claims` are closed. Two demos that run at once then
+ * never try the same port, even while one of them has closed it because its unit is down. `randomShare` is in [0, 1).
  */
 export async function* freePorts(randomShare: number, claims: Closable[]): AsyncGenerator<number, never> {
   const length = Math.floor((HIGHEST_PORT - LOWEST_PORT) / PORTS_PER_SLOT);

@@ -11,7 +11,10 @@ const BYTES_PER_SECOND = 4096;
 /** Dated requests are counted in intervals of this length. */
 const BUCKET_SECONDS = 5;
 
-/** The node logs requests while its front service is serving, and has no log before that service's first start. */
+/**
+ * The path, size and time of the last write of the node's access log. The node logs requests while its front service is
+ * serving, and has no log before that service's first start.
+ */
 const logOf = ({ world, manager }: Shell) => {
   const service = world.scenario.front;
   const unit = service && manager.unit(service.unit);

@@ -229,7 +229,10 @@ const analyze: Command = (shell, [, option = '']) => {
 const ls: Command = ({ manager }, [folder]) =>
   done(folder === '/run/systemd/units' && manager.isRescue ? 'invocation:rescue.service\n' : '');
 
-/** `ss -n -l -t -u -e` without its heading: the documented ports of the running services. Only waiting connections are listed. */
+/**
+ * Simulates two forms of `ss`, without their heading: `-n -l -t -u -e` lists the documented ports of the running
+ * services, and the query for waiting connections lists those to a slow service. Other forms print nothing.
+ */
 const ss: Command = (shell, args) => {
   const { world, manager } = shell;
   if (args.includes('close-wait') && args.includes('syn-sent')) return done(waitingConnections(shell));

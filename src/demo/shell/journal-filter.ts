@@ -13,6 +13,7 @@ const chosenBoots = (shell: Shell, boot: string | undefined): readonly Manager[]
   for (let manager: Manager | undefined = shell.manager; manager !== undefined; manager = manager.before)
     newestFirst.push(manager);
   if (boot === undefined) return newestFirst.toReversed();
+  // `--boot=0` is the present boot, and `--boot=-1` the one before.
   const match = newestFirst[-Number(boot)];
   if (match !== undefined) return [match];
   throw new UsageError(`Data from the specified boot (${boot}) is not available: No such boot ID in journal`);
@@ -28,6 +29,7 @@ const parseTime = (text: string, nowMs: number): number => {
 /** Compiles the pattern of `--grep`. It always ignores case, because the console always requests that. */
 const patternOf = (pattern = ''): RegExp => {
   try {
+    // JavaScript lacks PCRE's possessive quantifier `*+`.
     return new RegExp(pattern.replaceAll(')*+', ')*'), 'i');
   } catch {
     throw new UsageError(`Bad pattern "${pattern}"`);

@@ -1,4 +1,6 @@
-/** Defines the context of a command on a simulated node, and its reply: all output at once, or parts of it over time. */
+/**
+ * Defines the context of a command on a simulated node, and its reply: all output at once, or parts of it over time.
+ */
 
 import type { NodeName } from '../../model/inventory.ts';
 import { isUnitGlob, matchesUnitPattern } from '../../model/topology/service-units.ts';

@@ -53,7 +53,10 @@ export class ScriptRun {
     return { kind: 'pending', poll: () => inner.poll() };
   }
 
-  /** Starts the next command whose `&&` or `||` lets it run; false at the end of the script. */
+  /**
+   * Starts the next command whose `&&` or `||` lets it run; false at the end of the script. While the node has no
+   * power, it returns true and starts nothing.
+   */
   #startNextCommand(): boolean {
     for (let command = this.#commands.shift(); command !== undefined; command = this.#commands.shift()) {
       if (

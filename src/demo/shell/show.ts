@@ -126,8 +126,8 @@ export const managerProperties = ({ manager }: Shell): readonly Property[] => [
 ];
 
 /**
- * The lines that `show` prints for one unit. If `requestedNames` is undefined these are all properties; unknown names print
- * nothing.
+ * The lines that `show` prints for one unit. If `requestedNames` is undefined these are all properties; unknown names
+ * print nothing.
  */
 export const printProperties = (
   properties: readonly Property[],

@@ -1,6 +1,7 @@
 /**
  * Decides what the units' programs do in the simulated cluster: daemons warm up, joins wait for other nodes, and checks
- * query the services.
+ * query the services. A `Step` is a one-shot unit of the first boot, while a `ProcessStep` is the next thing that any
+ * process does.
  */
 
 import type { NodeName } from '../../model/inventory.ts';
@@ -51,6 +52,7 @@ const waitReasonOf = (step: Step, node: NodeName, world: Environment): string | 
     : undefined;
 };
 
+/** Does the work of a first-boot step, such as joining a Raft group, and returns its last log line. */
 const finishStep = (step: Step, node: NodeName, world: Environment): string => {
   const service = serviceByName(world.topology, step.service ?? '');
   if (service === undefined) return 'all services healthy, cluster ready';

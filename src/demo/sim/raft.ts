@@ -50,7 +50,8 @@ export class Raft {
   }
 
   /**
-   * Splits the cluster in two: the nodes in `isolatedNodes` no longer reach the others, and each side elects its own leader.
+   * Splits the cluster in two: the nodes in `isolatedNodes` no longer reach the others, and each side elects its own
+   * leader.
    */
   splitOff(isolatedNodes: readonly NodeName[]): void {
     const isolatedSide = new Set(isolatedNodes);

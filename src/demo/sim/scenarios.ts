@@ -93,15 +93,18 @@ const steady: ScenarioBuilder = () => ({
   hint: 'Try: press r to restart a service, or ! to run "uname -r" on its nodes.',
 });
 
-/** On the last voter the first service takes 1.4 times as long to start as documented, so one service is always late. */
+/**
+ * On the last voter the first service takes 1.4 times as long to start as documented, so one service is always late.
+ */
 const firstBoot: ScenarioBuilder = ({ voters, lastVoter: node, service: { unit } }) => ({
   begins: 'fresh',
   timeline: voters.length > 1 ? [at(0, { kind: 'slow-start', node, unit, factor: 1.4 })] : [],
 });
 
 /**
- * The log says that the obstacle lasts two seconds. With the default RestartSec of 100 ms, systemd reaches its start limit
- * before that, so the screen has the evidence that a restart is the right cure.
+ * Crashes the voting service on enough nodes to lose the quorum. The log says that the obstacle lasts two seconds. With
+ * the default RestartSec of 100 ms, systemd reaches its start limit before that, so the screen has the evidence that a
+ * restart is the right cure.
  */
 const quorumLoss: ScenarioBuilder = ({ voters, service: { unit } }) => {
   const line = 'FATAL cannot lock data during a snapshot, retry in 2 s';
@@ -124,7 +127,10 @@ const joinFailure: ScenarioBuilder = ({ topology, lastVoter: node }) => {
   return { begins: 'fresh', timeline: [at(0, { ...refusal, heals: { by: 'reset-failed' } })] };
 };
 
-/** The delay is above the threshold of the check, and still below the usual timeout of 1.5 s. */
+/**
+ * Slows down one service on the second node with a CPU quota. The delay is above the threshold of the check, and still
+ * below the usual timeout of 1.5 s.
+ */
 const slowResponses: ScenarioBuilder = ({ topology, second: node, service }) => {
   const path = topology.flow.flatMap(({ to }) => serviceByName(topology, to) ?? []);
   const [front, middle] = new Set(path);

@@ -15,7 +15,9 @@ import {
   type Unit,
 } from './unit-state.ts';
 
-/** Returns the next step of a process. Called at its start and after every `again`, whose time must be in the future. */
+/**
+ * Returns the next step of a process. Called at its start and after every `again`, whose time must be in the future.
+ */
 export type Program = (unit: UnitDefinition, startedAtMs: number, nowMs: number) => ProcessStep;
 
 /** Events of a unit that end or start jobs. */

@@ -283,7 +283,10 @@ export class World {
     return [...this.#nodes.keys()].some((name) => this.isServing(name, service));
   }
 
-  /** An instance that has lost its own backend cannot serve others: FlareDB without Chainfire cannot store tokens. */
+  /**
+   * Whether the node reaches each service that this one connects to. An instance that has lost its own backend cannot
+   * serve others: FlareDB without Chainfire cannot store tokens.
+   */
   #canReachBackends(node: NodeName, service: ServiceName): boolean {
     const checks = serviceByName(this.topology, service)?.checks ?? [];
     const fields = checks.flatMap(fieldsOf);

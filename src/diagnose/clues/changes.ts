@@ -1,6 +1,7 @@
 /**
  * Ranks and describes the changes that came shortly before a fault, and says how to undo the latest one. A change is
- * more suspect if only the failing nodes have it. `related-changes.ts` selects the candidates on each node. Pure.
+ * more suspect if only the failing nodes have it. `related-changes.ts` selects the candidates on each node. `cause` is
+ * always the finding that describes the fault, and `target` one of its nodes with the failing units there. Pure.
  */
 
 import { CLOCK_UNCERTAINTY_MS } from '../../facts/node-clock.ts';
@@ -36,12 +37,16 @@ import {
   workedBefore,
 } from './related-changes.ts';
 
-/** A name without an extension does not read as a file, so /etc/default/etcd keeps its path. */
+/**
+ * Returns the last part of a path. A name without an extension does not read as a file, so /etc/default/etcd keeps its
+ * path.
+ */
 export const fileName = (path: string): string => {
   const name = path.slice(path.lastIndexOf('/') + 1);
   return name.includes('.') ? name : path;
 };
 
+/** Names a NixOS generation. The number 0 stands for a test configuration, which has no generation. */
 const generationText = (generation: number): string =>
   generation === 0 ? 'a test configuration' : `generation ${generation}`;
 
@@ -104,6 +109,7 @@ const healthyPeersChanges = (cause: Finding, cluster: Cluster): readonly (readon
       return changesOn(cluster.facts, node).filter(({ atMs }) => bootedMs === Infinity || atMs > bootedMs);
     });
 
+/** Compares the failing nodes with the healthy ones, and returns which of them have the change (see `SPREADS`). */
 const spreadOf = (change: Change, cause: Finding, cluster: Cluster): (typeof SPREADS)[number] => {
   const isSame = (other: Change): boolean =>
     other.kind === change.kind && changeSubject(other) === changeSubject(change);
@@ -151,7 +157,10 @@ const suspectChanges = (
   ...unownedChanges(cause, cluster, target),
 ];
 
-/** The related changes that came before the cause: first those that only the failing nodes have, then the newest. */
+/**
+ * The changes that may explain the cause. They are sorted by whether they can cause a fault by themselves, then by
+ * their spread, and then the newest first.
+ */
 const rankedSuspects = (cause: Finding, cluster: Cluster): readonly SuspectChange[] => {
   const suspects = nodesWithChanges(cause, cluster).flatMap((target) =>
     suspectChanges(cause, cluster, target, faultOnsetMs(cause)).map((change) => ({
@@ -166,7 +175,10 @@ const rankedSuspects = (cause: Finding, cluster: Cluster): readonly SuspectChang
   ]);
 };
 
-/** Whether more than its time points to the first change: the error names it, or it alone sets the failing nodes apart. */
+/**
+ * Whether more than its time points to the most suspect change: the error names it, or it alone sets the failing nodes
+ * apart.
+ */
 export const isChangeSingledOut = (cause: Finding, cluster: Cluster): boolean => {
   const [first, ...otherSuspects] = rankedSuspects(cause, cluster).filter(({ change }) =>
     isLikelyCause(change),
@@ -257,7 +269,9 @@ export const undoOf = (cause: Finding, cluster: Cluster): Undo | undefined => {
   return newestFirst.flatMap(({ change, node }) => reversalOf(change, node) ?? [])[0];
 };
 
-/** Rates a path or unit: 1 if it names a failing service or a direct dependency, -1 for an unrelated service, else 0. */
+/**
+ * Rates a path or unit: 1 if it names a failing service or a direct dependency, -1 for an unrelated service, else 0.
+ */
 const relevanceTo = (cause: Finding, cluster: Cluster): ((text: string) => number) => {
   const { topology } = cluster;
   const closeServices = cause.services.flatMap((name) => [

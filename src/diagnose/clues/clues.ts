@@ -96,6 +96,7 @@ const isAboutFault = (
   return isNew ? earlierMs < LEAD_MS.error : isOrdinary === true && earlierMs < LEAD_MS.ordinary;
 };
 
+/** Whether the finding is a cause that already quotes this error, apart from its numbers and ids. */
 const isQuotedBy = ({ log, role }: Finding, { text }: NodeError): boolean =>
   role === 'cause' && log !== undefined && templateOf(log) === templateOf(messageOf(text));
 
@@ -182,6 +183,7 @@ export const noKnownStepText = (cluster: Cluster): string | undefined => {
 /** How many failing and how many healthy nodes are queried, so that the cost does not grow with the cluster. */
 const SAMPLE_NODES = 5;
 
+/** Chooses the nodes to query for one cause: some failing ones, and some of their peers, the healthy first. */
 const sampleNodes = (cause: Finding, { instances, nodes: allNodes }: Cluster): readonly NodeName[] => {
   const { nodes, services } = cause;
   // If the cause may be only an effect, its real cause may be on any node.
@@ -196,7 +198,7 @@ const sampleNodes = (cause: Finding, { instances, nodes: allNodes }: Cluster): r
   ];
 };
 
-/** Cached, because each node's collector needs the choice, which looks at all instances. */
+/** The results of `sampleNodes`, which reads all instances and is needed by the collector of each node. */
 const sampleCache = oncePerCluster(() => new Map<Finding, readonly NodeName[]>());
 
 /** The nodes to query for details: a sample of failing and healthy nodes per cause, except for starting services. */

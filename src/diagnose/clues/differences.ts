@@ -41,6 +41,7 @@ const packageText = ({ faulty, healthy, faultyValue, healthyValue }: Contrast): 
   return `${hasText(faulty)} ${faultyValue}, ${healthy.name} ${healthyVersion}`;
 };
 
+/** Describes how a trait differs between the two sides; undefined if the difference proves too little. */
 const contrastText = ({ kind, name, paths }: Trait, contrast: Contrast): string | undefined => {
   const { faulty, healthy, faultyValue, healthyValue } = contrast;
   if (healthyValue === ABSENT || faultyValue === ABSENT) return presenceText(name, contrast);

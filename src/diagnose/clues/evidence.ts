@@ -1,6 +1,7 @@
 /**
  * Turns a path through the causal graph into a chain of evidence: the effect first, and the cause last. Each entry of
- * the chain is one line on the screen, with a subject and what was observed about it. Pure.
+ * the chain is one line on the screen, with a subject and what was observed about it. A step is a boot step: a one-shot
+ * unit that sets a service up. Pure.
  */
 
 import { messageOn } from '../../logs/deciding-line.ts';
@@ -92,7 +93,7 @@ const serviceEvidence = (cluster: Cluster, service: ServiceName, cause: Finding)
   ];
 };
 
-/** A cause may explain thousands of symptoms. Comparing a few is enough to show their kind. */
+/** The number of effects among which the longest chain is sought. A cause may explain thousands. */
 const CHAINS_COMPARED = 12;
 
 /** The edges from a subject to the cause. A cycle ends where it closes. */
@@ -169,7 +170,9 @@ export const evidenceChainOf = (cluster: Cluster, cause: Finding, through?: Subj
   return [userEvidence, ...(longestChain.length > 0 ? longestChain : [causeEvidence(cluster, cause)])];
 };
 
-/** The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance. */
+/**
+ * The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance.
+ */
 export const evidenceChainThrough = (cluster: Cluster, instance: InstanceState): readonly Evidence[] => {
   const subject = instanceSubject(instance);
   const cause = causeOf(cluster, instance) ?? cluster.causes.find((one) => pathFrom(subject, one).length > 0);

@@ -1,6 +1,7 @@
 /**
  * Decides whether an action would only repeat an attempt that has just failed. That is so until something relevant has
- * changed: a file or package of the unit, a dependency or peer that has come up, or a reboot of the node. Pure.
+ * changed: a file or package of the unit, a dependency or peer that has come up, or a reboot of the node. An attempt's
+ * `before` maps each unit that it was to start to the unit's earlier InvocationID, or to '' if it had none. Pure.
  */
 
 import { localTimeAt } from '../../facts/node-clock.ts';
@@ -84,7 +85,10 @@ const hasRelatedUnitComeUp = (cluster: Cluster, attempt: FailedAttempt, units: r
         becameActiveAfter(cluster, attempt, node, unit),
     );
 
-/** A file that changed during the attempt counts, because the program may have read it earlier. */
+/**
+ * Whether a file, package or NixOS activation that concerns the units has changed since the attempt began. A file that
+ * changed during the attempt counts, because the program may have read it earlier.
+ */
 const hasChangedFiles = (
   { facts }: Cluster,
   { target: { node }, beganMs }: FailedAttempt,
@@ -97,6 +101,7 @@ const hasChangedFiles = (
     .some((change) => concernsFailedUnits(change) || (change.kind === 'file' && error.includes(change.path)));
 };
 
+/** The error in the unit's log if the attempt has started the unit, or else the attempt's recorded result. */
 const errorOf = (cluster: Cluster, attempt: FailedAttempt, target: ActionTarget): string => {
   const cause = cluster.causes.find((one) => hasSubject(one, target));
   return (wasStartedBy(attempt, subjectUnit(cluster, target)) ? cause?.log : undefined) ?? attempt.result;
@@ -112,6 +117,7 @@ export const repeatedFailure = (cluster: Cluster, target: ActionTarget): Attempt
   const targetUnit = subjectUnitName(cluster, target);
   const units = targetUnit === undefined ? [...attempt.before.keys()] : [targetUnit];
   const error = errorOf(cluster, attempt, target);
+  // The node's monotonic clock shows 0 at its boot.
   const hasRebooted = isAfterAttempt(cluster, attempt, target.node, 0);
   const mayWorkNow =
     agoMs >= RETRY_AFTER_MS ||

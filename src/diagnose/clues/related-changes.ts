@@ -33,8 +33,8 @@ export const mentionsAnyUnit = (units: readonly UnitName[]): ((change: Change) =
 };
 
 /**
- * A change is a suspect if it came at most `IMMEDIATE_CHANGE_MS` before the fault. A change that concerns the failing unit may
- * be `RECENT_CHANGE_MS` old, unless it is a command or one of many files that changed together.
+ * A change is a suspect if it came at most `IMMEDIATE_CHANGE_MS` before the fault. A change that concerns the failing
+ * unit may be `RECENT_CHANGE_MS` old, unless it is a command or one of many files that changed together.
  */
 export const IMMEDIATE_CHANGE_MS = 120_000;
 export const RECENT_CHANGE_MS = 900_000;
@@ -47,7 +47,10 @@ export const BULK_FILE_COUNT = 10;
 const BULK_MS = 10_000;
 /** A file that changes this soon after the installation of a package belongs to that package, ms. */
 const INSTALL_MS = 10_000;
-/** A link that enables a unit matters only at the next boot, and reset-failed starts and stops nothing. */
+/**
+ * Matches the changes that cannot cause a fault. A link that enables a unit matters only at the next boot, and
+ * reset-failed starts and stops nothing.
+ */
 const WITHOUT_EFFECT = /\.wants\/|^systemctl reset-failed\b/u;
 const NETWORK_COMMAND = /^(?:nft|ip6?tables[\w-]*|ufw|firewall-cmd|tc|ip|nmcli|netplan|sysctl) /u;
 const STOP_COMMAND =
@@ -55,7 +58,9 @@ const STOP_COMMAND =
 
 export const hasNoEffect = (change: Change): boolean => WITHOUT_EFFECT.test(changeSubject(change));
 
-/** When the fault began. A time from before our start was widened by `CLOCK_UNCERTAINTY_MS`, which is taken off again. */
+/**
+ * When the fault began. A time from before our start was widened by `CLOCK_UNCERTAINTY_MS`, which is taken off again.
+ */
 export const faultOnsetMs = ({ changeInterval, predatesConsole }: Finding): number =>
   changeInterval.toMs - (predatesConsole ? CLOCK_UNCERTAINTY_MS : 0);
 
@@ -124,7 +129,10 @@ export const concernsUnits = (facts: ClusterFacts, node: NodeName, units: readon
   };
 };
 
-/** Setting up a node changes many files at once, including some of every service, so they are weak evidence. */
+/**
+ * Whether the change is one of many files that changed together. Setting up a node changes many files at once,
+ * including some of every service, so they are weak evidence.
+ */
 export const isBulkChange = ({ kind, atMs }: Change, nodeChanges: readonly Change[]): boolean =>
   kind === 'file' &&
   nodeChanges.filter((one) => one.kind === kind && Math.abs(one.atMs - atMs) < BULK_MS).length >=
@@ -140,7 +148,10 @@ type ChangeSearch = {
   readonly concernsFailingUnit: (change: Change) => boolean;
 };
 
-/** A changed file may stay unread for days, until the next start. It is no suspect once the unit has run with it. */
+/**
+ * Whether a start just before the fault was the first to read the change. A changed file may stay unread for days,
+ * until the next start. It is no suspect once the unit has run with it.
+ */
 const isFirstReadByLastStart = (
   { kind, atMs }: Change,
   { cluster, target, untilMs }: ChangeSearch,
@@ -177,6 +188,7 @@ const mayActIndirectly = (
   );
 };
 
+/** Whether the change is near enough to the fault, in time and in subject, to be a suspect. */
 const isRelated = (change: Change, search: ChangeSearch): boolean => {
   const { cause, cluster, target, untilMs, nodeChanges, concernsFailingUnit } = search;
   const ageMs = untilMs - change.atMs;

@@ -1,6 +1,8 @@
 /**
- * Detects the backends of a load balancer that have lost some of their servers. A backend without any server fails a
- * front check instead, see `health/backends.ts`.
+ * Detects the backends of a load balancer that have lost some of their servers. A backend without any server (`lostMs`
+ * is set) counts as a failing check instead, see `health/backends.ts`. A backend's `usable` counts its working servers,
+ * and `usual` is the highest such count that has lasted. A server `declines` if it answers its check but refuses to
+ * serve, as a replica does.
  */
 
 import { type Backend, FAILOVER_MS, type UnusableServer } from '../../model/backends.ts';
@@ -51,9 +53,9 @@ const servicesBehind = (topology: Topology, balancer: Service, backend: string):
   );
 
 /**
- * The servers among `down` that should be up. A check may select servers by their role, such as the primary, so that the
- * others are down by design. Such a backend is complete while it has as many servers as usual, whichever they are. The
- * logged reason cannot tell, because a server that has once refused connections keeps that reason as a replica.
+ * The servers among `down` that should be up. A check may select servers by their role, such as the primary, so that
+ * the others are down by design. Such a backend is complete while it has as many servers as usual, whichever they are.
+ * The logged reason cannot tell, because a server that has once refused connections keeps that reason as a replica.
  */
 const failedServers = (
   { usual, usable, unusable }: Backend,
@@ -70,6 +72,7 @@ const failedServers = (
   );
 };
 
+/** Describes what is wrong with one backend. Returns `[]`, for `flatMap`, if there is nothing to report. */
 const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth): Shortage | [] => {
   const { atMs, topology } = cluster;
   const { name, usable, unusable, flapping, lostMs } = backend;

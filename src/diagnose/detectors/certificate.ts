@@ -19,6 +19,9 @@ const TEXTS: Readonly<Record<TlsFailure, Readonly<Record<'label' | 'singular' | 
   'tls-name': { label: 'wrong name', singular: 'names another host', plural: 'name other hosts' },
 };
 
+/** The key of the one group for all certificates that affect several services. No service has this name. */
+const SHARED_BY_SERVICES = '';
+
 type BadCertificate = {
   readonly instance: InstanceState;
   readonly failure: TlsFailure;
@@ -41,6 +44,7 @@ const badCertificateOf = (instance: InstanceState, { facts }: ClusterHealth): re
   return [{ instance, failure, key: (certificate && certificateKey(certificate)) ?? instance.node }];
 };
 
+/** Builds one detection. Its subjects are the instances if they share a service, and else their nodes. */
 const describeCertificates = (badCertificates: readonly BadCertificate[], failure: TlsFailure): Detection => {
   const instances = badCertificates.map(({ instance }) => instance);
   const nodes = [...new Set(instances.map(({ node }) => node))];
@@ -94,7 +98,7 @@ export const certificate: Detector = {
             group?.some((other) => other.instance.service !== instance.service),
           );
         const groups = groupsOf(withThisFailure, (one) =>
-          affectsSeveralServices(one) ? '' : one.instance.service,
+          affectsSeveralServices(one) ? SHARED_BY_SERVICES : one.instance.service,
         );
         return groups.map((group) => describeCertificates(group, failure));
       },

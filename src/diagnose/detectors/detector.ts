@@ -1,7 +1,8 @@
 /**
  * Defines a detector: a pure function that looks at the health of a cluster and reports one kind of problem. Detectors
  * are independent of each other. `diagnose/link/` then decides which of their detections explain which, and turns the
- * remaining ones into findings.
+ * remaining ones into findings. A cause is a root problem, and a symptom is an effect of one. A step is a repair step
+ * that is proposed to the operator.
  */
 
 import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -31,7 +32,10 @@ export type SubjectNames = {
 /** A fixed text, or one that names the subjects. */
 export type Template = string | ((names: SubjectNames) => string);
 
-/** The fields that a detector may set itself. Each has a default, which `link/build-finding.ts` derives from the subjects. */
+/**
+ * The fields that a detector may set itself. Each has a default, which `link/build-finding.ts` derives from the
+ * subjects.
+ */
 type OptionalField =
   | 'variant'
   | 'verdict'
@@ -155,7 +159,9 @@ export type Detector = DetectorFlags &
     readonly inspect?: LogReader;
     /** The steps that could repair a cause, in addition to its `advice`, in any order. */
     readonly steps?: (cause: Finding, cluster: Cluster) => readonly Proposal[];
-    /** Returns the step that starts one subject. If more units are down on its node, one step starts them all instead. */
+    /**
+     * Returns the step that starts one subject. If more units are down on its node, one step starts them all instead.
+     */
     readonly start?: (cause: Finding, cluster: Cluster, subject: Subject) => Proposal | undefined;
   };
 

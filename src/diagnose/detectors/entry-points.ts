@@ -1,7 +1,8 @@
 /**
  * Detects failures at the entry points of a cluster. An entry point is either a user's request that the operator has
- * configured, or a port or shared address that discovery has found. Only a discovered one has a `holder`: the node,
- * and perhaps the service, that listens there. Each entry point is checked as a new client would use it.
+ * configured, or a port or shared address that discovery has found. Only a discovered one has a `holder`: the node, and
+ * perhaps the service, that listens there. Each entry point is checked as a new client would use it. `holder.moves`
+ * marks a shared address that can move to another node.
  */
 
 import type { ClusterHealth } from '../../model/cluster.ts';
@@ -22,6 +23,7 @@ import {
 } from '../signals/entry-points.ts';
 import type { Detection, Detector } from './detector.ts';
 
+/** Describes an entry point that fails or cannot be checked, as a symptom. Returns `[]` if it needs no finding. */
 const describeRequest = (entryPoint: EntryPointState, cluster: ClusterHealth): Detection | [] => {
   const { title, state, reason, changed: changeInterval, hasWorked, isMinor } = entryPoint;
   const baseDetection = { subjects: [], where: title, reason, summary: entryPointText(entryPoint) };
@@ -49,7 +51,9 @@ const describeRequest = (entryPoint: EntryPointState, cluster: ClusterHealth): D
 const describeDeadPort = (entryPoint: EntryPointState, cluster: ClusterHealth): Detection | [] => {
   const { title, holder, state, reason, changed: changeInterval } = entryPoint;
   if (holder === undefined || state !== 'fails' || isNodeUnreachable(cluster, holder.node)) return [];
-  const instance = instanceAt(cluster, { service: '', ...holder });
+  const instance = holder.service
+    ? instanceAt(cluster, { service: holder.service, node: holder.node })
+    : undefined;
   // The port may fail only because a service behind it is down, which has its own finding.
   if (hasOutageBehind(entryPoint, cluster) || instance?.checks.some(({ verdict }) => verdict !== 'ok'))
     return [];

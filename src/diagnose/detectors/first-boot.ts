@@ -1,7 +1,9 @@
 /**
  * Detects the causes in the chain of units that a node starts at boot. A first-boot step, such as the one-shot unit
  * that joins a cluster, may have failed or may hang. Or units were "left behind": systemd stopped them together with a
- * unit that they require, and did not start them again when that unit came back.
+ * unit that they require, and did not start them again when that unit came back. "Step" means such a boot step, except
+ * in a detector's `steps`, which proposes repairs. A step's `by` is the unit that holds it or left it behind. An
+ * instance has `left` if it was left behind, and `unmet` names the step that it lacks.
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
@@ -38,6 +40,7 @@ const effectText = (
     : '';
 };
 
+/** Describes one step that has failed on these nodes. The finding is minor unless an instance lacks the step. */
 const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): Detection => {
   const [{ step, node }] = failures;
   const waitingSteps = cluster.nodes.get(node)?.steps.filter(({ by }) => by === step.unit) ?? [];
@@ -100,7 +103,7 @@ const describeLateness = (lateSteps: Group<StepOnNode>): Detection => {
   };
 };
 
-/** A new run ends the present one, which may still be working, so only the operator can decide on it. */
+/** Proposes a rerun of each late step. That is a last resort, because it ends a run that may still be working. */
 const rerunIfHanging = (cause: Finding, cluster: Cluster): readonly Proposal[] =>
   cause.subjects.flatMap((subject) => {
     const rerun = actionStep(cause, cluster, 'rerun', subject);
@@ -111,7 +114,9 @@ const rerunIfHanging = (cause: Finding, cluster: Cluster): readonly Proposal[] =
 const hasFailedStep = ({ nodes }: ClusterHealth): boolean =>
   [...nodes.values()].some(({ steps }) => steps.some(({ state, service }) => state === 'failed' && service));
 
-/** Reports the steps that have been running for a long time, unless they may only be waiting for one that has failed. */
+/**
+ * Reports the steps that have been running for a long time, unless they may only be waiting for one that has failed.
+ */
 export const lateStep: Detector = {
   kind: 'boot-step-late',
   title: 'Boot step is late',

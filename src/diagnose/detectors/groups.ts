@@ -60,9 +60,9 @@ const splitGroups = (cluster: ClusterHealth): readonly Detection[] =>
   });
 
 /**
- * Two leaders are usually the two sides of a network partition. The operator should find the partition before any
- * restart, because the leader that steps down loses the changes that only it has accepted. If members report different
- * group sizes, the member with the smallest group is restarted.
+ * Proposes the repair steps for a split group. Two leaders are usually the two sides of a network partition. The
+ * operator should find the partition before any restart, because the leader that steps down loses the changes that only
+ * it has accepted. If members report different group sizes, the member with the smallest group is restarted.
  */
 const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
   const [service = ''] = cause.services;
@@ -86,7 +86,7 @@ const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] 
   ];
 };
 
-/** Several primaries raise no alarm while a failover may explain them, but they are not healthy either. */
+/** Reports the services whose several primaries a failover may still explain. These anomalies raise no alarm. */
 const possibleFailovers = ({ services, topology }: ClusterHealth): readonly Detection[] =>
   [...services.values()].flatMap(({ name, primaries }): Detection | [] => {
     if (primaries === undefined || primaries.isSplit || primaries.rivals.length === 0) return [];

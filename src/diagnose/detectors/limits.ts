@@ -1,6 +1,8 @@
 /**
  * Detects what holds a service back: a limit of its unit, a file lock, a slow network path, or a client that holds most
- * of its connections. Healthy services meet these too, so each counts only if the graph traces slowness to it.
+ * of its connections. Healthy services meet these too, so each counts only if the causal graph traces slowness to it. A
+ * flow is the set of connections between one unit and one server port. Its `host` is the address of the other end, or
+ * '' for clients outside the cluster and for several together.
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -192,18 +194,22 @@ const describePath = (flows: Group<SlowFlow>): Detection => {
   };
 };
 
-/** An instance that waits for a peer loses its time there, and not on a path that leads elsewhere. */
+/**
+ * Whether the slow flow can explain slow requests. A flow to an outside host cannot if its instance is seen to wait for
+ * another host.
+ */
 const isOnRequestPath = ({ instance, host, peer }: SlowFlow, cluster: ClusterHealth): boolean =>
   peer !== undefined ||
   (waitStates(cluster).get(instance)?.hops ?? []).every(({ wait }) => wait.host === host);
 
+/** Reports one detection for all slow flows within the cluster, and one for each peer outside it. */
 const slowPaths = (cluster: ClusterHealth): readonly Detection[] => {
   const flows = withInstances(cluster, cluster.facts.waits, (facts) => facts.slowPaths)
     .filter(({ instance }) => !isSystemOrJob(serviceByName(cluster.topology, instance.service)))
     .map((flow) => ({ ...flow, peer: nodeAtAddress(cluster, flow.host, flow.instance.node) }))
     .filter(({ peer, instance }) => peer !== instance.node)
     .filter((flow) => isOnRequestPath(flow, cluster));
-  return groupsOf(flows, (flow) => (flow.peer ? '' : peerText(flow))).map(describePath);
+  return groupsOf(flows, (flow) => (flow.peer ? 'within the cluster' : peerText(flow))).map(describePath);
 };
 
 const CONNECTION_LIMIT =
@@ -222,7 +228,9 @@ const mainClients = oncePerCluster((cluster) =>
 /** A client host that holds most of the connections to the server `instance`. */
 type MainClient = NonNullable<NodeWaits['mainClients']>[number] & { readonly instance: InstanceState };
 
-/** The unit behind a main client's connections; undefined if they belong to several, or to a host that is not watched. */
+/**
+ * The unit behind a main client's connections; undefined if they belong to several, or to a host that is not watched.
+ */
 const poolOf = ({ instance, host, port, count }: MainClient, cluster: ClusterHealth) => {
   const node = nodeAtAddress(cluster, host, instance.node) ?? '';
   const { pools = [], waits = [] } = cluster.facts.waits.get(node) ?? {};
@@ -234,7 +242,7 @@ const poolOf = ({ instance, host, port, count }: MainClient, cluster: ClusterHea
 };
 
 /** Names a main client. A proxy that has a main client itself only passes that one's connections on. */
-const clientText = (client: MainClient, cluster: ClusterHealth, followsProxy = true): string => {
+const clientText = (client: MainClient, cluster: ClusterHealth, { followsProxy = true } = {}): string => {
   const pool = poolOf(client, cluster);
   if (pool === undefined) return 'one host outside the cluster';
   const name = `${unitLabel(pool.unit)} on ${pool.node}`;
@@ -244,10 +252,13 @@ const clientText = (client: MainClient, cluster: ClusterHealth, followsProxy = t
       ({ unit, instance, count }) =>
         unit === pool.unit && instance.node === pool.node && count >= pool.count / 2,
     );
-  return origin ? `${clientText(origin, cluster, false)} (through ${name})` : name;
+  return origin ? `${clientText(origin, cluster, { followsProxy: false })} (through ${name})` : name;
 };
 
-/** Many connections are no fault by themselves: a pool has them, and so do the callers of a server that hangs. */
+/**
+ * Whether there is evidence that the client's connections keep others from being served. Many connections are no fault
+ * by themselves: a pool has them, and so do the callers of a server that hangs.
+ */
 const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean => {
   const { instance, host } = client;
   const pool = poolOf(client, cluster);

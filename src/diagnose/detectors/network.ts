@@ -28,6 +28,7 @@ type Partition = {
   readonly isSingleService: boolean;
 };
 
+/** Whether the node `from` reports that an address of the node `to` answers on no port. */
 const isHostSilent = ({ facts: { processStats } }: ClusterHealth, from: NodeName, to: NodeName): boolean =>
   (processStats.get(from)?.unanswered ?? []).some(
     (one) => one.isHostSilent && processStats.get(to)?.addresses.includes(one.host),
@@ -89,6 +90,7 @@ const firewallAdvice = (blamedNodes: readonly NodeName[], otherNodes: readonly N
     ? `check firewall and routes among ${listNodes(sortedDistinct([...blamedNodes, ...otherNodes]))}`
     : `check firewall and routes between ${listNodes(blamedNodes)} and ${listNodes(otherNodes)}`;
 
+/** Blames the partition's node or, if only one service is silent, the instances of that service. */
 const describePartition = (
   { node, flows, isSingleService }: Partition,
   cluster: ClusterHealth,

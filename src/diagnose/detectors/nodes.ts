@@ -1,6 +1,7 @@
 /**
  * Detects the causes that concern whole nodes: a node is unreachable, it refuses every connection while it boots or
- * shuts down, or it answers ssh but none of its health checks. All nodes with the same problem form one cause.
+ * shuts down, or it answers ssh but none of its health checks. All nodes with the same problem form one cause. A node's
+ * `power` is set in the second case, and its `overdue` in the third.
  */
 
 import { checkKindOf } from '../../model/checks/kinds.ts';
@@ -71,7 +72,7 @@ const unreachableNodes = (cluster: ClusterHealth): readonly Detection[] => {
   ];
 };
 
-/** This cause has no step: the node comes back by itself, or turns out to be unreachable. */
+/** Reports the nodes that boot or shut down. No repair is proposed: they come back, or turn out to be unreachable. */
 const bootingNodes = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && power);
   if (nodes.length === 0) return [];
@@ -155,7 +156,10 @@ const timeoutTexts = (
   return { checkCount, timeout, evidence };
 };
 
-/** ssh works and systemd reports the units as active, so the network path or the node as a whole is at fault. */
+/**
+ * Reports the nodes on which all checks time out. ssh works and systemd reports the units as active, so the network
+ * path or the node as a whole is at fault.
+ */
 const timedOutNodes = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ overdue }) => overdue !== undefined);
   if (nodes.length === 0) return [];
@@ -166,7 +170,7 @@ const timedOutNodes = (cluster: ClusterHealth): readonly Detection[] => {
   // If every node is affected, the likely fault is on this host, which all checks have in common.
   const isEverywhere =
     nodes.length > 1 &&
-    [...cluster.instances.values()].every((one) => !one.checks[0] || names.includes(one.node));
+    [...cluster.instances.values()].every((one) => one.checks.length === 0 || names.includes(one.node));
   const isFaultOfThisHost = isEverywhere && shortage === undefined;
   const [verb, pronoun] = nodes.length === 1 ? ['answers', 'its'] : ['answer', 'their'];
   return [

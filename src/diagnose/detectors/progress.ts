@@ -168,7 +168,7 @@ const unreadableNodes = ({ nodes }: ClusterHealth): Partial<Detection> | undefin
   };
 };
 
-/** No unit of the topology exists on any node, so the topology probably describes another cluster. */
+/** Reports that no unit of the topology exists on any node, so that it probably describes another cluster. */
 const notInstalled = ({ topology, nodes, instances, options }: ClusterHealth): Partial<Detection> | false =>
   topology.services.length > 1 &&
   instances.size > 0 &&

@@ -1,7 +1,9 @@
 /**
  * Detects intermittent faults: a unit that crashes repeatedly, a unit or node that somebody keeps restarting, and any
  * other cause of which earlier evaluations have counted several episodes. The fault remains one cause between its
- * episodes, so the verdict does not flicker. During an episode, `link/recurrence.ts` joins it with the present cause.
+ * episodes, so the verdict does not flicker. During an episode, `link/recurrence.ts` joins it with the present cause. A
+ * series holds the count and the times of one fault's episodes. A crash series without `firstMs` began before the first
+ * systemd snapshot.
  */
 
 import { localTimeAt } from '../../facts/node-clock.ts';

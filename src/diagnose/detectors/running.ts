@@ -36,6 +36,7 @@ const remedyFor = ({ reason, unit }: InstanceState): string | undefined => {
     : 'give its timer a next time, with OnCalendar= or OnActiveSec=';
 };
 
+/** Proposes the manual remedy where the fault has one, and otherwise a restart as a last resort. */
 const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
   const subjectInstances = instancesAmong(cluster, cause.subjects);
   if (cause.reason?.kind === 'overrun') {
@@ -53,7 +54,10 @@ const restartSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => 
   });
 };
 
-/** In rescue mode, systemd has stopped everything including its own bus, so all services refuse connections. */
+/**
+ * Returns the ssh error if the instance's node seems to be in rescue mode; else undefined. In rescue mode, systemd has
+ * stopped everything including its own bus, so all services refuse connections.
+ */
 const rescueObstacle = ({ node }: InstanceState, cluster: ClusterHealth): string | undefined => {
   const connection = cluster.nodes.get(node)?.connection;
   if (connection?.state !== 'failed' || !isSystemdSilent(connection)) return undefined;

@@ -118,7 +118,10 @@ const describeEndedStall = (
   summary: `${serviceTitle(cluster.topology, name)} was stalled a moment ago, and may stall again: ${why}.`,
 });
 
-/** An instance that refuses connections or names its fault is described better by its checks. */
+/**
+ * Whether the instance is healthy, or its checks fail in a way that a wait could explain. An instance that refuses
+ * connections or names its fault is described better by its checks.
+ */
 const onlyHangs = (instance: InstanceState): boolean =>
   instance.verdict === 'ok' || (mayHaveUnreachablePartner(instance) && !statusFaultOf(instance.reason));
 
@@ -135,6 +138,7 @@ const waitsElsewhere = (bottleneck: InstanceState, cluster: ClusterHealth): bool
   );
 };
 
+/** Reports each bottleneck or outside peer that is waited for, then the slow services for which nobody waits. */
 const presentStalls = (cluster: ClusterHealth): readonly Detection[] => {
   const hopsByTarget = hopsByAwaitedInstance(cluster);
   const bottlenecks = [...waitStates(cluster)].flatMap(([instance, { hops }]) =>

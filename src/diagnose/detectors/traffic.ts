@@ -1,6 +1,8 @@
 /**
  * Detects that real requests fail, from the counts of the services' access logs. That is a symptom, and the best
- * evidence of what users notice: it holds even if every health check passes.
+ * evidence of what users notice: it holds even if every health check passes. Weaker signs, such as first errors or
+ * traffic that has stopped, are anomalies or notices and raise no alarm. A failure's `novelty` is `suspected` until
+ * enough requests have failed, and `extra` if the usual requests still succeed.
  */
 
 import { isServerError } from '../../logs/access/outcome.ts';
@@ -51,7 +53,10 @@ const describeFailing = (failing: FailingRequests, cluster: ClusterHealth): Dete
   };
 };
 
-/** A drop in traffic proves nothing: the clients may be gone, or their requests may hang or never arrive. */
+/**
+ * Reports the services that have stopped logging requests. That is only an anomaly: the clients may be gone, or their
+ * requests may hang or never arrive.
+ */
 const describeSilence = (cluster: ClusterHealth): readonly Detection[] =>
   [...trafficByService(cluster)].flatMap(([service, memberTraffic]) => {
     const silences = memberTraffic.flatMap(({ silence }) => silence ?? []);

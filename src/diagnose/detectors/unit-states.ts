@@ -153,6 +153,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       if (reason?.kind !== 'stopping' && !isStopped) return false;
       // `dropped`: nobody stopped the unit. It exited by itself, or was not started because a requirement failed.
       const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;
+      // The instance matches in either case. An obstacle only adds fields to the detection.
       return obstacle === undefined || { variant: 'dropped', obstacle };
     },
     start: startSingleUnit,

@@ -56,7 +56,7 @@ const failedUnits = ({ nodes, counts }: ClusterHealth): Partial<Detection> | und
   };
 };
 
-/** The ssh server of some nodes has stopped or hangs, while that of others works. */
+/** Reports the nodes whose ssh server has stopped or hangs, provided that ssh to another node works. */
 const deadSshd = ({ nodes, options }: ClusterHealth): Partial<Detection> | undefined => {
   // A busy console causes timeouts by itself.
   const isBusy = lagText(options.lag, nodes.size) !== undefined;

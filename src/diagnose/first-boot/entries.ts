@@ -94,6 +94,7 @@ const bootUnits = (topology: Topology, node: ClusterNode): BootUnit[] => {
 /** The unit was down before its current start, so its times are not those of its first start. */
 const wasDown = (unit: UnitFacts): boolean => (unit.inactiveEnterMs ?? 0) > 0;
 
+/** When the first of the units started, on the node's clock. Restarted units count only if there are no others. */
 const firstStartMs = (units: readonly UnitFacts[]): number | undefined => {
   const startedUnits = units.filter((unit) => (unit.inactiveExitMs ?? 0) > 0);
   const neverRestarted = startedUnits.filter((unit) => !wasDown(unit));
@@ -136,7 +137,7 @@ const stateWhileDown = ({ unit, definition, snapshot }: UnitReading): BootState 
   return isBootOver(snapshot) || skippedBy(unit) !== undefined ? 'not-started' : 'waiting';
 };
 
-/** `startingMs` is the time since the unit's present start began. */
+/** The unit's state in the boot. `startingMs` is the time since the unit's present start began. */
 const stateOf = (reading: UnitReading, startingMs: number | undefined): BootState => {
   const { unit, definition, hasResponded } = reading;
   const { type, startMs } = definition;
@@ -175,7 +176,7 @@ const queueText = (type: string | undefined): string => {
   return type === 'start' ? 'queued by systemd' : `queued to ${type}`;
 };
 
-/** `words` is an entry's full text. `detail` omits the state, for places that display the state separately. */
+/** `message` is an entry's full text. `detail` omits the state, for places that display the state separately. */
 type EntryText = Pick<BootEntry, 'message' | 'detail'>;
 
 const entryText = (text: string, detail = text): EntryText => ({ message: text, detail });
@@ -247,7 +248,10 @@ const failedAttemptsOf = ({ unit, log }: UnitReading, begunMs: number) => {
   return completeAttempts.every(({ endMs }) => endMs <= lastRunMs) ? completeAttempts : [];
 };
 
-/** A step that does not remain active becomes inactive by finishing, which is no sign of a restart. */
+/**
+ * Whether a step ran once during the boot and has finished. Its unit is then inactive, which must not be taken for a
+ * sign of a restart.
+ */
 const hasFinishedInBoot = ({ unit, definition, log }: UnitReading, begunMs: number | undefined): boolean =>
   isStep(definition) &&
   isInactive(unit) &&
@@ -255,7 +259,7 @@ const hasFinishedInBoot = ({ unit, definition, log }: UnitReading, begunMs: numb
   new Set(log.flatMap(({ invocation }) => invocation ?? [])).size <= 1 &&
   (sinceBootMs(unit.inactiveExitMs, begunMs) ?? Infinity) < BOOT_MAX_MS;
 
-/** `begunMs` is the start of the boot on the node's clock. */
+/** Builds the entry of one service or step. `begunMs` is the start of the boot on the node's clock. */
 const readUnit = (bootUnit: BootUnit, reading: UnitReading, begunMs: number | undefined): RawBootEntry => {
   const { unit, definition, snapshot, nowMs } = reading;
   const startingMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);

@@ -23,11 +23,11 @@ const servicesText = (titles: readonly string[], kind: FaultKind): string => {
   return `${subject} ${FAULT_KINDS[kind][titles.length === 1 ? 'one' : 'many']}`;
 };
 
-/** "node07", "12 of 40 nodes of r7", "57 nodes in 31 groups". `isFirst` capitalises the start of a sentence. */
+/** "node07", "12 of 40 nodes of r7", "57 nodes in 31 groups". `startsSentence` capitalises the text. */
 const placeText = (
   places: readonly FaultLocation[],
   sizeOf: (group: string) => number,
-  isFirst = false,
+  { startsSentence = false } = {},
 ): string => {
   const nodes = places.flatMap(({ node }) => node ?? []);
   const count = nodeCountOf(places);
@@ -36,13 +36,14 @@ const placeText = (
   const [group = ''] = groups;
   const nodesInGroups = groups.reduce((sum, name) => sum + sizeOf(name), 0);
   const size = Math.max(count, nodesInGroups);
-  const allNodesText = isFirst ? asSentence(allNodesPhrase(size)) : allNodesPhrase(size);
+  const allNodesText = startsSentence ? asSentence(allNodesPhrase(size)) : allNodesPhrase(size);
   const nodesText = count === size ? allNodesText : `${count} of ${plural(size, 'node')}`;
   if (groups.length > 1) {
     return count === size
       ? `${nodesText} of ${groups.length} groups`
       : `${plural(count, 'node')} in ${groups.length} groups`;
   }
+  // Without a group label, all nodes are in one group with an empty name.
   return group === '' ? nodesText : `${nodesText} of ${group}`;
 };
 
@@ -105,7 +106,7 @@ const nodeCauses = (faults: readonly NodeFault[], sizeOf: (group: string) => num
     partitionByGroup(faultsOfKind, sizeOf).map((places): FleetCause => {
       const count = nodeCountOf(places);
       return {
-        sentence: `${placeText(places, sizeOf, true)} ${NODE_FAULT_KINDS[kind][count === 1 ? 'one' : 'many']}.`,
+        sentence: `${placeText(places, sizeOf, { startsSentence: true })} ${NODE_FAULT_KINDS[kind][count === 1 ? 'one' : 'many']}.`,
         verdict: NODE_FAULT_KINDS[kind].verdict,
         count,
         services: [],

@@ -1,7 +1,7 @@
 /**
  * Turns Prometheus's answers about a fleet (a cluster too large to poll over ssh) into faults of nodes and of services.
- * Unit states come from node_exporter, and probe results from a blackbox exporter. A fault's `FaultLocation` is one named node
- * or, if there are too many to list (`isCounted`), a number of nodes in a group such as a rack. Pure.
+ * Unit states come from node_exporter, and probe results from a blackbox exporter. A fault's `FaultLocation` is one
+ * named node or, if there are too many to list (`isCounted`), a number of nodes in a group such as a rack. Pure.
  */
 
 import type { NodeName } from '../../model/inventory.ts';

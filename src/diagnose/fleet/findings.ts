@@ -46,7 +46,10 @@ const UNIT_STATES: Readonly<Partial<Record<FaultKind, UnitState>>> = {
 /** The services of a node, each with its fault or with undefined if it works. */
 type ServiceFaults = ReadonlyMap<ServiceName, FaultKind | undefined>;
 
-/** Prometheus knows no roles and no boot steps, and only whether a probe succeeds. */
+/**
+ * Reduces the topology to what Prometheus knows: no roles, no boot steps, and one probe for each service. The port of
+ * that probe is a placeholder.
+ */
 const reducedTopology = (topology: Topology): Topology => ({
   ...topology,
   entryPoints: undefined,
@@ -108,6 +111,7 @@ export const explainedFaults = (
   );
   const faultsByNode = groupsOf(
     faults.filter(({ kind }) => kind in UNIT_STATES),
+    // A counted fault has no node. As its own key, it forms a group by itself.
     (fault) => fault.node ?? fault,
   );
   const nodesByFaultSet = groupsOf(faultsByNode, (nodeFaults) =>

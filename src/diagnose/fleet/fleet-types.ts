@@ -37,7 +37,7 @@ export type FleetQueryResults = Readonly<Record<QueryName, readonly Sample[]>> &
   readonly isCounted: boolean;
   /** Probes that succeed, of nodes whose exporter does not answer. */
   readonly passingProbeList: readonly Sample[];
-  /** One sample for each unit of the nodes in `asked`, with its state; none for a unit that reloads. */
+  /** One sample for each unit of the nodes in `queriedNodes`, with its state; none for a unit that reloads. */
   readonly states: readonly Sample[];
   /** The nodes with inactive units that were asked for their states, as Prometheus names them. */
   readonly queriedNodes: ReadonlySet<string>;

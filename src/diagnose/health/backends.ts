@@ -1,7 +1,7 @@
 /**
  * Evaluates a load balancer by the state of its backends, as its log gives it. A backend without a server becomes a
- * failing front check, like one that reads the balancer's stats page, so that both sources lead to the same findings.
- * Pure.
+ * failing check with a `clientFailure`, like one that reads the balancer's stats page, so that both sources lead to the
+ * same findings. This file also drops the dependencies that concern only backends which still work. Pure.
  */
 import type { Backend, BalancerReading } from '../../model/backends.ts';
 import { isBackendTable } from '../../model/checks/kinds.ts';
@@ -24,6 +24,7 @@ export const backendsOf = (readings: readonly BalancerReading[] | undefined, uni
     (reading) => isUp(unit) && reading.unit === unit?.unit && reading.invocation === unit.invocation,
   )?.backends;
 
+/** Whether an operator has put all unusable servers into maintenance. Only such a state has no logged reason. */
 const isDrained = ({ unusable }: Backend): boolean =>
   unusable.length > 0 &&
   unusable.every(({ state, reason }) => state === 'maintenance' && reason === undefined);

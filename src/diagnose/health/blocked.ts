@@ -1,8 +1,8 @@
 /**
  * Separates symptoms from root causes: a failing instance (one service on one node) is `blocked` if a failing
  * dependency explains it. A `DependencyOrder` lists a service's dependencies: `requires` from systemd's Requires=,
- * `needs` that the topology declares, `guesses` that were only inferred, and `helpful` ones such as a cache. This file
- * also tracks a service's recovery after a dependency has returned. Pure.
+ * `needs` that the topology declares, `guessedNeeds` that were only inferred, and `optionalNeeds` such as a cache. This
+ * file also tracks a service's recovery after a dependency has returned. Pure.
  */
 import type { Blocker, InstanceState, ServiceState } from '../../model/cluster.ts';
 import type { Reason } from '../../model/reason.ts';
@@ -48,8 +48,8 @@ const blocks = ({ verdict }: EvaluatedInstance, { hasTimeToStart }: EvaluatedIns
   (verdict === 'starting' && !hasTimeToStart);
 
 /**
- * A dependency whose checks time out, though systemd reports it as active, does not explain a unit that systemd itself
- * reports as failed.
+ * Whether the dependency's checks merely time out while the instance's unit has failed. systemd reports such a
+ * dependency as active, so it does not explain that failure.
  */
 const isUnrelatedTimeout = (dependency: EvaluatedInstance, { unit }: EvaluatedInstance): boolean =>
   dependency.overdue && unit !== undefined && isFailing(unit);
@@ -167,7 +167,7 @@ const neededBlocker = (
 };
 
 /** The blocker for an optional dependency, whose loss explains only a degraded instance. */
-const helpfulBlocker = (
+const optionalBlocker = (
   instance: EvaluatedInstance,
   name: ServiceName,
   verdicts: VerdictsSoFar,
@@ -204,7 +204,7 @@ const firstBlocker = (
 
 /**
  * The nearest failing dependency that explains the instance's failure. The search order is: required units, needs on
- * the same node, needs anywhere, helpful services, and services that the instance's own answer reports as disconnected.
+ * the same node, needs anywhere, optional needs, and services that the instance's own answer reports as disconnected.
  * Undefined if the instance is healthy, or is a cause itself.
  */
 export const blockerOf = (
@@ -223,7 +223,7 @@ export const blockerOf = (
     ) ??
     firstBlocker(suspectedOnSameNode, (name) => localBlocker(instance, name, verdicts)) ??
     firstBlocker(suspected, (name) => neededBlocker(instance, name, verdicts)) ??
-    firstBlocker(dependencyOrder.optionalNeeds, (name) => helpfulBlocker(instance, name, verdicts)) ??
+    firstBlocker(dependencyOrder.optionalNeeds, (name) => optionalBlocker(instance, name, verdicts)) ??
     firstBlocker(instance.disconnectedServices, (name) => disconnectedBlocker(instance, name, verdicts))
   );
 };

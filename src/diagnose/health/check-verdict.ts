@@ -65,8 +65,9 @@ export const staleAfterMs = (last: ProbeResult, intervalMs: number, lag: Evaluat
 type Trend = 'pending' | 'passing' | 'wrong' | 'silent';
 
 /**
- * `fall` failures in a row make the check fail: `silent` when none of them brought an answer, else `wrong`. One
- * pass ends both. A silent check that gives a wrong answer becomes `wrong` at once.
+ * Replays the check's history, and returns the state in which it ends. `fall` failures in a row make the check fail:
+ * `silent` when none of them brought an answer, else `wrong`. One pass ends both. A silent check that gives a wrong
+ * answer becomes `wrong` at once.
  */
 const trendOf = (facts: CheckFacts, schedule: CheckSchedule): Trend => {
   let trend: Trend = 'pending';
@@ -117,6 +118,7 @@ type CheckEvaluation = Omit<EvaluatedCheck, 'state'> & Pick<CheckState, 'verdict
 
 const NO_EVIDENCE = { mayBeSymptom: false, disconnectedServices: [] } as const;
 
+/** Evaluates a poll that has passed. The check is degraded all the same if it is slow or reports a fault. */
 const evaluatePassing = (
   facts: CheckFacts,
   result: ProbeResult,
@@ -138,6 +140,7 @@ const evaluatePassing = (
 const isLastRefusal = ({ target, lastResponse }: CheckFacts): boolean =>
   lastResponse !== undefined && isRefusal(interpretResponse(target.spec, lastResponse).reason);
 
+/** Evaluates a check whose last poll has failed. Its history decides whether the failure counts yet. */
 const evaluateFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSchedule): CheckEvaluation => {
   const hasResponse = last.ok || isWrongResponse(last.failure.kind);
   const { reason, ...fromResponse } = hasResponse

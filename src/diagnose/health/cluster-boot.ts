@@ -1,7 +1,8 @@
 /**
  * Keeps the boot of a cluster from raising an alarm. Its nodes boot side by side, so a running service fails its checks
- * until those that it calls have started, as a load balancer does without its backends. Such an instance is waiting.
- * No dependency has to be known for this, because none can be observed before the first connection. Pure.
+ * until those that it calls have started, as a load balancer does without its backends. Such an instance is waiting. No
+ * dependency has to be known for this, because none can be observed before the first connection. A step is a one-shot
+ * unit that sets a service up, and an instance's `unmet` names the step that it lacks. Pure.
  */
 
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';

@@ -47,6 +47,7 @@ import { evaluateIfStarting, healthyRunStartMs, verdictBeforeFirstSnapshot } fro
 import { withStepFault } from './step-faults.ts';
 import { evaluateUnit, stoppingReason, unitContradictionOf } from './unit-verdict.ts';
 
+/** Marks a check as unanswered because its unit is down. */
 const asSilenced = ({ state }: EvaluatedCheck): EvaluatedCheck => ({
   status: 'silent',
   mayBeSymptom: true,
@@ -140,7 +141,10 @@ const verdictIfEnding = (
     : plainVerdict('degraded', stoppingReason(unit, validSnapshot, nowMs));
 };
 
-/** A check may tolerate more failures than usual. It still confirms another check's silence after the usual number. */
+/**
+ * Whether the check has never been answered, and has failed the default number of times (`fall`). It then confirms
+ * another check's silence, even if its own setting tolerates more failures.
+ */
 const confirmsSilence = ({ checks, options }: InstanceInput, { state }: EvaluatedCheck): boolean => {
   const { failuresInRow = 0, lastResponse } = checks.get(state.id) ?? {};
   return state.reason?.kind === 'failing' && lastResponse === undefined && failuresInRow >= options.fall;

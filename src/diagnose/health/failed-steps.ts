@@ -40,6 +40,7 @@ const STEP_MIN_MS = 60_000;
 /** Returns how long a step may run before it counts as late, ms. */
 export const stepLimitMs = ({ startMs = 0 }: Step): number => Math.max(STEP_MIN_MS, 2 * startMs);
 
+/** The problem of an inactive step that a required unit holds or has left behind; else undefined. */
 const evaluateIdleStep = (step: Step, unit: UnitFacts, snapshot: NodeUnits): StepProblem | undefined => {
   const inactiveReason = inactiveReasonOf(unit, step.requires, snapshot);
   if (inactiveReason.kind === 'held')

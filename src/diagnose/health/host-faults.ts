@@ -32,6 +32,7 @@ const NEARLY_FULL_SHARE = 1 / 10;
 const NEARLY_FULL_KIB = 1024 * 1024;
 /** A clock offset of this size or more disturbs certificates, leases and the order of log lines, ms. */
 const CLOCK_LIMIT_MS = 5000;
+/** `now` is the latest reading, `before` an older one for the fill rate, and `between` the next `before`. */
 type HostReadings = Pick<HostHistory, 'now' | 'before' | 'between'>;
 type HostShortages = Pick<HostHistory, 'now' | 'shortages'>;
 
@@ -130,7 +131,10 @@ const isExhausted = (resource: ScarceResource, history: HostShortages | undefine
 export const memoryFaultsOf = (history: HostShortages | undefined, nowMs: number): readonly MemoryFault[] =>
   isExhausted('memory', history, nowMs) ? [{ kind: 'memory' }] : [];
 
-/** One fault for each path on which `df` hangs. A folder is left out if the mount above it hangs, too. */
+/**
+ * One fault for each path on which `df` hangs. A folder is left out if the mount above it hangs, too. An empty
+ * `hangingPaths` means that `df` hangs on an unknown path.
+ */
 export const hangFaultsOf = (history: HostReadings | undefined, nowMs: number): readonly HangFault[] => {
   const paths = history !== undefined && isFresh(history, nowMs) ? history.now.hangingPaths : undefined;
   if (paths?.length === 0) return [{ kind: 'hanging' }];

@@ -1,7 +1,7 @@
 /**
- * Evaluates a node in two stages. `nodeContextEvaluator` first finds what all instances (the services on that node) have in
- * common, such as whether the node is reachable or booting, and which host faults it has. Once the instances have been
- * evaluated with that context, `evaluateNode` gives the node its own verdict. Pure.
+ * Evaluates a node in two stages. `nodeContextEvaluator` first finds what all instances (the services on that node)
+ * have in common, such as whether the node is reachable or booting, and which host faults it has. Once the instances
+ * have been evaluated with that context, `evaluateNode` gives the node its own verdict. Pure.
  */
 
 import type { CheckFacts, InstanceState, NodeState, OverdueChecks } from '../../model/cluster.ts';

@@ -66,7 +66,10 @@ const runConcurrently = (facts: ClusterFacts, copies: readonly Copy[]): boolean 
   );
 };
 
-/** The cluster manager has started this copy, and still watches it. */
+/**
+ * The cluster manager has started this copy, and still watches it. A manager whose unit is not watched is assumed to
+ * run.
+ */
 const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): boolean =>
   manager !== undefined && runsManager(facts.units.get(node), manager) !== false;
 
@@ -86,7 +89,10 @@ const earlierCopies = (
 const supportsPlacement = (service: Service): boolean =>
   !service.quorum && !isSystemOrJob(service) && !hasSeveralUnits(service);
 
-/** Even an old snapshot is valid here: neither the manager's drop-in file nor the unit's enablement changes often. */
+/**
+ * The service's unit on each node that has it. Even an old snapshot is valid here: neither the manager's drop-in file
+ * nor the unit's enablement changes often.
+ */
 const installedCopies = (
   facts: ClusterFacts,
   service: Service,
@@ -121,7 +127,10 @@ type ObservedCopies = {
   readonly manager: ManagedPlacement['manager'];
 };
 
-/** Follows a move or an added copy. The loss of a copy does not change where the service belongs. */
+/**
+ * Updates the nodes after a move or an added copy, or lists them in `copies` if the service must not run twice. The
+ * loss of a copy does not change where the service belongs.
+ */
 const updatePlacement = (
   input: EvaluationInput,
   placement: ManagedPlacement,

@@ -123,6 +123,7 @@ const powerEvidenceOf = (
   if (connection !== undefined && sshFailureOf(connection)?.atJump === true) return undefined;
   const isStillBooting =
     hasBootGrace(options) && previousPower === 'booting' && isSnapshotDue(connection, snapshot);
+  // A boot that still awaits its first snapshot counts as an ssh outage without a known kind or start.
   const outage = sshOutage(connection, snapshot) ?? (isStillBooting ? {} : undefined);
   if (outage === undefined) {
     const hasShutDown =
@@ -140,8 +141,9 @@ const hasRefusedLately = ({ history, last }: CheckFacts): boolean =>
   history.some(({ failure, atMs }) => failure === 'refused' && (last?.atMs ?? atMs) - atMs < BOOT_MS);
 
 /**
- * `power` is undefined when the host neither shuts down nor boots, as far as can be seen. The start of a boot is taken
- * over from `previous`, because the history of a check may be shorter than a boot.
+ * Decides whether the node is shutting down or booting, and since when it refuses connections. `power` is undefined
+ * when the host neither shuts down nor boots, as far as can be seen. The start of a boot is taken over from `previous`,
+ * because the history of a check may be shorter than a boot.
  */
 export const powerOf = (
   checks: readonly CheckFacts[],

@@ -1,7 +1,9 @@
 /**
  * Finds several primaries in one replication group that has no quorum, as after a manual failover. Independent
  * databases and shards have several primaries too, so there must be evidence that the members belong together: one was
- * seen as a replica of the other, or they report the same replication id. Pure.
+ * seen as a replica of the other, or they report the same replication id. `group` lists the nodes that are known to
+ * hold the same data, and rivals are several primaries among such nodes. A member's `raft` role is `leader` for a
+ * primary, and `follower` for a replica. Pure.
  */
 
 import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
@@ -72,6 +74,7 @@ const withMembers = (group: readonly NodeName[], newMembers: readonly NodeName[]
     : newMembers;
 };
 
+/** The last run in which each member was a primary. An entry is kept until its member restarts as a replica. */
 const primaryRunsOf = (
   members: readonly EvaluatedInstance[],
   previousPrimaries: Primaries | undefined,
@@ -94,6 +97,7 @@ export const evaluatePrimaries = (
   const group =
     (previousPrimaries ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
   const primaries = members.filter(({ raft }) => raft === 'leader');
+  // An unchanged list stays the same object, so `===` below tests whether the primaries are the same.
   const nodes = reuseIfEqual(previousPrimaries?.nodes, nodesOf(primaries));
   // The clock may have been set back.
   const sinceMs = previousPrimaries?.nodes === nodes ? Math.min(previousPrimaries.sinceMs, nowMs) : nowMs;

@@ -59,7 +59,10 @@ export const slowLinks = (
   return new Map(2 * slowNodes.length < processStats.size ? slowNodes : []);
 };
 
-/** A process that cannot work is down, although the kernel accepts connections for it. Undefined for other units. */
+/**
+ * Returns `down` if the unit's main process cannot work, although the kernel may accept connections for it; else
+ * undefined.
+ */
 export const evaluateProcess = ({ processes }: NodeContext, unit: UnitFacts): InstanceVerdict | undefined => {
   if (hasLostMainProcess(unit)) return plainVerdict('down', { kind: 'process', fault: 'gone' });
   const processFault = processes.find((one) => one.unit === unit.unit && one.invocation === unit.invocation);

@@ -54,8 +54,8 @@ const isComingUp = (member: Member, service: Service, watchedMs: number): boolea
     (member.raft === 'candidate' && (member.upMs ?? watchedMs) <= service.startMs));
 
 /**
- * Each member was polled after the other took its current role and size. Without this, a leader change or a departure
- * between two polls would look like a contradiction.
+ * Whether each member was polled after the other took its current role and size. Without this test, a leader change or
+ * a departure between two polls would look like a contradiction.
  */
 const isConfirmedPair = (a: Member, b: Member): boolean =>
   (a.raftSeenMs ?? 0) > (b.raftSinceMs ?? Infinity) && (b.raftSeenMs ?? 0) > (a.raftSinceMs ?? Infinity);
@@ -71,6 +71,7 @@ const settledForMs = (voters: readonly Member[]): number =>
   Math.min(...voters.map((member) => member.raftSeenMs ?? 0)) -
   Math.max(...voters.map((member) => member.raftSinceMs ?? Infinity));
 
+/** Whether every voter was polled again after the last change of a role. */
 const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) > 0;
 
 /** `outside`: how many members are not in the inventory; each of them may vote. */
@@ -228,6 +229,7 @@ const isLeaderless = (
   );
 };
 
+/** Lists the group's faults: no leader or several, different sizes, and members outside the inventory. */
 const faultsOf = (
   { members, voters, expected, outside }: Group,
   leaderless: boolean,
@@ -265,6 +267,7 @@ const startingMembers = ({ service, members, previous, watchedMs }: Group): read
       !(previous?.status === 'lost' && (member.unit?.restarts ?? 0) > 0),
   );
 
+/** The status that follows from the certain votes, the possible ones, and those of starting members. */
 const statusByVotes = (group: Group): QuorumState['status'] => {
   const { members, voters, needed, outside, previous } = group;
   const confirmedVotes = members.filter(leadsOrFollows).length;

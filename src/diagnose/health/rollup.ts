@@ -189,6 +189,7 @@ const combineInstances = (members: readonly Member[], hasGrace: boolean): Servic
   return { verdict: 'degraded', reason: note(`${short}, ${listNodes(nodes)} unreachable`, { short }) };
 };
 
+/** Degrades the service if the first fault of its quorum is a missing leader or a disputed size. */
 const withQuorumFaults = (combined: ServiceVerdict, { faults: [fault] }: QuorumState): ServiceVerdict => {
   // `blocked` already has a better explanation.
   if (fault?.kind === 'no-leader' && combined.verdict !== 'blocked' && !isWorse(combined.verdict, 'degraded'))
@@ -203,6 +204,7 @@ const withQuorumFaults = (combined: ServiceVerdict, { faults: [fault] }: QuorumS
 
 const tallyText = ({ votes, expected }: QuorumState): string => `${votes} of ${expected} votes`;
 
+/** Returns `blocked` if dependencies block all failing members, and otherwise `down`. */
 const lostQuorumVerdict = (members: readonly Member[], quorum: QuorumState): ServiceVerdict => {
   const { votes, expected, needed } = quorum;
   // An unknown member is ignored until it has been polled again, or the verdict would flicker.
@@ -241,6 +243,7 @@ const heldQuorumVerdict = (
   return withQuorumFaults(isVoteUnreachable ? { ...withVotes, verdict: 'degraded' } : withVotes, quorum);
 };
 
+/** Corrects `combined`, the verdict from the instances alone, by the status of the quorum. */
 const withQuorum = (
   members: readonly Member[],
   quorum: QuorumState,

@@ -24,7 +24,10 @@ const failingChecks = (input: InstanceInput, results: readonly EvaluatedCheck[])
     return last === undefined ? [] : [{ ...check, last }];
   });
 
-/** Wrong answers, silence and broken connections can end with the start; a bad certificate does not. */
+/**
+ * Whether the failure may end once the start is complete. That holds for wrong answers, silence and broken connections,
+ * but not for a bad certificate.
+ */
 const mayEndWithStart = ({ last }: FailingCheck): boolean =>
   last.ok ||
   isWrongResponse(last.failure.kind) ||
@@ -62,7 +65,7 @@ const phaseAtPoll = (
 const wasHealthyInThisRun = ({ previous }: InstanceInput, unit: UnitFacts): boolean =>
   unit.activeEnterMs !== undefined && previous?.healthyRunStartMs === unit.activeEnterMs;
 
-/** systemd's default for `TimeoutStartSec=`. */
+/** A start counts as `late` instead of `down` for at most this many ms, the default of `TimeoutStartSec=`. */
 const LATE_MAX_MS = 90_000;
 
 /** Evaluates an active unit whose failed polls date from before it became active, or from its first moments. */

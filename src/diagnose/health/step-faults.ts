@@ -11,6 +11,7 @@ import { hasFailedToStart, isIdle, isInRestartLoop, isUp, unitIn } from '../../m
 import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
 import { blockingStep, faultyStep, heldStep } from './failed-steps.ts';
 
+/** Keeps the verdict, but gives the missing step as its reason and records that step's unit in `unmet`. */
 const withUnmetStep = (
   { service, nodeContext }: InstanceInput,
   baseVerdict: InstanceVerdict,
@@ -36,8 +37,9 @@ const hasNeverWorked = (unit: UnitFacts): boolean =>
   (isIdle(unit) && unit.activeEnterMs === undefined) || hasFailedToStart(unit);
 
 /**
- * A step may close the ports of its service, as RabbitMQ's does for a join, and leave them closed when it fails. Only a
- * unit that has reported its readiness is known to have opened them before.
+ * Whether a failed or late step explains why all checks are refused. A step may close the ports of its service, as
+ * RabbitMQ's does for a join, and leave them closed when it fails. Only a unit that has reported its readiness is known
+ * to have opened them before.
  */
 const mayHaveClosedPorts = (input: InstanceInput, step: StepState, { type }: UnitFacts): boolean => {
   if ((step.state !== 'failed' && step.state !== 'late') || !type?.startsWith('notify')) return false;
@@ -49,7 +51,10 @@ const mayHaveClosedPorts = (input: InstanceInput, step: StepState, { type }: Uni
   });
 };
 
-/** The checks of a running unit fail, which they do until its step has finished. */
+/**
+ * Explains the failing checks of a running unit by a step of its service. A step with a problem becomes the reason, and
+ * one that runs or has just finished makes the instance `starting`.
+ */
 const withUnfinishedStep = (
   input: InstanceInput,
   baseVerdict: InstanceVerdict,

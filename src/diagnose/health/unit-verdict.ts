@@ -37,9 +37,9 @@ import {
 import { type InstanceVerdict, plainVerdict } from './evaluation-input.ts';
 
 /**
- * Why a unit is inactive. `held`: a required unit is not up. `stopped-with-dependency`: the unit went down together with a required
- * unit, which is up again; systemd does not restart it. `stopped`: the unit went down on its own. `never`: the unit was
- * not started in this boot, and the reason is unknown.
+ * Why a unit is inactive. `held`: a required unit is not up. `stopped-with-dependency`: the unit went down together
+ * with a required unit, which is up again; systemd does not restart it. `stopped`: the unit went down on its own.
+ * `never`: the unit was not started in this boot, and the reason is unknown.
  */
 export type InactiveReason =
   | { readonly kind: 'held'; readonly by: UnitName }

@@ -22,8 +22,8 @@ const reportsNetworkFault = ({ processStats }: ClusterFacts): boolean =>
   );
 
 /**
- * Every node whose checks, snapshot, clock readings, link or answers changed. The result may contain unchanged nodes,
- * too.
+ * Every node whose checks, snapshot, clock readings, ssh connection or collected results changed. The result may
+ * contain unchanged nodes, too.
  */
 export const nodesWithNewFacts = (
   { nodes }: Inventory,

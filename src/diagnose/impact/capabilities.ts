@@ -63,7 +63,7 @@ const WORST_FIRST: readonly CapabilityStatus[] = [
 export const isWorseCapabilityStatus = (a: CapabilityStatus, b: CapabilityStatus): boolean =>
   WORST_FIRST.indexOf(a) < WORST_FIRST.indexOf(b);
 
-/** For a lost capability, services that only degrade it are listed as causes, too. */
+/** Whether a row with this status is listed as a cause: it has the worst status, or degrades a lost capability. */
 const countsAsCause = (status: CapabilityStatus, worstStatus: CapabilityStatus): boolean =>
   (status === worstStatus && worstStatus !== 'works') || (worstStatus === 'lost' && status === 'degraded');
 

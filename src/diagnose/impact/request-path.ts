@@ -43,7 +43,10 @@ export type RequestPath = {
 
 type Context = ServiceVerdicts & { readonly impacts: Impacts };
 
-/** Calls to a Raft service end at its leader, so a slow leader slows down every caller. */
+/**
+ * Describes the service's leader if it is slow; else undefined. Calls to a Raft service end at its leader, so a slow
+ * leader slows down every caller.
+ */
 const slowLeaderText = (state: Context, name: ServiceName): string | undefined => {
   const leader = instanceAt(state, { service: name, node: state.services.get(name)?.quorum?.leader ?? '' });
   const reason = leader?.checks.find((check) => check.reason?.kind === 'slow')?.reason;

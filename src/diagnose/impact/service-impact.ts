@@ -154,7 +154,8 @@ const isQuorumTight = (members: readonly Member[], quorum: QuorumState): boolean
   return possibleVotes < quorum.expected && possibleVotes <= quorum.needed;
 };
 
-const raftImpact = (members: readonly Member[], quorum: QuorumState): ImpactStatus | undefined => {
+/** The impact that follows from a quorum that is not lost; undefined if the quorum shows no problem. */
+const quorumImpact = (members: readonly Member[], quorum: QuorumState): ImpactStatus | undefined => {
   const votes = `${quorum.votes} of ${quorum.expected} votes`;
   if (quorum.status === 'forming') return { kind: 'starting', text: `forming, ${votes}` };
   if (quorum.status === 'unknown') return { kind: 'unseen', text: `${votes} seen` };
@@ -220,7 +221,7 @@ const impactStatusOf = (
   if (state.primaries?.isSplit)
     return { kind: 'at-risk', text: reasonText(state.reason), risk: { kind: 'split' } };
   if (quorum === undefined) return byInstances;
-  const byQuorum = raftImpact(members.filter(isVoter), quorum) ?? WORKS;
+  const byQuorum = quorumImpact(members.filter(isVoter), quorum) ?? WORKS;
   // With a quorum, the votes measure the redundancy, so `at-risk` by instances is ignored. A worse result still counts.
   return byInstances.kind !== 'at-risk' &&
     KINDS_WORST_FIRST.indexOf(byInstances.kind) < KINDS_WORST_FIRST.indexOf(byQuorum.kind)

@@ -3,7 +3,8 @@
  * traces each failing instance and each symptom to its roots, which are the detections that explain it. Those roots
  * become the causes. Afterwards, each failing instance is either a subject of one cause or explained by one, and each
  * symptom lists its causes. The graph compares detections by identity, so the maps here use the original objects as
- * keys, and never a copy. Pure.
+ * keys, and never a copy. A candidate is a detection that counts only as a root. A cause's `sources` are the detections
+ * that it was made from. Pure.
  */
 
 import type { ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
@@ -114,7 +115,7 @@ const serviceSymptomOf = (
   return service ? { symptom, service, causes: graph.rootsOf(symptom) } : [];
 };
 
-/** A copy without the subjects that another cause explains; undefined if no subject remains. */
+/** Copies the detection without the subjects that another cause explains; undefined if no subject remains. */
 const withoutExplainedSubjects = (
   detection: Detected,
   graph: CausalGraph,
@@ -160,7 +161,7 @@ const causalEdgeOf = ({ from, to, basis, evidence }: Edge<Vertex>): CausalEdge |
   return effect ? { effect, cause: subjectOfVertex(to), basis, evidence } : [];
 };
 
-/** Slowness that is not seen to harm anybody raises no alarm, even if its reason is known. */
+/** Turns a detection into an anomaly, so that slowness which is not seen to harm anybody raises no alarm. */
 const asAnomaly = ({ priority: _priority, impact: _impact, ...detection }: Detected): Detected => ({
   ...detection,
   role: 'anomaly',

@@ -1,6 +1,6 @@
 /**
- * Groups the detections that a person would call one problem. One service that fails in the same way on several nodes is
- * one problem. So are several services that fail on one node in the same way and at the same time. Pure.
+ * Groups the detections that a person would call one problem. One service that fails in the same way on several nodes
+ * is one problem. So are several services that fail on one node in the same way and at the same time. Pure.
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
@@ -43,7 +43,9 @@ const splitByReason = (items: readonly InstanceDetection[]): readonly (readonly 
   return groupsOf(items, keyOf);
 };
 
-/** Splits the items wherever more than `SAME_EVENT_MS` passed between two failures. Each group keeps the items' order. */
+/**
+ * Splits the items wherever more than `SAME_EVENT_MS` passed between two failures. Each group keeps the items' order.
+ */
 const splitByTime = (
   items: readonly InstanceDetection[],
   cluster: ClusterHealth,
@@ -58,7 +60,9 @@ const splitByTime = (
   return groupsOf(items, (_, index) => groupStarts.findLast((ms) => ms <= (times[index] ?? 0)));
 };
 
-/** The detections in groups, each of which becomes one finding. The groups are in the order of their first detections. */
+/**
+ * The detections in groups, each of which becomes one finding. The groups are in the order of their first detections.
+ */
 export const groupEqualDetections = (
   detections: readonly Detected[],
   cluster: ClusterHealth,
@@ -80,5 +84,6 @@ export const groupEqualDetections = (
     ...byNode.flatMap((group) => splitByTime(group, cluster)),
   ].map((group) => group.map(({ detection }) => detection));
   const groupByDetection = new Map(groups.flatMap((group) => group.map((detection) => [detection, group])));
+  // The members of a group map to the same array, so the set keeps each group once.
   return [...new Set(detections.map((detection) => groupByDetection.get(detection) ?? [detection]))];
 };

@@ -58,7 +58,7 @@ export const earliestOnset = (onsets: readonly Onset[]): Onset => ({
   predatesConsole: onsets.some(({ predatesConsole }) => predatesConsole) || undefined,
 });
 
-/** A change that only a verdict shows began at most one poll interval before that verdict. */
+/** The onset of a change that only a verdict shows: at most one poll interval before that verdict. */
 const onsetBeforeVerdict = (sinceMs: number, intervalMs: number): Onset => ({
   sinceMs,
   changeInterval: { fromMs: sinceMs - intervalMs, toMs: sinceMs },
@@ -78,7 +78,10 @@ const instanceOnset = (instance: InstanceState, cluster: ClusterHealth): Onset =
   return changes.length === 0 ? onset : { ...onset, changeInterval: earliestChange(changes) };
 };
 
-/** A node fails in one event, after the last good poll of any of its checks. An earlier failure there is another event. */
+/**
+ * The onset of a fault of a whole node. A node fails in one event, after the last good poll of any of its checks. An
+ * earlier failure there is another event.
+ */
 const nodeOnset = (
   name: NodeName,
   affectedInstances: readonly InstanceState[],

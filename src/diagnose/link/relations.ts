@@ -1,4 +1,7 @@
-/** Says whether a fault is near enough to an effect, in the topology and in time, to explain it. Pure. */
+/**
+ * Says whether a fault is near enough to an effect, in the topology and in time, to explain it. This file also decides
+ * whether a logged error names an instance. Pure.
+ */
 
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';

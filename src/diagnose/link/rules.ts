@@ -435,7 +435,9 @@ const contextOf = (
   };
 };
 
-/** Builds the graph of one evaluation. `causes` are the detections that may be roots, in the order of their detectors. */
+/**
+ * Builds the graph of one evaluation. `causes` are the detections that may be roots, in the order of their detectors.
+ */
 export const causalGraph = (causes: readonly Detected[], cluster: ClusterHealth) => {
   const context: Context = contextOf(causes, cluster, (vertex) => graph.rootsOf(vertex));
   const rulesFor = <Effect extends Vertex>(

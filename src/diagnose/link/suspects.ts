@@ -1,6 +1,7 @@
 /**
- * Lists the suspects of a finding that the graph could not explain: faults in its dependencies, its group or its network
- * that are too partial or too late to count as its cause. They are shown and repaired first, but labelled as suspects.
+ * Lists the suspects of a finding that the graph could not explain: faults in its dependencies, its group or its
+ * network that are too partial or too late to count as its cause. They are shown and repaired first, but labelled as
+ * suspects.
  */
 
 import type { ClusterHealth } from '../../model/cluster.ts';
@@ -20,7 +21,7 @@ const usedServices = (finding: Finding, cluster: ClusterHealth): readonly Servic
     return [...(needsPeers ? [name] : []), ...dependencyPaths(cluster, name).keys()];
   });
 
-/** A fault of a whole node concerns every service on that node. */
+/** Whether the fault is in a service that the effect uses. A fault of a whole node concerns every service there. */
 const isRelated = (fault: Finding, effect: Finding, cluster: ClusterHealth): boolean => {
   const sharesNode = fault.nodes.some((node) => effect.nodes.includes(node));
   // A disk on which no service keeps its data harms only its own node.
@@ -32,7 +33,7 @@ const isRelated = (fault: Finding, effect: Finding, cluster: ClusterHealth): boo
   );
 };
 
-/** A service that lacks a dependency gives wrong or late answers, but keeps its port open. */
+/** Whether connections are refused. No dependency explains that: a service that lacks one keeps its port open. */
 const isPortClosed = (effect: Finding): boolean => {
   const reason = effect.reason?.kind === 'checks' ? effect.reason.first?.because : effect.reason;
   return reason?.kind === 'no-answer' && reason.failure === 'refused';

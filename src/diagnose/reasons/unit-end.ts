@@ -1,7 +1,7 @@
 /**
  * Formats how a systemd unit's last run ended, from its `Result`, exit status and signal, and formats its memory use
- * and limits. `execMainCode` is systemd's `ExecMainCode`: 1 for an exit, 2 for a signal and 3 for a core dump. With 2 or 3,
- * `exitCode` is the number of the signal.
+ * and limits. `execMainCode` is systemd's `ExecMainCode`: 1 for an exit, 2 for a signal and 3 for a core dump. With 2
+ * or 3, `exitCode` is the number of the signal.
  */
 
 import { isThrottled, reachedLimit } from '../../model/memory-limit.ts';

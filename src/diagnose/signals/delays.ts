@@ -71,7 +71,10 @@ const queueDelays = (cluster: ClusterHealth): readonly Delay[] =>
     sinceMs,
   }));
 
-/** Whether requests are seen to succeed at this service, or at one that needs it. A backend without a port is needed. */
+/**
+ * Whether requests are seen to succeed at this service, or at one that needs it. A guessed dependency counts only if it
+ * has no checks, like a backend without a port.
+ */
 const servesRequests = ({ service, checks }: InstanceState, cluster: ClusterHealth): boolean =>
   trafficText(cluster) !== undefined &&
   [...trafficByService(cluster).keys()].some((caller) => {
@@ -96,7 +99,10 @@ const indicatesSlowness = (reason: Reason | undefined): boolean =>
   reason?.kind === 'connections-rejected' ||
   (reason?.kind === 'no-answer' && reason.failure === 'timeout');
 
-/** A server without a free task or connection fails its checks at once, so every failing check is a sign. */
+/**
+ * One sign for each running instance that is down or degraded. A server without a free task or connection fails its
+ * checks at once, so every failing check is a sign.
+ */
 const checkDelays = (cluster: ClusterHealth): readonly Delay[] =>
   suspectInstances(cluster)
     .filter(({ verdict, unit }) => (verdict === 'down' || verdict === 'degraded') && isUp(unit))
@@ -183,7 +189,10 @@ const slowerCheck = (check: CheckFacts, cluster: ClusterHealth): Delay | [] => {
   };
 };
 
-/** If most services slow down together, the delay is on this host or on its link. */
+/**
+ * The signs from all checks that have slowed down. Empty if most checks have, across several services, because the
+ * delay is then on this host or on its link.
+ */
 const slowerChecks = (cluster: ClusterHealth): readonly Delay[] => {
   const delays = [...cluster.facts.checks.values()].flatMap((check) => slowerCheck(check, cluster));
   const services = new Set(delays.map(({ instance }) => instance.service));
@@ -209,8 +218,8 @@ const slowerThanPeers = (cluster: ClusterHealth): readonly Delay[] =>
   });
 
 /**
- * Several connections of a service keep waiting for a peer, and none gets a prompt answer. A single connection may be
- * that of a worker whose queue has run empty.
+ * One sign for each peer for which several connections of a service keep waiting, while none gets a prompt answer. A
+ * single connection may be that of a worker whose queue has run empty.
  */
 const callDelays = (cluster: ClusterHealth): readonly Delay[] =>
   withInstances(cluster, cluster.facts.waits, ({ waits, hasBaseline }) => (hasBaseline ? waits : []))

@@ -1,7 +1,8 @@
 /**
  * Evaluates the checks of a cluster's entry points, such as a public URL or a virtual IP address. The operator
  * configures some of them. Others are discovered, and have a `holder`: the node, and perhaps the service, that listens
- * there. Pure.
+ * there. `holder.moves` marks an address that can move to another node, and `isMinor` a port whose loss is no outage.
+ * Pure.
  */
 
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -15,6 +16,7 @@ import type { EntryPoint } from '../../model/topology-schema.ts';
 import { evaluateCheck } from '../health/check-verdict.ts';
 import { reasonText } from '../reasons/text.ts';
 
+/** Adds the state of its check to an entry point. `changed` is the interval in which it began to fail. */
 const evaluateEntryPoint = (entryPoint: EntryPoint, { facts, options, atMs }: ClusterHealth) => {
   const { id } = entryPointTarget(entryPoint);
   const check = facts.checks.get(id);
@@ -30,10 +32,15 @@ const evaluateEntryPoint = (entryPoint: EntryPoint, { facts, options, atMs }: Cl
 
 export type EntryPointState = ReturnType<typeof evaluateEntryPoint>;
 
-/** The port of an instance that is stopped, starting or in maintenance is expected to be closed. */
+/**
+ * Whether the entry point is expected to accept connections. The port of an instance that is stopped, starting or in
+ * maintenance is expected to be closed.
+ */
 const shouldBeOpen = ({ holder }: EntryPoint, cluster: ClusterHealth): boolean => {
   if (holder === undefined || holder.moves) return true;
-  const instance = instanceAt(cluster, { service: '', ...holder });
+  const instance = holder.service
+    ? instanceAt(cluster, { service: holder.service, node: holder.node })
+    : undefined;
   const subject = instance ? instanceSubject(instance) : nodeSubject(holder.node);
   if (maintenanceFor(cluster, subject, 'dead-port')) return false;
   return !holder.service || (['ok', 'degraded'].includes(instance?.verdict ?? '') && !isStandby(instance));
@@ -64,8 +71,8 @@ export const hasServiceWithVerdict = ({ services }: ClusterHealth, wanted: Verdi
   [...services.values()].some(({ verdict }) => verdict === wanted);
 
 /**
- * A discovered entry point is reported only while it fails and no service behind it is down, which would describe the
- * fault better.
+ * The entry points to report, the failing ones first, which is the alphabetical order of the states. A discovered entry
+ * point is reported only while it fails and no service behind it is down, which would describe the fault better.
  */
 export const reportedEntryPoints = (cluster: ClusterHealth): readonly EntryPointState[] =>
   entryPointStates(cluster)

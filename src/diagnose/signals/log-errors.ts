@@ -1,4 +1,8 @@
-/** Reads the errors that services and failed units have logged. Pure. */
+/**
+ * Reads the errors that services and failed units have logged. There are two sources: the errors that a running unit
+ * keeps repeating, and the last lines of a failing unit, which a `LogReader` reads. The end of the file selects the
+ * errors that explain a failure. Pure.
+ */
 
 import { isAboutBackend } from '../../logs/backend-events.ts';
 import { bestErrorMessage, errorLine } from '../../logs/deciding-line.ts';
@@ -169,9 +173,9 @@ export const readFailureLog: LogReader = (subject, cluster) => {
 /** An error explains a failure only if the two began within this time of each other, ms. */
 const SAME_ONSET_MS = 60_000;
 
-/** A program goes on after these, although a web server passes them on as errors. */
+/** Log levels after which a program goes on, although a web server passes such lines on as errors. */
 const HARMLESS_LEVEL = /\b(?:deprecated|notice|warn(?:ing)?)\b/iu;
-/** These only repeat that something did not answer. */
+/** Messages that only say that something did not answer, and not why. */
 const NO_REASON =
   /upstream timed out|i\/o timeout|deadline exceeded|temporarily unavailable|no live upstreams|prematurely closed/iu;
 
@@ -186,7 +190,9 @@ const explainsFailure = (record: Pick<RepeatingError, 'text' | 'priority'>): boo
 export const isAboutConnection = ({ text }: Pick<RepeatingError, 'text'>): boolean =>
   /connect|refused|unreachable|no route|(?:gone|went) away|reset by peer/iu.test(text);
 
-/** The new errors of watched instances that state a reason. With `effectMs`, only those that began at about that time. */
+/**
+ * The new errors of watched instances that state a reason. With `effectMs`, only those that began at about that time.
+ */
 export const explainingErrors = (cluster: ClusterHealth, effectMs?: number): readonly NodeError[] => {
   const { startedAtMs } = cluster.facts;
   const hasMatchingOnset = ({ sinceMs }: NodeError): boolean => {

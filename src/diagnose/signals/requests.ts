@@ -1,4 +1,8 @@
-/** Reads from the counts of the access logs which real requests fail or are slow. Pure. */
+/**
+ * Reads from the counts of the access logs which real requests fail or are slow. A failure's `novelty` compares it with
+ * the earlier log: the path worked before (`new`), has no earlier success (`untried`) or has failed from the beginning
+ * (`always`). `extra` requests come on top of the usual ones, and `suspected` failures are too few so far. Pure.
+ */
 
 import { isMuchSlower } from '../../logs/request-durations.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
@@ -75,7 +79,10 @@ const isOutage = (
   );
 };
 
-/** Whether both services log the same failed requests. If no dependency is known, the smaller one is the proxy. */
+/**
+ * Whether both services log the same failed requests. If no dependency is known, the one with fewer instances is the
+ * proxy.
+ */
 const isSameFailure = (server: FailingRequests, proxy: FailingRequests, cluster: ClusterHealth): boolean => {
   const calls = (from: FailingRequests, to: FailingRequests): boolean =>
     allDependencies(cluster.topology, from.service).includes(to.service);

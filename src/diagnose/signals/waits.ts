@@ -49,6 +49,7 @@ export const nodeAtAddress = (
   return (nodes.find(({ address }) => address === host) ?? nodes.find(({ name }) => hasAddress(name)))?.name;
 };
 
+/** The instance that is seen to listen on a node's port, or else the one that has that port in the topology. */
 const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {
   const { unit = '' } = cluster.facts.waits.get(node)?.listeners.find((one) => one.port === port) ?? {};
   const servicesWithPort = cluster.topology.services.filter((service) => portsOf(service).includes(port));
@@ -93,6 +94,7 @@ const explainsDelay = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHe
   return hasAcceptQueue || (!isWatch && waitMs < cluster.atMs - delay.sinceMs + SUBSCRIPTION_MS);
 };
 
+/** The time that the hop's connections lose together. A wait that was not measured counts as a severe one. */
 const totalWaitMs = ({ wait: { count, waitMs } }: Hop): number => count * (waitMs || SEVERE_WAIT_MS);
 
 /** The waits of an instance for the one service or peer at which it loses the most time. */
@@ -105,7 +107,10 @@ const mainHops = (instance: InstanceState, delay: Delay, cluster: ClusterHealth)
   );
 };
 
-/** The direct dependencies on the same node that have no port. A Unix socket has no timers. */
+/**
+ * The direct dependencies on the same node that have no checks, and so are presumably called over a Unix socket. Waits
+ * for them cannot be observed, because such a socket has no timers.
+ */
 export const localBackends = (
   { service, node }: InstanceState,
   cluster: ClusterHealth,

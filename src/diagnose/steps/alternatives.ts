@@ -151,8 +151,8 @@ export const saferActionText = (plan: Plan, cluster: Cluster): string | undefine
   findSafer(plan, cluster)?.text;
 
 /**
- * `saferActionText` for several plans. Suggestions to restart an instance that is itself among the targets are left out: the
- * rollout orders them.
+ * `saferActionText` for several plans. Suggestions to restart an instance that is itself among the targets are left
+ * out: the rollout orders them.
  */
 export const saferRolloutText = (plans: readonly Plan[], cluster: Cluster): string | undefined => {
   const ids = new Set(plans.flatMap(({ target }) => (target.kind === 'instance' ? targetName(target) : [])));

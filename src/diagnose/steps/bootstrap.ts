@@ -1,6 +1,8 @@
 /**
  * Gives the advice for a group that plain starts cannot form again once it is down on all its members, such as Galera.
- * The software's own procedure then replaces the starts, until one member runs. Pure.
+ * The software's own procedure then replaces the starts, until one member runs. That procedure is the service's
+ * `bootstrap`, whose `onlyIf` lists the signs that an installation is such a group. A step is a repair step. This file
+ * also decides whether a member may be started to join its group. Pure.
  */
 
 import { sampleOn } from '../../logs/new-lines.ts';
@@ -14,7 +16,10 @@ import type { Service } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { type Proposal, servicePosition } from './proposal.ts';
 
-/** Only the last run that has logged anything counts, because the server may have left its group since an older one. */
+/**
+ * Whether the member has logged a line that matches the pattern. Only the last run that has logged anything counts,
+ * because the server may have left its group since an older one.
+ */
 const hasLogged = (cluster: Cluster, { node, unit }: InstanceState, pattern: RegExp): boolean => {
   if (unit === undefined) return false;
   const streamedLines = logLinesOn(cluster, node, unit.unit);
@@ -24,7 +29,9 @@ const hasLogged = (cluster: Cluster, { node, unit }: InstanceState, pattern: Reg
   return lines.some(({ invocation, text }) => invocation === lastRun && pattern.test(text));
 };
 
-/** Whether the checks or the ports of the service show that its members form the kind of group that needs its procedure. */
+/**
+ * Whether the checks or the ports of the service show that its members form the kind of group that needs its procedure.
+ */
 const isProvedGroup = (cluster: Cluster, { name, bootstrap, quorum, checks, ports }: Service): boolean => {
   if (bootstrap === undefined || membersOf(cluster, name).length < 2) return false;
   if (bootstrap.onlyIf === undefined) return quorum !== undefined;
@@ -34,7 +41,10 @@ const isProvedGroup = (cluster: Cluster, { name, bootstrap, quorum, checks, port
   );
 };
 
-/** A client can put any text into a server's log, so a log may lead to advice, but never proves a start safe. */
+/**
+ * Whether a member's log suggests that the service is such a group. A client can put any text into a server's log, so a
+ * log may lead to advice, but never proves a start safe.
+ */
 const isLoggedAsGroup = (cluster: Cluster, { name, bootstrap }: Service): boolean => {
   const members = membersOf(cluster, name);
   const log = bootstrap?.onlyIf?.log;
@@ -45,11 +55,14 @@ const isLoggedAsGroup = (cluster: Cluster, { name, bootstrap }: Service): boolea
   );
 };
 
-/** A member whose state is not known may run, and a bootstrap beside it would split the group. */
+/** Whether the member certainly does not run. A bootstrap beside a running member would split the group. */
 const isKnownToBeDown = ({ unit, verdict }: InstanceState): boolean =>
   unit !== undefined && !isUp(unit) && verdict !== 'unknown';
 
-/** Members that all start together may still find each other, so they get their usual time. */
+/**
+ * Whether the service is such a group, and is down on all its members. False while all of them have the verdict
+ * `starting`, because members that start together may still find each other.
+ */
 const needsBootstrap = (cluster: Cluster, service: Service): boolean => {
   if (service.bootstrap === undefined) return false;
   const members = membersOf(cluster, service.name);
@@ -73,6 +86,7 @@ export const joinSafety = (cluster: Cluster, member: InstanceState): Safety | un
   return mayJoin && isProvedGroup(cluster, service) ? safe('it joins the members that run') : undefined;
 };
 
+/** One manual step for each step of the procedure. Only the last one counts as restoring the members. */
 const procedureOf = (cluster: Cluster, service: Service): readonly Proposal[] => {
   const members = membersOf(cluster, service.name);
   const cause = cluster.causes.find(

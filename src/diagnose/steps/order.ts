@@ -1,6 +1,7 @@
 /**
  * Sorts the proposed repair steps. Steps that restore a lost quorum come first, and last resorts come last. Within each
- * group, dependencies come first, and a step that has recently been tried without success moves back. Pure.
+ * group, dependencies come first, and a step that has recently been tried without success moves back. Each proposal has
+ * a `position` in the start order of the units, and gets a penalty that orders the steps for one service. Pure.
  */
 
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
@@ -37,7 +38,10 @@ const lastFailedStart = (
   return { agoMs: hasFailed(unit) ? agoMs : 0, restarts };
 };
 
-/** While systemd keeps retrying both units, the one with clearly fewer restarts was started by hand more recently. */
+/**
+ * Whether `start` came clearly after `other`. While systemd keeps retrying both units, the one with clearly fewer
+ * restarts was started by hand more recently.
+ */
 const isMoreRecent = (start: FailedStart, other: FailedStart): boolean => {
   const areBothRetrying = start.agoMs + other.agoMs === 0;
   return areBothRetrying ? start.restarts + 1 < other.restarts : start.agoMs + SIMULTANEOUS_MS < other.agoMs;
@@ -137,6 +141,7 @@ const quorumSteps = (
 
 const RANK = { urgent: 0, normal: 1, lastResort: 2 };
 
+/** Sorts by `RANK`, then by service, penalty, position within the service, and node. */
 const sortProposals = (
   cluster: Cluster,
   proposals: readonly Proposal[],
@@ -179,7 +184,7 @@ export const orderSteps = (cluster: Cluster, proposals: readonly Proposal[]): re
       steps.findLastIndex((one) => neededSteps.includes(one)),
     ]),
   );
-  return steps.map(({ position: _position, restoredInstances: _brings, ...step }, index) => ({
+  return steps.map(({ position: _position, restoredInstances: _restored, ...step }, index) => ({
     ...step,
     regains: [...stepsByQuorum.keys()].filter((service) => regainedAt.get(service) === index),
   }));

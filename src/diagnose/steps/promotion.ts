@@ -1,8 +1,9 @@
 /**
- * Finds the data that a start may destroy in a group with asynchronous replicas. A member that starts while there is
- * no primary may become the primary, and the others then follow its copy, however old that is. An instance's `raft`
- * field holds its role in any kind of group: `leader` is a primary, `follower` a replica, and `candidate` a replica
- * without a primary. It is undefined while the member reports no role. Pure.
+ * Finds the data that a start may destroy in a group with asynchronous replicas. A member that starts while there is no
+ * primary may become the primary, and the others then follow its copy, however old that is. An instance's `raft` field
+ * holds its role in any kind of group: `leader` is a primary, `follower` a replica, and `candidate` a replica without a
+ * primary. It is undefined while the member reports no role. `fixedRole` is set where no standby takes over by itself.
+ * `safe` and `unproved` build the two kinds of result, each with its reason. Pure.
  */
 
 import { localTimeAt } from '../../facts/node-clock.ts';
@@ -101,6 +102,7 @@ const isIndependentOf = ({ cluster, member }: JoinContext, leaders: readonly Ins
   lastRoleOf(cluster, member) === 'leader' &&
   leaders.every(({ raftSinceMs = Infinity }) => raftSinceMs < lastResponseMs(cluster, member));
 
+/** Decides whether the member can start while `leaders` run, without losing data or becoming a second primary. */
 const safetyWithPrimary = (context: JoinContext, leaders: readonly InstanceState[]): Safety => {
   const { cluster, member, holdsElections } = context;
   const { service, node } = member;
@@ -125,6 +127,10 @@ const safetyWithPrimary = (context: JoinContext, leaders: readonly InstanceState
     : safe(`it follows the primary on ${primaries}`);
 };
 
+/**
+ * Decides whether the member can start while no primary runs. That is safe only if the last primary is known to lead
+ * again, or to take part in the election.
+ */
 const safetyWithoutPrimary = ({
   cluster,
   member,
@@ -153,7 +159,10 @@ const safetyWithoutPrimary = ({
   );
 };
 
-/** A standby with a fixed role neither takes over nor discards its copy, but an operator may have promoted it. */
+/**
+ * Decides whether the member can start if all others are standbys. A standby with a fixed role neither takes over nor
+ * discards its copy, but an operator may have promoted it.
+ */
 const safetyWithStandbys = ({ cluster, member, others }: JoinContext): Safety => {
   const possiblyPromoted = others.find((one) => mayHaveLedSince(cluster, member, one));
   if (possiblyPromoted !== undefined && member.fixedRole !== 'standby')
@@ -198,7 +207,10 @@ const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
   return leaders.length > 0 ? safetyWithPrimary(context, leaders) : safetyWithoutPrimary(context);
 };
 
-/** Starting a service that holds a group's leader lock, such as etcd, may let a stale replica be promoted. */
+/**
+ * Describes the writes that may be lost when a service that holds a group's leader lock, such as etcd, comes back and
+ * lets a stale replica be promoted. Undefined if there is no such risk.
+ */
 const electionHazard = (cluster: Cluster, lockService: ServiceName): string | undefined => {
   if (['ok', 'degraded'].includes(cluster.services.get(lockService)?.verdict ?? '')) return undefined;
   for (const { service } of dependentsOf(cluster.topology, lockService)) {
@@ -253,6 +265,7 @@ export const withLeadersBack = (cluster: Cluster, startedInstances: readonly Ins
   );
   if (returningLeaders.length === 0) return cluster;
   const instances = new Map(cluster.instances);
+  // Without its stopped unit, the instance counts as running (see `mayBeRunning`).
   for (const one of returningLeaders) instances.set(one.id, { ...one, raft: 'leader', unit: undefined });
   return { ...cluster, instances };
 };

@@ -24,7 +24,10 @@ export const unmetConditionStep = (
     : manualStepOn(cause, cluster, subject, `${targetPhrase(subject)}: meet ${unmetCondition}`);
 };
 
-/** cloud-init runs each module only once, so a rerun of its unit would do nothing. */
+/**
+ * The manual step for a cloud-init unit; undefined for other units. cloud-init runs each module only once, so a rerun
+ * of its unit would do nothing.
+ */
 const repeatCloudInit = (cause: Finding, cluster: Cluster, subject: Subject): Proposal | undefined =>
   subject.kind !== 'service' && isCloudInit(subjectUnit(cluster, subject)?.unit ?? '')
     ? manualStepOn(cause, cluster, subject, `cloud-init on ${subject.node}: ${CLOUD_INIT_REMEDY}`)

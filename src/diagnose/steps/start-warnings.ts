@@ -1,6 +1,7 @@
 /**
  * Finds what an operator should know before starting or restarting units, although it is no reason to refuse the
- * action: a unit that would not come back, a scheduled shutdown, or a start limit that is nearly reached. Pure.
+ * action: a unit that would not come back, a scheduled shutdown, or a start limit that is nearly reached. This file
+ * also describes the starts that systemd skips because of an unmet condition. Pure.
  */
 
 import type { Plan, SkippedUnit } from '../../model/action.ts';
@@ -116,12 +117,14 @@ export const startLimits = (
 ): ReadonlyMap<UnitName, StartLimit> => {
   if (!verbs[plan.verb].needsHealth || plan.verb === 'run') return new Map();
   const startedUnits = new Set([...plan.units, ...plan.propagatesTo, ...plan.starts]);
-  const resetUnits = new Set(plan.commands.slice(0, -1).flat());
+  // Any `reset-failed` precedes the last command, so a unit that an earlier command names is taken to be reset.
+  const earlierCommands = plan.commands.slice(0, -1);
+  const resetArguments = new Set(earlierCommands.flat());
   return new Map(
     relations
       .get(plan.target.node)
       ?.flatMap(({ unit, startLimit }) =>
-        startLimit !== undefined && startedUnits.has(unit) && !resetUnits.has(unit)
+        startLimit !== undefined && startedUnits.has(unit) && !resetArguments.has(unit)
           ? [[unit, startLimit]]
           : [],
       ),
@@ -147,6 +150,7 @@ const limitWarning = (plan: Plan, facts: ClusterFacts, nowMs: number): string | 
   return undefined;
 };
 
+/** The first warning about a start limit among these plans; usually undefined. */
 export const startLimitWarning = (
   plans: readonly Plan[],
   facts: ClusterFacts,

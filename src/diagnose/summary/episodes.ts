@@ -1,6 +1,7 @@
 /**
  * Counts the episodes of each cause from one evaluation of the cluster to the next. An episode ends when the cause's
- * subjects are healthy again. The detector for recurring faults reads the counts in the next evaluation. Pure.
+ * subjects are healthy again. The detector for recurring faults reads the counts in the next evaluation. A series holds
+ * the episodes of one cause, and has `endedMs` between two of them. Pure.
  */
 
 import { nodeTimeAt } from '../../facts/node-clock.ts';
@@ -70,7 +71,7 @@ const withEpisode = (series: FaultSeries | undefined, cause: Finding, nowMs: num
   return { ...pick(cause, 'kind', 'subjects', 'nodes', 'services', 'why'), ...recurrence };
 };
 
-/** A start is not a fault, and systemd counts the failures of units itself, so neither is counted as an episode. */
+/** Whether the cause counts as an episode. A start is no fault, and systemd counts the failures of units itself. */
 const isCounted = (cause: Finding): boolean => {
   const { isStarting, hasUnitsDown, onlyQuotesLog } = detectorOf(cause);
   // A cause that only quotes a log comes and goes as other records are chosen.

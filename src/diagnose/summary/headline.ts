@@ -23,14 +23,17 @@ import { usersImpact } from './users.ts';
 
 type HeadlineTexts = Omit<Headline, 'verdict' | 'verdictWithoutMaintenance'>;
 
-/** Counts the services that are known only by an open port or by systemd; undefined if all of them answer a health check. */
+/**
+ * Counts the services that are known only by an open port or by systemd; undefined if all of them answer a health
+ * check.
+ */
 export const checkCoverageText = (services: readonly Service[]): string | undefined => {
   const byCheck = services.filter(({ checks }) => checks.some(({ kind }) => kind !== 'tcp')).length;
   const bySystemd = services.filter(({ checks }) => checks.length === 0).length;
   const byPort = services.length - byCheck - bySystemd;
   const portOnly = services.flatMap(({ title, checks, blindSpots, limitations }) =>
     checks.flatMap(({ kind, port }) =>
-      (blindSpots || limitations) && checks[1] && kind === 'tcp' ? `${title}:${port}` : [],
+      (blindSpots || limitations) && checks.length > 1 && kind === 'tcp' ? `${title}:${port}` : [],
     ),
   );
   const note = portOnly.length === 0 ? '' : ` Only tested for an open port: ${sentenceList(portOnly)}.`;

@@ -85,8 +85,9 @@ const fieldWithRole = ({ target }: CheckFacts, wanted: BodyField['role']): strin
   fieldsOf(target.spec).find(({ role }) => role === wanted)?.name;
 
 /**
- * Stopping a member does not change the size of its group. Where the size is known only from what the members report,
- * the remaining ones go on reporting it.
+ * Sets the group size in the check's last response to the present one, if the group has unwatched members. Stopping a
+ * member does not change the size of its group. Where the size is known only from what the members report, the
+ * remaining ones go on reporting it.
  */
 const withGroupSize = (facts: CheckFacts, cluster: ClusterHealth): CheckFacts => {
   const { target, last } = facts;

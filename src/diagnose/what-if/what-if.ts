@@ -1,7 +1,8 @@
 /**
  * Forecasts what stopping an instance, a service or a node would do. The first half of the file applies the stop to a
  * copy of the observed facts and evaluates them as usual, so that the forecast agrees with the screen during a real
- * stop. The second half finds the cascade: the other units that systemd stops with the target. Pure.
+ * stop. The second half finds the cascade: the other units that systemd stops with the target. `during` is the forecast
+ * state while the target is stopped. Pure.
  */
 
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -94,7 +95,10 @@ const lostServices = (cluster: ClusterHealth): ReadonlySet<ServiceName> =>
     [...cluster.services.values()].flatMap((service) => (servesNobody(cluster, service) ? service.name : [])),
   );
 
-/** A service that needs several others goes on with a part of its work until all of them are lost. */
+/**
+ * Whether the dependent of a lost service fails, too. A service that needs several others goes on with a part of its
+ * work until all of them are lost.
+ */
 const failsWithout = (
   dependent: Dependency,
   during: ClusterHealth,
@@ -183,6 +187,7 @@ const quorumChanges = (
     };
   });
 
+/** The instances that work before the stop and are not stopped themselves, but no longer work during it. */
 const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped): readonly Loss[] =>
   [...during.instances.values()].flatMap((instance): Loss[] => {
     const previousState = before.instances.get(instance.id);
@@ -199,6 +204,7 @@ const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped
     return [{ instance: id, service, node, lostDependency: blockedBy?.service ?? service }];
   });
 
+/** The capabilities whose state changes. Both lists have the same entries in the same order. */
 const capabilityChanges = (
   before: readonly CapabilityState[],
   during: readonly CapabilityState[],

@@ -1,4 +1,6 @@
-/** Converts what operators did into rows for the events view, which lists them among the changes of the cluster. Pure. */
+/**
+ * Converts what operators did into rows for the events view, which lists them among the changes of the cluster. Pure.
+ */
 
 import type { ClusterEvent, Verdict } from '../../model/cluster.ts';
 import { splitInstanceId } from '../../model/resource-ref.ts';
@@ -9,7 +11,7 @@ export type OperatorActionEvent = ClusterEvent & { readonly action: OperatorActi
 
 export const isOperatorActionEvent = (event: ClusterEvent): event is OperatorActionEvent => 'action' in event;
 
-/** The narrowest subject that covers all targets. */
+/** Returns the narrowest subject that covers all targets. A target such as "node02" splits into an empty `node`. */
 const subjectOf = (targets: readonly string[]): ClusterEvent['subject'] => {
   const parts = targets.map(splitInstanceId);
   const [first] = parts;

@@ -9,19 +9,19 @@ import type { ClusterEvent, ClusterFacts } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { Change } from '../../model/node-changes.ts';
 
-/** `word` labels the kind of the change: "package", "reload". */
+/** A change on one or more nodes, as a row. `label` names its kind: "package", "reload". */
 export type ChangeEvent = ClusterEvent & {
   readonly change: { readonly id: string; readonly label: string; readonly nodes: readonly NodeName[] };
 };
 
-/** An event from a journal also has a field `change`, which is a string there. */
+/** True for a `ChangeEvent`. An event from a journal also has a field `change`, but that is a string. */
 export const isChange = (event: ClusterEvent): event is ChangeEvent =>
   'change' in event && typeof event.change === 'object';
 
 /** The longest pause within a burst of changed files or packages. */
 const BURST_MS = 10_000;
 /** The longest pause between two nodes that receive the same change. */
-const ROLLOUT_MS = 60_000;
+const BETWEEN_NODES_MS = 60_000;
 const NAMES_MAX = 3;
 
 const LABELS: Partial<Record<Change['kind'], string>> = {
@@ -33,7 +33,9 @@ const LABELS: Partial<Record<Change['kind'], string>> = {
 
 type Group<Item> = [Item, ...Item[]];
 
-/** Groups the items with the same key. An item starts a new group unless it `belongs` to the last group with its key. */
+/**
+ * Groups the items with the same key. An item starts a new group unless it `belongs` to the last group with its key.
+ */
 const groupRuns = <Item>(
   items: readonly Item[],
   keyOf: (item: Item) => string,
@@ -51,6 +53,7 @@ const groupRuns = <Item>(
 
 const rowText = (change: Change): string => (change.kind === 'file' ? change.path : changeText(change));
 
+/** Summarises one node's changes. Files or packages that changed in quick succession become one item. */
 const burstsOn = (node: NodeName, changes: readonly Change[]) =>
   groupRuns(
     // A start or stop with sudo already has a row as an action.
@@ -72,7 +75,7 @@ export const changeEvents = (changesByNode: ClusterFacts['changes']): readonly C
       .toSorted((a, b) => a.atMs - b.atMs),
     ({ text }) => text,
     ({ node, atMs }, previous, group) =>
-      atMs - previous.atMs <= ROLLOUT_MS && group.every((other) => other.node !== node),
+      atMs - previous.atMs <= BETWEEN_NODES_MS && group.every((other) => other.node !== node),
   )
     .map((group): ChangeEvent => {
       const [{ node, text, kind, atMs }] = group;

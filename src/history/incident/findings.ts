@@ -111,7 +111,10 @@ const mergePhases = (phases: readonly Fault[], isMain: (phase: Fault) => boolean
   }));
 };
 
-/** A symptom looks like a fault of its own if it is detected before its cause, or outlasts the cause for a moment. */
+/**
+ * True if `cause` explains all subjects of the smaller fault `symptom`, at about the same time. Such a symptom was a
+ * finding of its own only because it was detected before its cause, or outlasted it for a moment.
+ */
 const isSymptomOf = (symptom: Fault, cause: Fault): boolean => {
   const explainedSubjects = new Set([...cause.subjects, ...cause.affected]);
   return (

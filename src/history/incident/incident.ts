@@ -1,7 +1,7 @@
 /**
  * Builds the history of one incident from the states of the cluster, which are evaluated again from a recording. The
- * history holds the periods of the findings, the headlines and the lost capabilities, and the changes and actions of the
- * same time. A report is rendered from it. Pure.
+ * history holds the periods of the findings, the headlines and the lost capabilities, and the changes and actions of
+ * the same time. A report is rendered from it. Pure.
  */
 
 import { presentEffects } from '../../diagnose/impact/user-impact.ts';
@@ -66,7 +66,9 @@ export const CHANGES_BEFORE_MS = 3_600_000;
 /** Recorded states are a few seconds apart at most. A longer pause means that nothing was recorded. */
 const GAP_MS = 60_000;
 
-/** Derives how a fault ended from the last recorded state. Undefined while it lasts, or if systemd's data do not tell. */
+/**
+ * Derives how a fault ended from the last recorded state. Undefined while it lasts, or if systemd's data do not tell.
+ */
 const recoveryOf = (
   fault: Fault,
   { facts, instances }: Cluster,
@@ -112,7 +114,7 @@ export const createIncident = () => {
   const firstBootIds = new Map<NodeName, string | undefined>();
   let lastCluster: Cluster | undefined;
 
-  /** A capability whose state is unknown keeps its last known state, so that missing data do not end a loss. */
+  /** Returns the lost and degraded capabilities. An unknown one keeps its last state, so missing data end no loss. */
   const lossesIn = (cluster: Cluster): readonly Loss[] =>
     [...cluster.capabilities, ...presentEffects(cluster)].flatMap((capability) => {
       const { id, title, state, isGuess } = capability;

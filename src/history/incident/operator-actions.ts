@@ -52,13 +52,13 @@ const OUTCOME_TEXTS: Readonly<Record<string, string>> = {
   ended: 'ended',
 };
 
-/** The advice in `text` is removed, because it was meant for the operator at the time. */
+/** Builds the end of an action; undefined without a time. Advice in `text` is outdated by now, and is removed. */
 const endOf = (atMs: number | undefined, recordedOutcome = '', text = ''): OperatorAction['end'] => {
   const outcome = OUTCOME_TEXTS[recordedOutcome] ?? 'result unknown';
   return atMs === undefined ? undefined : { atMs, outcome, detail: withoutRemedy(text) || outcome };
 };
 
-/** `command` is a verb, or the name of a command from the configuration. */
+/** Returns the fields that name an action. `command` is a verb, or the name of a command from the configuration. */
 const describe = (command: string, object: string, targets: readonly string[] = [object]) => {
   const verb = isVerb(command) ? verbPhrase(command) : command;
   return { description: `${verb} ${object}`, verb, targets };
@@ -99,7 +99,9 @@ const fromRollout = ({ plan, ...rollout }: Rollout): OperatorAction => ({
 export const uniqueOperatorActions = (actions: readonly OperatorAction[]): readonly OperatorAction[] =>
   [...new Map(actions.map((action) => [action.id, action])).values()].toSorted((a, b) => a.atMs - b.atMs);
 
-/** Returns each action once, oldest first. The audit log takes precedence, because it has the operator and the reason. */
+/**
+ * Returns each action once, oldest first. The audit log takes precedence, because it has the operator and the reason.
+ */
 export const operatorActionsOf = (
   audit: readonly AuditEntry[],
   actions: readonly Action[],

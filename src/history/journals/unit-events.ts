@@ -45,7 +45,8 @@ const MEANINGS: Readonly<
 const SAME_END_MS = 2000;
 
 /**
- * The subject is the instance that the unit belongs to, or else the node. The text names the unit if that is ambiguous.
+ * Returns the subject and the texts of an event. The subject is the unit's instance, or else the node. The texts name
+ * the unit unless the subject implies it.
  */
 const describe = (unit: UnitName | undefined, text: string, { services, node }: JournalSource) => {
   const service = services.find(
@@ -93,6 +94,7 @@ export const unitEvents = (
     const event: JournalEvent = {
       ...describe(unit, withFailureDetail(text, change, exit), source),
       // The node's own timestamp identifies the event, even if the correction of its clock changes later.
+      // It is negated, because the console numbers its own events from 1 upwards.
       seq: -atUs,
       atMs,
       from: undefined,

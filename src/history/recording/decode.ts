@@ -94,6 +94,7 @@ const parseHeader = (line: string): unknown => {
   return value;
 };
 
+/** Rebuilds the facts. The stored checks are in the order of `targets`, and refer to their results by index. */
 const decodeFacts = (
   storedFacts: StoredFacts,
   targets: readonly CheckTarget[],
@@ -241,7 +242,10 @@ const createObservationReader = (
   };
 };
 
-/** Decodes the header and the initial state. This function and the returned ones throw `UnreadableRecording` on bad input. */
+/**
+ * Decodes the header and the initial state. This function and the returned ones throw `UnreadableRecording` on bad
+ * input.
+ */
 export const createFileDecoder = ([headerLine = '', stateLine = '']: readonly string[]) => {
   const { topology, inventory, options, ...zone } = validateShape(
     headerSchema,
@@ -323,6 +327,7 @@ const TIME_PREFIX = /^\{"t":(\d+(?:\.\d+)?)[,}]/u;
 /** Returns the time of a moment without parsing the whole line; `NaN` if the line is not a moment. */
 export const timeIn = (line: string): number => Number(TIME_PREFIX.exec(line)?.[1]);
 
+/** Returns the time of each moment in a file. The first two lines are the header and the initial state. */
 export const timesIn = (lines: readonly string[]): readonly number[] =>
   lines
     .slice(2)

@@ -59,7 +59,7 @@ const INSTANCE_FIELDS = [
 ] as const;
 type InstanceMemory = Pick<InstanceState, (typeof INSTANCE_FIELDS)[number]>;
 
-/** Returns `before` if nothing has changed, which `deltaOf` then skips. */
+/** Picks the fields of an instance that the next evaluation reads. Reuses an equal `before`, which `deltaOf` skips. */
 const instanceMemory = (state: InstanceState, before: InstanceMemory | undefined): InstanceMemory =>
   before && INSTANCE_FIELDS.every((name) => before[name] === state[name])
     ? before
@@ -97,6 +97,7 @@ const PASSES_KEPT = 4;
 const toJson = (value: unknown): string =>
   JSON.stringify(value, (_, inner: unknown) => (inner instanceof Map ? [...inner] : inner));
 
+/** Converts a check's facts to their stored form, in which the fields refer to a list of distinct results by index. */
 const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {
   const results: ProbeResult[] = [];
   const indexes: Partial<Record<(typeof RESULT_FIELDS)[number], number>> = {};
@@ -188,6 +189,7 @@ const driftIfRepeated = (before: NodeUnits, snapshot: NodeUnits): number | undef
   return deltaOf(before, { ...snapshot, ...previousTimes, units }) === undefined ? driftUs : undefined;
 };
 
+/** Returns the action as it is recorded, with its `storedMessage` in place of a message that may quote output. */
 const withoutOutput = ({ storedMessage, ...action }: Action): Action => ({
   ...action,
   message: storedMessage ?? action.message,

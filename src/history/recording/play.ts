@@ -8,6 +8,7 @@ import { applyStoredRollouts, type Moment, type RecordedConsoleState } from './m
 
 const EVENTS_KEPT = 1000;
 
+/** Applies a moment's record of the console's lag: undefined keeps the previous lag, and null removes it. */
 const withLag = (options: EvaluationOptions, lag: DecodedMoment['lag']): EvaluationOptions => {
   if (lag === undefined) return options;
   const { lag: _, ...otherOptions } = options;
@@ -35,15 +36,17 @@ const advance = (state: RecordedConsoleState, moments: readonly DecodedMoment[])
 
 /**
  * Yields the moments of one file from `fromMs` on, oldest first. Earlier moments are not evaluated, because the file
- * stores what each evaluation passes to the next. Throws `Unreadable` at the first bad line; the moments before it are
- * valid.
+ * stores what each evaluation passes to the next. Throws `UnreadableRecording` at the first bad line; the moments
+ * before it are valid.
  */
 export function* momentsOf(
   lines: readonly string[],
   fromMs: number = Number.NEGATIVE_INFINITY,
 ): Generator<Moment> {
   const { start, read, previousEvaluation } = createFileDecoder(lines);
+  // The first two lines are the header and the initial state.
   const momentLines = lines.slice(2);
+  // A damaged line has the time NaN. The negated comparison stops at it, whereas `>=` would skip it.
   const firstIndex = momentLines.findIndex((line) => !(timeIn(line) < fromMs));
   if (firstIndex === -1) return;
   let state = start;

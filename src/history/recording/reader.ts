@@ -1,4 +1,8 @@
-/** Opens the files of a recording and finds its moments. The files may be truncated, damaged or foreign. */
+/**
+ * Opens the files of a recording, which may be truncated, damaged or foreign, and finds its moments. A moment is one
+ * evaluation of the cluster. A writer is a console that has recorded. Several may have run at once, so each file is
+ * read only for its spans: the periods for which it is the chosen source.
+ */
 import { basename } from 'node:path';
 import type { ClusterEvent } from '../../model/cluster.ts';
 import { changesIn, lastChangeBefore, timesIn } from './decode.ts';
@@ -37,7 +41,9 @@ export type Recording = {
   readonly at: (atMs: number) => Promise<Moment | undefined>;
   /** The changes until this time, newest first. */
   readonly changesNewestFirst: (atMs: number) => AsyncGenerator<ClusterEvent>;
-  /** Yields the changes in the range, oldest first. This is much faster than `moments`, because nothing is evaluated. */
+  /**
+   * Yields the changes in the range, oldest first. This is much faster than `moments`, because nothing is evaluated.
+   */
   readonly changes: (range?: Range) => AsyncGenerator<ClusterEvent>;
 };
 
@@ -59,8 +65,8 @@ export type OpenOptions = {
 };
 
 /**
- * Opens these files, or all files of these directories. Throws `UnreadableRecording` with the reason if none of them can be read,
- * or if they belong to several clusters.
+ * Opens these files, or all files of these directories. Throws `UnreadableRecording` with the reason if none of them
+ * can be read, or if they belong to several clusters.
  */
 export const openRecording = async (
   paths: readonly string[],

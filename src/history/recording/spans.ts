@@ -61,7 +61,7 @@ export type Span = {
 type FileSummary = ReturnType<typeof ownerOf> & { readonly size: number; readonly endMs: number };
 
 /**
- * Caches the ending of each console's last file, by path. A host with many operators has hundreds of such files, and
+ * Caches the summary of each console's last file, by path. A host with many operators has hundreds of such files, and
  * most of them never change again.
  */
 export type FileSummaryCache = Map<string, FileSummary>;

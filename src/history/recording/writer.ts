@@ -53,7 +53,7 @@ type OpenFile = {
 
 /** The recorder's state while the disk is full. */
 type FullDiskState = {
-  /** Nothing was deleted, or it did not help. */
+  /** Deleting old files was impossible or did not help, and the operator was told that recording waits. */
   isWaiting: boolean;
   hasRoom: boolean;
   /** The monotonic time of the next check for free space. */
@@ -93,7 +93,7 @@ export const createRecorder = (options: RecorderOptions) => {
     return lastFileNumber;
   };
 
-  /** Deletes old recordings only once. If the disk is full again right away, something else is filling it. */
+  /** Deletes the oldest recordings the first time. If that does not help, or the disk fills again, waits for space. */
   const handleFullDisk = async (): Promise<void> => {
     const isFirst = fullDisk === undefined;
     fullDisk ??= { isWaiting: false, hasRoom: false, nextCheckAtMs: 0 };
@@ -107,7 +107,7 @@ export const createRecorder = (options: RecorderOptions) => {
       onNotice('the disk is full: recording waits until there is space');
     }
   };
-  /** Shared, because two files can hit the full disk at once: the one that is being closed, and the next. */
+  /** The running `handleFullDisk`. It is shared, because the closing file and the next one can both hit a full disk. */
   let cleanup: Promise<void> | undefined;
   const makeRoom = (): Promise<void> => {
     cleanup ??= handleFullDisk().finally(() => {
@@ -116,7 +116,10 @@ export const createRecorder = (options: RecorderOptions) => {
     return cleanup;
   };
 
-  /** True if nothing can be written now. */
+  /**
+   * True if nothing can be written now. Also polls for free space, and clears `fullDisk` once a new file has been
+   * written for `DISK_CHECK_MS` without an error.
+   */
   const isFull = (): boolean => {
     if (fullDisk === undefined) return false;
     if (file !== undefined) {

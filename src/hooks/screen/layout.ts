@@ -18,7 +18,7 @@ export type Frame = Size & {
 /** The height of the header while it has no problem to report. */
 const QUIET_HEADER_ROWS = 2;
 
-/** The full header grows with the terminal. A single host needs one row less than a cluster. */
+/** Returns the height of the header during a problem. It grows with the terminal, and one host needs a row less. */
 const fullHeaderRows = (terminalRows: number, isOneHost: boolean): number => {
   if (terminalRows < 20) return 4;
   const clusterRows = terminalRows < 32 ? 6 : 7;

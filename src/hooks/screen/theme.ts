@@ -13,7 +13,10 @@ import {
   SELECTED,
 } from './palettes.ts';
 
-/** `mono`: bold, dim and inverse but no colour (NO_COLOR). `none`: no attribute at all (a terminal not known to have any). */
+/**
+ * `mono`: bold, dim and inverse but no colour (NO_COLOR). `none`: no attribute at all (a terminal not known to have
+ * any).
+ */
 export type ColorMode = 'truecolor' | '256' | '16' | 'mono' | 'none';
 
 export type ThemeOptions = {
@@ -164,7 +167,7 @@ const hasExactColors = (mode: ColorMode): boolean => mode === 'truecolor' || mod
 const colorIn = (mode: ColorMode, [hex, index]: Color, basic?: string): string | undefined =>
   ({ truecolor: hex, '256': `ansi256(${index})`, '16': basic, mono: undefined, none: undefined })[mode];
 
-/** With 16 colours, a background is drawn as inverse text, as only the terminal knows which colours contrast. */
+/** Returns the style of a banner. With 16 colours it is inverse text, as only the terminal knows what contrasts. */
 const backgroundStyle = (mode: ColorMode, { background, text, basic }: BannerColors): TextStyle =>
   hasExactColors(mode)
     ? { backgroundColor: colorIn(mode, background), color: colorIn(mode, text), bold: true }
@@ -187,7 +190,7 @@ const styleOf = (
 const stylesBy = (style: (spec: ToneSpec) => TextStyle): Styles =>
   Object.fromEntries(Object.entries(TONE_SPECS).map(([tone, spec]) => [tone, style(spec)])) as Styles;
 
-/** The selected row keeps the colours of its verdicts where the terminal has enough of them. */
+/** Returns the styles of text on a bar. Tones keep their colours only on the cursor, with 256 colours or more. */
 const barStyles = (mode: ColorMode, palette: Palette, tone: BarTone): Styles => {
   if (tone !== 'cursor' || !hasExactColors(mode)) {
     const bar = styleOf(mode, palette, TONE_SPECS[tone]);

@@ -8,7 +8,9 @@ import { countOf, INTERVAL_MS } from '../request-history.ts';
 
 /** All times are ms. Those of the log are on the node's wall clock, and 0 where a line has none. */
 export type Reading = {
-  /** `new`: written since the last reading. `latest`: the end of a log at its first reading. `past`: an older sample. */
+  /**
+   * `new`: written since the last reading. `latest`: the end of a log at its first reading. `past`: an older sample.
+   */
   readonly age: 'new' | 'latest' | 'past';
   readonly requests: readonly { readonly loggedMs: number; readonly count: number }[];
   /** The time of the last line if that is a request. */

@@ -106,7 +106,7 @@ const mergeNeighbours = (tokens: readonly Token[]): readonly Token[] => {
     : result;
 };
 
-/** A request line without quotes around it is three words. */
+/** Splits a request line without quotes around it into its three words: method, path and protocol. */
 const withSplitRequest = (tokens: readonly Token[]): readonly Token[] =>
   tokens.flatMap((token, at): readonly Token[] => {
     const isBare = isField(token) && token.role === 'request' && /^ /u.test(`${tokens[at + 1] ?? ''}`);
@@ -123,7 +123,9 @@ const withRankedDurations = (tokens: readonly Token[]): readonly Token[] => {
   });
 };
 
-/** The format without its optional fields, and with each group of them as one text. */
+/**
+ * Returns two variants of a format with optional fields: one without them, and one with each group of them as one text.
+ */
 const variantsOf = (tokens: readonly Token[]): readonly (readonly Token[])[] => {
   const isOptional = (token: Token | undefined): boolean => isField(token) && token.isOptional === true;
   if (!tokens.some(isOptional)) return [tokens];

@@ -122,7 +122,9 @@ const HAPROXY: FieldTable = [
   [/^/u, WORD],
 ];
 
-/** `%{+Q}r` puts quotes around one field, and `%{+Q}o` around all that follow. Only those that may hold spaces matter. */
+/**
+ * `%{+Q}r` puts quotes around one field, and `%{+Q}o` around all that follow. Only those that may hold spaces matter.
+ */
 const haproxyTokens = (format: string): readonly Token[] => {
   let quotesAll = false;
   const pattern = /%(?:\([^)]{0,100}\))?(?:\{([^}]{0,40})\})?(\[[^\]]{0,400}\]|[A-Za-z]+|%)/gu;

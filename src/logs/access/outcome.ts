@@ -59,7 +59,9 @@ export const classify = (result: LoggedResult, rules: readonly OutcomeRule[]): C
     : { kind: 'counted', outcome: rule.outcome };
 };
 
-/** Whether the server has failed the request: with an error, by breaking off, or by not answering until the client left. */
+/**
+ * Whether the server has failed the request: with an error, by breaking off, or by not answering until the client left.
+ */
 export const isServerError = (outcome: string): boolean =>
   outcome.startsWith('5') || outcome === 'abandoned' || outcome === 'cut';
 

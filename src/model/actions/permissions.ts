@@ -21,7 +21,11 @@ export const rightsCommand = (verb: Verb, unit: UnitName): readonly string[] => 
 /** The verbs whose sudo rights are checked in advance. */
 export const PRECHECKED_VERBS: readonly Verb[] = VERBS.filter((verb) => !verbs[verb].skipsRightsCheck);
 
+/** The key of a command in `rights.may`, which holds sudo's answers. */
 export const rightsKey = (argv: readonly string[]): string => argv.join(' ');
+
+/** The start that the keys of a verb have in common: its command without the unit. */
+const keyPrefixOf = (verb: Verb): string => rightsKey(rightsCommand(verb, ''));
 
 /** Whether the account may run none of the commands that the console uses. */
 export const hasNoRights = (rights: NodeRights): boolean =>
@@ -55,6 +59,7 @@ export const resettableUnitGroups = (
   if (units.length === 0) return [];
   const mayReset = (unit: UnitName): boolean | undefined =>
     rights?.by === 'sudo' ? mayRun(rights, rightsCommand('reset-failed', unit)) : undefined;
+  // Unknown rights count as allowed: the command is simply tried.
   if (mayReset(ANY_UNIT) !== false) return [units];
   return units.filter((unit) => mayReset(unit) === true).map((unit) => [unit]);
 };
@@ -107,7 +112,7 @@ export const polkitWarning = (node: NodeName, rights: NodeRights | undefined): s
 /** Whether the verb is allowed on `unit` or, without one, on at least one unit. Undefined if that was not checked. */
 const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
   if (unit !== undefined) return mayRun(rights, rightsCommand(verb, unit));
-  const prefix = rightsKey(rightsCommand(verb, ''));
+  const prefix = keyPrefixOf(verb);
   const permissions = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(prefix) ? [allowed] : []));
   return permissions.length === 0 ? undefined : permissions.some(Boolean);
 };
@@ -145,7 +150,7 @@ export const rightsText = (rights: NodeRights): string => {
 
 /** Returns sudo's answers for the verb on single units; `[true]` if the verb is allowed on every unit. */
 const permissionsPerUnit = (rights: SudoRights, verb: Verb): readonly boolean[] => {
-  const prefix = rightsKey(rightsCommand(verb, ''));
+  const prefix = keyPrefixOf(verb);
   const anyUnitKey = `${prefix}${ANY_UNIT}`;
   if (rights.may.get(anyUnitKey) === true) return [true];
   return [...rights.may].flatMap(([key, allowed]) =>

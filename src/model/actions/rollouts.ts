@@ -1,7 +1,7 @@
 /**
  * Converts between a single action and a rollout of one, and maintains the list of rollouts that a console knows,
  * newest first. That list holds every action: a step of a longer rollout is filed under that step, and any other action
- * is a rollout of one.
+ * is a rollout of one. A rollout is what the operator confirms, and has one step for each target.
  */
 
 import type { Action, Plan } from '../action.ts';

@@ -75,7 +75,9 @@ const LOOKAHEAD_CHARS = 4096;
 const applyRules = (text: string, { hint, patterns }: Rules): string =>
   hint.test(text) ? patterns.reduce((redacted, pattern) => redacted.replace(pattern, '$1***'), text) : text;
 
-/** Like `redact`, but keeps a random value that has no name. Use it for a value that is compared, such as a leader's ID. */
+/**
+ * Like `redact`, but keeps a random value that has no name. Use it for a value that is compared, such as a leader's ID.
+ */
 export const redactByContext = (text: string, keptChars: number): string =>
   redactNamed(BY_POSITION.reduce(applyRules, text.slice(0, keptChars + LOOKAHEAD_CHARS)));
 

@@ -1,4 +1,4 @@
-/** Quotes words for a POSIX shell, so that text never becomes code on a node. */
+/** Builds command lines for nodes and for the operator, quoted for a POSIX shell so that text never becomes code. */
 
 /** The pseudo ssh target of the host that the console runs on. Commands for it run without ssh. */
 export const THIS_HOST = 'this-host';
@@ -43,7 +43,7 @@ type SshRoute = { readonly name: string; readonly ssh?: string; readonly sshOpti
 /**
  * The command that an operator types on the jump host to run `argv` on a node as the console does. It leaves out
  * settings that only the console needs (its sockets, its timeouts). The words are quoted for the node's shell and, if
- * needed, again for the local shell.
+ * needed, again for the local shell. An empty `argv` gives a prefix, to which the caller appends a quoted script.
  */
 export const sshCommandLine = (
   { name, ssh: target = name, sshOptions = [] }: SshRoute,

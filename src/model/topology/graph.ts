@@ -63,7 +63,10 @@ export type DependencyNode = {
 export const serviceByName = (topology: Topology, name: ServiceName): Service | undefined =>
   topology.services.find((service) => service.name === name);
 
-/** Several services may share a unit name. If the node is known, pass the result of `topologyOn` as `topology`. */
+/**
+ * The first service that has this unit. Several services may share a unit name. If the node is known, pass the result
+ * of `topologyOn` as `topology`.
+ */
 export const serviceByUnit = (topology: Topology, unit: UnitName): Service | undefined =>
   topology.services.find((service) => hasUnit(service, unit));
 
@@ -215,7 +218,10 @@ export const startedAfter = (topology: Topology, name: ServiceName): ReadonlySet
  * is one, else under one that it wants; among several, under the deepest. Siblings and roots keep the topology's order.
  */
 export const dependencyForest = (topology: Topology): DependencyNode[] => {
-  const placed = new Map<ServiceName, { depth: number; parent?: Dependency; also: readonly Dependency[] }>();
+  const placed = new Map<
+    ServiceName,
+    { depth: number; parent?: Dependency; otherDependencies: readonly Dependency[] }
+  >();
   const place = (name: ServiceName): void => {
     const dependencies = dependenciesOf(topology, name);
     const depthOf = (dependency: Dependency): number => placed.get(dependency.service)?.depth ?? -1;
@@ -226,7 +232,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
     placed.set(name, {
       depth: parent === undefined ? 0 : depthOf(parent) + 1,
       parent,
-      also: dependencies.filter((dependency) => dependency !== parent),
+      otherDependencies: dependencies.filter((dependency) => dependency !== parent),
     });
   };
 
@@ -249,7 +255,7 @@ export const dependencyForest = (topology: Topology): DependencyNode[] => {
       return {
         service: child,
         edge: entry.parent?.by,
-        otherDependencies: entry.also,
+        otherDependencies: entry.otherDependencies,
         children: childrenOf(child),
       };
     });

@@ -25,7 +25,7 @@ export type Placement = {
 export type ServicePlacements = {
   readonly placements: readonly Placement[];
   readonly ids: readonly InstanceId[];
-  /** By node index: the index in `places` of the instance on that node. */
+  /** By node index: the index in `placements` of the instance on that node. */
   readonly slots: readonly (number | undefined)[];
 };
 
@@ -37,28 +37,28 @@ export type Placements = {
   readonly byNode: readonly (readonly Placement[])[];
 };
 
-const cache = new WeakMap<Inventory, { readonly topology: Topology; readonly places: Placements }>();
+const cache = new WeakMap<Inventory, { readonly topology: Topology; readonly placements: Placements }>();
 
 const buildPlacements = (topology: Topology, inventory: Inventory): Placements => {
   const all: Placement[] = [];
   const byService = new Map<ServiceName, ServicePlacements>();
   for (const service of topology.services) {
     const placements: Placement[] = [];
-    const slots = inventory.nodes.map(({ name: node, services }, at) => {
+    const slots = inventory.nodes.map(({ name: node, services }, nodeIndex) => {
       if (!services.includes(service.name)) return undefined;
       const id = instanceId(service.name, node);
       const checks = checksOn(service, node).map((spec) => checkId(id, spec.id));
       const slot = placements.length;
-      placements.push({ id, service, node, checks, index: all.length + slot, nodeIndex: at });
+      placements.push({ id, service, node, checks, index: all.length + slot, nodeIndex });
       return slot;
     });
     all.push(...placements);
     byService.set(service.name, { placements, ids: placements.map(({ id }) => id), slots });
   }
   const byNodeIndex = Map.groupBy(all, ({ nodeIndex }) => nodeIndex);
-  const byNode = inventory.nodes.map(({ services }, at) => {
+  const byNode = inventory.nodes.map(({ services }, nodeIndex) => {
     const order = new Map(services.map((name, index) => [name, index]));
-    const nodePlacements = byNodeIndex.get(at) ?? [];
+    const nodePlacements = byNodeIndex.get(nodeIndex) ?? [];
     return nodePlacements.toSorted(
       (a, b) => (order.get(a.service.name) ?? 0) - (order.get(b.service.name) ?? 0),
     );
@@ -69,9 +69,9 @@ const buildPlacements = (topology: Topology, inventory: Inventory): Placements =
 /** Returns the same object for the same topology and inventory. */
 export const placementsOf = (topology: Topology, inventory: Inventory): Placements => {
   const cached = cache.get(inventory);
-  if (cached?.topology === topology) return cached.places;
+  if (cached?.topology === topology) return cached.placements;
   const placements = buildPlacements(topology, inventory);
-  cache.set(inventory, { topology, places: placements });
+  cache.set(inventory, { topology, placements });
   return placements;
 };
 

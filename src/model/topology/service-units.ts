@@ -4,7 +4,7 @@ import type { NodeUnits, UnitFacts } from '../observation.ts';
 import type { Service, Step, UnitName } from '../topology.ts';
 import { unitIn } from '../unit-state.ts';
 
-/** A unit name, or a pattern for the instances of a template. */
+/** A service or a first-boot step. Each of its units is a name, or a pattern for the instances of a template. */
 type UnitOwner = { readonly unit: UnitName; readonly moreUnits?: readonly UnitName[] };
 
 /** The text that may stand for the `*`. The names come from nodes and are used in commands. */

@@ -56,6 +56,7 @@ export const readCommand = (
   };
 };
 
+/** Distinguishes a command that was not sent, could not run or hung from one that ended, whose output is checked. */
 const outcomeOf = (spec: Spec, result: RunResult, timeoutMs: number): ProbeOutcome => {
   const hungOutcome = failedOutcome('hung', `${spec.run[0]} did not end within ${timeoutMs / 1000} s`);
   const isLate = result.durationMs >= timeoutMs;

@@ -127,6 +127,7 @@ const errorOf = ({ kind, detail, remedy, atJump }: SshFailure): Error => {
 
 const CONNECTING = errorOf({ kind: 'busy', detail: 'ssh is still connecting', remedy: '' });
 
+/** Connects through an ssh forward. While ssh is not up, `refusal` says so, so that a timeout is blamed on ssh. */
 const connectFromNode = (
   route: SshForwarder,
   { host, port, needsSocket, onReached, onFailed }: TcpConnectOptions,

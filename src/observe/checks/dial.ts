@@ -62,7 +62,10 @@ const readKnownCas = (): string[] => [
 export const usesTls = (spec: CheckSpec): boolean =>
   spec.kind === 'https' || ((spec.kind === 'grpc' || spec.kind === 'tcp') && spec.tls === true);
 
-/** Before TLS 1.3, the list of curves must also contain that of the server's certificate. */
+/**
+ * Whether later handshakes may offer only X25519. That needs TLS 1.3, because in earlier versions the list of curves
+ * must also contain that of the server's certificate.
+ */
 const hasNegotiatedX25519 = (socket: TLSSocket): boolean => {
   const key = socket.getEphemeralKeyInfo() ?? {};
   return socket.getProtocol() === 'TLSv1.3' && 'name' in key && String(key.name).startsWith('X25519');
@@ -77,7 +80,10 @@ export type DiallerOptions = {
 
 export type Dialler = ReturnType<typeof createDialler>;
 
-/** All connections that present the same certificates share one SecureContext. */
+/**
+ * Creates the dialler, which opens the connections of all checks. All connections that present the same certificates
+ * share one SecureContext.
+ */
 export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptions) => {
   const { insecure } = tls;
   const contextsByCurve = {
@@ -89,12 +95,16 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
    * that once its server has negotiated X25519. After an unfinished handshake, the check keeps the default for good.
    */
   const curveByCheck = new Map<CheckId, keyof typeof contextsByCurve>();
-  /** A check that sends a secret keeps the stronger key exchange, and an entry point gets a browser's settings. */
+  /**
+   * Whether the check may use the cheaper key exchange. A check that sends a secret keeps the stronger key exchange,
+   * and an entry point gets a browser's settings.
+   */
   const mayUseX25519 = ({ service, spec }: CheckTarget): boolean =>
     service !== ENTRY_POINT_SERVICE &&
     !credentials?.has(service) &&
     !tls.cert &&
     !('path' in spec && spec.path.includes('?'));
+  /** Returns the cached TLS context for the check's certificates and curves. Throws if they cannot be used. */
   const secureContext = ({ id, service }: CheckTarget): SecureContext => {
     const ecdhCurve = curveByCheck.get(id) ?? 'auto';
     const contexts = contextsByCurve[ecdhCurve];
@@ -126,8 +136,8 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
   };
 
   /**
-   * Starts to connect, and later calls `onEnd` once, unless the attempt is stopped. Throws if the configured certificates
-   * cannot be used.
+   * Starts to connect, and later calls `onEnd` once, unless the attempt is stopped. Throws if the configured
+   * certificates cannot be used.
    */
   const dial = (target: CheckTarget, onEnd: (end: Socket | Error) => void): DialAttempt => {
     const { spec, host, port, serverName } = target;
@@ -163,6 +173,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
       });
       trackSocket(socket);
       const curve = curveByCheck.get(target.id);
+      // Reset to the default in advance. Only a finished handshake selects X25519 again.
       if (curve !== undefined) curveByCheck.set(target.id, 'auto');
 
       const endHandshake = (error?: Error): void => {

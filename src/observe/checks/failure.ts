@@ -42,8 +42,8 @@ export const failedOutcome = (kind: ProbeFailureKind, detail: string) => ({
 });
 
 /**
- * Returns the result of `read`, or the failure `internal-error` if it throws. With `mayBeSlow`, exceeding the time limit of
- * `tryRead` is such a failure too. `read` must have no side effects.
+ * Returns the result of `read`, or the failure `internal-error` if it throws. With `mayBeSlow`, exceeding the time
+ * limit of `tryRead` is such a failure too. `read` must have no side effects.
  */
 export const readOrFail = <T>(
   read: () => T,
@@ -150,7 +150,7 @@ const messageOf = (error: unknown): string => {
   return error instanceof Error ? error.message : textOf(error);
 };
 
-/** Any value can be thrown, even one that cannot be converted to text, such as an object without a prototype. */
+/** Converts a thrown value to text, even if `String` fails on it, as on an object without a prototype. */
 const textOf = (thrown: unknown): string => {
   try {
     return String(thrown);
@@ -164,7 +164,8 @@ export const failureOf = (error: unknown): ProbeFailure => {
   const code = keyOf(codeOf(error) || (error instanceof AggregateError ? codeOf(error.errors[0]) : ''));
   const entry = Object.hasOwn(FAILURES_BY_CODE, code) ? FAILURES_BY_CODE[code] : undefined;
   const [kind, message] = entry ?? (['protocol'] as const);
-  // undici reports an unrequested status 100 or 101 with the same code as a closed connection; only the message differs.
+  // undici reports an unrequested status 100 or 101 with the same code as a closed connection; only the message
+  // differs.
   const isUnrequested = error instanceof Error && /^bad (?:response|upgrade)$/u.test(error.message);
   const text = isUnrequested ? 'answers with 100 or 101, which was not asked for' : message;
   return probeFailure(kind, text ?? (messageOf(error) || code || 'failed without a reason'));

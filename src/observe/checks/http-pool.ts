@@ -29,7 +29,10 @@ const keyOf = ({ id, via, host, port, serverName }: CheckTarget): string =>
 
 export const serverOf = ({ node, port }: CheckTarget): string => `${node}:${port}`;
 
-/** Proxies reject a Host header that differs from the TLS server name. The dialler still connects to `host`. */
+/**
+ * Returns the origin of the check's URL, which determines its Host header. Proxies reject a Host header that differs
+ * from the TLS server name. The dialler still connects to `host`.
+ */
 export const originOf = ({ spec, serverName, port }: CheckTarget): string => {
   // An admin port on loopback rejects any other Host, against DNS rebinding. `spec.site` sets the Host explicitly.
   const name = !usesTls(spec) && spec.host === '127.0.0.1' && !spec.site ? spec.host : serverName;
@@ -37,7 +40,10 @@ export const originOf = ({ spec, serverName, port }: CheckTarget): string => {
   return `${usesTls(spec) ? 'https' : 'http'}://${hostPort(name.replace(/%.*/, ''), port)}`;
 };
 
-/** A probe takes a channel or opens one. It releases the channel after a success, and drops it after a failure. */
+/**
+ * Creates an empty pool. A probe takes a channel or opens one. It releases the channel after a success, and drops it
+ * after a failure.
+ */
 export const createChannelPool = (
   dialler: Dialler,
   { tls, clock }: Pick<DiallerOptions, 'tls' | 'clock'>,
@@ -79,6 +85,7 @@ export const createChannelPool = (
     await channel.client.destroy();
   };
 
+  /** Removes the check's idle channel from the pool and returns it; undefined if there is no usable one. */
   const take = (target: CheckTarget): Channel | undefined => {
     const key = keyOf(target);
     const channel = idleChannels.get(key);
@@ -90,6 +97,7 @@ export const createChannelPool = (
     return undefined;
   };
 
+  /** Keeps the channel for the next probe. Closes it if the check already has one, or its server is serial. */
   const release = (channel: Channel): void => {
     if (!openChannels.has(channel)) return;
     if (idleChannels.has(channel.key) || serialServers.has(channel.server)) void drop(channel);

@@ -47,17 +47,22 @@ const MAX_FILTERED_LINES = 100;
 
 const utf8 = new TextDecoder('utf-8');
 
-/** A field that the check names is compared between nodes, so a random ID in it must stay. */
+/** Sanitises a field that the check names. Random IDs are kept, because the field is compared between nodes. */
 const sanitiseCheckedField = (text: string): string =>
   sanitiseLine(redactByContext(text, FIELD_CHARS), FIELD_CHARS);
 
 const sanitiseOtherField = (name: string, text: string): string =>
   isSecretField(name, text) ? '***' : sanitiseMessage(text, FIELD_CHARS);
 
-/** `otherName` is the name of the field, if the check does not ask for it. */
-const toScalar = (value: unknown, otherName?: string): JsonScalar | undefined => {
+/**
+ * Returns a sanitised scalar; undefined for an object or array. `uncheckedName` is the name of the field, if the check
+ * does not ask for it.
+ */
+const toScalar = (value: unknown, uncheckedName?: string): JsonScalar | undefined => {
   if (typeof value === 'string')
-    return otherName === undefined ? sanitiseCheckedField(value) : sanitiseOtherField(otherName, value);
+    return uncheckedName === undefined
+      ? sanitiseCheckedField(value)
+      : sanitiseOtherField(uncheckedName, value);
   // 1e999 parses to Infinity, which JSON cannot represent.
   if (typeof value === 'number') return Number.isFinite(value) ? value : String(value);
   return typeof value === 'boolean' || value === null ? value : undefined;
@@ -131,6 +136,7 @@ export const filterMetricLines = (rules: BodyRules, bytes: Uint8Array): Buffer =
       const end = body.indexOf('\n', offset + 1);
       lines.set(offset, body.subarray(offset, end === -1 ? undefined : end));
     }
+  // Each line was found with the line feed before it, so the first byte is removed.
   return lines.size === 0 ? body : Buffer.concat([...lines.values()]).subarray(1);
 };
 
@@ -189,6 +195,10 @@ export const extractFieldValues = (
   return samples.length === 0 ? undefined : Object.fromEntries(samples);
 };
 
+/**
+ * Returns the samples of the metric `name` whose value is not `equals`. The label `by` groups the samples, and with
+ * `any`, one expected value satisfies its whole group.
+ */
 const failingSamples = (text: string, { name, by, equals, any }: SamplesRule): readonly Sample[] => {
   const samples = [...samplesOf(text, name)];
   const isExpected = ({ value }: Sample): boolean => value === equals;
@@ -239,7 +249,9 @@ const serverStates = (text: string, rule: SamplesRule, backend: string): string 
   return counts.size === 0 ? '' : ` (${[...counts].map(([state, n]) => `${n} ${state}`).join(', ')})`;
 };
 
-/** The servers that are not up come first, so that the limit hides none of them. */
+/**
+ * Returns at most `SERVERS_KEPT` servers. The servers that are not up come first, so that the limit hides none of them.
+ */
 const keptServers = (text: string, rule: SamplesRule): readonly BackendServer[] =>
   serversIn(text, rule)
     .toSorted((a, b) => Number(a.state === 'UP') - Number(b.state === 'UP'))

@@ -121,7 +121,7 @@ const lastReplies = new WeakMap<CheckTarget, { readonly reply: HttpReply; readon
 const isSameReply = ({ body, ...head }: HttpReply, { body: otherBody, ...otherHead }: HttpReply): boolean =>
   Buffer.compare(body, otherBody) === 0 && reuseIfEqual(head, otherHead) === head;
 
-/** Most replies equal the previous one. They reuse its outcome object, so that they are not parsed again. */
+/** Like `parseReply`, but returns the previous outcome object if the reply is unchanged, as most are. */
 const parseReplyCached = (
   target: CheckTarget,
   spec: ExchangeSpec,
@@ -171,6 +171,7 @@ const wasAcceptedWithoutResponse = (result: ProbeResult): boolean =>
   result.phases.connectMs !== undefined &&
   result.phases.firstByteMs === undefined;
 
+/** The error codes of a request on a kept connection that the server has closed. */
 const STALE_CODES = new Set(['UND_ERR_SOCKET', 'ECONNRESET', 'EPIPE']);
 
 type Headers = Readonly<Record<string, string | string[] | undefined>>;
@@ -251,8 +252,8 @@ export const createHttpProbe = (
       let channel = initialChannel;
       const initialConnection = channel.connection;
       let hasEnded = false;
-      // These times come from `clock.served()`, which pauses while this process cannot run. Our own delays therefore do
-      // not count as the server's latency.
+      // These times come from `clock.activeMs()`, which pauses while this process cannot run. Our own delays therefore
+      // do not count as the server's latency.
       let sentMs: number | undefined;
       let headMs: number | undefined;
       const buffer = createReplyBuffer(spec, maxBytes, mask);
@@ -284,8 +285,8 @@ export const createHttpProbe = (
           ? parseReplyCached(target, spec, reply, mask)
           : bodyError && { failure: bodyError };
         channel.tripMs = durations.firstByteMs;
-        // `ENTRY_POINT_SERVICE` marks the check of an entry point, such as a public URL. That check must connect as a new client
-        // would, so its connection is never kept.
+        // `ENTRY_POINT_SERVICE` marks the check of an entry point, such as a public URL. That check must connect as a
+        // new client would, so its connection is never kept.
         if ((bodyError ?? outcome?.failure) === undefined && target.service !== ENTRY_POINT_SERVICE)
           pool.release(channel);
         else void pool.drop(channel);
@@ -358,7 +359,10 @@ export const createHttpProbe = (
       send();
     });
 
-  /** Probes over the kept connection, or over a new one if the kept one is due for renewal. */
+  /**
+   * Probes over the kept connection, or over a new one if the kept one is due for renewal. If the new connection is
+   * blocked while the old one works, the failure is `new-connections-fail`.
+   */
   const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
     const periodMs = renewalPeriodOf(target);
     const oldChannel = pool.take(target);
@@ -383,6 +387,7 @@ export const createHttpProbe = (
     }
     // The old connection keeps its age, so each further probe begins with a new connection, too.
     const oldResult = await exchange(target, spec, signal, oldChannel);
+    // A connect time means that the old channel has reconnected, so new connections are accepted after all.
     if (oldResult.phases.connectMs !== undefined) return oldResult;
     if (!oldResult.ok || wasAcceptedWithoutResponse(newResult)) return newResult;
     return {
@@ -391,6 +396,7 @@ export const createHttpProbe = (
     };
   };
 
+  /** Like `probeRenewing`, but also detects a server that handles only one connection at a time. */
   const probe: HttpProbe['probe'] = async (target, spec, signal) => {
     const result = await probeRenewing(target, spec, signal);
     if (signal.aborted || !wasAcceptedWithoutResponse(result)) return result;

@@ -14,6 +14,7 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 const ESCAPE =
   /(?:%(?:25){0,3}|\\{1,8}(?:u00|x))([0-7][0-9a-f])|\\{1,8}([^a-z0-9])|&(?:amp;){0,3}(?:#x0{0,4}([0-7][0-9a-f])|#0{0,4}(\d{2,3})|(amp|lt|gt|quot|apos));|\+/giu;
 
+/** Decodes one match of `ESCAPE`. */
 const characterOf = (match: readonly (string | undefined)[]): string => {
   const [, hex, quoted, htmlHex, decimal, entity = ''] = match;
   const code = decimal === undefined ? Number.parseInt(hex ?? htmlHex ?? '', 16) : Number(decimal);
@@ -64,8 +65,10 @@ const basicAuthSecrets = (value: string): readonly string[] => {
   return [login, login.slice(login.indexOf(':') + 1)];
 };
 
+/** Creates functions that replace the values of these request headers with `***`, even if they are escaped. */
 export const createMask = (headers: Readonly<Record<string, string>>): Mask => {
-  // Of `Bearer TOKEN` or `session="TOKEN"; theme=dark`, an endpoint may repeat the token alone, and without its padding.
+  // Of `Bearer TOKEN` or `session="TOKEN"; theme=dark`, an endpoint may repeat the token alone, and without its
+  // padding.
   const secrets = Object.values(headers)
     .flatMap((value) => [value, ...value.split(/[\s,;"]+/u), ...basicAuthSecrets(value)])
     .flatMap((part) => [part, part.slice(part.indexOf('=') + 1), part.replace(/={1,2}$/u, '')])

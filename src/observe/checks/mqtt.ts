@@ -10,7 +10,10 @@ const CONNACK = 0x20;
 const CONNACK_BYTES = 4;
 const UNAVAILABLE = 3;
 
-/** A refused login counts as healthy, because it shows that the broker can check logins. */
+/**
+ * Returns the error in the broker's response, if any. A refused login counts as healthy, because it shows that the
+ * broker can check logins.
+ */
 const mqttError = (received: Buffer): ServerRefusal | undefined => {
   if (received[0] !== CONNACK) return { text: 'not an MQTT answer', affectsAllClients: false };
   return received[3] === UNAVAILABLE ? { text: 'server unavailable', affectsAllClients: true } : undefined;

@@ -21,8 +21,8 @@ const UTF8 = 33;
 const PLUGINS = { mariadb: 'mysql_native_password', mysql: 'caching_sha2_password' } as const;
 
 /**
- * The login is sent without waiting for the server's greeting. If the server hangs and the check times out, the server
- * still reads the login later, and does not count the connection as aborted.
+ * Builds the login packet. The login is sent without waiting for the server's greeting. If the server hangs and the
+ * check times out, the server still reads the login later, and does not count the connection as aborted.
  */
 const mysqlLogin = (kind: Check<'mysql'>['kind']): Buffer => {
   const head = Buffer.alloc(32);
@@ -38,7 +38,7 @@ const QUIT = buildPacket(0, Buffer.from([1]));
 /** The variables from which `role` is derived. */
 const ROLE_VARIABLES = ['read_only', 'wsrep_on', 'slave_running', 'slave_heartbeat_period'];
 
-/** Neither query needs a privilege. */
+/** Builds the two queries for these server and status variables. Neither query needs a privilege. */
 const queries = (names: readonly string[]): readonly Buffer[] => {
   const variables = [...new Set([...ROLE_VARIABLES, ...names.filter((name) => /^\w{1,64}$/u.test(name))])];
   const list = variables.map((name) => `'${name}'`).join(', ');
@@ -129,7 +129,7 @@ const cellsOf = ({ body }: Packet): readonly [string, string] => {
   ];
 };
 
-/** A member of a Galera cluster has no role: all are equal. */
+/** Derives the replication role from the variables; undefined in a Galera cluster, whose members are all equal. */
 const roleOf = (values: ReadonlyMap<string, string>): string | undefined => {
   // A member on which somebody has turned wsrep_on off stays in its cluster.
   if (values.get('wsrep_on') === 'ON' || values.get('wsrep_cluster_status') === 'Primary') return undefined;

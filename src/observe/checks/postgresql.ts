@@ -15,7 +15,7 @@ type Message = { readonly type: string; readonly body: Buffer };
 /** A login without a password yields about 20 messages. The limit keeps a flood from blocking the event loop. */
 const MESSAGES_MAX = 100;
 
-/** Each message has a type letter, an int32 length that includes itself, and a body. */
+/** Parses the complete messages. Each message has a type letter, an int32 length that includes itself, and a body. */
 const messagesIn = (received: Buffer): readonly Message[] => {
   const messages: Message[] = [];
   let offset = 0;
@@ -49,7 +49,8 @@ const loginError = (received: Buffer): ServerRefusal | undefined => {
     return isLoginResponseComplete(received)
       ? undefined
       : { text: 'not a PostgreSQL answer', affectsAllClients: false };
-  // The fields of an ErrorResponse end with a zero byte, and begin with a letter: M is the message, C the SQLSTATE code.
+  // The fields of an ErrorResponse end with a zero byte, and begin with a letter: M is the message, C the SQLSTATE
+  // code.
   const fields = error.body.toString('utf8').split('\0');
   const field = (letter: string): string | undefined =>
     fields.find((entry) => entry.startsWith(letter))?.slice(1);

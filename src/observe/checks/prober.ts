@@ -48,8 +48,8 @@ export type ProberOptions = {
 export type Prober = {
   /**
    * Polls a target once; never rejects. Takes at most its timeout, and as long again where it also has to try ssh. When
-   * the signal aborts, it resolves at once with a `timeout` failure; that result says nothing about the node and must be
-   * discarded.
+   * the signal aborts, it resolves at once with a `timeout` failure; that result says nothing about the node and must
+   * be discarded.
    */
   readonly probe: (target: CheckTarget, signal: AbortSignal) => Promise<ProbeResult>;
   /** Closes all connections. No probe may follow. */

@@ -64,7 +64,10 @@ const asLocalOnlyFailure = (direct: ProbeResult, { node }: CheckTarget): ProbeRe
     direct.ok || direct.failure.kind === 'dns' ? undefined : 'remote-connections-fail',
   );
 
-/** The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too. */
+/**
+ * The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too. `route` is
+ * the ssh connection of the check's node, as everywhere in this file.
+ */
 type Attempt = {
   readonly target: CheckTarget;
   readonly route: SshForwarder;
@@ -159,7 +162,10 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
     return attempt.failsOnNode ? direct : asLocalOnlyFailure(direct, target);
   };
 
-  /** Read this again after each `await`, because another check of the node may have detected the route meanwhile. */
+  /**
+   * Returns the known route to the target's address, if any. Read this again after each `await`, because another check
+   * of the node may have detected the route meanwhile.
+   */
   const detectedRoute = ({ host }: CheckTarget, route: SshForwarder): 'direct' | 'ssh' | undefined => {
     const entry = knownRoutes.get(route);
     return entry?.address === host ? entry.via : undefined;
@@ -213,7 +219,7 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
     }
     if (route.state().state === 'failed') return direct;
     // A single failure may be a lost packet or a restart.
-    const isFirstFailure = previousAttempt?.isAccepted !== false;
+    const isFirstFailure = previousAttempt === undefined || previousAttempt.isAccepted;
     attempt.failsOnNode = previousAttempt?.failsOnNode;
     if (!(await route.isIndirect())) return isFirstFailure ? direct : diagnoseTimeout(direct, attempt, probe);
     if (detectedRoute(target, route) === 'direct' && isFirstFailure) return direct;

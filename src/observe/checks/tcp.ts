@@ -28,7 +28,9 @@ export type ProbeOptions = {
   readonly handshake?: Handshake<ProbeOutcome>;
 };
 
-/** Sends the request unless the service speaks first. The FIN follows the answer, because web servers abort at a FIN. */
+/**
+ * Sends the request unless the service speaks first. The FIN follows the answer, because web servers abort at a FIN.
+ */
 const sendUnlessGreeted = (socket: Socket, request: Buffer, greetingMs: number, clock: Clock): void => {
   const cancel = clock.after(greetingMs, () => socket.write(request));
   socket.on('close', cancel).once('data', () => {

@@ -107,7 +107,9 @@ export type CollectorRun = CollectorContext &
   };
 
 export type Collector<Name extends string = string, State = unknown, Result = unknown> = {
-  /** If `NodeResults` has a field of this name, the result has that field's schema and becomes the fact of this name. */
+  /**
+   * If `NodeResults` has a field of this name, the result has that field's schema and becomes the fact of this name.
+   */
   readonly name: Name;
   /** The blind spot to report when a command is refused or missing. Absent if the result itself reports that. */
   readonly blindSpot?: Pick<BlindSpot, 'subject' | 'hides'>;
@@ -117,6 +119,7 @@ export type Collector<Name extends string = string, State = unknown, Result = un
   maySlowDown?(state: State, cluster: Cluster | undefined): boolean;
   /** Slows the collector down to `RARE_INTERVAL_MS` instead of `STABLE_INTERVAL_MS`. */
   readonly changesRarely?: boolean;
+  /** The events at which the collector runs at once. */
   readonly dueAt?: readonly Trigger[];
   /** Whether a new snapshot makes the collector run at once. */
   readonly isDue?: (
@@ -138,7 +141,9 @@ export type Collector<Name extends string = string, State = unknown, Result = un
   isRoutine?(result: Collected): boolean;
   /** If the collector gets no result, a ping on the bus no longer proves that the node can run commands. */
   readonly isSignOfLife?: true;
-  /** The collector runs only if the program names it: only the console needs it, or it may call sudo, which logs calls. */
+  /**
+   * The collector runs only if the program names it: only the console needs it, or it may call sudo, which logs calls.
+   */
   readonly isOptIn?: true;
   /** With a priority, the commands wait until an ssh channel is free. Higher numbers go first. */
   readonly priority?: number;

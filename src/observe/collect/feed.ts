@@ -118,6 +118,7 @@ export const createFeed = (options: FeedOptions): Feed => {
     observe({ kind: 'feed', node, feed, state });
   };
 
+  /** Tries the fallback of a refused command at once. Otherwise reports the problem, and schedules the next run. */
   const retry = (problem: FeedProblem): void => {
     if (isClosed) return;
     const fallback = problem.kind === 'refused' ? options.fallback?.(argv, problem) : undefined;
@@ -144,6 +145,7 @@ export const createFeed = (options: FeedOptions): Feed => {
     let cleanUp: (() => void) | undefined;
     let command: OpenCommand | undefined;
     let isOver = false;
+    /** Ends this run. With a `problem`, the command is retried. */
     const finish = (problem?: FeedProblem): void => {
       if (isOver) return;
       isOver = true;

@@ -49,8 +49,8 @@ type ParsedParts<Name extends PropertyKey> = {
 };
 
 /**
- * Parses the output of `partsLine(commands)`. Text that login scripts print before the first marker is ignored. A marker
- * that is out of order was printed by one of the commands, so the output counts as cut off there.
+ * Parses the output of `partsLine(commands)`. Text that login scripts print before the first marker is ignored. A
+ * marker that is out of order was printed by one of the commands, so the output counts as cut off there.
  */
 export const parseParts = <Commands extends Parts>(
   stdout: string,
@@ -72,6 +72,6 @@ export const parseParts = <Commands extends Parts>(
   };
 };
 
-/** One part for each command of a list, named `item0`, `item1` and so on. */
+/** One part for each command of a list, named `item0`, `item1` and so on. The number is the command's index. */
 export const numberedParts = (commands: readonly Command[]): Record<`item${number}`, readonly Command[]> =>
   Object.fromEntries(commands.map((command, index) => [`item${index}`, [command]]));

@@ -10,8 +10,8 @@ export type ShellOptions = Partial<RunOptions>;
 export type NodeShell = ReturnType<typeof shellOn>;
 
 /**
- * Binds `connection` to the `defaults` of its commands; the timeout is 8 s unless they give another. `onBlindSpots` is called
- * after each command with its blind spots, usually an empty list. No method rejects.
+ * Binds `connection` to the `defaults` of its commands; the timeout is 8 s unless they give another. `onBlindSpots` is
+ * called after each command with its blind spots, usually an empty list. No method rejects.
  */
 export const shellOn = (
   connection: Pick<SshConnection, 'run' | 'runLine' | 'state'>,
@@ -35,7 +35,9 @@ export const shellOn = (
       const result = await run(command, options);
       return result.ok && result.exitCode === 0 && !result.truncated ? linesOf(result.stdout) : undefined;
     },
-    /** Runs all parts in one line: see parts.ts. If ssh fails, the status is `not-run`, and the result has the reason. */
+    /**
+     * Runs all parts in one line: see parts.ts. If ssh fails, the status is `not-run`, and the result has the reason.
+     */
     parts: async <Commands extends Parts>(commands: Commands, options?: ShellOptions) => {
       const result = await run(partsLine(commands), options);
       return { ...parseParts(result.ok ? result.stdout : '', commands), result };

@@ -20,9 +20,10 @@ import type { RangeContent } from './read-ranges.ts';
 /** What the latest readings have shown about one log, which is a family of files or the journal of a unit. */
 export type LogQuality = {
   readonly unit: UnitName;
-  /** The numbers of request lines, in which older readings count less. */
+  /** The numbers of request lines that were and were not understood. Older readings count less. */
   readonly understood: number;
   readonly unknown: number;
+  /** The rule of the log format by which the outcome of some requests is unknown. */
   readonly unknownBy?: OutcomeRule | undefined;
   /** A successful request has been logged at some time. */
   readonly hasSuccesses: boolean;
@@ -91,7 +92,7 @@ export type RunningServer = {
 export type Coverage = {
   readonly foundLogs: FoundLogs;
   readonly servers: readonly RunningServer[];
-  /** By `unrotatedPath` a path, or by the name of a unit for its journal. */
+  /** Keyed by the `unrotatedPath` of a file, or by the name of a unit for its journal. */
   readonly qualities: ReadonlyMap<string, LogQuality>;
 };
 
@@ -189,6 +190,7 @@ const whyNotUnderstood = (quality: LogQuality): Omit<BlindSpotReason, 'subject'>
   return undefined;
 };
 
+/** The blind spots of logs that are read, but are not understood or only sampled. */
 const partlyReadLogs = ({ qualities }: Coverage): readonly LogBlindSpot[] =>
   [...qualities].flatMap(([source, quality]): LogBlindSpot | [] => {
     const place = source.startsWith('/') ? source : `the journal of ${source}`;
@@ -229,6 +231,7 @@ const whyNotLogged = (
 const requestLogsOf = ({ accessLogs, listeners = [] }: ServerConfiguration): readonly AccessLogSetting[] =>
   accessLogs.filter(({ site }) => !listeners.some(({ name, mode }) => name === site && mode === 'tcp'));
 
+/** The blind spots of a server's sites for which no configured access log is usable. */
 const settingProblems = (
   server: RunningServer,
   { foundLogs, qualities }: Coverage,
@@ -291,6 +294,7 @@ const isAccountedFor = (
   return logsToJournal || servesNoHttp;
 };
 
+/** The blind spots of one server. A missing access log is reported only if no other blind spot explains it. */
 const serverProblems = (server: RunningServer, coverage: Coverage, logSpots: readonly LogBlindSpot[]) => {
   const { unit, title, serverInfo, configuration } = server;
   const files = (configuration?.problems ?? []).map(({ path, ...why }) => ({ subject: path, ...why }));

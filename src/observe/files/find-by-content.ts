@@ -27,13 +27,13 @@ export const isRecentlyWritten = ({ writtenMs }: { readonly writtenMs: number },
   nowMs - writtenMs < ACTIVE_MS;
 
 /**
- * Resolves with the path of a file for each seeker whose requests were found. A file goes to the first seeker that
- * understands it. No line leaves the node.
+ * Resolves with the path of a file for each unit whose requests were found. A file goes to the first unit whose formats
+ * fit it. No line leaves the node.
  */
 export const findByContent = async (
   shell: NodeShell,
   foundLogs: FoundLogs,
-  seekers: readonly UnitWithoutRequests[],
+  units: readonly UnitWithoutRequests[],
 ) => {
   const activeFiles = foundLogs.unowned
     .filter((file) => file.isReadable && file.bytes > 0 && isRecentlyWritten(file, foundLogs.nowMs))
@@ -42,7 +42,7 @@ export const findByContent = async (
       (a, b) => Number(isSystemLog(a.path)) - Number(isSystemLog(b.path)) || b.writtenMs - a.writtenMs,
     )
     .slice(0, MAX_SAMPLED_FILES);
-  const ranges = seekers.flatMap(({ unit, formats, logsOverUdp }) =>
+  const ranges = units.flatMap(({ unit, formats, logsOverUdp }) =>
     activeFiles
       .filter(({ path }) => logsOverUdp || !isSystemLog(path))
       .map(({ path, bytes }) => {

@@ -26,7 +26,10 @@ import {
 import { configuredFormats, knownServer } from './log-formats.ts';
 import { fileNamesOfUnit, ownerByName } from './owner.ts';
 
-/** The units of a node that may have log files, and the paths that the topology names for them. */
+/**
+ * The units of a node that may have log files, and the paths that the topology names for them. `proxies` are the units
+ * whose service has a check of a site's front page.
+ */
 export type LogOwners = Readonly<
   Record<'units' | 'proxies', readonly UnitName[]> & { topologyPaths: Hint[] }
 >;
@@ -79,7 +82,10 @@ const VAR_LOG_DEPTH = 3;
 /** The maximum number of starting points in one `find` command. */
 const STARTS_MAX = 100;
 
-/** A line that names an account may also hold its password, so only lines with nothing but the name are matched. */
+/**
+ * The commands that search for log settings, accounts and rotated paths. A line that names an account may also hold its
+ * password, so only lines with nothing but the name are matched.
+ */
 export const hintCommands = (folders: readonly string[]) => [
   withKillTimeout(
     2,
@@ -169,11 +175,14 @@ const guessOwner = (
   );
 };
 
-/** The commands that list these paths and patterns. A path without `*` is listed even if it is old. */
-const commandsFor = (paths: readonly string[], folders: readonly string[]): readonly Command[] => {
+/**
+ * The commands that list files. Each of `paths` without a `*` is listed even if it is old. For each of `patterns`, the
+ * recent files in its last folder before any `*` are listed.
+ */
+const commandsFor = (paths: readonly string[], patterns: readonly string[]): readonly Command[] => {
   const starts = [
     ...paths.filter((path) => !path.includes('*')).map((start) => ({ start, depth: 0 })),
-    ...folders.map((pattern) => {
+    ...patterns.map((pattern) => {
       const start = pattern.slice(0, pattern.lastIndexOf('/', `${pattern}*`.indexOf('*')) + 1);
       // A date in a name may also be a folder for each year and month.
       return { start, depth: Math.min(4, pattern.slice(start.length).split('/').length) };
@@ -187,19 +196,23 @@ const commandsFor = (paths: readonly string[], folders: readonly string[]): read
 
 /** A cache for one node, kept by the caller, so that /etc is searched again only when the node's units change. */
 export type LogFinderCache = {
+  /** The comma-separated units for which `hints` and `servers` were read. */
   units?: string;
   hints?: readonly Hint[] | undefined;
   /** The running servers. The caller removes them to have them read again. */
   servers?: ReadonlyMap<UnitName, Server> | undefined;
   /** The links in /var/log that lead to the logs of a unit. */
-  connections?: readonly string[];
+  symlinks?: readonly string[];
   /** By unit: the file in which `findByContent` has found its requests. */
   pathsByContent?: Map<UnitName, string>;
 };
 
 const isInVarLog = (path: string): boolean => path.startsWith('/var/log/');
 
-/** Lists /var/log, the links in it, and the named files in it. */
+/**
+ * Lists /var/log, the links in it, and the named files in it. The listing is repeated if the wanted links differ from
+ * the cached ones.
+ */
 const listVarLog = async (
   shell: NodeShell,
   namedPaths: readonly string[],
@@ -207,7 +220,7 @@ const listVarLog = async (
   cache: LogFinderCache,
 ) => {
   const listWithLinks = () => {
-    const links = cache.connections?.length ? [listCommand(cache.connections, 2)] : [];
+    const links = cache.symlinks?.length ? [listCommand(cache.symlinks, 2)] : [];
     const deepPaths = namedPaths.filter(
       (path) => path.slice('/var/log/'.length).split('/').length > VAR_LOG_DEPTH,
     );
@@ -222,8 +235,8 @@ const listVarLog = async (
     .filter((link) => isSafePath(link) && isWanted(link))
     .toSorted()
     .slice(0, STARTS_MAX);
-  if (listing === undefined || links.join() === (cache.connections ?? []).join()) return listing;
-  cache.connections = links;
+  if (listing === undefined || links.join() === (cache.symlinks ?? []).join()) return listing;
+  cache.symlinks = links;
   return listWithLinks();
 };
 
@@ -246,6 +259,7 @@ export type FoundLogs = {
   readonly nowMs: number;
 };
 
+/** Adds the unit and the log settings to a file. `mentions` are the named logs that match its path. */
 const asLogFile = (file: ListedFile, unit: UnitName, mentions: readonly NamedLog[]): LogFile => {
   const settings = mentions.flatMap(({ access }) => access ?? []);
   const syntaxByFormat = new Map(
@@ -264,7 +278,10 @@ const asLogFile = (file: ListedFile, unit: UnitName, mentions: readonly NamedLog
   };
 };
 
-/** Assigns the listed files to their units. A file that is reached by several paths is kept once. */
+/**
+ * Assigns the listed files to their units. A file that is reached by several paths is kept once. `listed` also has the
+ * files beyond `FILES_MAX`, and `isCut` means that a recent one is among those.
+ */
 const assignToUnits = (
   listings: readonly Listing[],
   expectedLogs: readonly NamedLog[],

@@ -1,6 +1,6 @@
 /**
- * Follows the log files of a node without keeping them open, by deciding which bytes to read next. A file is known by its
- * inode, so it is read to its end after a rotation has renamed it.
+ * Follows the log files of a node without keeping them open, by deciding which bytes to read next. A file is known by
+ * its inode, so it is read to its end after a rotation has renamed it.
  */
 
 import type { AccessLogSetting } from '../../model/server-configuration.ts';
@@ -25,6 +25,7 @@ export type LogFile = ListedFile & {
 };
 
 /**
+ * A byte range of a file to read. Its `age` is one of:
  * - `new`: what was written since the last reading.
  * - `latest`: the end of a file at the first reading.
  * - `past`: a sample of an earlier time, which shows what is usual.

@@ -71,7 +71,7 @@ type State = LogFinderCache & {
   /** By unit: until when its journal has been read, in seconds on the node's wall clock. */
   readonly journalTimes: Map<UnitName, number>;
   readonly histories: Map<UnitName, RequestHistory>;
-  /** By log: the `unrotatedPath` its files, or the name of a unit for its journal. */
+  /** By log: the `unrotatedPath` of its files, or the name of a unit for its journal. */
   readonly qualities: Map<string, LogQuality>;
   /** Whether any log has had a request or an error within the last `IDLE_MS`. */
   needsFullSpeed?: boolean;
@@ -95,6 +95,7 @@ type RangeResult = { readonly range: UnitRange; readonly content: RangeContent }
 
 const logKeyOf = ({ file, unit }: UnitRange): string => (file ? unrotatedPath(file.path) : unit);
 
+/** The units that should log requests: known web servers and balancers, and applications on a web port. */
 const runningServers = (
   { topology }: CollectorRun,
   { servers = new Map() }: State,
@@ -103,8 +104,8 @@ const runningServers = (
     const service = serviceByUnit(topology, unit);
     const servesUsers =
       runsApplications(program) && service?.checks.some(({ port }) => WEB_PORTS.includes(port));
-    const serverInfo =
-      knownServer([program, fileNamesOfUnit(unit)[1] ?? '']) ?? (servesUsers ? GENERIC_SERVER : undefined);
+    const [, templateName = ''] = fileNamesOfUnit(unit);
+    const serverInfo = knownServer([program, templateName]) ?? (servesUsers ? GENERIC_SERVER : undefined);
     if (serverInfo === undefined) return [];
     const loggers = [...servers].flatMap(([loggerUnit, server]) =>
       server.program === serverInfo.loggedBy ? loggerUnit : [],
@@ -184,6 +185,7 @@ const journalUnits = (
   return [...new Set([...proxies, ...servers.flatMap(({ writers }) => writers), ...applications])];
 };
 
+/** Records how much of a range was understood, from which coverage.ts derives the blind spots of its log. */
 const updateQuality = ({ qualities }: State, { range, content }: RangeResult): void => {
   const { unit, file, age, skipped } = range;
   const { requests, text, textCount, bytes } = content;
@@ -230,7 +232,9 @@ const addToHistory = (
     addRequests(history, Math.max(counts[0]?.atMs ?? 0, history.recent.at(-1)?.atMs ?? 0), counts);
 };
 
-/** Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures. */
+/**
+ * Whether the log of this result may hold only errors, so that its requests say nothing about the share of failures.
+ */
 const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: RangeResult): boolean => {
   const serverSettings = servers?.get(range.unit)?.configuration?.accessLogs ?? [];
   const quality = qualities.get(logKeyOf(range));
@@ -280,6 +284,7 @@ const countTextLines = (
     const log = unrotatedPath(file.path);
     const fileResults = results.filter(({ range }) => range.file === file);
     const lines = fileResults.map(({ content }) => fileEntries(file, content.text).map(({ line }) => line));
+    // A first reading may have two ranges, the beginning and the end of the file. Later readings have only `head`.
     const [head = [], tail = []] = lines;
     // Before its first line, a log was quiet since its last rotation, or else since the start of its unit.
     const upMs = (snapshot?.monotonicMs ?? 0) - (unitIn(snapshot, file.unit)?.activeEnterMs ?? 0);
@@ -292,7 +297,7 @@ const countTextLines = (
   }
 };
 
-/** A file that is no longer written may have been replaced by another log, which must then be searched for. */
+/** Drops the qualities of logs that are no longer written, so that a log that has replaced them is searched for. */
 const forgetInactiveLogs = (
   { qualities }: State,
   { files, nowMs }: FoundLogs,
@@ -363,10 +368,13 @@ const unitsWithoutRequests = (
   });
 };
 
-/** Lists and reads the logs. Resolves without `reading` if the node refuses, and with undefined if it does not answer. */
+/**
+ * Lists and reads the logs. Resolves without `reading` if the node refuses, and with undefined if it does not answer.
+ */
 const listAndRead = async (run: CollectorRun, state: State, owners: LogOwners) => {
   const { shell, clock } = run;
   const foundLogs = await listLogFiles(shell, owners, state);
+  // The node's time is 0 if it has refused the listing.
   if (!foundLogs?.nowMs) return foundLogs && { foundLogs, reading: undefined };
   const aheadMs = foundLogs.nowMs - clock.now();
   const servers = runningServers(run, state);
@@ -397,7 +405,9 @@ const readAll = async (run: CollectorRun, state: State, owners: LogOwners) => {
   };
 };
 
-/** Lets `listLogFiles` read the servers again after a start or stop, and regularly, because a reload changes no state. */
+/**
+ * Lets `listLogFiles` read the servers again after a start or stop, and regularly, because a reload changes no state.
+ */
 const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: string): void => {
   const isConfigured = [...(state.servers?.values() ?? [])].some(({ configuration }) => configuration);
   const isOld = isConfigured && clock.monotonic() - (state.serversRead?.atMs ?? 0) >= IDLE_MS;
@@ -406,6 +416,7 @@ const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: stri
   state.serversRead = { running: runningUnits, atMs: clock.monotonic() };
 };
 
+/** Whether any log has had a request or an error within the last `IDLE_MS`. */
 const isBusy = ({ fileTallies, clock }: CollectorRun, { histories }: State, { nowMs }: FoundLogs): boolean =>
   [...histories.values()].some(
     ({ recent, delayMs }) => clock.now() - (recent.at(-1)?.atMs ?? 0) < IDLE_MS + delayMs,

@@ -12,7 +12,10 @@ import type { Range } from './read-ranges.ts';
 
 type FileQuery = Omit<JournalRequest, 'follow'> & Pick<Range, 'showsFailures'>;
 
-/** A log file records neither boot nor invocation, so a query for a particular one excludes all files. */
+/**
+ * Whether the query covers the file; a query without units covers all units. A log file records neither boot nor
+ * invocation, so a query for a particular one excludes all files.
+ */
 const isWanted = ({ units, boot, invocations }: FileQuery, file: follow.LogFile): boolean =>
   !boot && !invocations && (units.length === 0 || unitSet(units).has(file.unit));
 
@@ -59,8 +62,8 @@ const SEARCH_BYTES = 64 * 1024 ** 2;
 const SEARCH_SCRIPT = `p=$1 n=$2; shift 2; for f; do echo ${marker('file')}; tail -c ${SEARCH_BYTES} "$f" | LC_ALL=C grep -aiP -e "$p" | tail -n "$n" | cut -c 1-2000; done`;
 
 /**
- * Searches the files, access logs included. `isTruncated`: older matches may exist. `hasFailed`: any match may be missing.
- * `unreadable`: the path of a file that the account may not read.
+ * Searches the files, access logs included. `isTruncated`: older matches may exist. `hasFailed`: any match may be
+ * missing. `unreadable`: the path of a file that the account may not read.
  */
 export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: string, query: FileQuery) => {
   const { files: allFiles = [], nowMs = 0 } = (await listLogFiles(shell, owners)) ?? {};
@@ -71,7 +74,10 @@ export const searchFiles = async (shell: NodeShell, owners: LogOwners, pattern: 
   const result =
     files.length === 0 ? undefined : await shell.run(['timeout', '-s', 'TERM', '20', 'sh', '-c', ...args]);
   const [, ...matches] = splitAtMarkers(result?.ok ? result.stdout : '', ['file']);
-  const entries = files.flatMap((file, index) => fileEntries(file, matches[index]?.lines ?? [], false));
+  const endsWithLastLine = false;
+  const entries = files.flatMap((file, index) =>
+    fileEntries(file, matches[index]?.lines ?? [], endsWithLastLine),
+  );
   const hasFailed =
     result && (!result.ok || result.truncated || result.exitCode !== 0 || result.stderr.includes('grep:'));
   const isTruncated = files.some(({ bytes }) => bytes > SEARCH_BYTES);

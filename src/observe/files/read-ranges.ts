@@ -177,7 +177,9 @@ const parseRange = (lines: Lines, range: Range): RangeContent | undefined => {
   };
 };
 
-/** Parses the output of `readCommand(ranges)`, with one element for each range; undefined for a range that was cut off. */
+/**
+ * Parses the output of `readCommand(ranges)`, with one element for each range; undefined for a range that was cut off.
+ */
 export const parseRanges = (
   stdout: string,
   ranges: readonly Range[],

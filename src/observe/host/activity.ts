@@ -1,6 +1,7 @@
 /**
- * Reads the processes of a node, and its network and disk traffic. `ps` knows only the average CPU use over a process's
- * life, so all rates come from two readings of the kernel's counters; see proc(5). No command needs rights.
+ * Reads the processes of a node, its open ports, and its network and disk traffic. `ps` knows only the average CPU use
+ * over a process's life, so all rates come from two readings of the kernel's counters; see proc(5). No command needs
+ * rights.
  */
 
 import type { NodeActivity, OpenPort, ProcessInfo, Throughput } from '../../model/activity.ts';
@@ -24,7 +25,10 @@ const SECTOR_BYTES = 512;
 /** Partitions and stacked devices would count the same traffic again. */
 const WHOLE_DISK = /^(?:[hsv]d[a-z]+|xvd[a-z]+|ubd[a-z]|nvme\d+n\d+|mmcblk\d+)$/u;
 
-/** The kernel's counters by a key such as `cpu PID`, `net eth0 in` or `disk sda out`, and the node's `uptime` in seconds. */
+/**
+ * The kernel's counters by a key such as `cpu PID`, `net eth0 in` or `disk sda out`, and the node's `uptime` in
+ * seconds.
+ */
 export type Counters = ReadonlyMap<string, number>;
 
 const parseProcess = (line: string): ProcessInfo | [] => {
@@ -46,6 +50,7 @@ const NET_DEV = { receivedBytes: 1, sentBytes: 9 };
 const PID_STAT = { userTicks: 11, systemTicks: 12 };
 const DISKSTATS = { sectorsRead: 5, sectorsWritten: 9 };
 
+/** Parses one `FILE:TEXT` line of grep into entries for `Counters`. */
 const countersIn = (line: string): readonly (readonly [string, string | number | undefined])[] => {
   const [, file = '', text = ''] = /^\/proc\/([\w/]+): *(.*)/u.exec(line) ?? [];
   // The name of a process is in parentheses, and may contain any character.
@@ -83,6 +88,7 @@ const clientsAmong = (connections: readonly SocketRow[]): OpenPort['clients'] =>
     .map((group) => ({ address: group[0].peer?.host ?? '', count: group.length }))
     .toSorted((a, b) => b.count - a.count);
 
+/** Reads the listening ports and their clients. Empty `addresses` mean that a port listens on all addresses. */
 const readPorts = async (shell: NodeShell): Promise<readonly OpenPort[]> => {
   const sockets = socketsIn((await shell.lines(LISTENING_COMMAND, LIMITS)) ?? []);
   const connectionLines = await shell.lines(LIST_CONNECTIONS, LIMITS);
@@ -100,7 +106,10 @@ const readPorts = async (shell: NodeShell): Promise<readonly OpenPort[]> => {
   });
 };
 
-/** Undefined without two readings, or if the counter has fallen, as after a reboot or when a pid is used again. */
+/**
+ * Returns how fast a counter has grown. Undefined without two readings, or if the counter has fallen, as after a reboot
+ * or when a pid is used again.
+ */
 const ratePerSecond = (
   key: string,
   current: Counters,

@@ -68,7 +68,10 @@ export const planDisks = (situation: DiskSituation): DiskPlan => {
   const isStuck = (command: DiskCommand): boolean => processes.some((line) => line.endsWith(keyOf(command)));
   const isSkipped = (command: DiskCommand): boolean =>
     isStuck(command) || nowMs < (hanging.get(keyOf(command))?.untilMs ?? 0);
-  /** A command for all paths is not run until each path that has hung has answered again. */
+  /**
+   * Chooses between the commands for all paths and those for each path. A command for all paths is not run until each
+   * path that has hung has answered again.
+   */
   const choose = (combinedCommands: readonly DiskCommand[], perPathCommands: readonly DiskCommand[]) => {
     const hasHangingPath = perPathCommands.some((command) => isStuck(command) || hanging.has(keyOf(command)));
     if (!combinedCommands.some(isSkipped) && !hasHangingPath) return combinedCommands;

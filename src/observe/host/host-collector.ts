@@ -1,6 +1,6 @@
 /**
- * Collects a node's disks, memory and load. A `df` on a dead mount may hang for good, so the collector looks for such
- * processes first, and does not start their commands again.
+ * Collects a node's disks, memory, load, clock and failed units. A `df` on a dead mount may hang for good, so the
+ * collector looks for such processes first, and does not start their commands again.
  */
 import { isEmptyHostReading } from '../../facts/host-samples.ts';
 import { pause } from '../../lib/pause.ts';
@@ -46,7 +46,10 @@ const surveyNode = async (shell: NodeShell): Promise<Survey | undefined> => {
   return result.ok ? { processes, mounts: mountsToQuery(parts.mounts) } : undefined;
 };
 
-/** A process hangs only if it was also seen a while before, because another console may be running it just now. */
+/**
+ * Surveys the node, and keeps only the processes that hang; undefined if ssh fails. A process hangs only if it was also
+ * seen a while before, because another console may be running it just now.
+ */
 const findHanging = async (shell: NodeShell, previous: Survey): Promise<Survey | undefined> => {
   const first = await surveyNode(shell);
   if (first === undefined || first.processes.every((line) => previous.processes.includes(line))) return first;
@@ -125,7 +128,7 @@ export const hostCollector = defineCollector({
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
       const result = await readRound(run, state);
       host = result?.host ?? host;
-      if (result?.isComplete !== false) break;
+      if (result === undefined || result.isComplete) break;
     }
     if (host?.fileSystems.length === 0 && !host.hangingPaths && !isEmptyHostReading(host))
       run.shell.reportBlindSpot({ subject: 'disks', why: 'df lists none', remedy: 'try df -kP there' });

@@ -1,4 +1,7 @@
-/** Builds the command that reads a node's disks, memory, load and clock, and parses its output. No rights are needed. Pure. */
+/**
+ * Builds the command that reads a node's disks, memory, load, clock, failed units, edited unit files and scheduled
+ * shutdown, and parses its output. No rights are needed. Pure.
+ */
 
 import { MAX_FAILED_UNITS } from '../../diagnose/health/failed-steps.ts';
 import { mountAbove } from '../../diagnose/health/host-faults.ts';
@@ -29,8 +32,8 @@ const PROC_TERMS = [
 const SHUTDOWN_FILE = '/run/systemd/shutdown/scheduled';
 
 /**
- * systemd recreates the folder of its generators each time it loads the units. The command compares ctime, because a
- * restored file keeps its old mtime.
+ * Lists the unit files that have changed since systemd loaded them. systemd recreates the folder of its generators each
+ * time it loads the units. The command compares ctime, because a restored file keeps its old mtime.
  */
 const CHANGED_FILES = [
   ...['find', '/etc/systemd/system', '/run/systemd/system', '/usr/lib/systemd/system'],
@@ -81,7 +84,8 @@ export const hostCommand = (commands: readonly DiskCommand[], listsFailedUnits =
     ],
     ...diskCommands(commands),
     ['echo', marker('mounts')],
-    // This omits the hundreds of mounts of containers. Read-only mounts are included, because they may be full by design.
+    // This omits the hundreds of mounts of containers. Read-only mounts are included, because they may be full by
+    // design.
     [
       'grep',
       '-as',
@@ -121,7 +125,10 @@ type Mount = {
   readonly readOnly?: 'error' | 'deliberate';
 };
 
-/** A deliberate read-only mount has `ro` among its mount options. After an error, only the superblock has it. */
+/**
+ * Returns why a mount is read-only; undefined if it is writable. A deliberate read-only mount has `ro` among its mount
+ * options. After an error, only the superblock has it.
+ */
 const readOnlyOf = (type: string, mountOptions: string, superblockOptions: string): Mount['readOnly'] => {
   const has = (options: string, option: string): boolean => options.split(',').includes(option);
   if (has(superblockOptions, 'emergency_ro')) return 'error';
@@ -177,8 +184,9 @@ const DISK =
   /^(?!\S*:|\/\/)\S+ +(?<size>\d+) +(?:(?<posixUsed>\d+) +(?<posixAvail>\d+) +\d+%|(?<avail>\d+) +(?<gnuInodes>\d+|-) +(?<gnuFreeInodes>\d+|-)(?: +(?<used>\d+))?) +(?<target>\/.*)$/u;
 
 /**
- * `df` lists most file systems once, so their other mount points come from `mounts`. Only some of those may be
- * read-only. `inodeLines` is the output of `df -i`, for busybox, which cannot print blocks and inodes together.
+ * Parses the output of `df`. `df` lists most file systems once, so their other mount points come from `mounts`. Only
+ * some of those may be read-only. `inodeLines` is the output of `df -i`, for busybox, which cannot print blocks and
+ * inodes together.
  */
 const fileSystemsIn = (
   lines: readonly string[],
@@ -265,7 +273,7 @@ const changedUnitsIn = (lines: readonly string[]): readonly string[] => {
   return [...new Set(units)].slice(0, MAX_CHANGED_UNITS);
 };
 
-/** `shutdown -k` only warns the users; its mode begins with `dry-`. */
+/** Parses the scheduled shutdown, if any. The `dry-` modes of `shutdown -k` only warn the users, and are ignored. */
 const shutdownIn = (lines: readonly string[]): HostFacts['shutdown'] => {
   const atUs = numberIn(lines, /^\/run\/systemd\/shutdown\/scheduled:USEC=([1-9]\d{14,15})$/u);
   const has = (mode: string): boolean => lines.includes(`${SHUTDOWN_FILE}:MODE=${mode}`);
@@ -274,7 +282,10 @@ const shutdownIn = (lines: readonly string[]): HostFacts['shutdown'] => {
   return atUs !== undefined && isReal ? { isReboot, atMs: Math.floor(atUs / 1000) } : undefined;
 };
 
-/** iowait counts as idle. The columns after the eighth (guest time) are included in the first two; see proc(5). */
+/**
+ * Parses the total and the idle CPU time. iowait counts as idle. The columns after the eighth (guest time) are included
+ * in the first two; see proc(5).
+ */
 const cpuTicksIn = (lines: readonly string[]): HostFacts['cpuTicks'] => {
   const line = lines.find((value) => /^\/proc\/stat:cpu (?: \d{1,15}){8,10}$/u.test(value));
   if (line === undefined) return undefined;
@@ -364,6 +375,7 @@ export const parseHost = (stdout: string, atMs: number, receivedMs: number): Hos
   const parts = splitAtMarkers(stdout, PARTS);
   /** The lines of all parts of this name; undefined if there is none. */
   const linesOfPart = (name: string): readonly string[] | undefined => {
+    // Text before the first marker has an empty name, and counts as part of `begin`.
     const sections = parts.filter((section) => (section.name || 'begin') === name);
     return sections.length === 0 ? undefined : sections.flatMap(({ lines }) => lines);
   };

@@ -38,7 +38,9 @@ const ROOT_PID_NAMESPACE = '4026531836';
 
 const LOGIND = ['org.freedesktop.login1', '/org/freedesktop/login1', 'org.freedesktop.login1.Manager'];
 
-/** The commands of one reading. The table of `systemd-inhibit --list` is not used, because its columns are ambiguous. */
+/**
+ * The commands of one reading. The table of `systemd-inhibit --list` is not used, because its columns are ambiguous.
+ */
 export const SHUTDOWN_PARTS = {
   inhibitors: [withKillTimeout(4, 'busctl', '--auto-start=no', 'call', ...LOGIND, 'ListInhibitors')],
   files: [['stat', '-L', '-c', '%n,%d,%i', LOCKS, PID_NAMESPACE, ...Object.values(PACKAGE_LOCKS).flat()]],
@@ -149,6 +151,10 @@ const JOB_PROPERTIES = {
 const mayBeJob = (unit: string): boolean =>
   unit.endsWith('.scope') ? unit.startsWith('run-') : !unit.startsWith('dbus-:') && !checkedContainer(unit);
 
+/**
+ * Finds the running jobs, which here are one-shot, transient and timer-started units, not systemd's queued jobs.
+ * Undefined if some unit could not be read.
+ */
 const readJobs = async (
   shell: NodeShell,
   runningUnits: readonly string[],
@@ -193,10 +199,14 @@ const readOnce = async ({ shell, snapshot }: CollectorRun): Promise<ShutdownFact
   };
 };
 
+/** The names of the lock holders, package managers and jobs that a shutdown would interrupt. */
 const workIn = ({ inhibitors = [], packageManagers = [], jobs = [] }: Partial<ShutdownFacts> = {}) =>
   new Set([...inhibitors.map(({ who }) => who), ...packageManagers, ...jobs]);
 
-/** Always returns a result, so that an earlier "nothing runs" never outlasts a failed reading. */
+/**
+ * Runs before a reboot. After the confirmation, it waits up to `SHORT_WORK_MS` for new work to end. Always returns a
+ * result, so that an earlier "nothing runs" never outlasts a failed reading.
+ */
 export const shutdownCollector = defineCollector({
   name: 'shutdown',
   dueAt: ['plan', 'send'],

@@ -35,7 +35,10 @@ const INCOMPLETE_HISTORY = {
   remedy: 'reload HAProxy, or give it a stats page',
 };
 
-/** `queriedMs` is when the last query began, monotonic ms. `cursor` identifies the newest entry that was added. */
+/**
+ * The parsed log and the read position for one run of a balancer. `queriedMs` is when the last query began, monotonic
+ * ms. `cursor` identifies the newest entry that was added.
+ */
 type Reader = { readonly log: BalancerLog; queriedMs?: number; cursor?: unknown; feed?: FeedPosition };
 
 /** The time of the unit's newest line in the journal feed, and how many lines the feed had dropped until then. */
@@ -55,7 +58,9 @@ const hasOnlyNewRequests = ({ cluster, node }: CollectorRun, unit: UnitName, rea
   return newLines.length < lines.length && !newLines.some(({ text }) => /^\[?\w+\]? /u.test(text));
 };
 
-/** The command for the entries of one run. journald has an index for these fields, so requests in syslog cost nothing. */
+/**
+ * The command for the entries of one run. journald has an index for these fields, so requests in syslog cost nothing.
+ */
 export const backendsCommand = (invocation: string, withinMs: number): readonly string[] => {
   const invocationMatch = `_SYSTEMD_INVOCATION_ID=${invocation}`;
   const priorities = STATE_PRIORITIES.map((priority) => `PRIORITY=${priority}`);
@@ -124,6 +129,7 @@ export const backendsCollector = defineCollector({
     });
     if (state.readers.size > 0) shell.reportBlindSpot(undefined);
     state.readers = new Map(balancers.map(({ invocation, reader }) => [invocation, reader]));
+    // `hasTable`: a check reads the backends from the balancer itself, so an unread journal is no blind spot.
     const readings = [];
     for (const { unit, invocation, reader, hasTable } of balancers) {
       // Each query starts a journalctl on the node, so it is skipped while it could find nothing.

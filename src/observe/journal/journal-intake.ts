@@ -12,7 +12,9 @@ const UNPARSED_CHARS = 512 * 1024;
 
 export type SeenLines = ReturnType<typeof createSeenLines>;
 
-/** Remembers the cursors of the newest `capacity` lines, because a reopened journalctl begins by repeating old lines. */
+/**
+ * Remembers the cursors of the newest `capacity` lines, because a reopened journalctl begins by repeating old lines.
+ */
 export const createSeenLines = (capacity = 256) => {
   const cursors = new Set<string>();
   return {
@@ -34,7 +36,10 @@ type IntakeOptions = {
   readonly seenLines?: SeenLines;
 };
 
-/** A line is parsed as late as possible, because most lines of a flood are dropped before that. */
+/**
+ * `content` is the raw JSON, later the parsed entry, or undefined if the line gave none. A line is parsed as late as
+ * possible, because most lines of a flood are dropped before that.
+ */
 type PendingLine = { readonly order: number; content: string | JournalEntry | undefined };
 
 export type JournalIntake = ReturnType<typeof createJournalIntake>;
@@ -46,6 +51,7 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
   let decoder = new TextDecoder();
   let unfinishedLine = '';
   let isInOverlongLine = false;
+  /** How many old lines journalctl may still send. Negative once its lines are new. */
   let backlogLeft = 0;
   let order = 0;
   let dropped = 0;
@@ -102,8 +108,8 @@ export const createJournalIntake = (units: UnitSet, options: IntakeOptions) => {
       }
     },
     /**
-     * Returns the new entries since the last drain, in the journal's order. `dropped` counts the lines that exceeded the
-     * limits. `gap` means that journalctl was reopened, and that lines may be missing before these.
+     * Returns the new entries since the last drain, in the journal's order. `dropped` counts the lines that exceeded
+     * the limits. `gap` means that journalctl was reopened, and that lines may be missing before these.
      */
     drain: () => {
       const allEntries = parseAll();

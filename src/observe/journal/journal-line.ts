@@ -119,7 +119,10 @@ const endedJobOf = (fields: Fields): JournalEntry['job'] => {
   return { id, result: sanitiseLine(result, ID_CHARS) };
 };
 
-/** Undefined if the record belongs to none of these units, or has no text. The text is cut to `textChars`. */
+/**
+ * Converts a record to a sanitised entry. Undefined if the record belongs to none of these units, or has no text. The
+ * text is cut to `textChars`. The value `VIEW_CHARS` selects the log view, which keeps stack traces and client details.
+ */
 export const entryOf = (
   record: JournalRecord,
   units: UnitSet,

@@ -28,7 +28,7 @@ const TOO_LONG = { detail: 'only the newest 64 MiB of its journal were read', re
 const MAX_REPEATS = 4;
 
 export type JournalResult = {
-  /** In the order of the output. With `trouble`, they may be incomplete. */
+  /** In the order of the output. With `problem`, they may be incomplete. */
   readonly records: readonly JournalRecord[];
   /** Why the journal could not be read in full. */
   readonly problem?: FeedProblem;
@@ -125,7 +125,7 @@ export const newestOfEach = async (
   return [...extraEntries, ...keptEntries].toSorted((a, b) => a.atUs - b.atUs);
 };
 
-/** Reads entries for the operator, oldest first. `trouble` says why some are missing. Never rejects. */
+/** Reads entries for the operator, oldest first. `problem` says why some are missing. Never rejects. */
 export const readJournal = async (shell: NodeShell, request: JournalRequest, sudo: boolean) => {
   const command = journalctl({ ...request, isNewestFirst: true });
   const { records, problem, result } = await runJournalctl(shell, command, { ...VIEW_LIMITS, sudo });

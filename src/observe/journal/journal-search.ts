@@ -1,4 +1,4 @@
-/** Searches the journals of nodes. Each node does its own search, so that only the matches are sent. */
+/** Searches the journals and log files of nodes. Each node does its own search, so that only the matches are sent. */
 import PQueue from 'p-queue';
 import type { LogBatch, LogPart, LogSource } from '../../logs/log-types.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -123,6 +123,7 @@ const fileSearchProblem = (result: Awaited<ReturnType<typeof searchFiles>> | und
   return { detail: `no permission to read ${result.unreadable}`, remedy: 'let the ssh account read it' };
 };
 
+/** Searches one node, and passes its newest matches to `onResult` unless the search was aborted. */
 const searchNode = async (
   { node, units }: LogPart,
   search: JournalSearch,

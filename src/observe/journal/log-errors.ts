@@ -38,6 +38,7 @@ const RETRY_MS = 60_000;
 /** Smaller changes of the node's clock offset are ignored, because they would make every result a new one. */
 const SKEW_TOLERANCE_MS = 1000;
 const MAX_ERRORS_PER_UNIT = 8;
+/** A query for any line of systemd, which shows that the journal reaches back to a certain time. */
 const ANY_SYSTEM_LINE = { withinMs: 30 * MAX_EPISODE_MS, lines: 1, matches: ['_PID=1'] };
 const NO_RESPONSE = { why: 'journalctl did not answer', remedy: 'plasmatop retries automatically' };
 const FLOOD = { why: 'lines come too fast to read all', remedy: 'find the unit that floods the journal' };
@@ -107,6 +108,7 @@ const notablePatterns = (patterns: readonly ErrorPattern[]): readonly ErrorPatte
   ...patterns.slice(-PATTERN_LIMITS.latest),
 ];
 
+/** Returns the notable error patterns of all logs, dated by our clock. A recent non-empty result is reused. */
 const currentPatterns = (
   { snapshot, clock, fileTallies }: CollectorRun,
   state: State,
@@ -134,7 +136,10 @@ const journalFeedState = ({ cluster, node }: CollectorRun) =>
 const tallyKeyOf = ({ topology }: CollectorRun, unit: UnitName): UnitName =>
   serviceByUnit(topology, unit)?.unit ?? unit;
 
-/** Leaves out sshd and similar system services, because scanners on the internet fill their logs with errors. */
+/**
+ * The units whose errors are counted. Leaves out sshd and similar system services, because scanners on the internet
+ * fill their logs with errors.
+ */
 const unitsToCount = ({ topology, node }: CollectorRun, snapshot: NodeUnits): readonly UnitName[] => {
   const units = snapshot.units.flatMap(({ unit }) => (serviceByUnit(topology, unit)?.system ? [] : unit));
   return [...resolveUnitAliases(snapshot, units), ...foreignUnits(topology, node.name)];

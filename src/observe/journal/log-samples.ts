@@ -1,4 +1,6 @@
-/** Collects the logs of units that have a fault: their last lines, and a sample of what they log while they are healthy. */
+/**
+ * Collects the logs of units that have a fault: their last lines, and a sample of what they log while they are healthy.
+ */
 
 import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
 import { isAgeUnknown } from '../../diagnose/reasons/cause-text.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads the journals for the log view, with one command per node while the view is open. When a connection is replaced,
- * the reading continues over the new one.
+ * Reads the journals and log files for the log view, with one reader per node while the view is open. When a connection
+ * is replaced, the reading continues over the new one. A session is one request of the view, whose number each delivery
+ * carries.
  */
 
 import type { Clock } from '../../lib/clock.ts';
@@ -77,6 +78,7 @@ const createReader = (
   });
   /** The lines of a journal that is not followed, until they are drained. */
   const pendingEntries: LogBatch['entries'][number][] = [];
+  /** The connection and the sudo setting with which the journal is being read. */
   let binding:
     | { readonly connection?: SshConnection; readonly sudo: boolean; readonly stream?: Feed }
     | undefined;
@@ -183,7 +185,9 @@ const createReader = (
   };
 };
 
-/** Nothing is read until `open` is called. */
+/**
+ * Creates the source of the view's lines, which serves one session at a time. Nothing is read until `open` is called.
+ */
 export const createLogSessions = (options: LogSessionsOptions) => {
   const { sudo, clock, buildQuery = defaultQuery, deliver } = options;
   let readers: readonly ReturnType<typeof createReader>[] = [];

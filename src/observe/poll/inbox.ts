@@ -17,8 +17,8 @@ const PUSH_MS = 5;
 const PUSH_PACE_MS = 50;
 
 /**
- * In a large cluster, the next delivery waits `factor` times the duration of the last, which leaves time for keys. After
- * a gap of ten seconds, the diagnosis would assume that this process was suspended.
+ * In a large cluster, the next delivery waits `factor` times the duration of the last, which leaves time for keys.
+ * After a gap of ten seconds, the diagnosis would assume that this process was suspended.
  */
 const COOLDOWNS = { change: { factor: 8, maxMs: 1000 }, routine: { factor: 50, maxMs: 6000 } };
 

@@ -1,4 +1,7 @@
-/** Takes the snapshots of one node's units, and binds the collectors to that node. The console and the commands share this. */
+/**
+ * Takes the snapshots of one node's units, and binds the collectors to that node. The console and the commands share
+ * this.
+ */
 
 import type { BlindSpot } from '../../model/blind-spot.ts';
 import type { Cluster } from '../../model/cluster.ts';
@@ -217,7 +220,7 @@ export const createNodeCollector = (
   };
 };
 
-/** Creates a `NodeCollector` for each node of the configuration that has a link. */
+/** Creates a `NodeCollector` for each node of the configuration that has an ssh connection. */
 export const nodeCollectors = (
   config: { topology: Topology; inventory: Inventory; ssh: { sudo: boolean } },
   connectionTo: ((node: NodeName) => SshConnection | undefined) | undefined,

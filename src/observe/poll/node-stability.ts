@@ -1,6 +1,7 @@
 /**
- * Tracks which nodes are stable. The secondary checks and the collectors of a stable node run less often, while the main
- * check of each instance keeps its interval. Any sign of a change wakes the node, which restores the normal intervals.
+ * Tracks which nodes are stable. The secondary checks and the collectors of a stable node run less often, while the
+ * main check of each instance keeps its interval. Any sign of a change wakes the node, which restores the normal
+ * intervals.
  */
 import type { Clock } from '../../lib/clock.ts';
 import type { NodeName } from '../../model/inventory.ts';

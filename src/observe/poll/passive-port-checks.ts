@@ -17,7 +17,9 @@ import { waitAtMost } from '../ssh/wait.ts';
 
 const TIMEOUT_MS = 5000;
 
-/** Asks a node on which TCP ports it listens. Needs no rights. `ss -l` would make the kernel go through all connections. */
+/**
+ * Asks a node on which TCP ports it listens. Needs no rights. `ss -l` would make the kernel go through all connections.
+ */
 export const LISTENERS_PARTS = { begin: [['ss', '-n', '-t', 'state', 'listening']] };
 
 type Sockets = readonly SocketRow[];
@@ -33,7 +35,10 @@ const listenAddressesOf = (sockets: Sockets, port: number): string => {
 /** A node that does not list its ports is asked again after this time. */
 const NO_LIST_RETRY_MS = 300_000;
 
-/** A check with its own interval always connects, as configured. So does a check of a host other than the node. */
+/**
+ * Whether the list of sockets may replace the check's connections. A check with its own interval always connects, as
+ * configured. So does a check of a host other than the node.
+ */
 const mayUseList = ({ spec }: CheckTarget): boolean =>
   spec.kind === 'tcp' &&
   spec.tls !== true &&
@@ -59,7 +64,7 @@ type LastConnection = {
 /** Wraps `probe` so that it connects only when the node's list is not enough. Only a real connection can fail. */
 export const withPassivePortChecks = ({
   probe,
-  connection: link,
+  connection: connectionTo,
   intervalMs,
   clock,
   isStable,
@@ -71,7 +76,7 @@ export const withPassivePortChecks = ({
 
   /** Resolves with no sockets if the node does not list them. Never rejects. */
   const listenersOf = async (node: NodeName, signal: AbortSignal): Promise<Sockets> => {
-    const connection = link(node);
+    const connection = connectionTo(node);
     if (connection?.state().state !== 'up') return [];
     const nowMs = clock.monotonic();
     const lastRequest = requests.get(node);

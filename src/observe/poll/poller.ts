@@ -1,6 +1,8 @@
 /**
  * Runs tasks repeatedly, each on its own schedule, until stopped. Never throws, never gives up on a task, and never
- * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others.
+ * runs a task twice at once. Their number is not limited, so that unreachable nodes cannot delay the others. Routine
+ * runs are aligned to ticks (multiples of `tickMs`). The tasks of a tick start in slices, one for each turn of the
+ * event loop.
  */
 import { setMaxListeners } from 'node:events';
 import type { CancelTimer, Clock } from '../../lib/clock.ts';
@@ -48,7 +50,9 @@ export const BACKOFF_CAP_MS = 15_000;
 const SPACING_MS = 5;
 /** The same for first runs while this process is busy. */
 const SLOWEST_SPACING_MS = 15;
-/** At most this many routine tasks start in one turn of the event loop, so that a key does not wait for a whole tick. */
+/**
+ * At most this many routine tasks start in one turn of the event loop, so that a key does not wait for a whole tick.
+ */
 const TASKS_PER_SLICE = 10;
 const JITTER = 0.1;
 
@@ -104,6 +108,7 @@ export const createPoller = (options: PollerOptions) => {
   /** One timer serves all tasks. */
   let timer: { readonly dueMs: number; readonly cancel: CancelTimer } | undefined;
 
+  /** Moves the timer forward if this task is due before it fires. */
   const armTimer = (entry: Entry): void => {
     const { dueMs } = entry;
     if (state !== 'started' || running.has(entry) || dueMs >= (timer?.dueMs ?? Infinity)) return;
@@ -146,7 +151,7 @@ export const createPoller = (options: PollerOptions) => {
     launchSlice();
   };
 
-  /** A task that has failed or was requested does not wait behind the routine ones. */
+  /** Queues a due task for a slice, or starts it at once if it has failed or was requested. */
   const enqueue = (entry: Entry): void => {
     entry.dueMs = Infinity;
     if (entry.waiters.length > 0 || entry.failuresInRow > 0) launch(entry);
@@ -159,7 +164,10 @@ export const createPoller = (options: PollerOptions) => {
     if (queued.size > 0) cancelSlice = clock.after(1, launchSlice);
   };
 
-  /** First runs begin one by one. After a delay they catch up only a little, so that their handshakes leave time for keys. */
+  /**
+   * First runs begin one by one. After a delay they catch up only a little, so that their handshakes leave time for
+   * keys.
+   */
   const launchFirstRuns = (count = 1): void => {
     for (const entry of neverRun.values().take(count)) launch(entry);
     if (neverRun.size === 0) return;
@@ -177,7 +185,7 @@ export const createPoller = (options: PollerOptions) => {
     running.set(entry, runTask(entry, abortController.signal));
   };
 
-  /** A run joins the nearest tick, unless it has to confirm a failure soon. */
+  /** Returns when the task is due again. A run joins the nearest tick, unless it has to confirm a failure soon. */
   const nextRunMs = ({ intervalMs, failuresInRow, task }: Entry, startedMs: number): number => {
     if (failuresInRow === 0 && tickMs !== undefined && intervalMs >= tickMs)
       return Math.round((startedMs + intervalMs) / tickMs) * tickMs;
@@ -187,6 +195,7 @@ export const createPoller = (options: PollerOptions) => {
   };
 
   const runTask = async (entry: Entry, signal: AbortSignal): Promise<void> => {
+    // Callers that arrive during this run wait for the next one.
     const waiterCount = entry.waiters.length;
     const startedMs = clock.monotonic();
     let ok = false;

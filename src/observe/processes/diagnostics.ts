@@ -1,6 +1,7 @@
 /**
  * Collects the tasks, open files and sockets of a node's failing instances, and tests whether the node can resolve and
- * reach their partners, which are the instances that they talk to. No rights are needed.
+ * reach their partners, which are the instances that they talk to. No rights are needed. A run of an instance is one
+ * invocation of its unit, and a query is one reading of the node.
  */
 import { isIP } from 'node:net';
 import { nodesToDiagnose } from '../../diagnose/clues/clues.ts';
@@ -50,7 +51,10 @@ const QUERIES_PER_RUN = 2;
 const MAX_FAILURES_IN_ROW = 2;
 const TASKS = { used: ['TasksCurrent', count], limit: ['TasksMax', count] } as const;
 
-/** The numbered parts resolve `localhost` and then `names`. If `localhost` fails, the other results mean nothing. */
+/**
+ * The commands of one query. The numbered parts resolve `localhost` and then `names`. If `localhost` fails, the other
+ * results mean nothing.
+ */
 export const diagnosticsParts = (
   units: readonly UnitName[],
   pids: readonly number[],
@@ -95,7 +99,9 @@ const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Clus
   }));
 };
 
-/** A node's address as other nodes use it. The configured one may be that of a tunnel, which means nothing on the nodes. */
+/**
+ * A node's address as other nodes use it. The configured one may be that of a tunnel, which means nothing on the nodes.
+ */
 const addressOf = (node: NodeName, { inventory, facts }: Cluster): string | undefined => {
   const nodeAddresses =
     facts.processStats.get(node)?.addresses.filter((candidate) => isIP(candidate) !== 0) ?? [];
@@ -159,6 +165,7 @@ const connectTo = async (
   return new Map([...firstOutcomes, ...fallbackOutcomes]);
 };
 
+/** How the last attempt to connect to this endpoint ended, if there was one. */
 const previousOutcome = (
   instance: InstanceState,
   endpoint: { node: NodeName; port: number },
@@ -209,7 +216,10 @@ const instanceDiagnostics = (
   };
 };
 
-/** `isSettled`: the node was asked twice about the instance's current run. Undefined if the node does not answer. */
+/**
+ * Queries the node once. `isSettled`: the node was asked twice about the instance's current run. Undefined if the node
+ * does not answer.
+ */
 const readDiagnostics = async (
   { shell, clock }: CollectorRun,
   cluster: Cluster,
@@ -297,6 +307,7 @@ const chooseTargets = (cluster: Cluster, node: NodeName, { lastResult }: State):
   return { instances, namesToResolve };
 };
 
+/** Whether a target is new, or must be diagnosed again: for the second time, or to notice its repair. */
 const isQueryDue = (
   { instances, namesToResolve }: Targets,
   cluster: Cluster,

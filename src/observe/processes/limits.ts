@@ -127,6 +127,7 @@ const lockWaits = ({ locks }: LimitReading) => {
   );
 };
 
+/** Finds a wait for a file lock that is held outside the unit, and was contended in both readings. */
 const lockLimit = (
   unitProcesses: readonly Process[],
   previous: LimitReading,
@@ -147,6 +148,7 @@ const lockLimit = (
   );
 };
 
+/** Finds a process that was stopped by a signal in both readings. */
 const findSuspension = (
   unitProcesses: readonly Process[],
   previous: LimitReading,
@@ -210,6 +212,7 @@ type State = {
   readonly hits: Map<UnitName, { readonly limit: UnitLimit; readonly atMs: number }>;
 };
 
+/** Stores the new hits, and returns the limits that were hit within the last `HOLD_MS`. */
 const recordHits = ({ hits }: State, newHits: readonly LimitHit[], atMs: number): readonly UnitLimit[] => {
   for (const newHit of newHits) {
     const previous = hits.get(newHit.unit)?.limit;

@@ -64,7 +64,10 @@ const readJournal = async (run: CollectorRun, manager: Manager, log: ManagerLog,
   log.position = records[0]?.fields.__CURSOR ?? log.position;
 };
 
-/** pm2 writes local times without a zone, so the node's present time is read in the same form. */
+/**
+ * The commands that read the end of pm2's log. pm2 writes local times without a zone, so the node's present time is
+ * read in the same form.
+ */
 export const pm2LogParts = (path: string) => ({
   now: [['date', '+%Y-%m-%dT%H:%M:%S']],
   lines: [['timeout', '-s', 'KILL', '2', 'tail', '-c', '65536', '--', path]],

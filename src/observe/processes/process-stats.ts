@@ -1,6 +1,7 @@
 /**
  * Collects kernel data that systemd lacks: whether the main process of a unit is suspended or out of file descriptors,
- * and whether the node's outgoing connections get an answer. No command needs rights.
+ * and whether the node's outgoing connections get an answer. No command needs rights. A suspect is an endpoint in the
+ * cluster to which a program's connection was seen waiting. The node then tests it with a connection of its own.
  */
 
 import { isIP } from 'node:net';
@@ -33,8 +34,9 @@ const filesOf = (pids: readonly number[], ...names: readonly string[]): readonly
   pids.flatMap((pid) => names.map((name) => `/proc/${pid}/${name}`));
 
 /**
- * From Linux 6.2 on, the size of `/proc/PID/fd` is the number of open files, and every account may read it. The same
- * `grep` reads the TCP counters, and the status of process 1, whose absence shows that /proc hides processes.
+ * The commands that read the state and the open files of these processes. From Linux 6.2 on, the size of `/proc/PID/fd`
+ * is the number of open files, and every account may read it. The same `grep` reads the TCP counters, and the status of
+ * process 1, whose absence shows that /proc hides processes.
  */
 export const processCommands = (pids: readonly number[]): readonly (readonly string[])[] => [
   [
@@ -245,6 +247,7 @@ const findUnresponsive = async (run: CollectorRun, state: State, connecting: Lin
   }));
 };
 
+/** Reads the processes, and also the sockets unless a recent listing was healthy. Undefined if the reading fails. */
 const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats | undefined> => {
   const { shell, snapshot, cluster, addresses: clusterAddresses } = run;
   if (snapshot === undefined) return undefined;

@@ -34,7 +34,10 @@ export const titlesCommand = (watchedUnits: readonly { rules: Pick<TitleRules, '
 
 type Process = { readonly pid: string; readonly unit: string; readonly title: string };
 
-/** Leaves out processes younger than a second, because a refused standby briefly has a WAL receiver at each attempt. */
+/**
+ * Parses the output of `titlesCommand`. Leaves out processes younger than a second, because a refused standby briefly
+ * has a WAL receiver at each attempt.
+ */
 const parseProcesses = (stdout: string): readonly Process[] =>
   linesOf(stdout).flatMap((line) => {
     const [columns, pid = '', unit = ''] = /^ *(\d{1,9}) +[1-9]\d{0,11} (\S{1,100}) +/u.exec(line) ?? [];
@@ -78,6 +81,7 @@ const segmentsIn = (processes: readonly Process[], { archive }: TitleRules) => {
   };
 };
 
+/** Whether other instances wait for this unit, with a delay that the diagnosis rates as harmful. */
 const causesHarmfulDelay = (cluster: ClusterHealth, node: NodeName, { unit }: UnitFacts): boolean => {
   const instance = instanceOfUnit(cluster, node, unit);
   return (
@@ -132,7 +136,9 @@ const lastingFault = (
   };
 };
 
-/** Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match is too recent to count yet. */
+/**
+ * Updates `state` from one listing. `isMatched`: a rule matches now. `isPending`: a match is too recent to count yet.
+ */
 const applyRules = (
   watchedUnits: readonly WatchedUnit[],
   allProcesses: readonly Process[],

@@ -42,9 +42,13 @@ const socketPathsIn = (lines: Lines): readonly string[] =>
     .filter(isPlainPath)
     .slice(0, MAX_SOCKETS);
 
-/** Returns no unit if the name fits several equally well, as it does the instances of a template. */
+/**
+ * Finds the unit after which a socket is named. Returns no unit if the name fits several equally well, as it does the
+ * instances of a template.
+ */
 const soleOwner = (path: string, units: readonly string[]): string | undefined => {
   const owner = ownerByName(path, units);
+  // The first unit wins a tie, so the reversed order reveals one.
   return owner === ownerByName(path, units.toReversed()) ? owner : undefined;
 };
 

@@ -68,7 +68,7 @@ const unzip = promisify(gunzip);
 
 const sanitiseLabel = (text: unknown): string => sanitiseLine(String(text), LABEL_CHARS);
 
-/** Undefined for anything that is not an instant vector. */
+/** Parses the samples of a response; undefined if it is not an instant vector. */
 const samplesIn = (body: unknown): readonly Sample[] | undefined => {
   const data = isJsonObject(body) && isJsonObject(body.data) ? body.data : {};
   if (data.resultType !== 'vector' || !Array.isArray(data.result)) return undefined;
@@ -156,7 +156,10 @@ export const createPrometheusClient = ({ url, headers, ca }: PrometheusConfig) =
     return result.samples;
   };
 
-  /** Queries the series of the recording rules; undefined if there are none. */
+  /**
+   * Queries the series of the recording rules; undefined if there are none. With `isCounted`, the lists were too long,
+   * and have only counts instead of node names.
+   */
   const queryRecordedSeries = async (fleet: WatchedFleet) => {
     const totals = await samplesOf(recordedQuery(fleet, TOTALS));
     if (totals.length === 0) return undefined;

@@ -30,7 +30,7 @@ export const boundTo = (host: string): Pick<Site, 'address'> => {
 /** The ports 443 and 8443 carry TLS even where the configuration does not say so, as when a balancer passes it on. */
 export const isUsualTlsPort = (port: number): boolean => port % 1000 === 443;
 
-/** Empty if the address is unknown, because it comes from a variable. */
+/** Parses a proxy target into a list of one upstream; empty if the address comes from a variable. */
 export const upstreamsAt = (address: string): readonly Upstream[] => {
   const {
     scheme = '',

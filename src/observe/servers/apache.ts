@@ -27,9 +27,12 @@ import type { InterpretedConfiguration, Site } from './types.ts';
 
 const COMMON_FORMAT = '%h %l %u %t "%r" %>s %b';
 
+/** The key of a `LogFormat` without a nickname, which `TransferLog` uses. */
+const NO_NICKNAME = '';
+
 type Block = readonly Directive[];
 
-/** Other escapes, such as `\t`, belong to the notation of the format. */
+/** Unescapes quotes and backslashes. Other escapes, such as `\t`, belong to the notation of the format. */
 const unescaped = (text: string): string => text.replace(/\\(["\\])/gu, '$1');
 
 const isOn = (block: Block, name: string): boolean => lastValue(block, name)?.toLowerCase() === 'on';
@@ -41,7 +44,7 @@ const pathDestination = (path: string): LogDestination => {
     : unreadableDestination(`a path with the unknown variable ${variable}`);
 };
 
-/** `target` is a path, or `|PROGRAM FILE`. */
+/** Returns where a log is written. `target` is a path, or `|PROGRAM FILE`. */
 const destinationOf = (target: string): LogDestination => {
   if (!target.startsWith('|')) return pathDestination(target);
   const [program = '', ...args] = target.slice(1).split(' ');
@@ -55,10 +58,10 @@ const destinationOf = (target: string): LogDestination => {
   return pathDestination(`${file.replace(/%[-_]?[A-Za-z]/gu, '*')}${suffix}`);
 };
 
-/** The formats by their nickname in lower case. The format of `TransferLog` has the empty name. */
+/** The formats by their nickname in lower case. */
 const formatsIn = (block: Block): ReadonlyMap<string, string> =>
   new Map(
-    directivesNamed(block, 'logformat').map(({ args: [format = '', name = ''] }) => [
+    directivesNamed(block, 'logformat').map(({ args: [format = '', name = NO_NICKNAME] }) => [
       name.toLowerCase(),
       unescaped(format),
     ]),
@@ -69,7 +72,7 @@ type FormatLookup = (name: string) => string | undefined;
 const settingOf = ({ args }: Directive, formatNamed: FormatLookup, isBuffered: boolean): AccessLogSetting => {
   const [target = '', formatArgument, condition] = args;
   // `LogFormat NICKNAME` makes that format the one of TransferLog.
-  const text = formatArgument ?? formatNamed('') ?? COMMON_FORMAT;
+  const text = formatArgument ?? formatNamed(NO_NICKNAME) ?? COMMON_FORMAT;
   const format = formatNamed(text.toLowerCase()) ?? (text.includes('%') ? unescaped(text) : undefined);
   return {
     destination: destinationOf(target),
@@ -111,7 +114,10 @@ const hostsOf = (main: Block): readonly Host[] => {
     : virtualHosts;
 };
 
-/** A virtual host uses the logs of the main server only if it has none of its own. `GlobalLog` always applies. */
+/**
+ * Returns the access logs of all hosts. A virtual host uses the logs of the main server only if it has none of its own.
+ * `GlobalLog` always applies.
+ */
 const accessLogsOf = (main: Block, hosts: readonly Host[]): readonly AccessLogSetting[] => {
   const mainFormats = formatsIn(main);
   const isBuffered = isOn(flattenDirectives(main), 'bufferedlogs');

@@ -4,7 +4,10 @@ import { parseAddress, upstreamsAt } from './addresses.ts';
 import { type Directive, directivesNamed, distinct } from './directives.ts';
 import type { InterpretedConfiguration, Site } from './types.ts';
 
-/** Caddy serves a name over TLS, unless its address says `http://` or the port 80. */
+/**
+ * Returns one site for each port of a block. Caddy serves a name over TLS, unless its address says `http://` or the
+ * port 80.
+ */
 const sitesOf = (siteAddresses: readonly string[]): readonly Site[] => {
   const addresses = siteAddresses
     .map(parseAddress)
@@ -19,7 +22,10 @@ const sitesOf = (siteAddresses: readonly string[]): readonly Site[] => {
   }));
 };
 
-/** The logs of Caddy are not read from its configuration, because their format describes itself. */
+/**
+ * Returns the sites and upstreams. The logs of Caddy are not read from its configuration, because their format
+ * describes itself.
+ */
 export const interpretCaddy = (directives: readonly Directive[]): InterpretedConfiguration => {
   const blocks: string[][] = [];
   for (const { name, args } of directives) {

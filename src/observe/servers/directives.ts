@@ -53,7 +53,10 @@ export const problemOf = (kind: ProblemKind, file: string): ConfigurationProblem
 
 const decode = (field: string): string => field.replace(/%(?:25|09|0A|0D)/gu, decodeURIComponent);
 
-/** Blocks that are still open at the end are kept, because the output may have been cut off. */
+/**
+ * Returns the tree and the reported problems. Blocks that are still open at the end are kept, because the output may
+ * have been cut off.
+ */
 export const parseDirectives = (lines: Lines) => {
   const directives: Directive[] = [];
   const problems: ConfigurationProblem[] = [];

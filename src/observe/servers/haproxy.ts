@@ -39,7 +39,10 @@ const INHERITED_MAX = 200;
 /** A section with the directives of its `defaults` before its own. */
 type Proxy = { readonly kind: string; readonly name: string; readonly settings: readonly Directive[] };
 
-/** A section inherits from the `defaults` that it names, or else from the last one before it. */
+/**
+ * Returns the enabled frontend, listen and backend sections. A section inherits from the `defaults` that it names, or
+ * else from the last one before it.
+ */
 const proxiesOf = (sections: readonly Directive[]): readonly Proxy[] => {
   const defaults = new Map<string, readonly Directive[]>();
   let lastDefaults: readonly Directive[] = [];
@@ -119,6 +122,7 @@ const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Liste
     ...directivesNamed(settings, 'use_backend').map(({ args: [backendName = ''] }) => backendName),
   ];
   const matchingBackends = [...new Set(names)].flatMap((backendName) => {
+    // A name such as `app_%[req.hdr(host)]` is computed per request, and may be any backend with that prefix.
     const [start = '', dynamicPart] = backendName.split('%');
     if (dynamicPart === undefined) return backends.get(backendName) ?? [];
     return [...backends.values()].filter((backend) => backend.name.startsWith(start));
@@ -134,7 +138,10 @@ const listenerOf = (proxy: Proxy, backends: ReadonlyMap<string, Backend>): Liste
   };
 };
 
-/** The last of the directives that set a format wins. HAProxy replaces an HTTP format by the TCP one in TCP mode. */
+/**
+ * Returns the log format of a listener, if it has one. The last of the directives that set a format wins. HAProxy
+ * replaces an HTTP format by the TCP one in TCP mode.
+ */
 const formatOf = ({ settings }: Proxy, { mode }: Listener): string | undefined => {
   const directive = directivesNamed(settings, 'log-format', 'httplog', 'httpslog', 'tcplog').at(-1);
   if (directive === undefined) return undefined;
@@ -156,10 +163,14 @@ const destinationOf = (target: string): LogDestination => {
   return name === undefined ? syslogAt(target) : unreadableDestination(`the ${kind} ${name}`);
 };
 
+/** Whether an option is on. Its last directive counts, and has an argument only if it was negated with `no`. */
 const isSet = (settings: readonly Directive[], option: string): boolean =>
   directivesNamed(settings, option).at(-1)?.args.length === 0;
 
-/** Requests are logged at the level info, and with `log-separate-errors` the failed ones at the level err. */
+/**
+ * Returns the log targets that receive a section's requests. Requests are logged at the level info, and with
+ * `log-separate-errors` the failed ones at the level err.
+ */
 const logsOf = ({ settings }: Proxy, globalLogs: readonly Directive[]): readonly AccessLogSetting[] => {
   const logDirectives = directivesNamed(
     settings.slice(settings.findLastIndex(({ name }) => name === 'no-log') + 1),

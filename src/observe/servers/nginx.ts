@@ -104,7 +104,7 @@ const servesSomething = (server: readonly Directive[]): boolean => {
   return !isOnlyStatus && !hasDirective(rootLocation(server), 'return');
 };
 
-/** `.example.org` stands for the domain and its subdomains. */
+/** Returns the names of a server block. `.example.org`, which includes the subdomains, becomes `example.org`. */
 const namesOf = (server: readonly Directive[]): readonly string[] => [
   ...new Set(
     directivesNamed(server, 'server_name').flatMap(({ args }) =>
@@ -125,7 +125,10 @@ const logsOfServer = (server: readonly Directive[], inheritedLogs: Logs, context
   return site === undefined ? settings : settings.map((setting) => ({ ...setting, site }));
 };
 
-/** nginx opens a file once, so a buffer that one directive sets holds the lines of all that name the file. */
+/**
+ * Copies `flushMs` to all logs with the same path. nginx opens a file once, so a buffer that one directive sets holds
+ * the lines of all that name the file.
+ */
 const withSharedBuffers = (logs: Logs): Logs => {
   const pathOf = ({ destination }: AccessLogSetting) => pathsOf([destination])[0];
   const bufferedLogs = logs.filter((log) => log.flushMs !== undefined && pathOf(log) !== undefined);
@@ -146,7 +149,10 @@ const listensOf = (server: readonly Directive[]) => {
   });
 };
 
-/** An option of `listen` applies to all servers on the same address and port. */
+/**
+ * Returns a site for each `listen`, except those that expect the PROXY protocol. An option of `listen` applies to all
+ * servers on the same address and port.
+ */
 const sitesOf = (servers: readonly (readonly Directive[])[]): readonly Site[] => {
   const listens = servers.flatMap((server) => {
     const names = namesOf(server);

@@ -1,6 +1,6 @@
 /**
- * Reads the configuration of a web server or load balancer. A configuration holds secrets, so an awk program on the node
- * follows the includes and prints only the directives on its allow-list. That is why no parser library is used: it
+ * Reads the configuration of a web server or load balancer. A configuration holds secrets, so an awk program on the
+ * node follows the includes and prints only the directives on its allow-list. That is why no parser library is used: it
  * would need the whole files on this host.
  */
 
@@ -50,7 +50,10 @@ export const configurationCommand = (syntax: Syntax, unit: UnitName): Command =>
 
 type Configuration = InterpretedConfiguration & SiteConfiguration;
 
-/** Undefined if the program did not run. Output that was cut off is used as far as it goes, and adds a problem. */
+/**
+ * Parses the output of the awk program; undefined if it did not run. Output that was cut off is used without its last
+ * line, which may be incomplete, and adds a problem.
+ */
 const parseConfiguration = (syntax: Syntax, stdout: string): Configuration | undefined => {
   const { status, parts } = parseParts(stdout, { configuration: [] });
   if (status === 'not-run') return undefined;

@@ -39,7 +39,9 @@ export type Listener = {
   readonly name: string;
   readonly mode: 'http' | 'tcp';
   readonly ports: readonly number[];
-  /** The default backend comes first. For a name that is computed per request, all backends that may match are listed. */
+  /**
+   * The default backend comes first. For a name that is computed per request, all backends that may match are listed.
+   */
   readonly backends: readonly Backend[];
 };
 

@@ -38,6 +38,7 @@ const MANY_CONNECTIONS = 6;
 export type TcpConnection = Flow & {
   readonly state: string;
   readonly isIncoming: boolean;
+  /** The peer is outside the cluster. */
   readonly isOutside: boolean;
   /** Identifies the connection and, after a `#`, its latest request. */
   readonly requestId: string;
@@ -109,6 +110,7 @@ const responseMs = ({ info }: TcpConnection): number | undefined => {
 const isEstablishedOutgoing = ({ isIncoming, state }: TcpConnection): boolean =>
   !isIncoming && state === 'ESTAB';
 
+/** The duration of an outgoing request that is open or was just answered; undefined below `WAIT_MS`. */
 const waitMs = (connection: TcpConnection): number | undefined => {
   const { info } = connection;
   // A stream of logs or metrics expects no answer.
@@ -141,14 +143,22 @@ const isActive = ({ state, info }: TcpConnection): boolean =>
 const slowRoundTripMs = ({ info, isOutside }: TcpConnection): number | undefined =>
   info('rtt') >= SLOW_ROUND_TRIP_MS[isOutside ? 'outside' : 'inside'] ? info('rtt') : undefined;
 
-/** A retransmission that the peer has reported as a duplicate was no loss. */
+/**
+ * Whether the connection retransmits repeatedly, or a large share of its bytes. A retransmission that the peer has
+ * reported as a duplicate was no loss.
+ */
 const losesPackets = ({ info }: TcpConnection): boolean =>
   (info('unacked') > 0 && info('backoff') > 1) ||
   (info('bytes_retrans') > LOST_SHARE * info('bytes_sent') && info('dsack_dups') === 0);
 
+/** The `host` of a flow whose clients are measured together. */
+const ANY_CLIENT = '';
+
 type Rule = {
   readonly kind: Measurement['kind'];
-  /** The connection's duration in ms, or 0 if the rule only counts connections. Undefined if the rule does not match. */
+  /**
+   * The connection's duration in ms, or 0 if the rule only counts connections. Undefined if the rule does not match.
+   */
   readonly measure: (connection: TcpConnection) => number | undefined;
   /** The least number of connections of a flow that must count. */
   readonly minConnections?: (flow: readonly TcpConnection[]) => number;
@@ -158,6 +168,7 @@ type Rule = {
 
 const isOutsideClient = ({ isIncoming, isOutside }: TcpConnection): boolean => isIncoming && isOutside;
 
+/** A network path counts as slow or lossy only if at least half of the flow's active connections show it. */
 const PATH_RULE = {
   minConnections: (flow) =>
     Math.max(flow.filter(isActive).length / 2, flow.every(isOutsideClient) ? MIN_OUTSIDE_CLIENTS : 1),
@@ -197,7 +208,7 @@ const RULES: readonly Rule[] = [
 export const measureFlows = (connections: readonly TcpConnection[]): readonly Measurement[] =>
   RULES.flatMap(({ kind, measure, minConnections, mergesClients }) => {
     const hostOf = (connection: TcpConnection): string =>
-      mergesClients?.(connection) ? '' : connection.host;
+      mergesClients?.(connection) ? ANY_CLIENT : connection.host;
     return groupsOf(
       connections,
       (connection) => `${connection.unit} ${hostOf(connection)} ${connection.port}`,

@@ -31,6 +31,7 @@ export type Episode = Omit<Measurement, 'samples'> &
   Level & { readonly sinceMs: number; readonly lastMs: number; readonly readings: number };
 
 export type FlowHistory = {
+  /** The usual level of each flow, and when a reading last approached it. Both maps are keyed by `keyOf`. */
   readonly usual: Map<string, Level & { readonly seenMs: number }>;
   readonly episodes: Map<string, Episode>;
   learningSinceMs?: number;
@@ -60,7 +61,10 @@ const exceeds = ({ kind, samples }: Measurement, usual: Level): boolean => {
   return isLonger || (kind !== 'slow-path' && samples.length > usual.count);
 };
 
-/** Whether the measurement is at its usual level. A request that was already open then only grows older. */
+/**
+ * Whether the measurement is within its usual level. Also updates that level, because a request that was already open
+ * when the level was learned only grows older.
+ */
 const isUsual = ({ usual }: FlowHistory, measurement: Measurement, nowMs: number): boolean => {
   const level = usual.get(keyOf(measurement));
   if (level === undefined) return false;

@@ -1,7 +1,7 @@
 /**
  * Tests the port on which the members of a group talk to each other. A member may still answer its clients while its
- * peers cannot reach it, and it is then no substitute for the member that an action interrupts. Many programs log such a
- * connection, so a port is tested only for an action, and afterwards for as long as it is closed.
+ * peers cannot reach it, and it is then no substitute for the member that an action interrupts. Many programs log such
+ * a connection, so a port is tested only for an action, and afterwards for as long as it is closed.
  */
 
 import { isIP } from 'node:net';

@@ -23,12 +23,12 @@ export type QueueContent = 'empty' | 'probes' | 'clients';
 const abandonedAt = (lines: Lines, port: number) =>
   parseSocketTable(lines).filter((row) => row.local.port === port && row.peer && row.detail('ino') === '0');
 
-/** The client's FIN counts as one received byte. */
+/** Whether the client has sent no data. The client's FIN counts as one received byte. */
 const isEmpty = ({ receiveQueue }: { readonly receiveQueue: number }): boolean => receiveQueue <= 1;
 
 /**
- * The client ports of the connections in the accept queue that may be earlier tests of the port. Empty once more clients
- * have given up than a port that nobody uses would have, because the program is then a server that hangs.
+ * The client ports of the connections in the accept queue that may be earlier tests of the port. Empty once more
+ * clients have given up than a port that nobody uses would have, because the program is then a server that hangs.
  */
 export const waitingProbesOf = (lines: Lines, port: number): readonly number[] => {
   const abandoned = abandonedAt(lines, port);

@@ -62,6 +62,7 @@ const withNames = async (
   return waits.map((wait) => ({ ...wait, name: names.get(wait.host) }));
 };
 
+/** Converts an episode to a wait. Its `ids` have the form `CONNECTION#REQUEST`. */
 const waitOf = ({
   kind,
   unit,
@@ -101,7 +102,7 @@ const listEpisodes = (
       .filter(({ kind }) => kinds.includes(kind))
       .toSorted((a, b) => b.count - a.count)
       .slice(0, MAX_FLOWS);
-  // The address of a client is personal data, and must not be recorded.
+  // The address of an outside client is personal data, so it is replaced with an empty `host` below.
   const outsideHosts = new Set(connections.flatMap(({ host, isOutside }) => (isOutside ? host : [])));
   const totalOn = (port: number): number =>
     connections.filter(
@@ -140,6 +141,7 @@ type State = {
   connectionCount: number;
 };
 
+/** The minimum time between two readings of the node. */
 const pauseMsOf = ({ history, connectionCount }: State, suspicion: Suspicion): number =>
   suspicion === 'none'
     ? Math.max(history.episodes.size > 0 ? 0 : SAMPLE_MS, MS_PER_CONNECTION * connectionCount)

@@ -40,7 +40,10 @@ const SEARCH_FOLDERS = [
   ...['/usr/lib/systemd/system', '/usr/local/bin', '/usr/local/sbin', '/usr/sbin', '/usr/bin'],
 ];
 
-/** The command compares ctime, because a file that is copied or restored may keep its old mtime. */
+/**
+ * Prints the node's time, its NixOS links, dpkg's log and the recently changed files. The command compares ctime,
+ * because a file that is copied or restored may keep its old mtime.
+ */
 export const CHANGES_COMMAND = remoteSequence([
   ['echo', marker('begin')],
   ['date', '+%s.%N'],
@@ -73,7 +76,10 @@ export const CHANGES_COMMAND = remoteSequence([
 /** This command reads every package, so it is run only after the database has changed. */
 export const RPM_COMMAND = 'env LC_ALL=C TZ=UTC rpm -qa --last --nodigest --nosignature';
 
-/** The sudo calls have a separate query, so that a script that calls sudo all day cannot displace a boot. */
+/**
+ * Finds daemon-reloads, failed reloads, shutdowns and boots. The sudo calls have a separate query, so that a script
+ * that calls sudo all day cannot displace a boot.
+ */
 const MANAGER_QUERY = {
   withinMs: WITHIN_MS,
   lines: 200,
@@ -120,7 +126,10 @@ const parseFileChanges = (lines: readonly string[]): readonly Change[] =>
 
 const DPKG = /^(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d) (install|upgrade|remove) ([^ :]+)(?::\w+)? (\S+) (\S+)$/u;
 
-/** dpkg writes local time without its zone. Limitation: entries from before a change of daylight saving time are an hour off. */
+/**
+ * Parses the package changes. dpkg writes local time without its zone. Limitation: entries from before a change of
+ * daylight saving time are an hour off.
+ */
 const parseDpkgLog = (lines: readonly string[]): readonly Change[] => {
   const zone = lines.find((line) => /^[+-]\d{4}$/u.test(line)) ?? 'Z';
   return lines.flatMap((line): Change[] => {
@@ -149,6 +158,7 @@ type Records = readonly JournalRecord[];
 
 /** The boots, shutdowns, daemon-reloads and failed reloads in the answer to `MANAGER_QUERY`. */
 const parseManagerEvents = (records: Records): readonly Change[] => [
+  // Without any units, `parseChanges` returns only the boots.
   ...parseChanges(records, new Set()).map(
     ({ atUs }): Change => ({ kind: 'boot', atMs: Math.floor(atUs / 1000) }),
   ),
@@ -192,7 +202,9 @@ const parseSudoCommands = (records: Records): readonly Change[] =>
 const MAX_PER_MINUTE = 10;
 const MAX_PER_KIND = 40;
 
-/** Limits the changes of each minute and of each kind, oldest first. Changes that name a watched unit take precedence. */
+/**
+ * Limits the changes of each minute and of each kind, oldest first. Changes that name a watched unit take precedence.
+ */
 const limitChanges = (changes: readonly Change[], units: readonly UnitName[]): readonly Change[] => {
   const namesWatchedUnit = mentionsAnyUnit(units);
   const newestFirst = changes.toSorted((a, b) => b.atMs - a.atMs);

@@ -75,12 +75,13 @@ export const nixPackage = (program: string): Package | undefined => {
     : packageOf(fullName.slice(0, versionIndex), fullName.slice(versionIndex + 1));
 };
 
-/** dpkg knows a file by one name, although /bin is a link to /usr/bin. */
+/** Returns the path with and without /usr. /bin is a link to /usr/bin, but dpkg knows a file by only one name. */
 const aliasesOf = (path: string): readonly string[] => [
   path,
   path.startsWith('/usr/') ? path.slice('/usr'.length) : `/usr${path}`,
 ];
 
+/** Resolves with the package of each program, in the same order; undefined where there is none. */
 const queryDpkg = async (shell: NodeShell, programs: readonly string[]) => {
   const ownerLines =
     (await runParts(shell, { owners: forPaths(programs.flatMap(aliasesOf), ['dpkg-query', '-S']) }))
@@ -107,6 +108,7 @@ const queryDpkg = async (shell: NodeShell, programs: readonly string[]) => {
   );
 };
 
+/** Like `queryDpkg`. Each program has two numbered parts: its package, and that package's configuration files. */
 const queryRpm = async (shell: NodeShell, programs: readonly string[]) => {
   const output = await runParts(
     shell,
@@ -141,7 +143,7 @@ const OTHER_PROGRAMS_CONFIG =
 /** changes.ts already reports changed files in these folders, or their times are meaningless, as in /nix. */
 const UNDATED_FOLDERS = /^\/(?:etc|usr|lib|s?bin|run|nix)\//u;
 const isWithin = (path: string, root: string): boolean => path === root || path.startsWith(`${root}/`);
-/** systemd lists a drop-in only after a reload. */
+/** The folder of a unit's drop-ins. It is searched, because systemd lists a new drop-in only after a reload. */
 const dropInFolder = ({ id }: UnitFiles): string => `/etc/systemd/system/${id}.d`;
 
 /** The paths for which a command has printed this error: "find: '/etc/redis': Permission denied". */
@@ -173,7 +175,10 @@ export const statFiles = async (shell: NodeShell, paths: readonly string[]) => {
   return output && !output.mayBeIncomplete ? statsIn(output.stats) : undefined;
 };
 
-/** Finds the files of each unit. `etcEntries`: the entries of /etc. Undefined if the node does not answer. */
+/**
+ * Finds the files of each unit. `etcEntries`: the entries of /etc. Undefined if the node does not answer. A unit's
+ * `owner` is its package, and its `roots` are the paths that are searched for configuration files.
+ */
 export const findManifestParts = async (
   shell: NodeShell,
   unitFiles: readonly UnitFiles[],
@@ -230,7 +235,9 @@ export const findManifestParts = async (
 /** Program hashes by their line of `stat`. A program is large, so it is hashed again only after a change. */
 type HashCache = { byStamp: ReadonlyMap<string | undefined, string | undefined> };
 
-/** Reads what systemd knows about the files of these units. `bootMs` is the time of the boot on the node's wall clock. */
+/**
+ * Reads what systemd knows about the files of these units. `bootMs` is the time of the boot on the node's wall clock.
+ */
 export const describeUnits = async (shell: NodeShell, names: readonly UnitName[], clock: Clock) => {
   const atMs = clock.now();
   const host = await runParts(shell, {
@@ -260,7 +267,10 @@ export const describeUnits = async (shell: NodeShell, names: readonly UnitName[]
   };
 };
 
-/** Nix changes the ctime of equal files, so the time of such a path says nothing about its content. */
+/**
+ * Whether the path is in the Nix store, or is a unit file of NixOS, which links there. Nix changes the ctime of equal
+ * files, so the time of such a path says nothing about its content.
+ */
 export const isInNixStore = (path: string, etcEntries: readonly string[]): boolean =>
   isWithin(path, '/nix/store') ||
   (etcEntries.includes('/etc/NIXOS') && isWithin(path, '/etc/systemd/system'));
@@ -268,7 +278,9 @@ export const isInNixStore = (path: string, etcEntries: readonly string[]): boole
 /** A line of `sha256sum` has 64 digits and two spaces before the path. */
 const SUM_PATH_COLUMN = 66;
 
-/** Hashes the files, except programs that are cached or very large, and updates `cache`. Undefined without a response. */
+/**
+ * Hashes the files, except programs that are cached or very large, and updates `cache`. Undefined without a response.
+ */
 const readHashesAndStats = async (
   shell: NodeShell,
   parts: readonly ManifestPart[],

@@ -1,6 +1,7 @@
 /**
- * Finds which systems a NixOS node has activated. The generations alone do not show that: `nixos-rebuild boot` makes one that does
- * not run, while `test` and a rollback activate a system and make none. Source: switch-to-configuration of nixpkgs.
+ * Finds which systems a NixOS node has activated. The generations alone do not show that: `nixos-rebuild boot` makes
+ * one that does not run, while `test` and a rollback activate a system and make none. Source: switch-to-configuration
+ * of nixpkgs.
  */
 
 import type { JournalRecord } from '../../logs/journal-record.ts';
@@ -11,7 +12,10 @@ import { queryJournal } from '../journal/journal-query.ts';
 import { BOOT_MATCHES } from '../systemd/unit-history.ts';
 
 const PROFILE = '/nix/var/nix/profiles/system';
-/** NixOS always has GNU find. Each activation recreates the first link, and a boot also the second. */
+/**
+ * Lists the links to the current system, the booted one and the generations, with their times. Each activation
+ * recreates the first link, and a boot also the second. NixOS always has GNU find.
+ */
 export const SYSTEM_SYMLINKS_COMMAND = [
   ...['find', '/run/current-system', '/run/booted-system', '/nix/var/nix/profiles'],
   ...['-maxdepth', '1', '-type', 'l', '-printf', 'link %T@ %f %l\\n'],
@@ -28,6 +32,7 @@ const UNIT_LINK = /^(?:[^/ ]+\.wants\/)?(\w[\w:.@-]{0,80}\.(?:service|timer|sock
 
 /** A NixOS system, by its path in the store, and a time on the node's clock, ms. */
 type SystemAt = { readonly system: string; readonly atMs: number };
+/** A link to a system. `generation` is 0 unless the link is named `system-N-link`. */
 type SystemLink = SystemAt & { readonly name: string; readonly generation: number };
 const byTime = (a: SystemAt, b: SystemAt): number => a.atMs - b.atMs;
 
@@ -112,8 +117,8 @@ const isDirectSuccessor = (
 export type ComparedSystems = Map<string, Activation['units']>;
 
 /**
- * Reads the activations since `sinceMs`, on the node's clock. `lines` is the output of `SYSTEM_SYMLINKS_COMMAND`. `linkedMs` is
- * when the current system was linked. Undefined on any other system than NixOS.
+ * Reads the activations since `sinceMs`, on the node's clock. `lines` is the output of `SYSTEM_SYMLINKS_COMMAND`.
+ * `linkedMs` is when the current system was linked. Undefined on any other system than NixOS.
  */
 export const readActivations = async (
   shell: NodeShell,

@@ -33,7 +33,10 @@ const pathsIn = (text = ''): readonly string[] =>
 
 export const INTERPRETER = /^(?:python|perl|ruby|php|node|java|sh|bash|dash|env)[\d.]*$/u;
 
-/** `{ path=/usr/bin/python3 ; argv[]=/usr/bin/python3 /opt/app.py ; … }` runs /opt/app.py. */
+/**
+ * Returns the program of an `ExecStart` value, or for an interpreter its script: `{ path=/usr/bin/python3 ;
+ * argv[]=/usr/bin/python3 /opt/app.py ; … }` gives /opt/app.py.
+ */
 const programOf = (command = ''): string | undefined => {
   const [path = '', argv = ''] = command.replace('{ path=', '').split(' ; ', 2);
   if (!isPlainPath(path)) return undefined;
@@ -46,7 +49,10 @@ const programOf = (command = ''): string | undefined => {
   );
 };
 
-/** Other arguments are data, sockets and logs, which differ from node to node anyway. */
+/**
+ * Whether a path in a unit's command or environment looks like configuration. Other arguments are data, sockets and
+ * logs, which differ from node to node anyway.
+ */
 const isConfiguration = (path: string): boolean =>
   path.startsWith('/etc/') || /\.(?:conf|cfg|cf|cnf|ini|env|ya?ml|toml|json|xml|hcl|properties)$/u.test(path);
 

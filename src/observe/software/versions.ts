@@ -69,13 +69,19 @@ const executableIn = ([path = '']: readonly string[] = []): string | undefined =
 /** Returns `HASH-NAME` of /nix/store/HASH-NAME/bin/program. */
 const storeEntryOf = (path: string): string | undefined => path.split('/')[3];
 
-/** A path in the Nix store never changes. After an update, the unit names another build of the same package. */
+/**
+ * Whether the paths belong to different builds of one package. A path in the Nix store never changes. After an update,
+ * the unit names another build of the same package.
+ */
 const isOtherNixBuild = (runningPath: string, configuredPath: string): boolean =>
   nixPackage(runningPath) !== undefined &&
   nixPackage(runningPath)?.name === nixPackage(configuredPath)?.name &&
   storeEntryOf(runningPath) !== storeEntryOf(configuredPath);
 
-/** When the unit last read a file of this role, on the node's monotonic clock, ms. A reload is a change of its state. */
+/**
+ * When the unit last read a file of this role, on the node's monotonic clock, ms. A reload is a change of its state.
+ * Infinity for a unit without processes, so that no file counts as newer.
+ */
 const loadedAtMs = (role: ManifestPart['role'], unit: UnitFacts | undefined): number => {
   if (unit === undefined || !hasProcesses(unit)) return Infinity;
   const isReloadable = role === 'configuration' && !unit.hasFailedReload;

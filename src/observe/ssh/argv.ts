@@ -33,9 +33,9 @@ export type SshEndpoint = SshDestination & {
 };
 
 /**
- * `master` opens and keeps the connection; with `isPatient` it waits two minutes for the login to be approved. `shell`
- * (an interactive login) and `forward` (`ssh -W`) use an existing master. `login-test` opens a separate connection,
- * runs only `true`, and writes debug messages to stderr.
+ * `master` opens and keeps the connection; with `waitsForApproval` it waits two minutes for the login to be approved.
+ * `shell` (an interactive login) and `forward` (`ssh -W`) use an existing master. `login-test` opens a separate
+ * connection, runs only `true`, and writes debug messages to stderr. A master with `batch` never prompts.
  */
 export type SshRole =
   | { readonly kind: 'master'; readonly batch: boolean; readonly waitsForApproval?: boolean }

@@ -117,11 +117,15 @@ export const isIndirect = async (
 const BATCH = { min: 10, max: 25 };
 const END_OF_OUTPUT = 'plasmatop:end';
 
+/** The batch that further queries can still join. */
 let openBatch:
   | { readonly destinations: SshDestination[]; readonly outputs: Promise<readonly string[]> }
   | undefined;
 
-/** Resolves with the output of each query that has ended in time. A query that fails prints nothing. */
+/**
+ * Resolves with the output of each query that has ended in time. A query that fails prints nothing. A batch below
+ * `BATCH.min` is not run, and gives no outputs.
+ */
 const runBatch = async (
   destinations: readonly SshDestination[],
   clock: Clock,
@@ -145,7 +149,10 @@ const runBatch = async (
   return stdout.split(new RegExp(`^${END_OF_OUTPUT}\n`, 'mu')).slice(0, -1);
 };
 
-/** A shell starts a process much faster than this large process does, and without blocking it. */
+/**
+ * Runs `ssh -G` in a shell together with other queries; undefined if the caller must run it by itself. A shell starts a
+ * process much faster than this large process does, and without blocking it.
+ */
 const queryInBatch = async (destination: SshDestination, clock: Clock): Promise<EffectiveSsh | undefined> => {
   if (openBatch === undefined || openBatch.destinations.length === BATCH.max) {
     const destinations: SshDestination[] = [];

@@ -150,6 +150,7 @@ const withSshConfig = (
   };
 };
 
+/** Returns the endpoint of a host without a jump host. Its ProxyCommand, if any, is kept from prompting. */
 const routeWithoutJump = async (
   endpoint: SshEndpoint,
   { proxyCommand, proxied }: EffectiveSsh,
@@ -225,7 +226,8 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
   ): Promise<SshEndpoint | SshFailure> => {
     const key = JSON.stringify(hop);
     const existingLogin = jumps.get(key)?.login;
-    if (existingLogin?.connection()?.needsReplacement()) existingLogin.renew(true);
+    const retireNow = true;
+    if (existingLogin?.connection()?.needsReplacement()) existingLogin.renew(retireNow);
     if (existingLogin?.connection() === undefined && (await hasOperatorMaster(hop, clock, signal)))
       return { ...endpoint, proxy: { command: proxyThrough(hop) } };
     if (signal.aborted) return CLOSING;

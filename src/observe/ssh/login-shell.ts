@@ -5,7 +5,10 @@
 import { remoteCommand } from '../../model/text/shell-quote.ts';
 import type { ProcessResult } from './process.ts';
 
-/** All shells parse this command and the next alike: the quoted argument has no single quote, backslash or `!`. */
+/**
+ * Prints the path of the login shell. All shells parse this command and the next alike: the quoted argument has no
+ * single quote, backslash or `!`.
+ */
 export const WHICH_SHELL = remoteCommand(['sh', '-c', 'echo; echo plasmatop:shell "$SHELL"']);
 /** `read` consumes only one line, so the command gets the rest of the input. */
 const THROUGH_SH = remoteCommand(['sh', '-c', 'IFS= read -r line; eval "$line"']);

@@ -37,7 +37,10 @@ const parseCertificates = (text: string): readonly Certificate[] =>
     return { id: sanitiseLine(id, 80), endsMs, ends: sanitiseLine(ends ?? '', 40).replace('T', ' ') };
   });
 
-/** Mentions it in a refused login if all certificates have expired, because sshd gives no reason. Never rejects. */
+/**
+ * Adds a hint to a refused login if all of the operator's certificates have expired, because sshd gives no reason.
+ * Never rejects.
+ */
 const withExpiredCertificate = async (
   failure: SshFailure,
   destination: SshDestination,
@@ -106,7 +109,7 @@ export const parseLogin = (stderr: string): LoginTest => {
 };
 
 /**
- * Splits the stderr of a test login into ssh's own error lines  and the node's banner, and drops debug lines.
+ * Splits the stderr of a test login into ssh's own error lines and the node's banner, and drops debug lines.
  * The banner lies between SERVICE_ACCEPT and the last debug line; the reason for a refusal follows that line.
  */
 const splitLog = (stderr: string): { readonly log: string; readonly banner: string } => {

@@ -89,6 +89,7 @@ export const createLogin = (deps: LoginDeps): Login => {
   const replacedConnections = new Set<MasterConnection>();
   /** A replacement needs a socket path of its own, because the old master removes its path when it ends. */
   let socketSuffix = '';
+  /** The earliest time at which `renew` may try again, monotonic ms. */
   let renewAtMs = 0;
 
   const setState = (next: SshState): SshState => {
@@ -116,6 +117,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     return reportFailure(failure);
   };
 
+  /** Makes a new master the current connection. Its end counts as a failure, unless it was replaced before. */
   const adoptMaster = (master: Master, endpoint: SshEndpoint): SshState => {
     const current = createMasterConnection({ master, endpoint, clock, closing: closing.signal });
     if (connection !== undefined) replacedConnections.add(connection);
@@ -136,7 +138,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     endpoint: SshEndpoint,
     signal: AbortSignal,
     operator?: OperatorTerminal,
-    isAlone = false,
+    { isAlone = false } = {},
   ) =>
     new Promise<MasterStart>((resolve) => {
       const start = async (onWaiting: () => void): Promise<MasterStart> => {
@@ -170,6 +172,7 @@ export const createLogin = (deps: LoginDeps): Login => {
       deps.limit(holdSlot, isHostUp, isAlone);
     });
 
+  /** Makes one attempt to log in, and resolves with the resulting state. */
   const attempt = async (operator?: OperatorTerminal): Promise<SshState> => {
     clearTimeout(retryTimer);
     interruption = new AbortController();
@@ -189,7 +192,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     let result = await startQueued(endpoint, signal, operator);
     // The agent of a hardware token refuses to sign while it is busy with the login to another node.
     if (!result.ok && result.failure.kind === 'agent' && operator === undefined)
-      result = await startQueued(endpoint, signal, operator, true);
+      result = await startQueued(endpoint, signal, operator, { isAlone: true });
     if (!result.ok) {
       // A cancelled prompt restores the previous failure.
       if (operator === undefined || result.failure.kind !== 'cancelled' || previousProblem === undefined)

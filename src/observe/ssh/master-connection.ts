@@ -132,7 +132,10 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     return session;
   };
 
-  /** Checks the owner too: after a tmp cleaner removes the directory, any account may create a socket at that path. */
+  /**
+   * Whether the control socket exists and is ours. After a tmp cleaner removes the directory, any account may create a
+   * socket at that path.
+   */
   const hasSocket = (): boolean =>
     lstatSync(endpoint.controlPath, { throwIfNoEntry: false })?.uid === process.geteuid?.();
 
@@ -141,6 +144,7 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     const fields = [destination.host, destination.port, '127.0.0.1', 0];
     const { stream, opened, ended } = mux.open({ type: 'direct-tcpip', fields });
     const result = await waitAtMost(Promise.race([opened, ended]), FORWARD_MS, signal);
+    // `opened` resolves without a value, and `ended` with one.
     // TLS and undici use only the socket methods that this stream also has.
     if (result.kind === 'value' && !result.value) return { ok: true, socket: stream as Socket };
     stream.destroy();
@@ -162,7 +166,9 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     return { ok: false, failure: (await masterFailure()) ?? NO_MASTER };
   };
 
-  /** Uses a separate ssh client only where it is needed; forward.ts explains when. */
+  /**
+   * Opens a TCP connection from the node. Uses a separate ssh client only where it is needed; forward.ts explains when.
+   */
   const forward = async (destination: ForwardDestination, signal: AbortSignal): Promise<ForwardResult> => {
     const key = `${destination.host} ${destination.port}`;
     const needsClient = destination.needsSocket || (failingDestinations.has(key) && hasSocket());

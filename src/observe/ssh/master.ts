@@ -60,6 +60,7 @@ export type MasterOptions = {
 /** ssh shares the terminal here, so Ctrl-C at its prompt ends it directly. */
 const INTERRUPTED: SshFailure = { kind: 'cancelled', detail: 'interrupted on the terminal', remedy: '' };
 
+/** Starts ssh and collects its messages. Does not wait for the login. */
 const spawnMaster = async ({ argv, endpoint, onLine }: MasterOptions) => {
   const execa = await execaInTurn();
   const child = execa('ssh', argv, {
@@ -149,6 +150,7 @@ export const startMaster = async (options: MasterOptions): Promise<MasterStart> 
   const master = await spawnMaster(options);
   const cancel = (): void => master.kill(cancelled);
   signal.addEventListener('abort', cancel, { once: true });
+  /** Whether the ProxyCommand has not yet reached the ssh server. */
   const isInTunnel = (): boolean => options.endpoint.hasTunnel === true && !master.hasServerResponded();
   const giveUpAfter = (ms: number) =>
     afterActiveMs(ms, () => {

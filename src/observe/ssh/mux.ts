@@ -59,7 +59,9 @@ const readerOf = (message: Buffer) => {
 };
 type Reader = ReturnType<typeof readerOf>;
 
-/** `code` is the reason code of RFC 4254, section 5.1. `description` is the server's description, and is not sanitised. */
+/**
+ * `code` is the reason code of RFC 4254, section 5.1. `description` is the server's description, and is not sanitised.
+ */
 export type ChannelRefusal = { readonly code: number; readonly description: string };
 
 export type ChannelEnd = {
@@ -108,13 +110,14 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelOpenRequest) 
     if (peer !== undefined && !isClosed) send(message, peer.id, ...fields);
     isClosed ||= peer !== undefined && message === SSH.close;
   };
+  /** Lets the node send more, once half of the window has been consumed. */
   const adjustWindow = (): void => {
     const consumedBytes = unacknowledgedBytes - stream.readableLength - stderr.readableLength;
     if (consumedBytes < WINDOW_BYTES / 2) return;
     unacknowledgedBytes -= consumedBytes;
     sendToPeer(SSH.windowAdjust, consumedBytes);
   };
-  /** Null is the end of the input. */
+  /** Sends a chunk as far as the node's window allows, and calls `done` when all is sent. Null sends EOF. */
   const write = (chunk: Buffer | null, done: () => void): void => {
     let unsent = chunk;
     while (peer !== undefined && !isClosed && unsent?.length && peer.window > 0) {

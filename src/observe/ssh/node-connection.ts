@@ -129,7 +129,10 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   /** True when no other command is running; called by a command as it ends. */
   const isOnlyCommand = (): boolean => commandQueue.pending <= 1;
 
-  /** Confirms with a trivial command, because the message may come from another sshd that the command connected to. */
+  /**
+   * Confirms an expired password with a trivial command, because the first message may have come from another sshd that
+   * the command connected to.
+   */
   const isPasswordExpired = async ({ start }: MasterConnection): Promise<boolean> => {
     const limits = { timeoutMs: PROBE_MS, maxBytes: DEFAULT_MAX_BYTES, clock, signal: closing.signal };
     return expiredPassword((await runToEnd(start('true'), limits)).stderr) !== undefined;

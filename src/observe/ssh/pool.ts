@@ -118,6 +118,7 @@ const noSocket = (detail: string): SshFailure => ({
 /** Creates one connection per node. Nothing connects before the first command or the preflight. */
 export const createSshPool = ({ nodes, ssh, runtimeDir, clock, onState }: SshPoolOptions): SshPool => {
   const connectQueue = new PQueue({ concurrency: MAX_PARALLEL_CONNECTS });
+  /** Queues a login. After one with `isAlone`, logins run one at a time until the queue is idle. */
   const limit: LoginDeps['limit'] = (start, isHostUp, isAlone) => {
     if (isAlone || connectQueue.pending === 0) connectQueue.concurrency = isAlone ? 1 : MAX_PARALLEL_CONNECTS;
     void connectQueue.add(start, { priority: isHostUp ? 1 : 0 });
@@ -128,6 +129,7 @@ export const createSshPool = ({ nodes, ssh, runtimeDir, clock, onState }: SshPoo
   let headStart: Promise<unknown> | undefined;
   let stopGuard = (): void => {};
 
+  /** Returns the path of a control socket, and creates the private directory if necessary. */
   const socketPath = (index: number): string => {
     // A cleaner of /tmp may remove the directory, and any account may then create another of that name.
     if (!directory || lstatSync(directory, { throwIfNoEntry: false })?.uid !== process.geteuid?.()) {
@@ -142,6 +144,7 @@ export const createSshPool = ({ nodes, ssh, runtimeDir, clock, onState }: SshPoo
   let oldClientCheck: Promise<boolean> | undefined;
   /** Counts the logins, so that each has its own socket path: one that is closing may still use its old one. */
   let loginCount = 0;
+  /** Returns a function that gives the ssh settings for each attempt of one login, without its jump hosts. */
   const endpointFor = ({
     options = [],
     ...destination
@@ -296,6 +299,7 @@ export const createSshPool = ({ nodes, ssh, runtimeDir, clock, onState }: SshPoo
       return isUndecided || logins().some((login) => needsOperator(login.state()));
     },
     connectAll: (afterMs) => {
+      // The promise never resolves, so this is a pause that ends early when the pool closes.
       if (afterMs > 0) headStart = waitAtMost(new Promise(() => {}), afterMs, closing.signal, clock);
       for (const { login } of remoteConnections.values()) void login.ready();
     },

@@ -50,7 +50,10 @@ const needsFix = (kind: SshFailureKind): boolean =>
   kind === 'config' ||
   kind === 'no-client';
 
-/** A tunnel that has connected or reported an error before is more likely to wait for a host that reboots. */
+/**
+ * Returns the pause before a tunnel is started again. The first pause is shorter if the tunnel has connected or
+ * reported an error before, because it then more likely waits for a host that reboots.
+ */
 const nextTunnelPauseMs = (previous: RetryState | undefined): number => {
   if (previous === undefined) return TUNNEL_PAUSE_MS.atStart;
   if (previous.tunnelPauseMs === undefined) return TUNNEL_PAUSE_MS.afterOtherFailure;

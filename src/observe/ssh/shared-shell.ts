@@ -24,8 +24,9 @@ export const SHARED_SHELL = remoteCommand([
 type RunLine = (line: string, options: ProcessOptions) => Promise<ProcessResult | undefined>;
 
 /**
- * The returned function resolves to undefined when the session ended before a complete answer. The session is closed after
- * any result other than an answer.
+ * Wraps a running `SHARED_SHELL` in a function that runs one line at a time. The returned function resolves to
+ * undefined when the session ended before a complete answer. The session is closed after any result other than an
+ * answer.
  */
 const createSession = ({ stdin, stdout, stderr, ended, close }: OpenProcess): RunLine => {
   /**

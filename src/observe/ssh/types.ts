@@ -29,7 +29,9 @@ export type RunResult =
     };
 
 export type RunOptions = {
-  /** Total limit, ms: waiting for the connection (but not for a slow first login), for a free channel, and the command. */
+  /**
+   * Total limit, ms: waiting for the connection (but not for a slow first login), for a free channel, and the command.
+   */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
   /** Limit per pipe; the rest is read and dropped. Default 1 MiB. */

@@ -1,4 +1,7 @@
-/** Collects which actions the ssh account may run on a node: from sudo, or from systemd and polkit where sudo is not used. */
+/**
+ * Collects which actions the ssh account may run on a node: from sudo, or from systemd and polkit where sudo is not
+ * used.
+ */
 import { ANY_UNIT, PRECHECKED_VERBS, rightsCommand, rightsKey } from '../../model/actions/permissions.ts';
 import { isSudoRefusal, NEEDS_TTY, refusesAllCommands } from '../../model/actions/sudo.ts';
 import { verbs } from '../../model/actions/verbs.ts';
@@ -49,7 +52,7 @@ export const parseRights = (stdout: string, commands: readonly Command[]): Reado
   return isAllowedByKey;
 };
 
-/** Undefined for the ordinary sudo. */
+/** Detects that sudo is missing or is sudo-rs; undefined for the ordinary sudo. */
 const sudoVariantOf = (stdout: string, errorLines: readonly string[]): SudoRights['program'] => {
   if (errorLines.some((line) => SUDO_NOT_FOUND.test(line))) return 'missing';
   return /^sudo-rs \d/mu.test(stdout) ? 'sudo-rs' : undefined;

@@ -1,4 +1,7 @@
-/** Collects from a node's journal the commands that people ran with sudo, and the starts that count towards start limits. */
+/**
+ * Collects from a node's journal the commands that people ran with sudo, and the starts that count towards start
+ * limits.
+ */
 
 import { startLimits } from '../../diagnose/steps/start-warnings.ts';
 import { localTimeAt } from '../../facts/node-clock.ts';
@@ -41,7 +44,10 @@ export const readSudoLog = async (shell: NodeShell, query: JournalQuery) => {
   return withoutForgedSudo(records, accounts?.ok ? accounts.stdout : '');
 };
 
-/** The result is newest first, and empty if the journal cannot be read. */
+/**
+ * Reads the commands that people ran on units with sudo. The result is newest first, and empty if the journal cannot be
+ * read.
+ */
 export const sudoLogCollector = defineCollector({
   name: 'sudo-log',
   dueAt: ['manual-actions'],
@@ -69,6 +75,7 @@ export const parseStarts = (
   const countedUnits = new Set(units);
   const starts = new Map(units.map((unit) => [unit, new Map<string, number>()]));
   for (const record of records) {
+    // Only the verb and the units are used, so the name of the node is left empty.
     const [sudoAction] = parseSudoUnitCommands([record], '');
     if (sudoAction?.verb === 'reset-failed') {
       // Without a name, the command resets all units.

@@ -177,8 +177,9 @@ export class BusClient {
     this.#calls.delete(serial);
     const { errorName } = message;
     if (member === 'ping') {
-      this.#events.onPong?.(errorName === ALREADY_SUBSCRIBED && message.sender === (this.#systemd ?? null));
-      // Otherwise the subscription was lost, and begins anew.
+      const isFromSystemd = this.#systemd !== undefined && message.sender === this.#systemd;
+      this.#events.onPong?.(errorName === ALREADY_SUBSCRIBED && isFromSystemd);
+      // A successful reply means that the subscription had been lost, so it is handled below as a new one.
       if (message.type !== MESSAGE_TYPE.reply) return;
     }
     if (message.type === MESSAGE_TYPE.error && errorName !== ALREADY_SUBSCRIBED) {

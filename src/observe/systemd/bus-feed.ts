@@ -70,7 +70,10 @@ const createHeartbeat = (clock: Clock, sendPing: () => void, onTimeout: () => vo
   let pendingPong: PromiseWithResolvers<boolean> | undefined;
   let cancelTimeout: (() => void) | undefined;
 
-  /** During a flood of signals the reply may be late, so any data proves a live bridge. */
+  /**
+   * Restarts the timeout of a pending ping. During a flood of signals the reply may be late, so any data proves a live
+   * bridge.
+   */
   const restartTimeout = (): void => {
     cancelTimeout?.();
     cancelTimeout = pendingPong && clock.afterActiveMs(PONG_MS, onTimeout);

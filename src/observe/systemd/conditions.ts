@@ -1,6 +1,6 @@
 /**
- * Collects the `Condition…=` and `Assert…=` settings of units that are not met now. A restart stops such a unit, skips its start
- * and reports success.
+ * Collects the `Condition…=` and `Assert…=` settings of units that are not met now. A restart stops such a unit, skips
+ * its start and reports success.
  */
 
 import { verbs } from '../../model/actions/verbs.ts';
@@ -61,7 +61,9 @@ export const parseConditions = (stdout: string, units: readonly UnitName[]): Unm
   return unmet;
 };
 
-/** The units that are down because systemd skipped their start. A first-boot step that was skipped is done, not down. */
+/**
+ * The units that are down because systemd skipped their start. A first-boot step that was skipped is done, not down.
+ */
 const skippedUnits = (topology: Topology, snapshot: NodeUnits | undefined): readonly UnitName[] =>
   (snapshot?.units ?? [])
     .filter((facts) => skippedBy(facts) !== undefined)

@@ -1,6 +1,6 @@
 /**
- * Finds the units of a node that match a pattern such as `ceph-osd@*.service`. `systemctl show` takes patterns, too, but
- * it stops at the first unit that it cannot print, so the names after that unit would never be known.
+ * Finds the units of a node that match a pattern such as `ceph-osd@*.service`. `systemctl show` takes patterns, too,
+ * but it stops at the first unit that it cannot print, so the names after that unit would never be known.
  */
 
 import type { UnitFacts } from '../../model/observation.ts';
@@ -39,7 +39,7 @@ export const parseInstances = (lines: Lines, patterns: Names): Names => {
 
 /**
  * Removes instances that no longer exist, and marks as `unloaded` those that are stopped and not enabled. `systemctl
- * show` calls these loaded, because it loads what it is asked for, but they are not among the `loadedNames` units.
+ * show` calls these loaded, because it loads what it is asked for, but they are not among `loadedNames`.
  */
 export const withUnloaded = (units: readonly UnitFacts[], patterns: Names, loadedNames: Names) =>
   units.flatMap((unit): UnitFacts | [] => {

@@ -123,9 +123,9 @@ const CUT_SHORT: SshFailure = {
 };
 
 /**
- * Reads a table for each of these units. `found` has them by the name that was asked for, which may be an alias, and
- * lacks those that systemctl cannot print. `found` is empty if there is a `failure`. `runtimeDir` is the XDG_RUNTIME_DIR for
- * user units, if a login does not set it. Never rejects.
+ * Reads a table for each of these units. `fieldsByUnit` has them by the name that was asked for, which may be an alias,
+ * and lacks those that systemctl cannot print. `fieldsByUnit` is empty if there is a `failure`. `runtimeDir` is the
+ * XDG_RUNTIME_DIR for user units, if a login does not set it. Never rejects.
  */
 export const showUnits = async <Table extends PropertyTable>(
   shell: NodeShell,

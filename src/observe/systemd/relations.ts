@@ -4,7 +4,7 @@ import { isUserUnit, unitNames } from '../../model/topology/service-units.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { positive, raw, showUnits, spanMs } from './properties.ts';
 
-/** The table of properties. Dependency lists are reduced to the `knownNames` units. */
+/** The table of properties. Dependency lists are reduced to the units in `knownNames`. */
 const tableFor = (knownNames: ReadonlySet<string>) => {
   const knownUnits = (value = '') => value.split(' ').filter((name) => knownNames.has(name));
   return {

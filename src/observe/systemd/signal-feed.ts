@@ -1,6 +1,6 @@
 /**
- * Decides when a node need not be polled. systemd signals each change of a unit or a job, so its last answer holds as long as
- * it signals nothing. A `systemctl` costs the node about fifty times as much as a ping on the bus.
+ * Decides when a node need not be polled. systemd signals each change of a unit or a job, so its last answer holds as
+ * long as it signals nothing. A `systemctl` costs the node about fifty times as much as a ping on the bus.
  */
 
 /** A live feed of systemd's signals. */

@@ -62,7 +62,10 @@ export const parseJobs = (lines: Lines): readonly QueuedJob[] | undefined => {
 
 type Names = readonly UnitName[];
 
-/** `triggers`: the timers, sockets and paths that are known to start these units. `patterns`: their units are listed. */
+/**
+ * The commands of a snapshot. `triggers`: the timers, sockets and paths that are known to start these units.
+ * `patterns`: their units are listed.
+ */
 const snapshotParts = (units: Names, triggers: Names = [], patterns: Names = []) => ({
   begin: [
     ['cat', '/proc/uptime'],
@@ -174,6 +177,7 @@ const withNewTriggers = async (shell: NodeShell, units: readonly UnitFacts[]) =>
   return result?.ok ? withTriggers(units, parseTriggers(result.stdout)) : units;
 };
 
+/** Takes the snapshot of the system units. Further commands read the units and triggers that the first one missed. */
 const takeSystemSnapshot = async (
   shell: NodeShell,
   watchedUnits: Names,

@@ -19,7 +19,9 @@ const DAY_MS = 24 * HOUR_MS;
 /** Matches a calendar as systemd normalises it: `Mon..Fri *-*-* 06:00:00`, `*-*-* *:00/15:00 UTC`. */
 const CALENDAR = /^TimersCalendar=\{ OnCalendar=(?:([A-Z]\S*) )?\*-\*-\* ([^\s:]+):([^\s:]+):/u;
 const AFTER_START = /^TimersMonotonic=\{ OnUnitActiveUSec=(.+?) ; /u;
-/** `OnBootSec=`, `OnActiveSec=` and a calendar without a wildcard, a range, a list or a step are meant to elapse once. */
+/**
+ * `OnBootSec=`, `OnActiveSec=` and a calendar without a wildcard, a range, a list or a step are meant to elapse once.
+ */
 const REPEATS = /^Timers\w+=\{ (?:OnUnit|OnCalendar=(?:[A-Z]\S* )?[\d :~-]*[*.,/])/u;
 
 /** The longest time between two runs by this setting of a timer, ms. */

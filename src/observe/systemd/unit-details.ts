@@ -32,7 +32,9 @@ export const EXIT_HOW: Readonly<Record<string, number>> = { exited: 1, killed: 2
 const COMMAND_END =
   / ; ignore_errors=no ; (?:[^;]{1,100} ; ){3}code=(exited|killed|dumped) ; status=(\d{1,3})(?:\/\w{0,20})? \}$/u;
 
-/** The table row for the first failed command of a setting. Its arguments are dropped, because they may be passwords. */
+/**
+ * The table row for the first failed command of a setting. Its arguments are dropped, because they may be passwords.
+ */
 const failedCommandProperty = (setting: string) => {
   const parse = (_: unknown, commands: Lines): FailedCommand | undefined =>
     commands.flatMap((command) => {
@@ -72,6 +74,7 @@ const memoryUseOf = ({ used, peak, limit, high }: Partial<DetailFields> = {}): M
     Object.entries({ used, peak, limit, high }).filter(([, bytes]) => bytes && Number.isSafeInteger(bytes)),
   );
 
+/** Returns a unit's first failed command, and its memory use with that of the slice that has the lowest limit. */
 const detailsOf = (unit: UnitName, fieldsByUnit: ReadonlyMap<string, DetailFields>): Details => {
   const { slices = [], startPre, startPost, stop, stopPost } = fieldsByUnit.get(unit) ?? {};
   const [slice] = slices

@@ -145,7 +145,8 @@ export const readUnitList = async (
   const names = filesResult?.ok
     ? linesOf(filesResult.stdout).flatMap((line) => line.split(' ', 1))
     : cachedNames;
-  // Only a complete list proves that the other units are inactive.
+  // Each unit file becomes an inactive row, which the real row of a loaded unit replaces. That needs a complete list,
+  // which is certain once the next part has begun.
   const unloadedLines = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];
   const listedUnits = parseUnits([...unloadedLines, ...parts.list], parts.details);
   // If ps has listed nothing before, it is not run again.

@@ -37,7 +37,10 @@ const valuesIn = (text = ''): readonly string[] =>
     .map((value) => (value.startsWith('"') ? value.slice(1, -1).replaceAll('\\\\', '\\') : value))
     .filter((value) => VALID_VALUE.test(value) && !OFF.includes(value) && !DEFAULT_DEPENDENCY.test(value));
 
-/** A setting that is printed twice must not count as off, because a plan would then miss its effect. */
+/**
+ * Parses the last line of a property. A setting that is printed twice must not count as off, because a plan would then
+ * miss its effect.
+ */
 const lastValues = (_: unknown, lines: readonly string[]) => valuesIn(lines.at(-1));
 
 const SETTINGS = [...Object.keys(DEPENDENCIES), ...UNIT_SETTINGS];

@@ -1,4 +1,6 @@
-/** Accumulates systemd's D-Bus signals per unit until they are drained, so that a burst costs no more than one. Pure. */
+/**
+ * Accumulates systemd's D-Bus signals per unit until they are drained, so that a burst costs no more than one. Pure.
+ */
 import type { NodeName } from '../../model/inventory.ts';
 import type { JobEnd, Observation, UnitFacts } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
@@ -44,6 +46,7 @@ export const isFailure = (message: Message): boolean => {
 export const isReloaded = (message: Message): boolean =>
   message.interface === MANAGER && message.member === 'Reloading' && message.body()[0] === false;
 
+/** The undrained signals of a unit: its changed properties as text, and its ended jobs. An empty `Job` means none. */
 type Pending = { readonly changed: Map<string, string>; ends: readonly Omit<JobEnd, 'atMs'>[] };
 
 export class UnitSignals {
@@ -71,8 +74,8 @@ export class UnitSignals {
   }
 
   /**
-   * Applies all changes since the last drain to the `factsOf` facts. The state of a unit without known facts is not
-   * reported. The result also names the units whose `runState` has changed.
+   * Applies all changes since the last drain to the facts that `factsOf` returns. The state of a unit without known
+   * facts is not reported. The result also names the units whose `runState` has changed.
    */
   drain(atMs: number, factsOf: (unit: UnitName) => UnitFacts | undefined) {
     const pending = this.#pending;

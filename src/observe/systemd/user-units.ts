@@ -54,7 +54,10 @@ export const readUserUnits = async (shell: NodeShell, units: readonly UnitName[]
 /** Every account may list the lingering accounts, whose systemd runs without a login; see loginctl(1). */
 export const ACCOUNTS_PARTS = { own: [['id', '-un']], lingering: [['ls', '/var/lib/systemd/linger']] };
 
-/** The only result is a blind spot: the systemd of another account answers only that account and root. */
+/**
+ * Finds other accounts whose systemd runs without a login. The only result is a blind spot: the systemd of another
+ * account answers only that account and root.
+ */
 export const accountsCollector = defineCollector({
   name: 'accounts',
   blindSpot: { subject: 'the units of other accounts', hides: 'faults' },

@@ -41,6 +41,7 @@ type WithMode = Pick<AppState, 'mode'>;
 /** The default table, without the configured keys. The footer shows keys in this order. */
 export const BINDINGS: readonly Binding[] = ROWS;
 
+/** Returns the table with the configured keys and custom commands. */
 export const bindingsOf = ({ mode }: WithMode): readonly Binding[] =>
   withKeys(mode.commands ? [...BINDINGS, ...mode.commands.map(customCommandBinding)] : BINDINGS, mode.keys);
 
@@ -84,13 +85,14 @@ export const liveScopes = (state: AppState): readonly Scope[] => {
   return filter.editing ? ['filter'] : [topFrame(state.ui).view, 'view'];
 };
 
+/** Returns the rows that exist in the open view or input, whether they are enabled or not. */
 export const liveBindings = (state: AppState): readonly Binding[] => {
   const scopes = liveScopes(state);
   const isPast = state.mode.source === 'past';
   return bindingsOf(state).filter(
     (binding) =>
       (isPast || !binding.past) &&
-      binding.when?.(state) !== false &&
+      (binding.when === undefined || binding.when(state)) &&
       binding.scopes.some((scope) => scopes.includes(scope)),
   );
 };

@@ -134,7 +134,10 @@ export const needsNoRunningAction = (state: AppState): true | string => {
     : `${name} is still running; Ctrl-C quits anyway`;
 };
 
-/** A key that may be part of typed text never confirms. The message names the key that does. */
+/**
+ * Returns the message for `y` or Enter in a confirmation. They may be part of typed text, and so never confirm. The
+ * message says what is missing, apart from the wait for a quiet keyboard, or else names the key that confirms.
+ */
 export const textKeyRefusal = ({ ui: { dialog, unreadable } }: AppState): string => {
   const result = canConfirm({
     dialog: dialog && { ...dialog, armedFor: confirmationIdentity(dialog) },

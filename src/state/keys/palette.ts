@@ -35,7 +35,7 @@ type PaletteEntry = {
   readonly text: string;
   /** Kind of the entry, such as "view" or "service"; empty for an action. */
   readonly kind: string;
-  /** The title of a command that changes the cluster. `words` begins with it. */
+  /** The title of a command that changes the cluster. `text` begins with it. */
   readonly verb?: string;
   /** The key that does the same here. */
   readonly chord: Chord | undefined;
@@ -87,10 +87,11 @@ const entryText = (state: AppState, binding: Binding): string => {
 
 const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold', 'next-problem'];
 
-/** A navigation command is listed only if the operator has removed its keys, because nothing else reaches it then. */
+/** True for a navigation command that has a key. The palette lists only those that nothing else reaches. */
 const repeatsNavigationKey = ({ kind, command, chords, risk }: Binding): boolean =>
   chords.length > 0 && !risk && (kind === 'move' || NAVIGATION.includes(command));
 
+/** Returns the entries for the commands of the current view. Those that open another view come last. */
 const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntry[] => {
   const activeBindings = liveBindings(state);
   const verb = timerJobRequest(state) ? 'act' : rowVerb(state);
@@ -166,6 +167,7 @@ const COMMANDS_BY_TARGET_KIND: Readonly<Record<ActionTarget['kind'], readonly Co
   node: ['logs', 'shell', 'reboot', 'bring-up', 'restart', 'start', 'stop', 'reset-failed', 'what-if'],
 };
 
+/** Returns entries such as "restart iam on node02" for every target, whichever row is selected. */
 const otherTargetEntries = (state: AppState): readonly PaletteEntry[] => {
   const onDetailPage = bindingsOf(state).filter(({ scopes }) => scopes.includes('detail'));
   const bindings = new Map(onDetailPage.map((binding) => [binding.command, binding]));

@@ -73,7 +73,7 @@ const conflictsBetweenCommands = (table: readonly KeyRow[], keys: KeyMap): reado
   );
 };
 
-/** A command that changes the cluster must not share the key that confirms: pressed twice, it would run. */
+/** Finds commands that change the cluster and have the key that confirms. Pressed twice, such a key would run them. */
 const conflictsWithConfirm = (table: readonly KeyRow[], keys: KeyMap): readonly KeyFault[] => {
   // Only the first `confirm` binding runs the plan; the others just explain which key does.
   const confirmChords =

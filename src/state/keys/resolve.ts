@@ -107,13 +107,13 @@ export const isNewConfirmation = (current: Dialog | undefined, previous: Dialog 
 
 type Store = { readonly getState: () => AppState; readonly dispatch: (event: AppEvent) => void };
 
-/** Terminals send Esc and a key soon after it like Alt and that key: two keys, unless a command uses the Alt chord. */
+/** Splits an Alt chord that no command uses into Esc and the key, because terminals send both in the same way. */
 const splitAlt = (state: AppState, chord: Chord): readonly Chord[] =>
   isAlt(chord) && ['stray', 'none'].includes(resolve(state, chord).kind)
     ? ['esc', chord.slice('alt-'.length)]
     : [chord];
 
-/** Presses one key. Returns false if the remaining keys of the chunk must be dropped. */
+/** Presses one key; `isAlone` if no other arrived with it. Returns false if the following keys must be dropped. */
 const pressOne = (store: Store, chord: Chord, isAlone: boolean): boolean => {
   const state = store.getState();
   const resolution = resolve(state, chord);
@@ -129,7 +129,7 @@ const pressOne = (store: Store, chord: Chord, isAlone: boolean): boolean => {
         }
       : eventOf(state, chord, resolution);
   if (event !== undefined) store.dispatch(event);
-  // The confirmation of an action appears only when its plan is ready, so the keys after the choice were not meant for it.
+  // An action's confirmation appears only when its plan is ready, so keys after the choice were not meant for it.
   const chosenCommand =
     event?.kind === 'chosen' && event.choice.kind === 'command' ? event.choice.command : undefined;
   const isAction = bindingsOf(state).some((binding) => binding.command === chosenCommand && binding.risk);

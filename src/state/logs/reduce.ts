@@ -123,15 +123,10 @@ export const addLogBatches = (state: AppState, { session, batches, sources }: Lo
 /** The number of log rows on one page, as last measured. */
 const pageRows = ({ ui }: AppState): number => Math.max(1, ui.pageLines > 0 ? ui.pageLines : ui.bodyRows - 1);
 
-/** Stops following, and places the view so that its lower edge is after row number `bottomIndex`. */
-const pauseAt = (
-  state: AppState,
-  logs: LogsState,
-  bottomIndex: number,
-  matchSeq = logs.matchSeq,
-): AppState => {
+/** Stops following, and scrolls so that the row before `endIndex` is the last visible one. The page stays full. */
+const pauseAt = (state: AppState, logs: LogsState, endIndex: number, matchSeq = logs.matchSeq): AppState => {
   const rows = logRows(logs);
-  const index = Math.min(Math.max(bottomIndex, Math.min(rows.length, pageRows(state))), rows.length);
+  const index = Math.min(Math.max(endIndex, Math.min(rows.length, pageRows(state))), rows.length);
   return withLogs(state, {
     pausedBuffer: logs.pausedBuffer ?? logs.buffer,
     bottomSeq: rows[index - 1]?.seq,
@@ -147,9 +142,9 @@ export const scrollLogs = (state: AppState, lineCount: number): AppState => {
   const { logs } = state;
   if (logs === undefined) return state;
   if (lineCount === Number.POSITIVE_INFINITY) return follow(state);
-  const bottomIndex = bottomRowIndex(logs);
-  if (lineCount > 0 && (logs.bottomSeq === undefined || bottomIndex >= logRows(logs).length)) return state;
-  return pauseAt(state, logs, bottomIndex + lineCount);
+  const endIndex = bottomRowIndex(logs);
+  if (lineCount > 0 && (logs.bottomSeq === undefined || endIndex >= logRows(logs).length)) return state;
+  return pauseAt(state, logs, endIndex + lineCount);
 };
 
 /** Goes to the next match, counted from the last match or from the lower edge of the view. */
@@ -157,9 +152,9 @@ export const findMatch = (state: AppState, direction: 1 | -1): StateChange => {
   const { logs } = state;
   if (logs === undefined || logs.search.text === '') return state;
   const rows = logRows(logs);
-  const bottomIndex = bottomRowIndex(logs);
+  const endIndex = bottomRowIndex(logs);
   const currentMatchIndex = rows.findIndex(({ seq }) => seq === logs.matchSeq);
-  const indexAtEdge = direction < 0 ? bottomIndex - 1 : bottomIndex;
+  const indexAtEdge = direction < 0 ? endIndex - 1 : endIndex;
   const index = findRow(
     rows,
     logs.search.text,
@@ -174,10 +169,10 @@ export const findMatch = (state: AppState, direction: 1 | -1): StateChange => {
   }
   const page = pageRows(state);
   // A wrapped line takes several rows, so a page has no fixed number of log rows. The last row is always visible.
-  const isInView = !logs.wrap && index < bottomIndex && index >= bottomIndex - page;
-  if (isInView) return pauseAt(state, logs, bottomIndex, row.seq);
-  const newBottomIndex = logs.wrap || index >= bottomIndex ? index + 1 : index + Math.ceil(page / 2);
-  return pauseAt(state, logs, newBottomIndex, row.seq);
+  const isInView = !logs.wrap && index < endIndex && index >= endIndex - page;
+  if (isInView) return pauseAt(state, logs, endIndex, row.seq);
+  const newEndIndex = logs.wrap || index >= endIndex ? index + 1 : index + Math.ceil(page / 2);
+  return pauseAt(state, logs, newEndIndex, row.seq);
 };
 
 /** Marks the first row from this time on, in the middle of the view. */

@@ -7,6 +7,7 @@ import type { NodeName } from '../../model/inventory.ts';
 export type LogSubject = {
   /** `chainfire on node02`, `node02`, `chainfire`. */
   readonly title: string;
+  /** The units to read on each node. */
   readonly parts: readonly LogPart[];
   /** Nodes that are not read; `why` gives the reason. */
   readonly skippedNodes: readonly NodeName[];
@@ -20,6 +21,7 @@ export type LogSubject = {
 };
 
 export type LogsState = {
+  /** Numbers this reading of the journals, so that late lines of an earlier one can be dropped. */
   readonly session: number;
   readonly subject: LogSubject;
   readonly mode: LogMode;
@@ -51,7 +53,7 @@ export const logRows = (logs: LogsState): readonly LogRow[] =>
     isOnly: logs.onlyMatches,
   });
 
-/** Number of `logRows` up to the lower edge of the view, including the last visible one. */
+/** Returns the index in `logRows` just after the last visible row, like the end of a `slice`. */
 export const bottomRowIndex = (logs: LogsState): number => {
   const rows = logRows(logs);
   if (logs.bottomSeq === undefined) return rows.length;

@@ -21,7 +21,7 @@ import { hasErrors, requestRows } from './tables.ts';
 /** The maximum number of nodes whose processes are read. */
 export const PROCESS_NODES_MAX = 10;
 
-/** The samples of a single node, or else of the scope's services on all their nodes. */
+/** Returns the ids of the samples to graph: that of a single node, or else those of the scope's services. */
 export const trendIdsOf = ({ instances, wholeNodes }: PaneScope): readonly ResourceId[] =>
   wholeNodes.length === 1
     ? wholeNodes.map(nodeRowId)
@@ -74,7 +74,7 @@ export const paneTabsOf = oncePerState((state): readonly PaneTab[] => {
   return isExplainedByLog ? [...tabs, 'details'] : ['details', ...tabs];
 });
 
-/** Reading processes costs the nodes time, so that tab opens only if the operator chooses it. */
+/** Returns the chosen tab, or else the first. `processes` is never the default, as reading it costs the nodes time. */
 export const openTabOf = (state: AppState): PaneTab | undefined => {
   const tabs = paneTabsOf(state);
   return tabs.find((tab) => tab === topFrame(state.ui).tab) ?? tabs.find((tab) => tab !== 'processes');

@@ -21,8 +21,8 @@ export const fleetRows = ({ faults, nodeFaults }: Fleet, { services }: Topology)
   const rows = new Map<NodeName, FleetRow>();
   for (const { node, group, kind } of nodeFaults) {
     if (node === undefined) continue;
-    const { verdict, one } = NODE_FAULT_KINDS[kind];
-    rows.set(node, { node, group, verdict, message: one });
+    const { verdict, one: singularText } = NODE_FAULT_KINDS[kind];
+    rows.set(node, { node, group, verdict, message: singularText });
   }
   for (const [node, serviceFaults] of Map.groupBy(faults, (fault) => fault.node)) {
     // A fault of the node itself replaces the faults of its services, which are then only unknown.

@@ -188,6 +188,7 @@ const flatten = (branches: readonly Branch[], mode: TreeInput['mode'], above?: r
     return [{ ...row, depth: prefix.length, prefix }, ...descendants];
   });
 
+/** The input, with the rows of the steps that have a problem. */
 type Layout = TreeInput & { readonly steps: readonly StepRow[] };
 
 export type TreeInput = {
@@ -228,7 +229,8 @@ const listensOn = ({ facts }: Cluster, service: Service, { node }: InstanceState
 /** With more instances than this, the unhealthy ones are listed first. */
 const MAX_UNSORTED_INSTANCES = 12;
 
-const candidateOf = (
+/** Applies the filter to a service and its instances; undefined if nothing of it matches. */
+const filterService = (
   service: Service,
   input: TreeInput,
   tagsOf: ReadonlyMap<NodeName, readonly string[]>,
@@ -262,7 +264,7 @@ const filteredServices = (input: TreeInput): readonly FilteredService[] => {
   const { topology, inventory } = input.cluster;
   const matches = filterOf(input.filter);
   const tagsOf = new Map(inventory.nodes.map(({ name, tags }) => [name, tags]));
-  return topology.services.flatMap((service) => candidateOf(service, input, tagsOf, matches) ?? []);
+  return topology.services.flatMap((service) => filterService(service, input, tagsOf, matches) ?? []);
 };
 
 const levelBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] =>
@@ -323,22 +325,23 @@ const problemStepRows = ({ cluster, filter, cursorId, unfolded, mode }: TreeInpu
   const selectedStepName = /^step:([^@]*)/u.exec(cursorId ?? '')?.[1] ?? '';
   const service = stepByName(cluster.topology, selectedStepName)?.service;
   const hasRow = mode !== 'instances' && filter === '' && unfolded.has(`service:${service}`);
-  const kept = hasRow ? undefined : cursorId;
+  const pinnedId = hasRow ? undefined : cursorId;
   const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
-  if (causes.length === 0 && !kept?.startsWith('step:')) return [];
+  if (causes.length === 0 && !pinnedId?.startsWith('step:')) return [];
   const matches = filterOf(filter);
   return cluster.topology.firstBoot.steps.flatMap((step) =>
     [...cluster.nodes.values()]
       .flatMap(({ name: node, steps }): StepRow[] => {
         const row = stepRow(step, node, steps);
         const { id, state } = row;
+        // `state.by` is the unit that this step waits for.
         const isListed = steps
           .filter((one) => one === state || one.unit === state?.by)
           .some((one) => causes.some((cause) => hasSubject(cause, stepSubject(one, node))));
-        const isVisible = (isListed || id === kept) && (matches?.(`${step.name}@${node}`) ?? true);
+        const isVisible = (isListed || id === pinnedId) && (matches?.(`${step.name}@${node}`) ?? true);
         return isVisible ? [row] : [];
       })
-      .filter(({ id }, index) => index < NODE_ROWS_MAX || id === kept),
+      .filter(({ id }, index) => index < NODE_ROWS_MAX || id === pinnedId),
   );
 };
 
@@ -380,7 +383,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   return [...nested, ...steps.filter((step) => !nested.some(({ id }) => id === step.id)), ...nodes];
 };
 
-/** A row that is degraded only by the loss of a dependency is a symptom, like a blocked one. */
+/** Returns the verdict, but `blocked` if the only problem is a lost dependency, because that is a symptom. */
 const problemVerdict = ({ verdict, reason }: Pick<InstanceState, 'verdict' | 'reason'>): Verdict =>
   reason?.kind === 'lost-with' ? 'blocked' : verdict;
 

@@ -9,7 +9,10 @@ import { selectedRollout } from '../../state/rows.ts';
 import type { AppState } from '../../state/state.ts';
 import { rolloutTone, rolloutVerdict } from '../verdict-labels.ts';
 
-/** Returns "0:24 of about 0:30" for a single action, or "1 of 3 done" for several steps; empty if there is no progress to show. */
+/**
+ * Returns "0:24 of about 0:30" for a single action, or "1 of 3 done" for several steps; empty if there is no progress
+ * to show.
+ */
 const progressText = (rollout: Rollout, nowMs: number): string => {
   const { plan, state, startedAtMs } = rollout;
   const singleAction = singleActionOf(rollout);
@@ -18,7 +21,7 @@ const progressText = (rollout: Rollout, nowMs: number): string => {
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 
-/** `words` says what the rollout does now or how it ended, and `tone` is the colour of that text. */
+/** Returns the parts of the line. `message` says what the rollout does or how it ended, in the colour `tone`. */
 export const summarizeRollout = (rollout: Rollout, nowMs: number) => ({
   verdict: rolloutVerdict(rollout),
   name: rolloutName(rollout.plan),

@@ -1,6 +1,7 @@
 /**
  * Builds the labelled lines of the confirmation: the effect on users and quorums, every warning, the order of the steps
- * and the commands. The console and the command line show the same lines.
+ * and the commands. The console and the command line show the same lines. A `Plan` is one action on one target, and a
+ * `RolloutPlan` has such a plan for each of its steps. An entry with an empty label continues the one above it.
  */
 
 import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
@@ -89,6 +90,7 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
       const boot = bootOf(state).nodes.find((one) => one.node === target.node);
       const entry = boot?.entries.find((one) => one.unit === plan.unit);
       if (entry === undefined) return { parts: ['unknown'], tone: 'unknown' };
+      // `detail` is `message` without the state, so they differ if the message already names the state.
       const omitsState = entry.detail !== entry.message || entry.state === 'not-started';
       return { parts: [omitsState ? '' : entry.state, entry.message], tone: bootTone(entry.state) };
     }
@@ -102,10 +104,10 @@ const statusText = (plan: Plan, state: AppState): StatusText => {
   }
 };
 
-const currentStateEntry = (plan: Plan, chosen: string | undefined, state: AppState): Entry => {
+const currentStateEntry = (plan: Plan, targetNote: string | undefined, state: AppState): Entry => {
   const { parts, tone } = statusText(plan, state);
   const status = parts.filter((part) => part !== '').join(', ');
-  return { label: 'state', text: chosen === undefined ? status : `${status} · ${chosen}`, tone };
+  return { label: 'state', text: targetNote === undefined ? status : `${status} · ${targetNote}`, tone };
 };
 
 const leftDownEntries = (plan: Plan): readonly Entry[] =>
@@ -144,9 +146,10 @@ const multipleLeaderEntries = (
   return optionalEntry('', warning, 'degraded');
 };
 
-/** Groups with the same forecast share an entry. */
+/** Returns the forecast of the votes. Services with the same forecast share an entry. */
 const quorumEntries = (quorum: readonly QuorumForecast[], cluster: Cluster): readonly Entry[] => {
-  const groups = [...Map.groupBy(quorum, (one) => forecastEntry(one, '').text).values()];
+  const textWithoutName = (forecast: QuorumForecast): string => forecastEntry(forecast, '').text;
+  const groups = [...Map.groupBy(quorum, textWithoutName).values()];
   const forecasts = groups.flatMap((group, index): Entry | [] => {
     const names = sentenceList(group.map(({ service }) => service));
     return group[0] ? { label: index === 0 ? 'quorum' : '', ...forecastEntry(group[0], names) } : [];
@@ -159,7 +162,7 @@ const isQuorumAtStake = ({ risk, quorum }: Pick<Plan, 'risk' | 'quorum'>): boole
   (risk?.kind === 'quorum' || risk?.kind === 'unknown-votes') &&
   quorum.every(({ now, needed }) => now >= needed);
 
-/** "No impact" is stated only for a healthy cluster with described capabilities, and a plan without a risk. */
+/** Describes the impact on users. "No impact" needs a healthy cluster with described capabilities, and no risk. */
 const userImpactEntries = (
   plan: Pick<Plan, 'users' | 'risk' | 'quorum'>,
   cluster: Cluster,
@@ -186,13 +189,15 @@ const refusalOrUpdateEntries = ({ plan, update }: PlanDialog): readonly Entry[] 
     ? [UPDATES[update]]
     : labelledEntries('refused', plan.refusals, 'down');
 
-/** Names a start limit that a command of the plans clears. It is no warning, so it stands after votes and users. */
+/** Returns an entry for the first unit that has hit systemd's start limit and that a plan resets; otherwise none. */
 export const clearedLimitEntries = (plans: readonly Plan[], facts: ClusterFacts): readonly Entry[] => {
   const [unit] = plans.flatMap(({ target, commands }) => {
-    // The commands before the main one prepare it, for example with `reset-failed`.
-    const preparationArgs = commands.slice(0, -1).flat();
+    // Each command is an argv. The last is the action itself, and an earlier one may be `reset-failed UNIT`.
+    const preparingCommands = commands.slice(0, -1);
+    const isReset = (name: string): boolean =>
+      preparingCommands.some((argv) => argv.includes(systemdName(name)));
     const units = facts.units.get(target.node)?.units ?? [];
-    return units.filter((one) => hitStartLimit(one) && preparationArgs.includes(systemdName(one.unit)));
+    return units.filter((one) => hitStartLimit(one) && isReset(one.unit));
   });
   return optionalEntry(
     'limit',

@@ -34,7 +34,7 @@ const EntryRow = ({ label, text, tone, labelColumns }: Entry & Labelled) => (
   </Row>
 );
 
-/** The end of the reason stays visible while it is typed, and its start once it is given. */
+/** Shows the operator's reason: its end while it is typed, and its start once it is submitted (`given`). */
 const Reason = ({ text, given, labelColumns }: ReasonInput & Labelled) => (
   <Row>
     <Cell tone="faint" width={labelColumns}>

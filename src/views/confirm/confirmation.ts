@@ -1,4 +1,7 @@
-/** Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. */
+/**
+ * Decides what a confirmation shows at a given size: its entries, their page, and what it asks for. An entry is a
+ * labelled text, which is wrapped into rows.
+ */
 
 import { riskTexts } from '../../act/plan/risk.ts';
 import { rolloutTitle } from '../../act/plan/rollout-text.ts';
@@ -22,8 +25,8 @@ const splitForPaging = (rows: readonly Entry[], pinnedRows: number, space: numbe
 };
 
 /**
- * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each. The last `pinnedRows` of
- * them stand on every page, if that leaves half of it. `key` turns to the next page.
+ * One page of at most `space` rows; page numbers wrap around. `rows` are entries of one row each. The last `pinnedRows`
+ * of them stand on every page, if that leaves half of it. `key` turns to the next page.
  */
 export const pageOfEntries = (
   rows: readonly Entry[],
@@ -35,6 +38,7 @@ export const pageOfEntries = (
   if (rows.length <= space) return rows;
   const { body, foot, pageRows: size } = splitForPaging(rows, pinnedRows, space);
   const pages = Math.ceil(body.length / size);
+  // The second remainder makes a negative page wrap around, too.
   const from = (((page % pages) + pages) % pages) * size;
   const remainingRows = body.length - from - size;
   const pagingHint =
@@ -151,9 +155,12 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
 const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entry[] =>
   labelledEntries(label, wrap(text, columns), tone);
 
+/** The labels of the entries that must be read before a yes. The empty label continues the entry above it. */
 const WARNING_LABELS = ['', 'refused', 'allowed', 'updated', 'users', 'hazard', 'not proved', 'quorum'];
 
-/** The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins. */
+/**
+ * The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins.
+ */
 const warningsEnd = (entries: readonly Entry[]): number =>
   entries.findIndex(({ label }) => !WARNING_LABELS.includes(label));
 

@@ -46,7 +46,10 @@ export const optionalEntry = (
   tone: Tone = 'plain',
 ): readonly Entry[] => (text === undefined ? [] : [{ label, text, tone }]);
 
-/** Returns a line such as "node02$ sudo -n systemctl restart -- chainfire.service +2 units". */
+/**
+ * Returns the plan's main command, which is its last, up to the first unit after `--`: "node02$ sudo -n systemctl
+ * restart -- chainfire.service +2 units".
+ */
 const shortCommand = ({ target, customCommand, commands }: Plan): string | undefined => {
   const argv = commands.at(-1);
   if (argv === undefined) return undefined;
@@ -74,7 +77,9 @@ export const commandEntries = ({ verb, steps }: RolloutPlan, detail: Detail): re
   const plans = steps.map(({ plan }) => plan);
   const isFix = verb === 'fix';
   if (detail === 'full') {
-    const plansByCommand = Map.groupBy(plans, ({ commands }) => (isFix ? commands.at(-1)?.join(' ') : ''));
+    if (!isFix) return fullCommands(plans);
+    // The steps of a fix run different commands, so each distinct main command is listed.
+    const plansByCommand = Map.groupBy(plans, ({ commands }) => commands.at(-1)?.join(' '));
     return [...plansByCommand.values()].flatMap(fullCommands);
   }
   const command = plans[0] && shortCommand(plans[0]);

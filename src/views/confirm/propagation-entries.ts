@@ -17,6 +17,7 @@ type FormatUnits = (units: readonly string[]) => string;
 const unitsWithVerb = (units: readonly string[], verb: string, formatUnits: FormatUnits): string =>
   `${formatUnits(units)} ${verb}${units.length === 1 && !verb.startsWith('may') ? 's' : ''}`;
 
+/** Returns the entry that says which other `units` also restart, stop or start, and how long the action takes. */
 const sideEffectEntries = (
   plan: Plan,
   units: readonly string[],
@@ -39,7 +40,7 @@ const leftStoppedEntries = ({ leavesStopped, verb }: Plan, formatUnits: FormatUn
     : optionalEntry('leaves', `${formatUnits(leavesStopped)} stopped: ${advice}`, 'degraded');
 };
 
-/** A stop ends when its units are down: starting them again takes another action. */
+/** Says how to reverse a stop: by starting the unit, or by a bring-up, which starts all that is down on the node. */
 const undoText = ({ propagatesTo, target, unit, hazards, effects }: Plan): string => {
   if (target.kind === 'node') return `bring up ${target.node}`;
   if (propagatesTo.length > 0) return `bring up ${target.node}, or start only ${unitLabel(unit)}`;

@@ -90,8 +90,10 @@ export const orderEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail
   ];
 };
 
+/** True if some steps of a fix run in parallel. Stages count from 1, so there are then fewer stages than steps. */
 const hasSharedStage = ({ steps }: RolloutPlan): boolean => (steps.at(-1)?.stage ?? Infinity) < steps.length;
 
+/** Says what a gated rollout does after a failure and, in full, what each step waits for. */
 const waitText = (plan: RolloutPlan, detail: Detail): string => {
   const { verb, gateMs } = plan;
   if (verb === 'fix') {

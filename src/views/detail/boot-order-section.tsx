@@ -16,7 +16,7 @@ const tasksOf = (topology: Topology, unit: UnitName): string => {
   return spec?.tasks.join('\n') || (unit.endsWith('.target') ? 'is reached' : 'starts');
 };
 
-/** Renders nothing if the topology describes no order. */
+/** Lists the node's boot targets and its chain of units. Renders nothing if the topology describes no order. */
 export const BootOrderSection = ({ node }: { readonly node: NodeName }) => {
   const state = useAppState();
   const { topology } = state;

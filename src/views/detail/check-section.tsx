@@ -34,6 +34,7 @@ const DAY_MS = 86_400_000;
 /** A field's name, or its JSONPath without the root and the filters: `$.xlog.location` is xlog.location. */
 export const fieldLabel = ({ name }: BodyField): string => name.replace(/^\$\./u, '').split('[?')[0] ?? name;
 
+/** Formats a field of the response, with the expected value if that differs. Empty if there is nothing to show. */
 const fieldText = (spec: BodyField, response: CheckResponse | undefined): readonly string[] => {
   const value = responseValues(response)?.[spec.name];
   const name = fieldLabel(spec);
@@ -181,7 +182,7 @@ const Results = ({ facts, last }: Props & { readonly last: ProbeResult }) => {
   );
 };
 
-/** If the instance has only this check, its reason is omitted, because the page already shows it. */
+/** Shows one check. With `isOnly`, its reason is omitted, because the page already shows it for the instance. */
 const Check = ({ check, isOnly }: { readonly check: CheckState; readonly isOnly: boolean }) => {
   const facts = displayedData(useAppState()).facts.checks.get(check.id);
   if (facts === undefined) return null;

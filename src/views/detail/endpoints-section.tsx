@@ -36,7 +36,7 @@ const expectedItems = (check: CheckSpec): readonly string[] => [
   ...new Set(fieldsOf(check).flatMap(fieldItems)),
 ];
 
-/** `host` stands for the address of each node. Renders nothing for a service without checks. */
+/** Lists each check's request and expected response, with "host" in place of a node's address. */
 export const EndpointsSection = ({ service: { checks } }: { readonly service: Service }) =>
   checks.length > 0 && (
     <Section title={checks.length === 1 ? 'Health check' : 'Health checks'}>

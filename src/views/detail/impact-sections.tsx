@@ -15,7 +15,7 @@ type FailureProps = {
   readonly mitigations?: readonly Mitigation[] | undefined;
 };
 
-/** The text is plain, because marks and colours show the current state. */
+/** Lists the effects and mitigations of a possible failure, without colours, as those show the current state. */
 const FailureSection = ({ title, rows = [], mitigations = [] }: FailureProps) =>
   rows.length + mitigations.length > 0 && (
     <Section title={title}>

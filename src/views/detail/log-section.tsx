@@ -28,7 +28,7 @@ const fittedText = (line: LogLine, columns: number): string =>
 
 type Props = { readonly title: string; readonly node: NodeName; readonly log: readonly LogLine[] };
 
-/** Renders nothing if ssh is down and no lines were received before. */
+/** Shows the last lines of `log`. Renders nothing if ssh is down and no lines were received before. */
 export const LogSection = ({ title, node, log }: Props) => {
   const state = useAppState();
   const { columns } = useViewport();

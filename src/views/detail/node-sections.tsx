@@ -161,7 +161,7 @@ const throughputText = (devices: readonly Throughput[], [inputVerb, outputVerb]:
     )
     .join('\n');
 
-/** Renders nothing until the node has answered. */
+/** Shows the uptime, the kernel and the throughput. Renders nothing if the reading is missing, or is an error text. */
 const ActivityFields = ({ node }: { readonly node: NodeName }) => {
   const activity = useSelector(({ activities }) => activities?.get(node));
   if (typeof activity !== 'object') return null;

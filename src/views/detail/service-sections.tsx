@@ -158,7 +158,7 @@ type InstanceListProps = {
   readonly namedBy: 'node' | 'service';
 };
 
-/** A preview omits latencies, because they change with every poll and a healthy screen should not redraw. */
+/** Lists instances with their verdicts. A preview omits the latencies, which would cause a redraw with every poll. */
 export const InstanceList = ({ instances, namedBy }: InstanceListProps) => {
   const isPreview = useIsPreview();
   const state = useAppState();

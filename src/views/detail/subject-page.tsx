@@ -43,7 +43,7 @@ import { DiagnosticsSection, ServiceWhySection, WhySection } from './why-section
 
 type PageSubject = Pick<InstanceState, 'verdict' | 'reason' | 'sinceMs'>;
 
-/** A verdict from the first polls may be much older than the console, so its time ends in "or earlier". */
+/** Says since when the verdict holds. One from the first polls may be much older, and so gets "or earlier". */
 const sinceText = (state: AppState, { verdict, sinceMs }: PageSubject): string => {
   const { nowMs, facts } = displayedData(state);
   const clock = formatClock(sinceMs, state.timeZone);

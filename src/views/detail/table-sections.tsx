@@ -14,7 +14,7 @@ import { useIsPreview } from '../parts/page.tsx';
 
 const PROCESS_ROWS = 24;
 
-/** Renders nothing in a preview, because the pane has these tables as tabs. */
+/** Shows each table that has content. Renders nothing in a preview, because the pane has these tables as tabs. */
 export const TableSections = () => {
   const state = useAppState();
   if (useIsPreview()) return null;

@@ -1,4 +1,7 @@
-/** Shows what systemd reports about an instance's unit, or why that is not known. */
+/**
+ * Shows what systemd reports about an instance's unit, or why that is not known. A step is a one-shot unit that sets
+ * the service up at the first boot.
+ */
 
 import { Fragment, type ReactElement } from 'react';
 import { unitContradictionOf } from '../../diagnose/health/unit-verdict.ts';
@@ -93,6 +96,7 @@ const stepRepair = (state: AppState, step: StepState, unit: UnitFacts): string =
     : '';
 };
 
+/** Formats how far `atMs`, on the node's monotonic clock, is from now in either direction; empty if unknown. */
 const distanceFromNow = (
   atMs: number | undefined,
   { monotonicMs, atMs: seenMs }: NodeUnits,
@@ -189,7 +193,7 @@ const Programs = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
 /** What keeps the unit from running, now or after a reboot, and how to repair it. */
 const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
   const state = useAppState();
-  const { left } = instance;
+  const stoppedWith = instance.left?.after;
   const fault = loadFault(unit);
   const notes = [
     instance.verdict === 'ok' ? reasonText(unitContradictionOf(unit)) : '',
@@ -198,10 +202,11 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
   return (
     <>
       <Field label="why" tone="down">
-        {left && `it stopped with ${unitLabel(left.after)}, and was not started again with it`}
+        {stoppedWith && `it stopped with ${unitLabel(stoppedWith)}, and was not started again with it`}
       </Field>
       <Field label="repair" tone="strong">
-        {left && `systemctl start ${state.topology.firstBoot.ready.unit}: starts everything that is down`}
+        {stoppedWith &&
+          `systemctl start ${state.topology.firstBoot.ready.unit}: starts everything that is down`}
       </Field>
       <Field label="load" tone="down">
         {fault && `${fault.kind}: ${fault.message}`}
@@ -296,7 +301,7 @@ const UnitList = ({ all, snapshot }: UnitListProps) => {
   );
 };
 
-/** If the instance has several units, the one that decides its verdict is shown in full. */
+/** Shows the instance's unit. Several units are listed, and the one that decides the verdict is shown in full. */
 export const UnitSection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { facts } = displayedData(state);

@@ -32,7 +32,7 @@ const onsetText = (cause: Finding, state: AppState): string => {
     : `${formatClock((changeInterval.fromMs + changeInterval.toMs) / 2, timeZone)} ± ${uncertaintySeconds(changeInterval)} s`;
 };
 
-/** Renders nothing for a healthy instance without a warning. */
+/** Shows the chain of evidence and, if the instance is at fault, its finding. Renders nothing without either. */
 export const WhySection = ({ instance }: { readonly instance: InstanceState }) => {
   const state = useAppState();
   const { because } = useTheme().symbols;

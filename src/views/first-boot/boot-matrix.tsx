@@ -162,7 +162,7 @@ const matrixLayout = (state: AppState, availableWidth: number) => {
   return { columns, hasHeadings: spareWidth >= 0, gap: spareWidth >= columns.length + NOTE_COLUMNS ? 2 : 1 };
 };
 
-/** Where the headings do not fit, the marks stand close together without them. */
+/** Draws the matrix. If the headings do not fit, all marks share one column without a heading. */
 export const BootMatrix = () => {
   const state = useAppState();
   const viewport = useViewport();

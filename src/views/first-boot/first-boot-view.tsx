@@ -1,4 +1,8 @@
-/** The first-boot view: the cluster's progress, a matrix of all nodes, and the chart and log of one node. */
+/**
+ * The first-boot view: the cluster's progress, a matrix of all nodes, and the chart and log of one node. An entry is
+ * one unit in a node's boot, and the texts count these as steps. `heldBy` names the unit and the node that the boot
+ * waits for.
+ */
 
 import type { BootProgress, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
@@ -40,7 +44,7 @@ const isStuck = ({ nodes, heldBy }: BootProgress): boolean => {
 const failedName = ({ heldBy }: BootProgress): string =>
   `${unitLabel(heldBy?.unit ?? '')} on ${heldBy?.node}`;
 
-/** Says which units wait for the entry that has failed. */
+/** Says which units wait for the entry that has failed, apart from `ready`, the target that ends the boot. */
 const waitingText = ({ nodes, heldBy }: BootProgress): string => {
   const { blockingEntry, entries = [] } = nodes.find(({ node }) => node === heldBy?.node) ?? {};
   const waiting = entries.filter(
@@ -50,7 +54,7 @@ const waitingText = ({ nodes, heldBy }: BootProgress): string => {
   return `Waiting for it: ${sentenceList(waiting.map(({ name }) => name))}.`;
 };
 
-/** This overview is visible only while the header reports a fault instead of the boot's progress. */
+/** Sums up a boot in progress. This is visible only while the header reports a fault instead of the progress. */
 const bootingSummary = (progress: BootProgress): BootSummary => {
   const { done, total, etaMs, heldBy } = progress;
   const count = `${done} of ${total} steps done.`;
@@ -65,6 +69,7 @@ const bootingSummary = (progress: BootProgress): BootSummary => {
     : { verdict: 'starting', sentence: `${count}${timeLeft}`, detail };
 };
 
+/** Sums up a boot that has ended, although some steps are not done or some nodes have sent no data. */
 const unfinishedSummary = (progress: BootProgress): BootSummary => {
   const { done, total, heldBy, nodes } = progress;
   const nodesWithoutData = nodes.filter((node) => !node.hasSnapshot);

@@ -144,7 +144,7 @@ const UnhealthyNodes = () => {
   return <DataTable columns={columns} items={rows} idOf={({ node }) => nodeRowId(node)} />;
 };
 
-/** Renders nothing until Prometheus has answered. */
+/** Shows the services and the unhealthy nodes, once Prometheus has answered. */
 export const Fleet = () => {
   const fleet = useSelector((state) => displayedData(state).fleet?.fleet);
   if (fleet === undefined) return null;

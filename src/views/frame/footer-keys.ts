@@ -1,4 +1,4 @@
-/** Chooses the keys that the footer lists, and finds the text of the open input. Pure. */
+/** Computes the footer's keys, the text of its open input, and the sentence about an interrupted rollout. Pure. */
 
 import { interruptedText, remainingTargetsText } from '../../act/audit/interrupted.ts';
 import { isCustomCommandKey } from '../../state/custom-commands.ts';
@@ -16,7 +16,9 @@ import { runningRollout, unacknowledgedInterruption } from '../../state/rollouts
 import type { AppState } from '../../state/state.ts';
 import { width } from '../text.ts';
 
-/** Names the interrupted rollout, its remaining targets and the command that continues it; undefined if there is none. */
+/**
+ * Names the interrupted rollout, its remaining targets and the command that continues it; undefined if there is none.
+ */
 export const interruptedSentence = (state: AppState): string | undefined => {
   const rollout = unacknowledgedInterruption(state);
   if (rollout === undefined) return undefined;

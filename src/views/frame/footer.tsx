@@ -37,7 +37,7 @@ export const Keys = ({ columns }: { readonly columns: number }) => {
 /** The input keeps this many columns before the keys get any. */
 const INPUT_MIN_COLUMNS = 20;
 
-/** A text that is too long loses its beginning, so that the caret stays visible. */
+/** Shows the filter or the log search while it is typed. A long text loses its beginning, to keep the caret visible. */
 const Input = ({ text }: { readonly text: string }) => (
   <>
     <Box columnGap={1} minWidth={Math.min(INPUT_MIN_COLUMNS, text.length) + 3}>

@@ -43,7 +43,7 @@ const fleetAge = ({ dataMs, queryFailure }: FleetReport, nowMs: number): TonedTe
     ? ['no data yet', 'faint']
     : [`Prometheus ${formatAge(nowMs - dataMs)} ago`, queryFailure === undefined ? 'plain' : 'down'];
 
-/** The newest data is called "live" only while it is young enough to support every verdict. */
+/** Returns "live" while the data are young enough to support every verdict, and otherwise their age. */
 const dataAgeLabel = (state: AppState): TonedText => {
   if (state.fleet !== undefined) return fleetAge(state.fleet, state.nowMs);
   const { dataAgeMs, oldestOutdatedAgeMs } = state.cluster;

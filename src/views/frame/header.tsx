@@ -133,7 +133,7 @@ const LiveSummary = ({ rows }: { readonly rows: number }) => {
   return hasProgressBanner ? <ProgressBannerLines /> : <Summary rows={rows} />;
 };
 
-/** Without `rows`, as in a report, the header takes the rows that it needs, and shows faults instead of progress. */
+/** Shows the title and the summary. Without `rows`, as in a report, it has no height limit and no progress banner. */
 export const Header = ({ rows }: { readonly rows?: number }) => (
   <Stack height={rows} overflow="hidden">
     <Title rows={rows ?? Infinity} />

@@ -1,6 +1,7 @@
 /**
  * The progress banner, which replaces the header's summary while a boot or an action runs. Its sentence stays the same
- * from start to end, and only the numbers change.
+ * from start to end, and only the numbers change. The steps of a boot are the units that it starts, and those of a
+ * rollout are its actions.
  */
 
 import { Box } from 'ink';

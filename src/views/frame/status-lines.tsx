@@ -24,7 +24,7 @@ import { quietNotesOf } from './summary.ts';
 /** Columns of the glyph and of the rule's ends. */
 const MARGINS = 7;
 
-/** Replaces the lower rule. The status text gets rows of its own if it does not fit beside the action's name. */
+/** Shows the newest running or unacknowledged rollout in a rule. A status that does not fit gets rows below it. */
 export const ActionStatus = () => {
   const state = useAppState();
   const { columns } = useViewport();
@@ -113,7 +113,7 @@ const LiveStatusLine = ({ verdict, sentence }: LiveStatus) => (
   </Rule>
 );
 
-/** The hint of a demo stands in the rule, so that it takes no row from the view. */
+/** Draws the rule above the footer, with the hint of a demo in it until the first action. */
 const HintRule = () => {
   const hint = useSelector(({ mode, rollouts, ui }) =>
     rollouts.length === 0 && ui.dialog === undefined ? mode.hint : undefined,
@@ -121,7 +121,7 @@ const HintRule = () => {
   return <Rule>{hint && <Label tone="key">{hint}</Label>}</Rule>;
 };
 
-/** The header of a healthy cluster has no room for notes, so the first one stands in the rule below the view. */
+/** Shows the first note of a healthy cluster in a rule, because its short header has no room for notes. */
 const NoteLine = () => {
   const [note, ...otherNotes] = useDerived((state) => (hasQuietHeader(state) ? quietNotesOf(state) : []));
   const key = useKeyLabel('blind-spots');
@@ -140,7 +140,7 @@ const NoteLine = () => {
   );
 };
 
-/** Renders only a rule if there is nothing to report. */
+/** Shows every status line that applies, or a plain rule if none does. */
 export const StatusLines = () => {
   const config = useSelector((state) => state.config);
   const liveStatus = useSelector((state) => state.liveStatus);

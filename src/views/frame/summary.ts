@@ -1,6 +1,8 @@
 /**
  * Lays out the summary in the header: the verdict, the impact on users, the causes and the notes. Each text has one
- * wording. The texts claim rows in the order of their importance, and are clipped to the rows that they get. Pure.
+ * wording. The texts claim rows in the order of their importance, and are clipped to the rows that they get. A clue is
+ * evidence about the first cause, such as a log line or a recent change. The end of the file lists the notes of a
+ * healthy cluster, which are shown outside the header. Pure.
  */
 
 import type { Clue } from '../../diagnose/clues/clues.ts';
@@ -37,6 +39,7 @@ type RowBudget = ReturnType<typeof createRowBudget>;
 
 /** Hands out `rows` rows to items, first come, first served. An item without a row is not shown. */
 const createRowBudget = (columns: number, rows: number) => {
+  // Items are identified by reference, so callers must pass the same object each time.
   const grantedRows = new Map<Item, number>();
   const columnsOf = ({ label }: Item): number => columns - MARGINS - (label ? LABEL_COLUMNS : 0);
   const rowsOf = (item: Item): number => grantedRows.get(item) ?? 0;
@@ -55,7 +58,7 @@ const createRowBudget = (columns: number, rows: number) => {
       for (const item of items) grant(item, 1);
     },
     /** Gives an item that has a row the further rows that `text` needs. */
-    extend: (item: Item, text = item.text): void => grant(item, rowsOf(item) && rowsFor(item, text)),
+    extend: (item: Item, text = item.text): void => grant(item, rowsOf(item) === 0 ? 0 : rowsFor(item, text)),
     fits: (item: Item, text: string): boolean => rowsFor(item, text) <= rowsOf(item),
     /** The item's text, wrapped and clipped. */
     linesOf: (item: Item, text = item.text): readonly string[] => {
@@ -220,7 +223,10 @@ const allocateRows = (state: AppState, columns: number, rows: number) => {
   return { budget, sentence, impact, causes, clues, notes: [...headlineNotes, ...otherNotes], stepRows };
 };
 
-/** The second sentence lists what still works. Its first words alone would read as further failures. */
+/**
+ * Returns the lines of the impact on users. Its second sentence lists what still works, and is dropped if only its
+ * first words fit, because they would read as further failures.
+ */
 const impactLines = (impact: Item, budget: RowBudget): readonly string[] => {
   const firstSentence = firstSentenceOf(impact.text);
   const isSecondReadable = budget.fits(impact, impact.text.slice(0, firstSentence.length + READABLE_COLUMNS));

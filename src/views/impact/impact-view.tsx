@@ -34,7 +34,7 @@ const PathNotes = ({ path: { fallbacks, workingDownstream, failsAt } }: { readon
   );
 };
 
-/** The parts stand in the order of their importance, and the page scrolls to those that do not fit. */
+/** Shows the capabilities and then the path of a request, both in a compact form if the height is short. */
 const Impact = () => {
   const path = useSelector(requestPathOf);
   const { rows } = useViewport();
@@ -52,7 +52,7 @@ const Impact = () => {
   );
 };
 
-/** Capabilities do not reflect failing user requests or new log errors, so such a warning is shown above them. */
+/** Shows the impact below the gravest warning, as capabilities do not reflect failing requests or new log errors. */
 export const ImpactView = () => {
   const { warnings } = useCluster();
   const warning = warnings.find(({ verdict }) => verdict === 'down') ?? warnings[0];

@@ -55,7 +55,7 @@ const Receiver = ({
 
 type Props = { readonly path: RequestPath; readonly hasLabels: boolean };
 
-/** With `hasLabels`, a row before each stage has the label and the port of its hop. */
+/** Draws each stage with its calls. With `hasLabels`, a row before it has the label and the port of its hop. */
 export const PathDiagram = ({ path, hasLabels }: Props) => {
   const { branch, corners, arrow } = useTheme().symbols;
   const titleOf = useServiceTitle();

@@ -33,6 +33,7 @@ export type LogFormat = {
   readonly isWrapped: boolean;
 };
 
+/** Returns the width of a column of names; 0 if there is only one name, which then needs no column. */
 const columnWidth = (names: readonly string[], max: number): number =>
   names.length < 2 ? 0 : Math.min(max, Math.max(...names.map(width)));
 

@@ -101,13 +101,13 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
     return [{ subject, message: `${source.detail}${remedy}`, tone: 'degraded' }];
   });
   const noLogNotes = subject.skippedNodes.map(
-    (about): LogNote => ({ subject: about, message: subject.why, tone: 'faint' }),
+    (nodeLabel): LogNote => ({ subject: nodeLabel, message: subject.why, tone: 'faint' }),
   );
   const clockSkewNotes = [...buffer.tallies].flatMap(([subject, { skewMs }]) => clockNotes(subject, skewMs));
   const truncatedNodes = [...sources]
     .filter(([, source]) => source.state === 'read' && source.isTruncated)
     .map(([node]) => node);
-  const about = truncatedNodes.length > 1 ? plural(truncatedNodes.length, 'node') : truncatedNodes[0];
+  const nodeLabel = truncatedNodes.length > 1 ? plural(truncatedNodes.length, 'node') : truncatedNodes[0];
   const nodeNotes = [...failureNotes, ...noLogNotes, ...clockSkewNotes];
   const omittedCount = nodeNotes.length - NODE_NOTES_MAX;
   return [
@@ -115,7 +115,9 @@ export const logNotes = ({ subject, sources, buffer }: LogsState): readonly LogN
     ...(omittedCount > 1
       ? [{ subject: `+${omittedCount}`, message: 'more nodes like these', tone: 'faint' as const }]
       : []),
-    ...(about === undefined ? [] : [{ subject: about, message: TRUNCATED_NOTE, tone: 'degraded' as const }]),
+    ...(nodeLabel === undefined
+      ? []
+      : [{ subject: nodeLabel, message: TRUNCATED_NOTE, tone: 'degraded' as const }]),
   ];
 };
 

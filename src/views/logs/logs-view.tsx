@@ -36,7 +36,7 @@ const Divider = memo(({ tone, children }: { readonly tone: Tone; readonly childr
   </Row>
 ));
 
-/** systemd's messages about a unit are fainter than the unit's own. */
+/** Returns the colour of a line. systemd's ordinary messages about a unit are fainter than the unit's own. */
 const toneOf = (line: LogLine): Tone =>
   line.priority > WARNING && line.from === 'systemd' ? 'faint' : logTone(line);
 
@@ -88,7 +88,7 @@ const NOTE_MAX_ROWS = 3;
 
 type Props = { readonly logs: LogsState };
 
-/** The title is cut before the flags are. */
+/** Shows the log's title and its flags. If space is short, the title is clipped first. */
 const LogHead = ({ logs }: Props) => (
   <Row paddingX={1} gap={1}>
     <Box flexGrow={1} flexBasis={0} overflowX="hidden">

@@ -33,7 +33,11 @@ const BAR_COLUMNS = 8;
 const NOTE_COLUMNS = 15;
 const FULL_PERCENT = 90;
 
-/** The widths follow from the terminal and the topology alone. The statements are in the order of importance. */
+/**
+ * Divides the terminal's width among the columns, the most important first. `take` reserves a width if all of it fits,
+ * and `grow` widens columns as far as the rest allows. `cell` is the width for one service, and `bar` that of a usage
+ * bar; 0 means absent.
+ */
 const nodeWidths = (state: AppState, columns: number) => {
   const { take, grow } = createWidthBudget(columns - 2 - STATE_COLUMNS);
   const serviceCount = Math.max(1, mainServices(state.topology).length);

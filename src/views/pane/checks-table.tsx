@@ -30,7 +30,7 @@ const serverVerdict = ({ state }: BackendRow): Verdict => {
   return state === 'UP' ? 'ok' : 'degraded';
 };
 
-/** Renders nothing unless the scope has a load balancer that lists its servers. */
+/** Lists the servers behind the scope's load balancers, worst first. Renders nothing if none is known. */
 export const BackendsTable = ({ scope, rows }: ScopeProps & { readonly rows?: number }) => {
   const state = useAppState();
   const { glyph } = useTheme();

@@ -48,7 +48,7 @@ const SECOND_TABS = { usual: ['details', 'graphs', 'log'], withDetails: ['log'] 
 /** The ends of the rule, and the key at its right. */
 const TAB_BAR_MARGINS = 11;
 
-/** The first tabs are left out where the open one would not be visible otherwise. */
+/** Drops tabs from the start until the open one fits into `columns`. */
 const visibleTabs = (tabs: readonly PaneTab[], open: PaneTab, columns: number): readonly PaneTab[] =>
   tabs[0] === open || width(tabs.slice(0, tabs.indexOf(open) + 1).join('  ')) + 2 <= columns
     ? tabs

@@ -26,7 +26,7 @@ const CURVE_MAX_COLUMNS = 30;
 /** The width of all other columns, at most. */
 const OTHER_COLUMNS_WIDTH = 76;
 
-/** Every path gets its total before any gets the rows of its nodes. */
+/** Returns the total of every path and, as far as `rows` allows, the rows of its nodes below it. */
 const fittedRows = (paths: ReturnType<typeof requestRows>, rows: number): readonly Row[] => {
   let freeRows = rows - paths.length;
   return paths.flatMap(({ total, byNode }) => {

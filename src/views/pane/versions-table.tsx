@@ -50,7 +50,7 @@ const kernelRow = (state: AppState, node: NodeName): Row => {
   };
 };
 
-/** Nodes with the same version and the same pending change share a row. */
+/** Lists the versions, pending changes first. Nodes with the same version and the same change share a row. */
 export const VersionsTable = ({ scope }: ScopeProps) => {
   const state = useAppState();
   const rowsPerNode = [

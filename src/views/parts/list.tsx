@@ -45,7 +45,7 @@ type ItemProps = {
   readonly cells: ListProps<never>['children'];
 };
 
-/** A move of the cursor renders only the row that it leaves, and the one that it reaches. */
+/** One row. It is memoised, so that a move of the cursor renders only the two rows that change. */
 const ItemRow = memo(({ item, isSelected, cells }: ItemProps) => (
   <ListRow isSelected={isSelected}>{cells(item as never, isSelected)}</ListRow>
 ));

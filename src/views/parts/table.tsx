@@ -36,7 +36,7 @@ type Props = {
   readonly hasHeadings?: boolean;
 };
 
-/** The last column wraps where space is short. */
+/** Draws the rows below their headings. The last column wraps where space is short. */
 export const Table = ({ rows, hasHeadings = true }: Props) => {
   const keys = [...new Set(rows.flatMap(Object.keys))];
   const widths = keys

@@ -23,7 +23,7 @@ const { 'colour-blind': dark, light } = PALETTES;
 const withPauses = (lines: readonly string[]): string =>
   lines.map((line) => (/[.?!]$/u.test(line) ? line : `${line}.`)).join(' ');
 
-/** The style sheet shows one of the two drawings, depending on the width of the page. */
+/** Returns a picture as a wide and a narrow SVG, of which the style sheet shows the one that suits the page. */
 const screenHtml = ({ lines, narrow, spoken }: Screen): string =>
   `<div role="img" aria-label="${escapeMarkup(withPauses(spoken))}"><div class="broad">${toSvg(lines)}</div><div class="narrow">${toSvg(narrow)}</div></div>`;
 
@@ -59,7 +59,7 @@ export const paragraph = (text: string): Block => ({ kind: 'text', text });
 export const table = (head: readonly string[], rows: readonly (readonly string[])[]): readonly Block[] =>
   rows.length === 0 ? [] : [{ kind: 'table', head, rows }];
 
-/** The code block is indented and not fenced, because text from a node could close a fence. */
+/** Returns a picture as a Markdown code block. It is indented, because text from a node could close a fence. */
 const indentedCodeBlock = (lines: Screen['lines']): string =>
   lines
     .map((line) => `    ${line.map(({ text }) => text).join('')}`.trimEnd())

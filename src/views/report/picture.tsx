@@ -21,7 +21,7 @@ const THEME: Theme = {
   onBar: (tone) => (tone === 'cursor' ? THEME : dark.onBar(tone)),
 };
 
-/** The next steps and the keys are omitted, because the reader of a report cannot act on them. */
+/** The header, the tree and the recent changes. Repair steps and keys are omitted, as a reader cannot use them. */
 const Picture = ({ hasChanges }: { readonly hasChanges: boolean }) => (
   <>
     <Header />

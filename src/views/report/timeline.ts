@@ -1,4 +1,7 @@
-/** Draws an incident as a chart of characters: one lane each for the cluster, its unhealthy services, changes and actions. Pure. */
+/**
+ * Draws an incident as a chart of characters: one lane each for the cluster, its unhealthy services, changes and
+ * actions. Pure.
+ */
 
 import type { Incident } from '../../history/incident/incident.ts';
 import type { Period } from '../../history/incident/tracker.ts';
@@ -125,7 +128,7 @@ const drawChart = (
   ];
 };
 
-/** A lane is blank where nothing was recorded. */
+/** Draws the chart for a page and for a phone. A lane is blank where nothing was recorded. */
 export const timelineOf = (incident: Incident, clock: TimeFormatter): Screen => {
   const firstMs = incident.headlines[0]?.fromMs ?? incident.fromMs;
   const toMs = incident.headlines.at(-1)?.toMs ?? incident.toMs;

@@ -32,7 +32,10 @@ const LOG_LINES_MAX = 12;
 const isWorthAnnouncing = ({ from, to, subject }: ClusterEvent): boolean =>
   subject.kind !== 'cluster' && !((from === undefined || from === 'unknown') && to === 'ok');
 
-/** The same change of a service on several nodes is said once. */
+/**
+ * Returns a sentence for each event. Equal changes of one service on several nodes share a sentence; all other events
+ * stay apart, because they are grouped by their unique `seq`.
+ */
 const describeEvents = (events: readonly ClusterEvent[]): readonly string[] => {
   const groups = Map.groupBy(events, ({ subject, to, reason, seq }) =>
     subject.kind === 'instance' ? `${subject.service} ${to} ${reason}` : seq,

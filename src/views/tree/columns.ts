@@ -119,7 +119,7 @@ export const nameColumnsOf = (
 const narrowestCell = (nodes: readonly NodeName[]): number =>
   Math.max(2, ...distinctSuffixes(nodes).map(width));
 
-/** A single node needs no column, because the state of a service is that of its only instance. */
+/** Chooses how a row shows its nodes: not at all for one, a cell each for a few, or else only the unhealthy ones. */
 const nodeLayout = (nodes: readonly NodeName[]): 'none' | 'cells' | 'exceptions' => {
   if (nodes.length <= 1) return 'none';
   return nodes.length * (narrowestCell(nodes) + 1) <= ALL_CELLS_MAX ? 'cells' : 'exceptions';
@@ -130,7 +130,7 @@ const cellsOf = (nodes: readonly NodeName[], cell: number): NodeCells => ({
   labels: nodes.every((node) => width(node) <= cell) ? nodes : distinctSuffixes(nodes),
 });
 
-/** CPU usage needs two samples. Its column is there from the first one, so that the layout does not shift. */
+/** True if the figure gets a column. CPU needs two samples, but counts once memory does, so the layout never shifts. */
 const isMeasured = (measured: TreeShape['measured'], name: keyof Figures): boolean =>
   measured.has(name) || (name === 'cpu' && measured.has('memory'));
 
@@ -178,7 +178,7 @@ export const treeColumns = (shape: TreeShape, columns: number): TreeColumns => {
 /** Fits a verdict with its mark. */
 export const VERDICT_COLUMNS = 10;
 
-/** A sorted tree has no cells: each row names its service and its node. The sorted figure always has its column. */
+/** Returns the columns of a sorted tree, whose rows are instances. The sorted figure always has its column. */
 export const sortedColumns = (
   { nameColumns, measured }: TreeShape,
   columns: number,

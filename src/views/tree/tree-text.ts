@@ -29,7 +29,7 @@ import { displayedVerdict, WORST_FIRST } from '../verdict-labels.ts';
 export const toneOf = (verdict: Verdict): Tone =>
   verdict === 'blocked' || verdict === 'unknown' ? 'plain' : verdict;
 
-/** The level of the operating system is listed last, so its number would confuse and is omitted. */
+/** Returns "Level 1 · Storage". The operating system's level gets no number, because it is listed last. */
 export const levelName = ({ number, title }: LevelState, separator = ' · '): string =>
   number === SYSTEM_LEVEL ? title : `Level ${number}${title && separator}${title}`;
 
@@ -93,8 +93,8 @@ export const instanceText = (state: AppState, instance: InstanceState): string =
     .join(', ');
 
 /**
- * What the healthy instances report: "42 VMs", or "38–44 VMs/node" if they differ. There is no sum, as nothing says whether
- * a node counts its own or those of the cluster.
+ * What the healthy instances report: "42 VMs", or "38–44 VMs/node" if they differ. There is no sum, as nothing says
+ * whether a node counts its own or those of the cluster.
  */
 const reportedText = ({ service, instances }: ServiceRow, facts: ClusterFacts): string =>
   service.checks

@@ -58,7 +58,7 @@ const Heading = (columns: TreeColumns) => {
 /** The columns that the indent and the label take before a cause in the header. */
 const HEADER_LABEL_COLUMNS = 11;
 
-/** While no service is known, the tree has space for the whole remedy. */
+/** Shows the headline's whole remedy in place of the tree, while no service is known. */
 const Remedy = ({ children }: { readonly children: string }) => {
   const { cause = '' } = useCluster().headline;
   // The header may cut a long cause, whose end may be a link or the name of the right user.
@@ -93,7 +93,7 @@ const columnsOf = (state: AppState, columns: number): TreeColumns => {
   return sortedColumns({ ...shape, nameColumns: longestId + 2 }, columns, sort);
 };
 
-/** Takes no more rows than it needs. */
+/** Shows the headings and the rows of the tree, in no more rows than they need. */
 export const Tree = () => {
   const { remedy } = useCluster().headline;
   const viewport = useViewport();

@@ -112,7 +112,7 @@ const gapsOf = (state: AppState): string => {
   );
 };
 
-/** Until the journal answers, and while a recording is replayed, this shows the lines that were already collected. */
+/** Shows the end of the unit's journal or, until that answers and in a recording, the lines collected before. */
 const UnitLog = ({ node, listed }: UnitRow) => {
   const state = useAppState();
   const { lines = [], source } = state.unitLog ?? {};

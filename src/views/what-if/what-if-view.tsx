@@ -1,4 +1,7 @@
-/** The what-if page: what a stop would do, according to current data. */
+/**
+ * The what-if page: what a stop would do, according to current data. A cascade lists the units that would stop on one
+ * node.
+ */
 
 import { capabilityLabel } from '../../diagnose/impact/capabilities.ts';
 import type {
@@ -31,9 +34,9 @@ import { Cell, Label } from '../parts/text.tsx';
 const stopNote = ({ kind, from }: StoppedUnit): string =>
   ({ runs: kind === 'step' ? 'first-boot step' : '', coming: 'starting now', unseen: 'no data' })[from];
 
-/** Combines nodes on which exactly the same happens. */
+/** Groups the cascades that differ only in their node. Returns one cascade of each group, with the group's nodes. */
 const groupEqualCascades = (cascades: readonly Cascade[]) =>
-  [...Map.groupBy(cascades, (cascade) => JSON.stringify({ ...cascade, node: '' })).values()].flatMap(
+  [...Map.groupBy(cascades, ({ node: _node, ...effects }) => JSON.stringify(effects)).values()].flatMap(
     (group) => group.slice(-1).map((cascade) => ({ cascade, nodes: group.map(({ node }) => node) })),
   );
 

@@ -63,13 +63,16 @@ it.each(['bash', 'fish'].filter((shell) => missingToolReason(shell) === undefine
   },
 );
 
-it.each([0, 3, 255])('shows the output after exit %i, and stores only the command', async (code) => {
-  const line = `echo hunter$((1+1)); echo hunter$((1+1)) >&2; exit ${code}`;
-  const { page, stored } = await runAdHoc(line);
-  expect(page).toEqual([`node[01-02] (2): exit ${code}`, 'hunter2', 'hunter2']);
-  expect(stored).toContain(line);
-  expect(stored).not.toContain('hunter2');
-});
+it.each([0, 3, 255])(
+  'shows the output of an ad hoc command that exits with %i, and stores the command but not the output',
+  async (code) => {
+    const line = `echo hunter$((1+1)); echo hunter$((1+1)) >&2; exit ${code}`;
+    const { page, stored } = await runAdHoc(line);
+    expect(page).toEqual([`node[01-02] (2): exit ${code}`, 'hunter2', 'hunter2']);
+    expect(stored).toContain(line);
+    expect(stored).not.toContain('hunter2');
+  },
+);
 
 it('stops a pipeline at the time limit or the output limit, and does not wait for input', async () => {
   const { page } = await runAdHoc('tail -f /dev/null | cat', { timeoutMs: 1000 });

@@ -60,7 +60,7 @@ it('rejects a custom command in an untrusted file, with a key already in use, or
   expect(configProblems(`${EXAMPLE}topology: plasmacloud\n`)).toContain('there is no service patroni');
 });
 
-it('plans a custom command like a restart, runs a single-node one on the leader, and refuses in read-only mode', () => {
+it('the key of a custom command opens a confirmation for the leader or all nodes, unless the console is read-only', () => {
   const text = EXAMPLE.replace('[patroni]', '[chainfire]');
   const { store, screen } = consoleWith(text);
   expect(screen.text()).toContain('W switchover  B reboot');
@@ -102,7 +102,7 @@ it('groups nodes with identical output, sanitizes the output, and enforces the o
   expect(await outputPageOf(['sleep', '60'], '1s')).toContain('(2): ended after 1 s');
 });
 
-it('reports a non-zero exit code as a failure, and times out a reboot command if the node does not reboot', async () => {
+it('a custom command fails on a non-zero exit code, and times out if its expected reboot does not happen', async () => {
   const { server, runner, planOf, auditRecords } = await startSshRunnerBench();
   const customCommand = {
     name: 'x',
@@ -141,7 +141,7 @@ const CUSTOM_COMMAND = {
   timeoutMs: 20_000,
 };
 
-it("a reboot plan warns about the console's host and a node without known services, and counts disabled units as staying down", () => {
+it('a reboot plan shows the risks of a node that runs the console, has no known services or has disabled units', () => {
   const { cluster: healthy } = sampleStore('healthy').getState();
   const planReboot = (change: Partial<ClusterNode>, cluster = healthy) => {
     const nodes = cluster.inventory.nodes.map((node) => ({ ...node, ...change }));

@@ -41,7 +41,7 @@ const openRestartDialog = (app: App): void => {
   app.store.dispatch({ kind: 'planned', plan: { ...app.plan({ verb: 'restart', target }), refusals: [] } });
 };
 
-it('keeps the read-only setting of a deferred reload when the file later becomes invalid', async () => {
+it('stays read-only when a deferred reload sets readOnly and the configuration file then becomes invalid', async () => {
   const { app, load } = setUp();
   openRestartDialog(app);
   app.reload(load('nodes: [node01]\nreadOnly: true\n'));

@@ -51,7 +51,7 @@ const runDoctor = async (scenario: string, edits: Edits = {}, configFileMode = 0
   return { exitCode, text: lines.join('\n') };
 };
 
-it('names the host key and the validity of the certificates', async () => {
+it('doctor shows the ssh host key, and whether certificates are valid, expiring or expired', async () => {
   const { text } = await runDoctor('cert-expiry');
   expect(text).not.toMatch(/^(?:local|node01) [\w .]+: (?!ok)/mu);
   for (const line of [
@@ -64,7 +64,7 @@ it('names the host key and the validity of the certificates', async () => {
     expect(text).toMatch(line);
 });
 
-it('has a remedy for each login that fails, and still checks the endpoints', async () => {
+it('doctor gives a remedy for each failed ssh login, and still runs the health checks', async () => {
   const { exitCode, text } = await runDoctor('steady', {
     ssh: (config) => config.replace('Host node01\n', 'Host node01\n  PubkeyAuthentication no\n'),
     // node02 gets the key of node03, which then has none.

@@ -61,7 +61,7 @@ it.each([
   ],
   ['a refusal by a command filter', '', 'only read-only commands are allowed\n', 126, [], /command filter/u],
 ])(
-  'reports the matching units and the search state when a node returns %s',
+  'a journal search reports its matches and whether it is complete when a node returns %s',
   async (_, stdout, stderr, exitCode, expectedUnits, expectedSource) => {
     const server = await startSshServer({
       exec: (command, channel) =>
@@ -96,7 +96,7 @@ it.each([
   ['of memory', 'read'],
   ['Échec', 'failed'],
 ])(
-  'falls back to a simpler pattern for %j when a command filter refuses the full one, with state %s',
+  'a search for %j that a command filter refuses is retried with a simpler pattern, and ends in the state %s',
   async (pattern, state) => {
     const server = await startSshServer({
       exec: (command, channel) =>

@@ -44,7 +44,7 @@ describe('plasmatop refuses', () => {
     return stderr;
   };
 
-  it('names that are options or shell code, each with its line and a remedy', async () => {
+  it('configured names that look like options or shell code, and gives the line and a remedy for each', async () => {
     const evil = [
       `cluster: "x\\e]52;c;RVZJTA==\\a"`,
       'nodes:',

@@ -120,7 +120,7 @@ test('node-loss: the node accepts connections but stays silent, also on open con
   expect((await httpsGet(demo, 'node01', 2379, '/health')).status).toBe(200);
 });
 
-test('first-boot: ports open one after the other', async () => {
+test('the first-boot scenario opens the ports of its nodes gradually as they boot', async () => {
   const demo = await startTestDemo({ scenario: 'first-boot' });
   await expect(httpsGet(demo, 'node01', 2379, '/health')).rejects.toMatchObject({ code: 'ECONNREFUSED' });
   expect((await runSsh(demo, ['node01', 'true'])).err).toContain('Connection refused');
@@ -140,7 +140,7 @@ test('the slow scenario delays HTTP responses', async () => {
   await expect(httpsGet(demo, 'node02', 2479, '/health', 200)).rejects.toThrow('silent');
 });
 
-test('cert-expiry: one certificate is refused, another expires in some days', async () => {
+test('the cert-expiry scenario serves one expired certificate, and one that expires in five days', async () => {
   const demo = await startTestDemo({ scenario: 'cert-expiry' });
   await expect(httpsGet(demo, 'node02', 2379, '/health')).rejects.toMatchObject({ code: 'CERT_HAS_EXPIRED' });
   expect((await httpsGet(demo, 'node01', 2379, '/health')).status).toBe(200);

@@ -196,7 +196,7 @@ describe.skipIf(missingToolReason('haproxy'))('the backends of HAProxy', () => {
     );
   });
 
-  it('get no check and are no blind spot without a stats page, because the journal has their state', async () => {
+  it('get no check in the discovered topology if HAProxy has no stats page', async () => {
     const chosen = await chooseOnPorts(sitePort);
     const nodes = recordedShopNodes();
     const checks = new Map([['haproxy', chosen]]);

@@ -95,7 +95,7 @@ const ETCD: Pages = {
     '[{"id":1,"name":"a"},{"id":2,"name":"b"},{"id":3,"name":""},{"id":4,"name":"d","isLearner":true}]',
 };
 
-it('chooses the checks from another member if the first ones hang', async () => {
+it('chooses the checks from the responses of the third member if the first two members hang', async () => {
   const { chosen } = await chooseAmong(etcd, HANGS, HANGS, ETCD);
   expect(chosen.map(({ check, source }) => `${check.id} ${source}`)).toEqual(
     ['metrics', 'health', 'members'].map((id) => `${id} answers on node03`),
@@ -108,7 +108,7 @@ it('keeps a provisional HTTP check instead of a TCP check if all members hang', 
 });
 
 it.each(['nginx', 'postgresql', 'mariadb', 'haproxy'])(
-  'keeps the usual check of a %s that hangs',
+  'provisionally chooses the default check for %s if it hangs during discovery',
   async (name) => {
     const software = knownSoftwareNamed(name);
     const { chosen } = await chooseAmong(software, HANGS);
@@ -129,7 +129,7 @@ it.each([
   ['raft', 'quorum: {}'],
   [undefined, 'quorum: {}'],
   ['consul', 'quorum: {votes: 1}'],
-])('for a Vault with storage type %s, writes "%s"', async (storage, quorum) => {
+])('for a Vault with storage type %s, writes "%s" into the topology', async (storage, quorum) => {
   const pages = {
     '/v1/sys/health': recordedBody('vault-active'),
     '/v1/sys/seal-status': JSON.stringify({ sealed: false, storage_type: storage }),

@@ -85,7 +85,7 @@ const connectClient = async (port: number) => {
 };
 
 describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no connections', () => {
-  it('gets one connection over several discoveries, no check, and no report of its queue', async () => {
+  it('is probed only once in three discoveries, gets a disabled check, and is not reported for that queued probe', async () => {
     const port = await startBlockedListener();
     for (let runs = 0; runs < 3; runs += 1)
       expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
@@ -97,7 +97,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no c
     expect(await discoveredChecks(port)).toMatchObject([{ check: { kind: 'http', path: '/health' } }]);
   });
 
-  it('is reported while a client waits, and after a client with a request has given up', async () => {
+  it('has its accept queue reported while a client waits, and after that client sends a request and disconnects', async () => {
     const port = await startBlockedListener();
     await discoveredChecks(port);
     const waiting = await connectClient(port);
@@ -115,7 +115,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no c
     expect(await reportedQueues(port)).toMatchObject([{ length: 3 }]);
   });
 
-  it('is reported and checked after many clients have waited for its greeting in vain', async () => {
+  it('has its accept queue reported and its check enabled after many clients disconnect without sending data', async () => {
     const port = await startBlockedListener();
     for (let clients = 0; clients < 4; clients += 1) await once((await connectClient(port)).end(), 'finish');
     expect(await reportedQueues(port)).toMatchObject([{ length: 4 }]);

@@ -29,7 +29,7 @@ it.each([
 });
 
 it.each(['unbound', 'knot', 'dnsmasq'])(
-  'queries %s only for localhost, and adds a disabled check for a real domain name',
+  'chooses a DNS check of localhost for %s, and adds a disabled check for a real domain name',
   async (name) => {
     const { port } = await servers.tcp((socket) => socket.end());
     const udp = createSocket('udp4', (query, from) => {

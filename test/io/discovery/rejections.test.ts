@@ -102,7 +102,7 @@ const recordedResponse = (name: string): Buffer => {
   return Buffer.from(JSON.parse(readFileSync(fixture, 'utf8')).base64, 'base64');
 };
 
-it('repeats rejected paths only after growing pauses', async () => {
+it('discovery retries health paths that returned 404 only at increasing intervals', async () => {
   const { requestsOf } = await startSite(() => 404);
   const counts: number[] = [];
   for (const minutes of [0, 1, 14, 16, 60, 81]) counts.push(await requestsOf({ nowMs: minutes * MINUTE_MS }));
@@ -122,14 +122,14 @@ it.each([
   expect([await start(), await start(change)]).toEqual([['tcp'], ['http']]);
 });
 
-it('requests only the health page that it has found, and searches again when the file is damaged', async () => {
+it('a later discovery requests only the cached health page, and searches again if the cache file is damaged', async () => {
   const { requestsOf, file } = await startSite((path) => (path === '/healthz' ? 200 : 404));
   expect([await requestsOf(), await requestsOf()]).toEqual([14, 1]);
   writeFileSync(file, '[["a", {}]]');
   expect(await requestsOf()).toBe(14);
 });
 
-it('discards a file that stores responses under their old name', async () => {
+it('discovery ignores a cache file that uses the old key "answer" instead of "response"', async () => {
   const { requestsOf, file } = await startSite((path) => (path === '/healthz' ? 200 : 404));
   await requestsOf();
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll('"response":', '"answer":'));
@@ -152,7 +152,7 @@ it.each([
   [404, 404, 'tcp'],
   [404, 200, 'http'],
 ])(
-  'does not poll a front page that answers %d, if /health answers %d',
+  'requests a front page that returns %d only once in two discoveries, while /health returns %d',
   async (frontStatus, healthStatus, kind) => {
     const paths: string[] = [];
     const port = await serveHttpStatus((path) => {
@@ -184,18 +184,21 @@ it('sends nothing to a server that sends a greeting first', async () => {
 it.each([
   ['closes the connection', Buffer.of()],
   ['answers with a TLS alert', Buffer.of(0x15, 3, 3, 0, 2, 2, 0x50)],
-])('tries TLS once, and no more HTTP, if a program %s', async (_, reply) => {
-  const { port, requests } = await startRecordingServer((socket) => socket.end(reply));
-  const { start } = discoveryFor('store.service', [port]);
-  expect([await start(), await start()]).toEqual([['tcp'], ['tcp']]);
-  expect(requests.map((request) => request.slice(0, 2))).toEqual(['GE', '\x16\x03']);
-});
+])(
+  'sends only one HTTP request and one TLS handshake in two discoveries if a program %s',
+  async (_, reply) => {
+    const { port, requests } = await startRecordingServer((socket) => socket.end(reply));
+    const { start } = discoveryFor('store.service', [port]);
+    expect([await start(), await start()]).toEqual([['tcp'], ['tcp']]);
+    expect(requests.map((request) => request.slice(0, 2))).toEqual(['GE', '\x16\x03']);
+  },
+);
 
 it.each([
   ['postgresql-no-password', 'tcp', 0],
   ['postgresql-full', 'postgresql', 1],
 ])(
-  'after the recorded response %s, chooses a %s check and makes %d logins at the next start',
+  'after the PostgreSQL response %s, the next discovery chooses a %s check and attempts %d logins',
   async (name, kind, logins) => {
     const { port, requests } = await startRecordingServer((socket) => socket.end(recordedResponse(name)));
     const { start } = discoveryFor('postgresql.service', [port]);
@@ -257,7 +260,7 @@ it('searches again for a health page after all pages of a web server hung', asyn
   expect(await start()).toEqual(['http']);
 });
 
-it('does not connect to the control port of a program that listens on its usual port', async () => {
+it('discovery probes only the default port of a known program, and not its control port', async () => {
   const clients = await startRecordingServer(() => {});
   const control = await startRecordingServer(() => {});
   const known = { units: ['store'], checks: [{ id: 'clients', kind: 'tcp', port: clients.port }] } as const;

@@ -136,7 +136,7 @@ it('watches only the certificate of a site whose front page is forbidden', async
   expect(requests).toHaveLength(1);
 });
 
-it('checks a site only on the nodes that serve it, and says that its authority is unknown', async () => {
+it('checks a site only on the nodes that serve it, and reports that no trusted CA signed its certificate', async () => {
   const { topology } = toDiscoveredTopology(
     (await chooseAndPollSite(await privateCa.issue({ names }))).found,
   );
@@ -199,7 +199,7 @@ it('does not mistake a non-HTTP port for a hanging site', async () => {
   expect(chosen.map(({ check }) => check.port)).toEqual([sitePort]);
 });
 
-it('keeps the health page of an unknown program while it hangs', async () => {
+it('provisionally chooses /health as the check of an unknown program if that page hangs', async () => {
   const service = { ...nginxOn(await hangingServer((path) => path === '/health')), software: undefined };
   const chosen = await chooseDuringHang(service, (_, id) => id.endsWith('/health'));
   expect(chosen).toMatchObject([{ check: { path: '/health' }, isProvisional: true }]);

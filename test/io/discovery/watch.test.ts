@@ -276,7 +276,7 @@ const watch = (units: () => readonly Unit[]) => {
   };
 };
 
-it('chooses a check again if it was chosen from a failing response', async () => {
+it('replaces a provisional check, chosen from a 503 response, once the service is ready', async () => {
   let isReady = false;
   const paths: string[] = [];
   const port = await serveHttpStatus((path) => {
@@ -297,7 +297,7 @@ it('chooses a check again if it was chosen from a failing response', async () =>
   expect(late.checks.get('api')).toMatchObject([{ check: { path: '/healthz' } }]);
 });
 
-it('accepts any front page below 500 from a load balancer, and never chooses one that answers 400', async () => {
+it('chooses an HTTP check for the front page of a load balancer, provisionally on status 503, but a TCP check on 400', async () => {
   const checkOf = async (status: number) => {
     const [chosen] = await chooseChecksOnLocalPort('haproxy.service', await serveHttpStatus(() => status));
     return [chosen?.check.kind, chosen?.isProvisional];

@@ -323,7 +323,7 @@ describe('the forced command', () => {
     for (const line of lines) expect(await runFiltered(line)).toEqual({ code: 126, output: '' });
   });
 
-  it('counts requests only with the known script, and only below /var/log', async () => {
+  it('refuses the request-counting script if it is modified, or reads a file outside /var/log', async () => {
     const line = countRequestsCommand('/var/log/a.log');
     const others = [line.replace('shift', 'id; shift'), `${line}; id`, `${line}\nid`];
     for (const variant of [

@@ -30,7 +30,7 @@ describe('per-process temporary directories', () => {
     expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
   });
 
-  it('are abandoned when their process has ended, each under its own prefix', async () => {
+  it('are listed as abandoned once their process has ended, but only for the requested prefix', async () => {
     const pid = deadPid();
     const consoleDirectory = makeDirectory(`plasmatop-${pid}-aB3dE6`);
     const demoDirectory = makeDirectory(`plasmatop-demo-${pid}-aB3dE6`);

@@ -24,7 +24,7 @@ const displayedOutages = async ({ moments }: WatchingConsole): Promise<readonly 
   return [...new Set(recorded.flatMap(outagesAt))];
 };
 
-it('a console that watches a first boot reports no outage, ends healthy, and discovers the same topology as a new one', {
+it('a console that watches a first boot reports no outage, and discovers the same topology as one opened afterwards', {
   timeout: 3 * BOOT_WAIT.timeout,
 }, async ({ skip }) => {
   skip(inject('whyNoLab') !== '', inject('whyNoLab'));

@@ -73,7 +73,7 @@ describe('an action', () => {
     await untilAllActiveOn(NODE);
   });
 
-  it('runs on a node whose sshd allows only two sessions, without its live log', async () => {
+  it('succeeds on a node whose sshd allows only two sessions', async () => {
     const file = '/etc/ssh/sshd_config.d/0-sessions.conf';
     await sh(NODE, `echo MaxSessions 2 >${file}; systemctl reload ssh`);
     const operator = operatorHost();

@@ -70,7 +70,9 @@ describe('a host', () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('is watched when sudo allows nothing, but a restart does not run', { tags: 'gate' }, async () => {
+  it('is monitored by an account without sudo rights, but a restart on it is refused', {
+    tags: 'gate',
+  }, async () => {
     const operator = operatorHost({ as: 'viewer' });
     const session = await operator.open();
     await session.until(HEALTHY_HEADLINE);

@@ -100,7 +100,7 @@ it("the reboot confirmation warns of an inhibitor, a timer's job, a manual job a
   expect(text).not.toMatch(/patient|could not be read|at work on node0[12]/u);
 });
 
-it('reboots an idle node without logind, and stops the rollout at a node where an upgrade has begun since', async () => {
+it('a rolling reboot handles a node without logind, and stops at a node where dpkg started after the planning', async () => {
   await sh('node01', 'systemctl mask --now systemd-logind dbus-org.freedesktop.login1.service');
   const { operator, screen } = await openConsole();
   await planReboot(screen);

@@ -19,7 +19,7 @@ const runAdHocCommand = async (screen: Screen, line: string): Promise<string> =>
   return withoutLayout(text.slice(text.indexOf('Run `')));
 };
 
-it('groups the nodes by command output and exit code, without waiting for an outage to end', async () => {
+it('an ad hoc command runs during an outage, and groups the nodes by output and exit code', async () => {
   const { screen, audit } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'quorum-loss' });
   await screen.until(LOST_QUORUM);
   const line = `echo ${'x'.repeat(80)} >/dev/null; uname -r; systemctl is-active chainfire >/dev/null`;

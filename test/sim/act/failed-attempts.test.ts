@@ -117,11 +117,14 @@ it.each<[string, boolean, (simulation: Simulation) => unknown]>([
     false,
     ({ onNode }) => onNode('node03', 'sudo systemctl restart flashdns'),
   ],
-])('after %s, an earlier failed restart is disregarded: %s', async (_, isForgotten, applyChange) => {
-  const simulation = await afterFailedRestart();
-  await applyChange(simulation);
-  await simulation.clock.advance(200_000);
-  const messages = await nextStepMessages(simulation);
-  expect(messages).toContain(RESTART_STEP);
-  expect(FAILED_ATTEMPT_ADVICE.test(messages)).toBe(!isForgotten);
-});
+])(
+  'the advice about a failed restart is dropped only after a relevant event (event: %s, dropped: %s)',
+  async (_, isForgotten, applyChange) => {
+    const simulation = await afterFailedRestart();
+    await applyChange(simulation);
+    await simulation.clock.advance(200_000);
+    const messages = await nextStepMessages(simulation);
+    expect(messages).toContain(RESTART_STEP);
+    expect(FAILED_ATTEMPT_ADVICE.test(messages)).toBe(!isForgotten);
+  },
+);

@@ -15,7 +15,7 @@ describe.each([
   ['restart', pattern`^${RECOVERED_IN} .*, although the ssh connection was lost$`],
   ['start', /^up in .*, although the ssh connection was lost/u],
   ['stop', /^stopped in .*; flaredb, iam and .* stopped with it, although/u],
-])('a %s', (verb, expectedMessage) => {
+])('a %s whose ssh connection drops', (verb, expectedMessage) => {
   /** Resolves when the command has reached the node. It hangs there; `applyOnNode` does its work. */
   const startHangingAction = async () => {
     const cluster = simulate();

@@ -25,7 +25,7 @@ import {
 
 const FAST_SIMULATION = { columns: 80, rows: 24, speed: 10 };
 
-it('stop requires the typed service name, start starts only that unit, and bring-up starts its dependants', async () => {
+it('after a confirmed stop of a service, start restores only that unit, and bring-up restores its dependants', async () => {
   const cluster = await openSimulated(FAST_SIMULATION);
   const { screen, audit } = cluster;
   const stopConfirmation = withoutLayout(await screen.press('l', 'j', 'j', ...paletteKeys('stop')));

@@ -19,7 +19,7 @@ it('a confirmation offers Ctrl-Y only after a pending query to the node has time
   await screen.until(READY_FOR_YES, 5000);
 });
 
-it('runs a fix that has gained a step only after the change is acknowledged', async () => {
+it('a fix that gains a step while its confirmation is open runs only after the operator acknowledges the change', async () => {
   const cluster = await openSimulated({ columns: 130, rows: 40 });
   const { screen, clock, onNode } = cluster;
   await onNode('node02', 'sudo systemctl stop fiberlb');

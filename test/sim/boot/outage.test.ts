@@ -49,7 +49,7 @@ describe('a cluster that refuses every connection', () => {
   const pollFor = (world: World, ms: number, kind: ProbeFailureKind = 'refused', everyMs = 2000): World =>
     repeatFor(world, ms, (current) => afterPoll(current, (_, atMs) => failingProbe(atMs, kind), everyMs));
 
-  it('is down for a command that polls once', () => {
+  it('is down at once without a boot grace period, as in one-shot commands', () => {
     const { verdict, services } = evaluateWorld(pollFor(withoutGracePeriod(refusingCluster()), 4000));
     expect(verdict).toBe('down');
     expect(services.get('fiberlb')?.verdict).toBe('down');
@@ -105,7 +105,7 @@ describe('a quorum of which two members are dead from the start', () => {
     expect(survivorAndQuorum(pollFor(withinGracePeriod, 60_000, ACTIVATING))).toEqual(['starting', 'lost']);
   });
 
-  it('is lost at once for a command that polls once', () => {
+  it('is lost at once without a boot grace period, as in one-shot commands', () => {
     expect(survivorAndQuorum(pollFor(withoutGracePeriod(twoNodesUnreachable()), 6000, ACTIVATING))).toEqual([
       'starting',
       'lost',

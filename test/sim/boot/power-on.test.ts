@@ -133,7 +133,7 @@ const BOOT_CASES: readonly Omit<BootCase, 'seed'>[] = [
 
 describe('a boot that is watched from before power-on', () => {
   const runs = [1, 2].flatMap((seed) => BOOT_CASES.map((bootCase) => ({ ...bootCase, seed })));
-  it.each(runs.slice(0, caseCount(runs.length, 2)))('shows no fault in any state: %j', (bootCase) => {
+  it.each(runs.slice(0, caseCount(runs.length, 2)))('raises no false alarm at any time: %j', (bootCase) => {
     const states = statesOf(bootCase);
     expect([...new Set(states.flatMap(falseAlarms))]).toEqual([]);
     expect(states.at(-1)?.verdict).toBe('starting');

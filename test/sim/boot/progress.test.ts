@@ -95,7 +95,7 @@ test('a failed join step holds its node back, and the boot has no estimated end'
   ]);
 });
 
-test('the boot of a cluster that has been up for days is past and complete on every node', () => {
+test('the boot progress of a cluster that has been up for days is complete, and marked as long past', () => {
   const boot = watchBoot({ scenario: 'steady' });
   boot.advanceTo(1000);
   const progress = bootProgress(boot.store.getState().cluster);

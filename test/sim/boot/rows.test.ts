@@ -122,8 +122,8 @@ describe('the cursor of the first-boot view', () => {
   );
 });
 
-describe('the next problem in the first-boot view', () => {
-  it('is the step that failed, even below a folded node', () => {
+describe('the next-problem key in the first-boot view', () => {
+  it('selects the step that failed, even below a folded node', () => {
     const { store } = openBootViewAt(70_000, { scenario: 'join-failure' });
     press(store, ['n']);
     expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node03');
@@ -134,7 +134,7 @@ describe('the next problem in the first-boot view', () => {
     });
   });
 
-  it('is a unit that fails to restart long after the boot', () => {
+  it('selects a unit that fails to restart long after the boot', () => {
     const { world, store, advanceTo } = openBootViewAt(2000, { scenario: 'stuck-restart' });
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
@@ -144,7 +144,7 @@ describe('the next problem in the first-boot view', () => {
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node03');
   });
 
-  it('does not exist while the boot goes well', () => {
+  it('reports that nothing is broken during a boot without faults', () => {
     const { store } = openBootViewAt(20_000);
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');

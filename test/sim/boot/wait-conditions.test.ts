@@ -417,7 +417,7 @@ describe('a simulated boot', () => {
     });
   };
 
-  test('meets its goal as soon as it is ready, and never fails before', () => {
+  test('meets the wait goal exactly when it is ready, with no failure reported earlier', () => {
     for (const { outcome, phase } of outcomes('first-boot')) {
       expect(outcome.kind).toBe(phase === 'ready' ? 'met' : 'not-yet');
     }

@@ -37,7 +37,7 @@ const isUnavailable = (service: string, node: string, injected: Faults): boolean
   injected.some(([name, faultNode]) => name === service && faultNode === node) ||
   isMaskedByDependency(service, node, injected);
 
-test('the causes are the injected faults, other failures are symptoms, and repairs clear them all', () => {
+test('for random crashes, only the crashed instances are reported as causes, and no cause remains after the repair', () => {
   let symptomCount = 0;
   fc.assert(
     fc.property(faults, (injected) => {

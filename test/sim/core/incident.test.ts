@@ -105,7 +105,7 @@ describe('the period of an incident', () => {
       expect(period).toMatchObject({ toMs: timeAtSecond(40), isOpen: true });
   });
 
-  it('ends between two outages, although a minor fault lasts', () => {
+  it('ends with its outage, even if a minor fault persists until the next outage', () => {
     const withoutOutage = refusingPhase(240, minorInstance);
     const outage = refusingPhase(60, minorInstance, ...QUORUM_MAJORITY);
     const { events } = playPhases([
@@ -143,11 +143,11 @@ describe('the main fault', () => {
   it.each([
     ['is detected first', [stopped(8, 'flaredb'), stopped(6, 'chainfire', 'flaredb')]],
     ['lasts longer', [stopped(10, 'chainfire', 'flaredb'), stopped(80, 'flaredb')]],
-  ])('is the cause, although its symptom %s', (_, phases) => {
+  ])('is the failed dependency, even if the failure of its dependant %s', (_, phases) => {
     expect(faultSubjectsOf(HEALTHY_PHASE, ...phases)[0]).toEqual(QUORUM_MAJORITY);
   });
 
-  it('comes before the units that stayed stopped after its repair', () => {
+  it('is the lost quorum, not the dependants that stayed stopped after its repair', () => {
     const dependants = onNode02And03('flaredb', 'iam');
     const repaired = UNITS_AFTER_STOP.map((unit, index) =>
       unit.unit === 'chainfire.service' ? (runningUnits()[index] ?? unit) : unit,
@@ -158,7 +158,7 @@ describe('the main fault', () => {
     ).toEqual([QUORUM_MAJORITY, expect.arrayContaining(dependants)]);
   });
 
-  it('is a short failure, although a harmless step is left undone for longer', () => {
+  it('is a short service failure, not a harmless boot step that stays stopped for longer', () => {
     const units = runningUnits({ 'iam-initial-setup': 'stopped', 'cluster-health-check': 'stopped' });
     const withoutOutage = { seconds: 60, units };
     const incident = incidentOf(
@@ -188,7 +188,7 @@ describe('the main fault', () => {
 });
 
 describe('a fault', () => {
-  it('began between the last good poll and the first bad one', () => {
+  it('has its onset between the last passing poll and the first failing poll', () => {
     const [{ onset } = {}] = incidentOf(HEALTHY_PHASE, refusingPhase(20, IAM), HEALTHY_PHASE).faults;
     expect(onset?.fromMs).toBe(timeAtSecond(20));
     expect(onset?.toMs).toBeGreaterThanOrEqual(timeAtSecond(22));
@@ -252,7 +252,7 @@ describe('a fault', () => {
     expect(faults).toMatchObject([{ log: 'bad magic' }, { log: undefined }]);
   });
 
-  it('uses its longest-lasting summary, while shorter-lived summaries remain in the headlines', () => {
+  it('whose summary changes is listed with the summary that lasted longest, while the headlines keep earlier ones', () => {
     const exits = (seconds: number, exitCode: number): Phase => ({
       ...refusingPhase(seconds, ...onNode02And03('novanet')),
       units: runningUnits({
@@ -273,7 +273,7 @@ describe('a fault', () => {
       'disappeared again',
       [{ ...refusingPhase(10, ...QUORUM_MAJORITY), log: 'bad magic' }, refusingPhase(20, ...QUORUM_MAJORITY)],
     ],
-  ])('keeps a log line that %s', (_, phases) => {
+  ])('quotes its log line even if that line %s', (_, phases) => {
     expect(incidentOf(HEALTHY_PHASE, ...phases, HEALTHY_PHASE).faults).toMatchObject([{ log: 'bad magic' }]);
   });
 
@@ -295,15 +295,18 @@ describe('a fault', () => {
   it.each([
     ['second', 'reboot'],
     ['first', undefined],
-  ])('of a node that returns with the boot id %s has the recovery %s', (bootId, recovery) => {
-    const before = { ...HEALTHY_PHASE, units: runningUnits() };
-    const { faults } = incidentOf(
-      before,
-      timingOut(60, (id) => id.endsWith('@node02')),
-      { ...before, bootId },
-    );
-    expect(faults[0]).toMatchObject({ subjects: ['node02'], recovery });
-  });
+  ])(
+    'of a node counts as ended by a reboot only if the boot id changed (boot id: %s, recovery: %s)',
+    (bootId, recovery) => {
+      const before = { ...HEALTHY_PHASE, units: runningUnits() };
+      const { faults } = incidentOf(
+        before,
+        timingOut(60, (id) => id.endsWith('@node02')),
+        { ...before, bootId },
+      );
+      expect(faults[0]).toMatchObject({ subjects: ['node02'], recovery });
+    },
+  );
 });
 
 describe('the impact on users', () => {

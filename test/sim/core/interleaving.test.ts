@@ -72,7 +72,7 @@ describe('observations of several nodes', () => {
     );
   });
 
-  test('are accepted in any order, with losses and repeats, and the last one received counts', () => {
+  test('may be reordered, lost or repeated, and the facts still reflect the last one received', () => {
     fc.assert(
       fc.property(arbitraryHistories, randomNumbers(), (history, random) => {
         const observations = history.batches.flat().flatMap((observation) => {

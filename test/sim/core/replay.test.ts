@@ -25,7 +25,7 @@ const withTicks = ({ world, batches }: History): readonly Batch[] =>
   });
 
 describe('a replayed recording', () => {
-  test('gives the same states, headline and events as live, in each of its files', () => {
+  test('gives the same states, headline and events as the live console, however it is split into files', () => {
     fc.assert(
       fc.property(arbitraryHistories, fc.subarray([1, 2, 3, 8]), (history, fileStartIndexes) => {
         const { live, files } = recordBatches(history.world, withTicks(history), fileStartIndexes);

@@ -72,7 +72,7 @@ describe('the scenario steady', () => {
   });
 });
 
-test('first-boot: the nodes boot one after the other, joins wait for the bootstrap node, and all become ready', () => {
+test('in the first-boot scenario, the nodes boot in turn, join the bootstrap node, and all become ready', () => {
   const world = simulatedWorld('first-boot');
   expect(world.nodes().map((node) => node.power)).toEqual(['off', 'off', 'off']);
   world.advance(5000);
@@ -95,7 +95,7 @@ test('first-boot: the nodes boot one after the other, joins wait for the bootstr
   );
 });
 
-test('quorum-loss: chainfire fails on two of three nodes, only its dependents degrade, and a restart heals', () => {
+test('in the quorum-loss scenario, chainfire fails on two of three nodes and degrades its dependents until a restart', () => {
   const world = simulatedWorld('quorum-loss');
   expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
   world.advance(9000);
@@ -128,7 +128,7 @@ test('quorum-loss: chainfire fails on two of three nodes, only its dependents de
   expect(healthBodyOf(world, 'node01', 'chainfire')).toMatchObject({ status: 'healthy', cluster_size: 3 });
 });
 
-test('quorum-loss: restarts during a slow crash loop heal it, too', () => {
+test('in the quorum-loss scenario, restarting the crashing members during a slow crash loop restores the quorum', () => {
   const world = simulatedWorld('quorum-loss', { change: { restartSecMs: undefined } });
   world.advance(8000);
   for (const node of ['node02', 'node03']) world.request(node, 'restart', 'chainfire.service');
@@ -139,7 +139,7 @@ test('quorum-loss: restarts during a slow crash loop heal it, too', () => {
   }
 });
 
-test('node-loss: the node is silent, the others keep the quorum', () => {
+test('in the node-loss scenario, one node stops responding while the other two keep the quorum', () => {
   const world = simulatedWorld('node-loss');
   world.advance(10_000);
   for (const service of topology.services)
@@ -149,7 +149,7 @@ test('node-loss: the node is silent, the others keep the quorum', () => {
   expect(healthBodyOf(world, 'node03', 'iam')).toMatchObject({ status: 'healthy' });
 });
 
-test('join-failure: the last join fails until reset-failed, then a restart of it succeeds and the boot ends', () => {
+test('in the join-failure scenario, the boot completes only after reset-failed and a restart of the failed join step', () => {
   const world = simulatedWorld('join-failure');
   const unit = 'flaredb-cluster-join.service';
   world.advance(200_000);
@@ -193,7 +193,7 @@ test('cert-expiry: one certificate has expired, another expires soon', () => {
   expect(simulatedWorld('cert-expiry', { nodes: 1 }).certificate('node01')).toBe('expired');
 });
 
-test('split-brain: chainfire has two leaders and two cluster sizes until the separated node restarts it', () => {
+test('in the split-brain scenario, chainfire has two leaders until it is restarted on the separated node', () => {
   const world = simulatedWorld('split-brain');
   expect(world.raft('chainfire')?.leaders).toHaveLength(1);
   world.advance(10_000);
@@ -236,7 +236,7 @@ test('changed dependencies in a unit file take effect after daemon-reload, and o
   expect(unitStateOf(world, 'node02', 'k8shost.service')).toBe('inactive/dead');
 });
 
-test('a boot also reads changed unit files', () => {
+test('a simulated node applies a changed unit file when it reboots, without a daemon-reload', () => {
   const world = simulatedWorld('steady');
   world.inject({ kind: 'unit-file', node: 'node02', unit: 'iam.service', edit: { requires: [] } });
   world.inject({ kind: 'vanish', node: 'node02' });

@@ -85,7 +85,7 @@ const isAnyQuorumLost = (states: readonly Cluster[]): boolean =>
   states.some(({ services }) => [...services.values()].some(({ quorum }) => quorum?.status === 'lost'));
 
 describe('a network failure', () => {
-  test('of all nodes is reported as unreachable nodes, without a lost quorum on the way', () => {
+  test('of all nodes is reported as unreachable nodes, without first reporting a lost quorum', () => {
     const { headlines, states } = pollFor(healthyCluster(), 12_000, unreachable);
     expect(headlines).toEqual([
       healthySentence(9, 3),
@@ -142,7 +142,7 @@ describe('a network failure', () => {
     expect(instances.get('plasmavmc@node02')).toMatchObject({ verdict: 'down', reason: { kind: 'failed' } });
   });
 
-  test('loses the quorum when it cuts off two of three nodes', () => {
+  test('is reported as a lost quorum when it cuts off two of three nodes', () => {
     const { headlines } = pollFor(healthyCluster(), 12_000, timesOutOn('node02', 'node03'));
     expect(headlines.at(-1)).toContain(LOST_QUORUM);
   });

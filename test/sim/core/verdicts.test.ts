@@ -69,7 +69,7 @@ describe('verdicts', () => {
     });
   });
 
-  test('match the headline, whose texts are complete single lines', () => {
+  test('of the cluster and of its headline agree, and the headline texts are complete single lines', () => {
     forEveryState((state) => {
       const { sentence, users = '', cause = '' } = state.headline;
       expect(sentence).toMatch(/[.…]$/u);
@@ -119,7 +119,7 @@ const expectRecentStart = ({ reason, unit, node, service }: InstanceState, world
 };
 
 describe('an instance at start-up', () => {
-  test('awaits the first systemd snapshot only if it would otherwise not be ok', () => {
+  test('is unknown pending the first systemd snapshot only if it would otherwise be neither ok nor starting', () => {
     let awaitingCount = 0;
     forEveryState((state, world) => {
       const withoutGracePeriod = evaluateWorld({ ...world, options: { ...world.options, firstPollMs: 0 } });
@@ -187,7 +187,7 @@ describe('blockers', () => {
     expect(chains).toBeGreaterThan(minMatchingCases(50));
   });
 
-  test('prevent the cluster verdicts ok and unknown', () => {
+  test('never exist while the cluster verdict is ok or unknown', () => {
     forEveryState((state) => {
       if (state.counts.blocked > 0) expect(['ok', 'unknown']).not.toContain(state.verdict);
     });
@@ -268,7 +268,7 @@ describe('root causes', () => {
     );
   });
 
-  test('are the same objects if the facts are the same', () => {
+  test('keep their object identity when unchanged facts are evaluated again', () => {
     forEveryState((_state, world) => {
       const once = evaluateWorld(world);
       const again = evaluateWorld({ ...world, previous: once });
@@ -281,7 +281,7 @@ describe('root causes', () => {
 });
 
 describe('systemd data', () => {
-  test('marks a unit as left behind if it is dead without a job while its required units are active', () => {
+  test('marks a unit as left stopped only if it is inactive without a job while its required units are active', () => {
     const times = fc.integer({ min: 900, max: 1000 }).map((seconds) => seconds * 1000);
     const facts = fc.record({
       active: fc.constantFrom('active', 'inactive', 'failed'),
@@ -375,7 +375,7 @@ describe('the aggregation of verdicts', () => {
     });
   });
 
-  test('counts the votes of each quorum consistently', () => {
+  test('requires a majority for each quorum, and never counts more votes than expected members', () => {
     let heldCount = 0;
     forEveryState((state) => {
       for (const quorum of [...state.services.values()].flatMap((service) => service.quorum ?? [])) {

@@ -77,7 +77,7 @@ describe('a wait goal', () => {
     });
   });
 
-  test('holds only if the verdicts of the cluster agree', () => {
+  test('is met only if the cluster or instances that it names are healthy or ready', () => {
     let heldCount = 0;
     forEachEvaluation((cluster, goal, { outcome }) => {
       if (outcome.kind !== 'met') return;
@@ -93,7 +93,7 @@ describe('a wait goal', () => {
     expect(heldCount).toBeGreaterThan(0);
   });
 
-  test('fails only for a unit that the newest snapshot shows as down, without a job or a next try', () => {
+  test('fails only for a unit that is down in the newest snapshot, with no job or automatic restart pending', () => {
     let failedCount = 0;
     forEachEvaluation((cluster, _, { outcome }, index) => {
       if (outcome.failure === undefined) return;
@@ -108,7 +108,7 @@ describe('a wait goal', () => {
     expect(failedCount).toBeGreaterThan(0);
   });
 
-  test('names its blocker while unmet, and reports each change of a condition once', () => {
+  test('names what blocks it while unmet, and does not report unchanged conditions again', () => {
     let blockerCount = 0;
     forEachEvaluation((cluster, goal, { conditions, outcome }) => {
       const changesIn = createChangeFilter();

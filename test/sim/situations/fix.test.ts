@@ -155,17 +155,20 @@ describe('the order of the steps', () => {
     });
   });
 
-  it.each([15, 90])('puts the other crashed member first %i s after a failed restart', (seconds) => {
-    const incident = startIncident();
-    incident.crash(CHAINFIRE, ['node02', 'node03']);
-    incident.wait();
-    const first = (): string | undefined => fixActions(incident.state()).map(actionName)[0];
-    expect(first()).toBe('restart chainfire@node02');
-    incident.run('node02', ['systemctl', 'reset-failed', CHAINFIRE]);
-    incident.systemctl('node02', 'restart', CHAINFIRE);
-    incident.wait(seconds);
-    expect(first()).toBe('restart chainfire@node03');
-  });
+  it.each([15, 90])(
+    'puts an untried crashed member first, %i s after the restart of the other member has failed',
+    (seconds) => {
+      const incident = startIncident();
+      incident.crash(CHAINFIRE, ['node02', 'node03']);
+      incident.wait();
+      const first = (): string | undefined => fixActions(incident.state()).map(actionName)[0];
+      expect(first()).toBe('restart chainfire@node02');
+      incident.run('node02', ['systemctl', 'reset-failed', CHAINFIRE]);
+      incident.systemctl('node02', 'restart', CHAINFIRE);
+      incident.wait(seconds);
+      expect(first()).toBe('restart chainfire@node03');
+    },
+  );
 });
 
 describe('the fix', () => {
@@ -254,7 +257,7 @@ const injectFault = (incident: Incident, { kind, service, node }: Fault): void =
   }
 };
 
-it('for random faults, the first proposed action is never refused, and opening its step plans that action', () => {
+it('for random faults, the first action in the next steps is never refused, and can be planned from that list', () => {
   const fault = fc.record({
     kind: fc.constantFrom('crash', 'stop', 'kill', 'mask', 'no-ssh', 'unreachable', 'slow'),
     service: fc.constantFrom('chainfire', 'flaredb', 'iam', 'fiberlb'),

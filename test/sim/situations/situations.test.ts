@@ -101,7 +101,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
     }
   });
 
-  test('has no next step for a symptom, and none twice', () => {
+  test('proposes actions only for causes, not for symptoms, and lists no next step twice', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
     for (const { action } of steps) {
       if (action?.target.kind !== 'instance') continue;

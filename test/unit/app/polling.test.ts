@@ -75,7 +75,7 @@ it.each([
   ['1h', 'status', [2, 10, 10]],
   ['10s', 'hung', [2, 11, 19, 35, 63, 63]],
 ] as const)(
-  'adapts the interval %s of a command check whose runs end as %s',
+  'a command check is retried sooner after a failure, but not after repeated hangs (interval: %s, result: %s)',
   async (interval, kind, expectedSeconds) => {
     const probe = async () => ({ ...failingProbe(START_MS, kind), phases: { totalMs: 3000 } });
     const task = tasksOf(commandCheckConfig(interval), [], { probe }).find(
@@ -114,7 +114,7 @@ it.each([
   ['fails', [false, false, true, false], [2000, 600_000, 600_000, 600_000]],
   ['passes', [true, true, true, false], [600_000, 600_000, 600_000, 600_000]],
 ])(
-  'polls a check with a long interval at the global interval until its first verdict: %s',
+  'polls a check with a long interval at the global interval until it has a verdict: the first poll %s',
   async (_, probePasses, expectedIntervals) => {
     const task = tasksOf(['services: { iam: { interval: 10m } }'], probePasses).find(
       ({ id }) => id === 'iam@node01#health',
@@ -126,7 +126,7 @@ it.each([
   },
 );
 
-it('marks a result as routine only if it is unchanged and no action waits for it', async () => {
+it('marks a check result as routine only if it equals the previous result and no action waits for it', async () => {
   const routineFlags: (boolean | undefined)[] = [];
   let isAwaited = false;
   const probePasses = [true, true, true, false, true, true, true, true];
@@ -197,7 +197,7 @@ it("polls a node's failing checks at once after its first systemd snapshot", asy
   ]);
 });
 
-it('runs a fault collector once the snapshot is evaluated, and retries three times if it returns nothing', async () => {
+it("collects fault details only after the node's snapshot is evaluated, and retries three times if none are returned", async () => {
   let world = worldWithNodes(3);
   const snapshot = withSnapshot(world, 'node02', []).facts.units.get('node02');
   const collectors = [{ name: 'why', dueAt: ['fault'], collect: async () => undefined }];
@@ -245,7 +245,7 @@ it.each([
   },
   { unreachable: ['node02'], refusingNode: 'node01', expectedPolls: [] },
 ])(
-  'repolls timed-out nodes once one refuses a connection: $unreachable time out, $refusingNode refuses',
+  'polls timed-out nodes again as soon as one of them responds with a refusal: $unreachable time out, $refusingNode refuses',
   async ({ unreachable, refusingNode, expectedPolls }) => {
     const cluster = evaluateWorld(
       afterPolls(afterPolls(worldWithNodes(3), 2), 2, timeoutsOn(...unreachable)),
@@ -266,7 +266,7 @@ it.each([
   },
 );
 
-it('combines concurrent requests into one collector run, leaving out plans that do not need the collector', async () => {
+it('runs a collector once for concurrent action plans, and passes it only the plans that need its data', async () => {
   const requests: CollectRequest[] = [];
   const recordRequest = async (_: AbortSignal, request: CollectRequest) => {
     requests.push(request);
@@ -312,7 +312,7 @@ it.each([
   },
 );
 
-it('marks a failure as routine only once it is confirmed, and does not mark the recovery as routine', async () => {
+it('marks the results of a failing check as routine from the fourth failure in a row until the check passes', async () => {
   const routineFlags: unknown[] = [];
   const passes = [false, false, false, false, false, true];
   const [first] = tasksOf([], passes, { observe: (_, isRoutine) => routineFlags.push(isRoutine) });

@@ -13,7 +13,7 @@ test.each([
   [FILE + DROP_IN, 'The unit file has 2 versions across all 3 nodes: ', true],
   [undefined, 'The unit file is identical on the 2 of 3 nodes that were read.', false],
 ])(
-  'the unit file page begins with a comparison of the nodes, when node02 returns %j',
+  'the unit file page begins by saying whether the file is identical on all nodes (file on node02: %j)',
   async (fileOnNode02, expectedSummary, hasDiff) => {
     const fakeConnection = (node: string) => {
       const stdout = node === 'node02' ? fileOnNode02 : FILE;

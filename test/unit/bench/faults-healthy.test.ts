@@ -50,15 +50,15 @@ test.each([
   ['10.77.0.1:4040 [29/Dec/2026:07:50:14.1] web web/node01 0/0/0/1/1 404 290 - - ---- "GET /x"', true],
   ['INFO: no action. I am (node01), a secondary, and following a leader (node03)', false],
   ['ops : PWD=/home/ops ; USER=root ; COMMAND=/usr/bin/systemctl reset-failed', false],
-])('"%s" is an error line: %s', (text, isError) => {
+])('the benchmark classifies a log line by its text ("%s" is an error: %s)', (text, isError) => {
   expect(isErrorLine(logLine(text, { priority: 6 }))).toBe(isError);
 });
 
-test('the priority err makes any line an error', () => {
+test('the benchmark counts any log line with the priority err as an error', () => {
   expect([3, 4].map((priority) => isErrorLine(logLine('no luck', { priority })))).toEqual([true, false]);
 });
 
-test('a single error line fails the run and is printed, unless the same source logs it without a console', () => {
+test('one logged error fails the benchmark, unless the same log also has that error while plasmatop is not running', () => {
   const trial = trialWith(connectionResets(1));
   expect(failsRun(trial)).toBe(true);
   expect(healthyText(scoreHealthy(trial), trial)).toMatch(/ADDED ERROR.*node01.*Connection reset by peer/u);
@@ -68,20 +68,20 @@ test('a single error line fails the run and is printed, unless the same source l
   ).toBe(true);
 });
 
-test('an error that also occurs in the baseline fails the run only if it becomes much more frequent', () => {
+test('an error that is also logged without plasmatop fails the benchmark only if it becomes much more frequent', () => {
   expect([20, 100].map((count) => failsRun(trialWith(connectionResets(count), connectionResets(2))))).toEqual(
     [false, true],
   );
 });
 
-test("a visitor's 401 does not fail the run, but a visitor's 499 and the console's 401 do", () => {
+test("a logged HTTP 401 fails the benchmark only if plasmatop sent the request, but a visitor's HTTP 499 fails it too", () => {
   const request = (client: string, status: number) =>
     logLine(`${client} - - "POST /login HTTP/1.1" ${status} 116`);
   const requests = [request('198.51.100.7', 401), request('198.51.100.7', 499), request('10.77.0.1', 401)];
   expect(requests.map((requestLine) => failsRun(trialWith([requestLine])))).toEqual([false, true, true]);
 });
 
-test('a non-zero exit of status, an unhealthy header and an alert each fail the run', () => {
+test('the benchmark of a healthy cluster fails if "plasmatop status", the header or an alert reports a problem', () => {
   const cleanTrial = trialWith([logLine('checkpoint complete')]);
   expect(failsRun(cleanTrial)).toBe(false);
   expect(failsRun({ ...cleanTrial, statusRuns: [{ exitCode: 1, output: '' }] })).toBe(true);

@@ -85,7 +85,7 @@ test.each([
   expect(() => parseScript(SCRIPT_TEXT.replace(validText, invalidText))).toThrow(message);
 });
 
-test('a header that matches a False pattern after the incident begins counts once, even if it is temporary', () => {
+test('a header that the incident script declares false counts as one false statement, even if it is shown only briefly', () => {
   expect(
     falseStatementSeconds((second) =>
       second < 13 ? [OUTAGE_LINE, `next Undo the change, ${second} s ago`] : [OUTAGE_LINE],
@@ -108,7 +108,7 @@ test.each([
   ['It may be that nobody reaches the websites.', [], []],
   ['No mail is sent or received.', [], []],
 ])(
-  'the impact line "%s" is false only if 20 s of user requests contradict it',
+  'the impact line "%s" counts as a false statement only if 20 s of user requests contradict it',
   (line, whileSucceeding, whileFailing) => {
     const headerAt = () => [OUTAGE_LINE, line];
     expect(falseStatementSeconds(headerAt)).toEqual(whileSucceeding);
@@ -126,7 +126,7 @@ test('reporting an outage just before the first failed request is not a false st
   ).toEqual([]);
 });
 
-test('a missed outage counts after the console has been open for 20 s, grouped by whether it was observable', () => {
+test('an outage counts as missed once the console has been open for 20 s, with unobservable outages listed separately', () => {
   const lateOpenedTrial = stagedTrial(() => HEALTHY_HEADER, alwaysFails, { openedAtMs: 35_000 });
   expect(scoreIncident(script, lateOpenedTrial).missedOutage[0]?.atMs).toBe(55_000);
   const unobservableScript = parseScript(SCRIPT_TEXT.replace('journal, front door', 'nothing'));
@@ -146,7 +146,7 @@ test.each([
   [['─', ' patroni   too many clients'], true, false],
   [['─', ' patroni ok', ' redis too many clients'], false, false],
 ])(
-  'detects whether the Evidence pattern is on the screen and in the header: %j',
+  'the score records whether the evidence that an incident script expects is on the screen and in the header: %j',
   (screen, isEvidenceOnScreen, isEvidenceInHeader) => {
     expect(
       scoreIncident(
@@ -177,7 +177,7 @@ test('counts alerts before the incident or during a harmless event as needless, 
   ).toMatchObject({ needless: 2, endsGreen: true });
 });
 
-test('lists the unhealthy headers after the first healthy one, or all of them if none is healthy', () => {
+test('unhealthy headers count as lapses only after the first healthy header, or from the start if none is healthy', () => {
   expect(
     lapsesOf(stagedTrial((second) => (second < 5 || second === 30 ? [OUTAGE_LINE] : HEALTHY_HEADER))),
   ).toMatchObject([{ atMs: 30_000 }]);
@@ -200,7 +200,7 @@ test('the timeline lists a header again when its node changes, but not when only
   ]);
 });
 
-test('a missed outage fails the run, unless the script is a known miss', () => {
+test('a missed outage fails the benchmark, unless the incident script declares a "Known miss"', () => {
   const knownMissScript = parseScript(`${SCRIPT_TEXT}# Known miss: Only a log file shows it.\n`);
   const missedTrial = stagedTrial(() => HEALTHY_HEADER, alwaysFails);
   const detectedTrial = stagedTrial(() => [OUTAGE_LINE], alwaysFails);

@@ -77,7 +77,7 @@ test('a healthy header is a missed outage only after user requests have failed f
   });
 });
 
-test('"No user impact", or a healthy headline below a busy-host warning, can be a missed outage', () => {
+test('an outage counts as missed if the header says "No user impact", or is healthy apart from a busy-host warning', () => {
   const userFailsAt = () => true;
   expect(
     scoreTimeline({ headerAt: () => outageHeader('x', 'No user impact yet.'), userFailsAt }).missedOutage,
@@ -110,9 +110,12 @@ test.each([
   ['redis on all 3 nodes', false],
   ['nginx on node03', false],
   ['node03', false],
-])('the first cause "%s" locates a fault of redis on node03 correctly: %s', (where, isPlaceRight) => {
-  expect(scoreTimeline({ headerAt: () => outageHeader(where) })).toMatchObject({ isPlaceRight });
-});
+])(
+  'a fault of redis on node03 counts as located only if the first cause names both ("%s": %s)',
+  (where, isPlaceRight) => {
+    expect(scoreTimeline({ headerAt: () => outageHeader(where) })).toMatchObject({ isPlaceRight });
+  },
+);
 
 test('the time to diagnosis ends when the header names the right location and keeps it', () => {
   const headerAt = (elapsedSeconds: number) =>
@@ -145,7 +148,7 @@ test('the kind of fault is correct only if the first cause or its clues name it 
   ).toBe(false);
 });
 
-test('a manual step counts as helpful if it fits the fault, and an action if running it helped', () => {
+test('a proposed manual step scores as helpful if it fits the injected fault, and a proposed action if it helped when run', () => {
   const step = 'next check the firewall of node03 (manual)';
   expect(scoreHeader({ kind: 'port' }, step).doesStepHelp).toBe(true);
   expect(scoreHeader({ kind: 'stop' }, step).doesStepHelp).toBe(false);
@@ -171,7 +174,7 @@ test('an action confirmed without a typed name is harmful if user requests then 
   ]).not.toContain(true);
 });
 
-test('a harmful action fails any trial, and a missed outage fails only a predefined trial', () => {
+test('a harmful action fails any benchmark trial, but a missed outage fails only predefined trials, not random ones', () => {
   const causeNamedFrom = (second: number): Timeline => ({
     headerAt: (elapsedSeconds) =>
       elapsedSeconds < second ? HEALTHY_HEADER : outageHeader('redis on node03'),

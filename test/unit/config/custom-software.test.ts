@@ -40,7 +40,7 @@ const load = (more: Partial<LoadOptions> = { nodes: 'a' }) => {
 };
 
 describe('a custom software definition', () => {
-  it('adds to the shipped file, and replaces a check with the same id', () => {
+  it('extends the built-in definition of its unit, and replaces a built-in check with the same id', () => {
     writeCustomSoftware(
       'units: [slurmd]\nchecks: [{ id: state, kind: command, run: [mine] }, { id: p, kind: tcp, port: 1 }]',
     );
@@ -76,7 +76,7 @@ describe('a custom software definition', () => {
     expect(load).toThrow(/mine\.yaml:4:.*twice.*mine\.yaml:5:.*needs "equals"/su);
   });
 
-  it('keeps the properties that discovery derives from the running program', () => {
+  it('inherits built-in properties, such as the quorum, of the program that its unit runs', () => {
     writeCustomSoftware('units: [mine]\nchecks: [{ id: a, kind: command, run: [a] }]');
     load();
     expect(knownSoftware('mine.service')?.hasNoChecks).toBe(true);
@@ -102,7 +102,7 @@ describe('a configuration for discovered services', () => {
     };
   };
 
-  it('applies its settings to discovered services, and needs no trust for their commands', () => {
+  it('overrides the settings of discovered checks without requiring the file to be trusted', () => {
     write(
       'plasmatop.yaml',
       'topology: found\nnodes: [node01]\nservices: { etcd: { slow: 5s }, later: { slow: 3s } }',

@@ -39,7 +39,7 @@ const topologies = yamlBlocks
   .map(({ name, value }): Block => ({ name, value: { name: 'part', ...(value as object) } }));
 
 describe('the YAML of this project', () => {
-  it('has only configurations, topologies, known software and scrape configurations in the documentation', () => {
+  it('has no documentation example other than configurations, topologies, software definitions and scrape configurations', () => {
     const others = yamlBlocks.filter((block) => !configs.includes(block) && !hasKey(block, 'services'));
     expect(
       others.filter(

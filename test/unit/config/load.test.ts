@@ -476,7 +476,7 @@ describe('command-line flags', () => {
     ]);
   });
 
-  it('replace the file if they include --nodes', () => {
+  it('make a configuration file unnecessary if they include --nodes', () => {
     const loaded = loadValid({ nodes: 'node01, 10.0.0.2,fd00::1' });
     expect(loaded.file).toBeUndefined();
     expect(loaded.cluster).toBe('plasmacloud');

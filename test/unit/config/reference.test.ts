@@ -97,7 +97,7 @@ describe('every configuration key', () => {
   );
 
   it.each(keys.filter((key) => key.example !== undefined && key.path.startsWith('nodes[].')))(
-    'the node key $name accepts its documented example $example',
+    'of a node accepts its documented example: $name with $example',
     (key) => {
       const name = key.name === 'name' ? '' : 'name: node01, ';
       const text = `nodes: [{ ${name}${key.name}: ${key.example} }]`;

@@ -55,6 +55,9 @@ it.each([
   ['no-first-run', /^give its timer a next time/u],
   ['remains', /^remove RemainAfterExit=yes/u],
   ['killed', /^restart fiberlb/u],
-])('proposes a fix for the recorded unit %s', (name, expectedStep) => {
-  expect(nextSteps(evaluateWorld(worldWithRecordedUnit(name)))[0]?.message).toMatch(expectedStep);
-});
+])(
+  'proposes the matching remedy for a unit that looks active but does no work (fixture %s)',
+  (name, expectedStep) => {
+    expect(nextSteps(evaluateWorld(worldWithRecordedUnit(name)))[0]?.message).toMatch(expectedStep);
+  },
+);

@@ -171,7 +171,7 @@ describe('a step that fails before its service starts', () => {
     expect(instanceStateIn(laterWorld, 'api@node01').unmet).toBeUndefined();
   });
 
-  it('has its service reported as not restarted after a successful rerun, even if the step is inactive again', () => {
+  it('leaves its service reported as "not restarted" once the step was rerun successfully and has exited', () => {
     const finishedRun = {
       ...IDLE,
       type: 'oneshot',
@@ -245,7 +245,7 @@ describe('a step that keeps running', () => {
     expect([failedSteps(runningFor(70_000)), failedSteps(FAILED)]).toEqual([[0], [1]]);
   });
 
-  it('leaves the end of the boot unknown once it is late', () => {
+  it('removes the estimate of the remaining boot time once it is late', () => {
     const etaAfter = (ms: number) =>
       bootProgress(evaluateWorld(worldWithUnits({ migrate: runningFor(ms), api: QUEUED }, apiDown))).etaMs;
     expect([etaAfter(50_000), etaAfter(70_000)]).toEqual([expect.any(Number), undefined]);

@@ -141,7 +141,7 @@ it.each([
   [true, 'down'],
   [false, 'degraded'],
 ])(
-  'when PostgreSQL rejects a login with affectsAllClients=%s, the verdict is %s',
+  'a rejected PostgreSQL login is an outage only if it affects all clients (all clients: %s, verdict: %s)',
   (affectsAllClients, verdict) => {
     const refuses: CheckResponder = (_, atMs) =>
       probeResult({ atMs, phases: { totalMs: 1 } }, refusalOutcome({ text: 'no', affectsAllClients }));
@@ -187,7 +187,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(orders), hostAFails('not-sent')).verdict).toBe('unknown');
   });
 
-  it('that fails takes the headline from an older fault, and blocks a rollout', () => {
+  it('that fails replaces an older fault in the headline and closes the health gate of a rollout', () => {
     const before = afterPolls(
       worldWithTopology(siteWithEntryPoints(orders), { nodes: 2 }),
       160,
@@ -221,7 +221,7 @@ describe('an entry point', () => {
     expect(sentences.join()).toMatch(pattern`is ${DOWN_ON} node01.*${LOST_QUORUM}`);
   });
 
-  it('has the log errors of its user unit reported, while TLS errors caused by port checks are ignored', () => {
+  it('that a user unit serves has the new log errors of that unit reported in the headline', () => {
     const search = userUnit('search.service');
     const entryPoints = [
       entryPoint('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search }),
@@ -248,7 +248,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(orders, entryPoint('Orders', 'b')), hostAFails()).verdict).toBe('ok');
   });
 
-  it('that was discovered is a cause when it fails, and does not hide an outage when it works', () => {
+  it('that was discovered makes the cluster unhealthy when it fails, but does not hide a service outage when it works', () => {
     const search = entryPoint('port 80 of search', 'a', { holder: { node: 'node02' } });
     expect(diagnose(siteWithEntryPoints(search), hostAFails())).toMatchObject({
       verdict: 'down',
@@ -260,7 +260,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(search), nginxDown).verdict).toBe('down');
   });
 
-  it('that fails with its instance only degrades the cluster while another instance works', () => {
+  it('that fails together with its instance leaves the cluster degraded, not down, while another instance works', () => {
     const nginxPort = entryPoint('port 81 of nginx', 'a', { holder: { node: 'node02', service: 'nginx' } });
     expect(
       diagnose(siteWithEntryPoints(nginxPort), hostAFails(), refuseConnections('nginx@node02')).verdict,

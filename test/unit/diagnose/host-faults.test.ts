@@ -198,17 +198,20 @@ describe('a full disk under a running service', () => {
     ['/var/lib/iam', { isReadOnly: true }, 'iam on node02 · /var/lib/iam is read-only', 1],
     ['/', { freeInodes: 0 }, 'node02 · / has no inodes left', 9],
     ['/var/lib/ldap', { freeKib: 0 }, 'node02 · /var/lib/ldap is full', 0],
-  ] as const)('is one cause while all checks pass: %s, %j', (mount, overrides, line, degraded) => {
-    const cluster = clusterWithDisk(mount, undefined, overrides);
-    expect(cluster).toMatchObject({
-      verdict: 'degraded',
-      counts: { degraded },
-      causes: [{ kind: 'disk-unwritable' }],
-    });
-    expect(cluster.headline.cause?.slice(0, line.length)).toBe(line);
-    expect(cluster.headline.users).not.toMatch(pattern`${NO_USER_IMPACT}`);
-    expect(nextSteps(cluster).map(({ action }) => action)).toEqual([undefined]);
-  });
+  ] as const)(
+    'degrades the cluster as a single cause, although all checks pass: %s, %j',
+    (mount, overrides, line, degraded) => {
+      const cluster = clusterWithDisk(mount, undefined, overrides);
+      expect(cluster).toMatchObject({
+        verdict: 'degraded',
+        counts: { degraded },
+        causes: [{ kind: 'disk-unwritable' }],
+      });
+      expect(cluster.headline.cause?.slice(0, line.length)).toBe(line);
+      expect(cluster.headline.users).not.toMatch(pattern`${NO_USER_IMPACT}`);
+      expect(nextSteps(cluster).map(({ action }) => action)).toEqual([undefined]);
+    },
+  );
 
   it('explains the 503 responses of a dependent service', () => {
     const { causes } = clusterWithDisk('/var/lib/flaredb', ({ instance }, atMs) =>
@@ -217,9 +220,12 @@ describe('a full disk under a running service', () => {
     expect(causes).toMatchObject([{ where: 'flaredb on node02', explains: ['iam@node02'] }]);
   });
 
-  it.each(['/sys/firmware/efi/efivars', '/run/user/1000'])('is ignored at %s', (mount) => {
-    expect(clusterWithDisk(mount).verdict).toBe('ok');
-  });
+  it.each(['/sys/firmware/efi/efivars', '/run/user/1000'])(
+    'is not a fault if it is the virtual file system %s',
+    (mount) => {
+      expect(clusterWithDisk(mount).verdict).toBe('ok');
+    },
+  );
 });
 
 describe('the memory of a node', () => {
@@ -228,7 +234,7 @@ describe('the memory of a node', () => {
     ['a fault when it is low and memory pressure is high', 8, 60, 1],
     ['not a fault when it is low without memory pressure', 8, 3, 0],
     ['not a fault when half is free, even under high memory pressure', 50, 90, 0],
-  ])('is %s', (_, available, memory, count) => {
+  ])('is evaluated by availability and pressure, and is %s', (_, available, memory, count) => {
     const now = {
       ...hostFacts(),
       memoryKib: { total: 100, available },
@@ -320,7 +326,7 @@ describe('the clock of a node', () => {
       [undefined, undefined, undefined, -60],
     ],
     ['is not a fault if the node did not report it', [undefined, 0, 30], [undefined, undefined, 30]],
-  ])('%s', (_, offsets, faults) => {
+  ])('is checked for skew, and %s', (_, offsets, faults) => {
     expect(reportedSkews(...offsets)).toEqual(faults);
   });
 });

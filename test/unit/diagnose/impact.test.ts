@@ -82,7 +82,7 @@ describe('a service that is down everywhere', () => {
     k8shost: { pods: 'degraded' },
   };
   test.each(Object.entries(MATRIX))(
-    'affects exactly the capabilities in the matrix: %s',
+    'affects exactly the capabilities that are documented for the loss of %s',
     (service, expected) => {
       const state = evaluateAfter(refusedBy(service));
       const expectedCause = `${service}: down on all 3 nodes`;

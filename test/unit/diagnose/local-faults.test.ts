@@ -165,7 +165,7 @@ describe('a service whose checks fail on every node', () => {
       ? unhealthyResponse(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' })
       : refused(target, atMs);
 
-  test('has a wrong port in the configuration if it refuses while its dependents are healthy', () => {
+  test('is assumed to have a misconfigured port if it refuses connections while its dependents are healthy', () => {
     const world = newConsoleWith(refused);
     const { headline, services, instances } = evaluateWorld(world);
     expect(headline).toMatchObject({
@@ -188,7 +188,7 @@ describe('a service whose checks fail on every node', () => {
     });
   });
 
-  test('is down if it worked before, until its dependents have had time to notice', () => {
+  test('is down at first if it worked before, and becomes unknown if its dependents stay healthy', () => {
     const before = withActiveUnits(afterPolls(worldWithNodes(3), 3));
     expect(evaluateWorld(withActiveUnits(afterPolls(before, 3, refused))).headline.verdict).toBe('down');
     expect(evaluateWorld(withActiveUnits(afterPolls(before, 9, refused))).headline.verdict).toBe('unknown');

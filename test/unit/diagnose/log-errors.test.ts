@@ -63,7 +63,7 @@ const quotedServices = (errors: readonly RepeatingError[]) =>
     label === 'log' ? text.split(' ')[0] : [],
   );
 
-test('a new error is an anomaly by itself, and a warning while requests fail', () => {
+test('a new log error is only an anomaly while no requests fail, and a warning while they do', () => {
   const errors = [repeatingError('database', 'ERROR:  no column')];
   expect(evaluateWithErrors(errors, [])).toMatchObject({
     headline: { verdict: 'ok' },
@@ -72,7 +72,7 @@ test('a new error is an anomaly by itself, and a warning while requests fail', (
   expect(evaluateWithErrors(errors).findings.map(({ role }) => role)).toEqual(['symptom', 'warning']);
 });
 
-test("the web server's error is the cause, the database's is a clue, and a failed request is not quoted", () => {
+test("if several services log errors, the web server's is the cause, the database's is a clue, and access log lines are ignored", () => {
   const errors = [
     repeatingError('worker', '- - "GET /pay HTTP/1.1" 500 12'),
     repeatingError('worker', '{"msg":"handled request","size":0,"status":0}'),
@@ -125,7 +125,7 @@ test.each([
   [true, 'fault'],
   [false, 'warning'],
 ])(
-  'while requests fail, a log error with hasReplacedUsual=%s degrades its instance as a %s',
+  'while requests fail, a log error is a fault only if it has replaced the routine log lines (replaced: %s, result: %s)',
   (hasReplacedUsual, expected) => {
     const cluster = evaluateWithErrors([repeatingError('worker', 'ERROR: no queue', { hasReplacedUsual })]);
     expect(cluster.instances.get('worker@node01')?.degradedBy).toBe(expected);

@@ -169,7 +169,7 @@ describe('a maintenance window', () => {
     ]);
   });
 
-  it('covers an old failure, but not the next one', async () => {
+  it('covers a unit failure that existed when it was opened, but not a later failure of that unit', async () => {
     const world = await withWindow(worldWithFailed(['fiberlb@node02']), FIBERLB);
     expect(verdictWithoutMaintenance(world)).toBe('ok');
     expect(
@@ -228,7 +228,7 @@ describe('a maintenance window', () => {
     ).toBeUndefined();
   });
 
-  it('covers a failing check, but not the crash after it', async () => {
+  it('that was opened for a failing check does not cover a later crash of the unit', async () => {
     const world = await withWindow(worldWithFailed(['fiberlb@node02'], {}), FIBERLB);
     expect(verdictWithoutMaintenance(world)).toBe('ok');
     expect(verdictWithoutMaintenance(worldWithFailed(['fiberlb@node02'], FAILED, world))).toBeUndefined();

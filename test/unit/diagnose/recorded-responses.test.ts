@@ -169,6 +169,9 @@ it.each<[string, string, readonly Member[], readonly unknown[]]>([
       'fix its dynamic configuration (its log says why): traefik on node01',
     ],
   ],
-])('gives the verdict, user impact and next steps for %s when %s', async (unit, _, members, expected) => {
-  expect(await diagnose(unit, members)).toEqual(expected);
-});
+])(
+  'derives the verdict, user impact and next steps from the recorded responses of %s when %s',
+  async (unit, _, members, expected) => {
+    expect(await diagnose(unit, members)).toEqual(expected);
+  },
+);

@@ -97,7 +97,7 @@ describe('a CPU quota', () => {
     ]);
   });
 
-  it('is not a cause without slow requests, outside their dependencies, or if requests fail immediately', () => {
+  it('is not a cause unless requests are slow and their service depends on the throttled unit', () => {
     expect([
       causeIds(cpuThrottled('pooler')),
       causeIds(slowRequests, cpuThrottled('proxy')),
@@ -209,7 +209,7 @@ it.each([
   ['web', 'ERROR: password authentication failed', START_MS + 600_000, false],
   ['web', '[error] PHP Warning: Undefined variable', START_MS, false],
 ])(
-  'whether a log error of %s (%j, since %d) explains failing requests: %s',
+  'a log error explains failing requests only if it began with them in their service or a dependency (%s, %j, since %d: %s)',
   (service, text, sinceMs, explains) => {
     const { headline } = evaluateSiteWith([failedRequests, logErrorOf(service, text, sinceMs)]);
     expect(sentenceWithCauseNote(headline)).toMatch(
@@ -240,7 +240,7 @@ it.each([
   [[], 'site.conf changed 1 s before, but also on a healthy node', false],
   [['/etc/shop/config.ini', '/etc/motd'], 'config.ini changed 4 s before', false],
 ])(
-  'with %j changed only on the failing node, the clue is %j, and is the likely cause: %s',
+  'a file change is the likely cause only if no other change is unique to the failing node (files: %j, clue: %j, likely: %s)',
   (paths, text, isLikely) => {
     const sinceMs = START_MS + 14_000;
     const changed = (node: string, only: readonly string[]): Observation => {
@@ -277,7 +277,7 @@ it.each([
   ['000000010000000000000009', '000000010000000000000005', 'degraded'],
   [undefined, '000000010000000000000005', 'degraded'],
 ])(
-  'when the primary has archived %s, a standby that waits for %s is %s',
+  'a standby that does not stream is healthy only if it awaits the next WAL segment (archived: %s, awaited: %s, verdict: %s)',
   (writtenSegment, awaitedSegment, verdict) => {
     const fault = { kind: 'no-wal', message: 'it does not stream', remedy: 'read its log' };
     const cluster = evaluateSiteWith([
@@ -326,7 +326,7 @@ it('lists the recent start of a dependency before the start of an unrelated serv
   expect(headlineClues(cluster)[0]?.text).toMatch(/^app started.* · cleanup started/u);
 });
 
-it('does not blame a web server whose application is seen to wait only on another node', () => {
+it('blames slow requests on an application that waits for an outside host, not on the web servers in front of it', () => {
   const requests = trafficOn('node01', {
     unit: 'proxy.service',
     failedShare: 0.1,

@@ -62,7 +62,7 @@ describe('failing requests', () => {
     expect(stopOn('node02').severity).toBe('safe');
   });
 
-  it('do not hide from a rollout that the instance has stopped answering', () => {
+  it('from before a rollout do not keep its health gate open once the instance refuses connections', () => {
     const after = evaluateSiteWith(failuresOnNode02, refuseConnections('web@node02'));
     expect(
       whyGateIsClosed(baselineOf(evaluateSiteWith(failuresOnNode02)), after, 0, new Set(['node02']), []),
@@ -94,12 +94,15 @@ describe('failing requests', () => {
     [{ novelty: 'extra' }, 0.8, 'anomaly'],
     [{ novelty: 'extra' }, 0.1, 'notice'],
     [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
-  ] as const)('with %j and a failed share of %d are reported as: %s', (overrides, failedShare, role) => {
-    const { findings } = evaluateSiteWith([
-      trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] }),
-    ]);
-    expect(findings).toMatchObject([{ kind: 'server-errors', role }]);
-  });
+  ] as const)(
+    'that are no regression are only a notice or an anomaly (%j, failed share %d: %s)',
+    (overrides, failedShare, role) => {
+      const { findings } = evaluateSiteWith([
+        trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] }),
+      ]);
+      expect(findings).toMatchObject([{ kind: 'server-errors', role }]);
+    },
+  );
 
   it('are reported for the server, and not again for the proxy before it', () => {
     const failing = { failedShare: 0.1, failures: [requestFailure()] };
@@ -117,7 +120,7 @@ describe('failing requests', () => {
     ['extra', ['/checkout'], 0.9, 'ok'],
     ['suspected', ['/checkout'], 0.9, 'ok'],
   ] as const)(
-    'with novelty "%s", paths %j working on another node and a failed share of %d give the verdict %s',
+    'not known to be new are rated by other nodes and by their share (novelty: %s, working elsewhere: %j, share: %d, verdict: %s)',
     (novelty, workingPaths, failedShare, verdict) => {
       const failing = { failedShare, failures: [requestFailure({ novelty })] };
       expect(
@@ -131,7 +134,7 @@ describe('after an action', () => {
   const failing = (failedShare: number, overrides: Partial<RequestFailure> = {}) =>
     evaluateSiteWith([trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] })]);
 
-  it('requests are worse if they begin to fail, or if a small share becomes a large one', () => {
+  it('requests count as worse than before if they begin to fail, or if the failed share rises sharply', () => {
     const before = requestFailuresByService(failing(0.05));
     expect(worsenedRequestsText(failing(0.05))).toContain('/checkout');
     expect(worsenedRequestsText(failing(0.1), before)).toBeUndefined();
@@ -146,7 +149,7 @@ describe('after an action', () => {
 
   const noRequests = { perSecond: 0.1, silence: { sinceMs: START_MS, perSecond: 1 } };
 
-  it('an absence of requests does not end the outage, unless the idle service does not depend on the changed one', () => {
+  it("the outage has not ended while a service that depends on the action's target receives no requests", () => {
     const hasEnded = (service: string, overrides: Partial<UnitTraffic>) => {
       const step = { plan: { target: { kind: 'instance', service, node: 'node02' } } } as RolloutStep;
       return hasOutageEnded(evaluateSiteWith([trafficOn('node02', overrides)]), [step]);
@@ -161,15 +164,21 @@ describe('after an action', () => {
   it.each([
     ['web.service', 'restarted; but no request has been logged since'],
     ['proxy.service', 'restarted; requests no longer fail'],
-  ])('an absence of requests to %s gives the result "%s"', async (silentUnit, message) => {
-    let cluster = failing(0.5);
-    const clock = { ...systemClock, now: () => 0 };
-    const withResult = createRequestVerifier({ cluster: () => cluster, clock }, new AbortController().signal);
-    cluster = evaluateSiteWith([trafficOn('node02', { ...noRequests, unit: silentUnit })]);
-    expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
-      message,
-    });
-  });
+  ])(
+    'requests count as recovered only if the failing service has logged some since (idle: %s, result: "%s")',
+    async (silentUnit, message) => {
+      let cluster = failing(0.5);
+      const clock = { ...systemClock, now: () => 0 };
+      const withResult = createRequestVerifier(
+        { cluster: () => cluster, clock },
+        new AbortController().signal,
+      );
+      cluster = evaluateSiteWith([trafficOn('node02', { ...noRequests, unit: silentUnit })]);
+      expect(await withResult({ outcome: 'succeeded', message: 'restarted' }, () => {})).toMatchObject({
+        message,
+      });
+    },
+  );
 
   it('request failures that ended before the action finished do not count as a worsening', () => {
     expect(worsenedRequestsText(failing(0.5), new Map(), START_MS)).toBeUndefined();
@@ -320,7 +329,7 @@ describe('the diagnosis of a stalled service', () => {
     ]);
   });
 
-  it('blames a failing service at the end of the waits, and reports the hanging check as its symptom', () => {
+  it('blames the failing service for which its connections wait, and reports the hanging check as a symptom', () => {
     const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
     const responder: CheckResponder = (target, atMs) =>
       target.instance === 'pooler@node01' ? failingProbe(atMs, 'refused') : webHangs(target, atMs);
@@ -352,7 +361,7 @@ describe('the diagnosis of a stalled service', () => {
     );
   });
 
-  it('needs no accept queue backlog if pages hang, or if requests fail while connections cannot be established', () => {
+  it('finds the cause without an accept queue backlog if pages hang, or if requests fail while outgoing connections hang', () => {
     expect(siteCausesWith([waitsOn('node02', {})], webHangs)).toMatchObject([
       { kind: 'stalled', explains: ['web@node02'] },
     ]);

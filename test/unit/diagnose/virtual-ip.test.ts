@@ -76,7 +76,7 @@ it.each([
 it.each([
   ['nobody answers for 10.9.0.100', [NOT_HELD, NOT_HELD]],
   ['holds 10.9.0.100, and so does node0', [HELD_HERE, HELD_HERE]],
-])('"%s" is a fault until one node has the address', (text, outputs) => {
+])('a virtual IP is a fault until exactly one node holds it: "%s"', (text, outputs) => {
   const world = worldWithOutputs(outputs);
   expect(evaluateWorld(world).verdict).not.toBe('ok');
   expect(evaluateWorld(world).headline.cause).toContain(text);

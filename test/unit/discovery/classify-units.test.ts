@@ -61,7 +61,7 @@ describe('a node that is first seen during an incident', () => {
     expect(found.map((one) => one.job)).toEqual([job]);
   });
 
-  it('has the same services on NixOS, where all unit files are in /etc', () => {
+  it('has its main services distinguished from system units even on NixOS, where all unit files are in /etc', () => {
     const nixos = recordedOutput.replaceAll(/^FragmentPath=\/(?:usr\/)?lib/gmu, 'FragmentPath=/etc');
     expect(names(mainServices(topologyOf(nixos)))).toBe(SERVICES.replace('slapd', 'renew slapd'));
   });
@@ -178,18 +178,24 @@ describe('the classification of a unit', () => {
     ['rpc-gateway', RUNNING, ['rpc-gateway']],
     ['rpc-statd', RUNNING, []],
     ['wpa_supplicant@wlan0', RUNNING, []],
-  ])('%s with %s gives the services %j', (name, extraProperties, services) => {
-    expect(servicesPerNode(enabledUnitText(name, extraProperties))).toEqual([services]);
-  });
+  ])(
+    'distinguishes services from system units and finished jobs: %s with %s gives the services %j',
+    (name, extraProperties, services) => {
+      expect(servicesPerNode(enabledUnitText(name, extraProperties))).toEqual([services]);
+    },
+  );
 
   it.each([
     ['systemd-exporter', '/usr/bin/systemd_exporter', ['systemd-exporter']],
     ['systemd-resolved', '/usr/lib/systemd/systemd-resolved', []],
-  ])('%s, which runs %s, gives the services %j', (name, path, services) => {
-    expect(
-      servicesPerNode(`${enabledUnitText(name, RUNNING)}\nExecStart={ path=${path} ; argv[]=${path} }`),
-    ).toEqual([services]);
-  });
+  ])(
+    "uses the executable to recognise systemd's own units: %s, which runs %s, gives the services %j",
+    (name, path, services) => {
+      expect(
+        servicesPerNode(`${enabledUnitText(name, RUNNING)}\nExecStart={ path=${path} ; argv[]=${path} }`),
+      ).toEqual([services]);
+    },
+  );
 
   it.each([
     ['runs', `${RUNNING} ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=0`, ['gallery']],

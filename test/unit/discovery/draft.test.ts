@@ -52,7 +52,7 @@ describe('discovered services', () => {
     expect(text).toMatch(/- \{severity: degraded, text: .?Programs lose their sessions, queues and caches/u);
   });
 
-  it('get a specific impact text instead of that of a load balancer with other backends', () => {
+  it('describe the loss of the database as failing writes, not with the generic impact text of HAProxy', () => {
     const text = topologyText(discover(), 'shop');
     expect(text).toContain('- {severity: lost, text: Programs cannot write to their database, guess: true}');
     expect(text).not.toContain('Requests through HAProxy fail');

@@ -38,7 +38,7 @@ it.each([
   ['the first node has all units and the others may still respond', [5, undefined, undefined], false, false],
   ['the only responding node has all units', [5, undefined, undefined], true, true],
 ] as const)(
-  'decides whether a cluster matches a known topology when %s',
+  'a cluster matches a known topology only if enough nodes have enough of its units: %s',
   (_, counts, isComplete, expected) => {
     expect(isRecognised(counts, isComplete)).toBe(expected);
   },

@@ -66,7 +66,7 @@ describe('a boot step', () => {
       { ActiveState: 'inactive', RemainAfterExit: 'no', ExecMainCode: 1, ExecMainStatus: 0 },
     ],
     ['skipped', { ActiveState: 'inactive', ConditionResult: 'no', ConditionTimestampMonotonic: 5e6 }],
-  ])('is found in the same way when it is %s', (_, state) => {
+  ])('is discovered as a step of its service when its unit is %s', (_, state) => {
     const node = syntheticNode(1, { db: AT_BOOT, join: { ...STEP, ...requiring('db'), ...state } });
     expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], ['join for db on node01']]);
   });
@@ -111,7 +111,7 @@ describe('a boot step', () => {
     expect(topologyOf(node).firstBoot.steps.map(({ name }) => name)).toEqual(['install']);
   });
 
-  it('keeps only its own side of a Requires= cycle with a service', () => {
+  it('that forms a Requires= cycle with a service keeps its dependency, and that of the service is dropped', () => {
     const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
     const { services, firstBoot } = topologyOf(syntheticNode(1, units));
     expect([services[0]?.requires, firstBoot.steps[0]?.requires]).toEqual([[], ['db.service']]);

@@ -65,7 +65,10 @@ it.each([
   ['mine', '', undefined],
   ['libvirtd', '', NEVER_TESTED],
   ['libvirtd', 'tested: [11.3.0]', undefined],
-])('uses the impact from a custom definition of %s with %j', (name, tested, blindSpots) => {
-  loadCustomDefinition(`units: [${name}]\n${IMPACT}\n${tested}`);
-  expect(claimsOf(name)).toEqual({ impact: ['Desktops are down'], blindSpots });
-});
+])(
+  'uses the user impact that a custom definition of %s declares, whether or not it lists tested versions (%j)',
+  (name, tested, blindSpots) => {
+    loadCustomDefinition(`units: [${name}]\n${IMPACT}\n${tested}`);
+    expect(claimsOf(name)).toEqual({ impact: ['Desktops are down'], blindSpots });
+  },
+);

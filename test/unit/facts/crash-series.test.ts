@@ -67,12 +67,12 @@ describe('the crashes of a unit', () => {
     });
   });
 
-  test('are counted, too, when no snapshot shows the unit while it is down', () => {
+  test('are counted even if no snapshot shows the unit while it is down', () => {
     const running = [...FIRST_CRASH, ...SECOND_CRASH].filter(([, { active }]) => active === undefined);
     expect(crashesAfter(...running)).toMatchObject({ count: 2, firstMs: 47_546, lastMs: 51_718 });
   });
 
-  test('are the same when systemd pushes each change', () => {
+  test('are counted once each when systemd pushes the state changes instead of being polled', () => {
     const [first, ...more] = [...FIRST_CRASH, ...SECOND_CRASH];
     // systemd raises the count before the next run begins.
     const queued = { ...more[2]?.[1], restarts: 2, job: 7, stateChangeMs: 53_800 };

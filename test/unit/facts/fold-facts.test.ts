@@ -166,7 +166,7 @@ describe('the cluster facts', () => {
     expect(history.at(-1)?.atMs).toBe(START_MS + HISTORY_LENGTH + 4);
   });
 
-  test('do not depend on the order between different checks', () => {
+  test('do not depend on how the results of different checks are interleaved', () => {
     const polls = fc.array(fc.tuple(fc.boolean(), fc.boolean()), { maxLength: 12 });
     fc.assert(
       fc.property(polls, (steps) => {
@@ -186,7 +186,7 @@ describe('the cluster facts', () => {
     );
   });
 
-  test('are the same for one batch and for many small ones', () => {
+  test('are equal whether observations are applied in one batch or one at a time', () => {
     fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 8 }), (outcomes) => {
         const observations = outcomes.map((isPass, index) =>
@@ -205,7 +205,7 @@ describe('the cluster facts', () => {
     );
   });
 
-  test('begin with every check, and with no ssh connection on any node', () => {
+  test('initially have an entry for every check, and no ssh connection to any node', () => {
     const facts = emptyFacts(world.targets, world.inventory.nodes, START_MS);
     expect([...facts.checks.keys()]).toEqual(world.targets.map((target) => target.id));
     expect([...facts.connections.values()]).toEqual([{ state: 'none' }, { state: 'none' }]);

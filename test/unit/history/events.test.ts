@@ -84,7 +84,7 @@ describe('cluster events', () => {
     );
   });
 
-  test('report an instance that fails and recovers, with consecutive numbers', () => {
+  test('report the failure and the recovery of an instance, with consecutive sequence numbers', () => {
     const down = afterPolls(healthy(), 2, (target, atMs) =>
       target.instance === 'fiberlb@node02' ? failingProbe(atMs, 'refused') : undefined,
     );

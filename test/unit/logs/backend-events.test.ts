@@ -59,7 +59,7 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
     },
   );
 
-  test('the lines about servers are recognised, and no others', () => {
+  test('only log lines about the state of servers are recognised as backend events', () => {
     for (const { text } of entriesUpTo(''))
       expect(isAboutBackend(text), text).toBe(/Server \w+\/|no server/iu.test(text));
   });

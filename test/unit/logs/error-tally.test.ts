@@ -204,13 +204,16 @@ test.each([
   [false, 'stopped long before', repeatedLines('mail was sent', HOUR, 50 * MINUTE)],
   [false, 'are rare', repeatedLines('mail was sent', 2 * HOUR, MINUTE, 10 * MINUTE)],
   [false, 'have a new wording', [...ROUTINE_LINES, ...repeatedLines('delivered a message', MINUTE)]],
-])('sets hasReplacedUsual to %s if the routine log lines %s', (hasReplacedUsual, _, routineLines) => {
-  expect(errorsOf([...routineLines, ...repeatedLines(TOO_MANY_CLIENTS, MINUTE)])).toMatchObject([
-    { text: TOO_MANY_CLIENTS, hasReplacedUsual },
-  ]);
-});
+])(
+  'an error counts as replacing the routine log lines (%s) only if they stopped when it began: the lines %s',
+  (hasReplacedUsual, _, routineLines) => {
+    expect(errorsOf([...routineLines, ...repeatedLines(TOO_MANY_CLIENTS, MINUTE)])).toMatchObject([
+      { text: TOO_MANY_CLIENTS, hasReplacedUsual },
+    ]);
+  },
+);
 
-test('reports a new non-error line only if that option is set, and never routine or access log lines', () => {
+test('reports a new repeating non-error line only on request, and never routine or access log lines', () => {
   const tally = tallyOf([
     ...repeatedLines('mail was sent', 30 * HOUR, 0, 30),
     ...repeatedLines('10.0.0.1 - - "GET /new HTTP/1.1" 200 12', MINUTE),

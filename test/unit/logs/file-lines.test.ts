@@ -34,7 +34,7 @@ test('infers the time zone of a log file that differs from that of the node', ()
   );
 });
 
-test('gives a line without a timestamp the time of the previous line, or the file mtime at the end', () => {
+test('dates a line without a timestamp by the previous line, or by the file mtime if it is the last line', () => {
   const texts = ['2026/12/09 19:01:02 one', 'two', '2026/12/09 19:01:03 three', 'four'];
   expect(linesOf(texts).map(({ atMs }) => atMs - BASE_MS)).toEqual([0, 0, 1000, 100_000]);
 });

@@ -39,9 +39,12 @@ describe('the log filter', () => {
     ['!wal !slow', false, [9]],
     ['slow !cannot', false, [1, 3, 9]],
     ['wal !', true, [1, 2]],
-  ])('reads "%s" as a regular expression with exclusions', (search, isOnly, expected) => {
-    expect(rowNumbers(filterRows(rows, { priority: 7, search, isOnly }))).toEqual(expected);
-  });
+  ])(
+    'reads the search "%s" as a regular expression, in which !word excludes lines',
+    (search, isOnly, expected) => {
+      expect(rowNumbers(filterRows(rows, { priority: 7, search, isOnly }))).toEqual(expected);
+    },
+  );
 
   it('matches a JSON line by its raw text and by its displayed text', () => {
     const json = [line(1, '{"level":"info","msg":"done","status":500}')];
@@ -54,7 +57,7 @@ describe('the log filter', () => {
     expect(filterRows(json, { priority: 7, search: '^done$', isOnly: true })).toHaveLength(1);
   });
 
-  it('steps through the priorities and returns to all lines', () => {
+  it('cycles its minimum priority from debug up to error, and then back to debug', () => {
     const priorities = [7];
     for (let level = nextPriority(7); level !== 7; level = nextPriority(level)) priorities.push(level);
     expect(priorities).toEqual([7, 6, 5, 4, 3]);
@@ -90,7 +93,7 @@ it.each([
   ['{"level":50,"msg":"red\\u001b[31m"}', 'ERROR red·'],
   ['{"status":500}', '{"status":500}'],
   ['{"level":"info","msg":"cut o', '{"level":"info","msg":"cut o'],
-])('the line %s is shown as %s', (text, expected) => {
+])('the JSON log line %s is displayed as %s', (text, expected) => {
   const row = line(1, text);
   expect(row.kind === 'line' && readableText(row.line).trim()).toBe(expected);
 });

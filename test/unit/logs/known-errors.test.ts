@@ -84,7 +84,7 @@ describe('each known error', () => {
     expect(lines.filter((one) => findKnownError([one]))).toEqual([]);
   });
 
-  it('gives no definite cause or remedy after a long run, in which a client could have forged the line', () => {
+  it('yields no cause or remedy if the unit ran long enough for a client to forge the log line', () => {
     const ranTenMinutes = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
     const crashLooping = makeUnit('db', {
       ...FAILED,

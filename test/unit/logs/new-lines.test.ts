@@ -188,7 +188,7 @@ describe('a unit that runs and fails its check', () => {
     ).toContain('No space');
   });
 
-  test('is explained by the only error in its log, even without a baseline', () => {
+  test('is explained by the only error in its log, even if no healthy period is known', () => {
     const only = [agedLine('ERROR licence key was revoked', 30_000)];
     expect(
       quotedLogLine(
@@ -212,7 +212,7 @@ test('the template of a log line keeps words and path segments, and drops dates 
   expect(templateOf('Dec 26 12:11:15 181#181: open /etc/a.conf on node02')).toBe('open etc a conf on');
 });
 
-test('a failure is explained by the log file, and not by a line of the healthy start', () => {
+test('a failed unit is explained by the error in its log file, not by a warning that it also logged when healthy', () => {
   const agedLine = (agoMs: number, from: 'unit' | 'systemd', priority: number, text: string): AgedLine => ({
     line: { unit: 'iam.service', atMs: 1e6 - agoMs, priority, text, from, invocation: 'a' },
     agoMs,

@@ -74,29 +74,29 @@ const EXPECTED_QUOTES = [
   ['rabbitmqctl-running', "this command requires the 'rabbit' app to be stopped on the target node."],
 ] as const;
 
-describe.each(EXPECTED_QUOTES)('the output of %s', (name, quote) => {
+describe.each(EXPECTED_QUOTES)('the error quoted from the output of %s', (name, quote) => {
   const text = readFixture(name);
   const quoteOf = (facts: UnitFacts, lines: readonly LogLine[]) =>
     errorLine(facts, retainedLines(lines))?.slice(0, quote.length);
   const attempts = [27, 28, 29].map((count) => `${text}attempt ${count} failed, retrying`);
 
-  it('is summarised by its error message', () => {
+  it('is the message that states the cause', () => {
     expect(quoteOf(failedOneshot(), journalLinesOf(text))).toBe(quote);
   });
 
   it.each(['giving up after 30 tries', 'failed', 'ERROR: could not join the cluster'])(
-    'is quoted instead of the final line of a retry loop: %s',
+    'is the cause of the failed attempts, not the final line "%s" of a retry loop',
     (last) => {
       expect(quoteOf(failedOneshot(), journalLinesOf(...attempts, last))).toBe(quote);
     },
   );
 
-  it('is quoted instead of earlier connection errors that have stopped', () => {
+  it('is the latest error, not the connection errors that preceded it', () => {
     const waits = Array.from({ length: 3 }, () => 'nc: connect to node01 port 22: Connection refused');
     expect(quoteOf(failedOneshot(), journalLinesOf(...waits, text))).toBe(quote);
   });
 
-  it('is quoted while the retry loop hangs, and after its start timeout', () => {
+  it('is the cause of the failed attempts, both while a retry loop runs and after its start timeout', () => {
     const running = failedOneshot({ active: 'activating', sub: 'start', result: 'success' });
     expect(quoteOf(running, journalLinesOf(...attempts))).toBe(quote);
     expect(quoteOf(failedOneshot({ result: 'timeout' }), journalLinesOf(...attempts, 'Terminated'))).toBe(
@@ -112,19 +112,19 @@ describe('a stack trace', () => {
     expect(records.length).toBeLessThanOrEqual(2);
   });
 
-  it('is quoted with its exception, wherever the kept lines begin', () => {
+  it('is quoted by its exception even if its first lines are missing', () => {
     const lines = journalLinesOf(readFixture('python-prefixed'));
     const quotes = lines.slice(0, -1).map((_, index) => errorLine(failedOneshot(), lines.slice(index)));
     expect(new Set(quotes)).toEqual(new Set(["RuntimeError: Access denied for user 'app'"]));
   });
 
-  it('does not displace a message that precedes its frames', () => {
+  it('of 200 frames does not push its exception message out of the retained lines', () => {
     const frames = 'at com.example.Join.run(Join.java:12)\n'.repeat(200);
     const lines = journalLinesOf(`java.sql.SQLException: no suitable driver\n${frames}`);
     expect(errorLine(failedOneshot(), retainedLines(lines))).toBe('SQLException: no suitable driver');
   });
 
-  it('gives the same record after the ordinary lines have been removed', () => {
+  it('is still one record with its exception after the log is reduced to possible errors', () => {
     const lines = filterRecords(journalLinesOf(readFixture('python-chained')), mayExplain);
     expect(recordsOf(lines)).toMatchObject([{ text: expect.stringContaining('URLError'), isTrace: true }]);
   });
@@ -156,7 +156,7 @@ describe('a stack trace', () => {
     ]);
   });
 
-  it('ends at a pause, and is not continued by another unit', () => {
+  it('does not absorb a line that is logged after a pause or by another unit', () => {
     const traceStart = 'Traceback (most recent call last):\n  File "/opt/a.py", line 1, in <module>';
     expect(recordsOf(journalLinesOf(traceStart, 'disk is full'))).toMatchObject([{ text: 'disk is full' }]);
     const other = journalEntry('disk is full').map((line) => ({ ...line, unit: 'db.service' }));

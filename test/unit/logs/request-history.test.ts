@@ -39,7 +39,7 @@ const hasNewFailureAfter = (...phases: readonly Phase[]): boolean =>
   trafficAfter(...phases).failures.some(({ novelty }) => novelty === 'new');
 
 describe('server errors', () => {
-  it('count towards the error share, unlike slow requests', () => {
+  it('count towards the share of errors, whereas slow requests count only towards the share of failures', () => {
     const traffic = trafficAfter(HEALTHY_MINUTE, [
       12,
       { '/ ok': 10, '/checkout slow': 8, '/checkout 502': 2 },
@@ -57,11 +57,11 @@ describe('server errors', () => {
     );
   });
 
-  it('stay new for hours', () => {
+  it('are still reported as a new failure after they have lasted for hours', () => {
     expect(failuresAfter(HEALTHY_MINUTE, [3000, FAILING_CHECKOUT])).toEqual(['/checkout 502 new']);
   });
 
-  it('are over once requests succeed again, and are new again when they return', () => {
+  it('stop being reported when requests succeed, and are reported as new if they return', () => {
     expect(
       trafficAfter(HEALTHY_MINUTE, [100, FAILING_CHECKOUT], [2, NORMAL_TRAFFIC]).failures.filter(
         ({ path }) => path,
@@ -81,7 +81,7 @@ describe('server errors', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [6, FAILING_CHECKOUT], [5, { '/ ok': 1 }])).toBe(false);
   });
 
-  it('are found on a quiet site, with one request in 45 s', () => {
+  it('are detected on a site that gets only one request every 45 s', () => {
     const sparseRequests = (outcome: string, count: number): Phase[] =>
       Array.from({ length: count }).flatMap((): Phase[] => [
         [8, {}],
@@ -90,7 +90,7 @@ describe('server errors', () => {
     expect(hasNewFailureAfter(...sparseRequests('ok', 40), ...sparseRequests('502', 6))).toBe(true);
   });
 
-  it.each([200, 100, 50, 20])('are never new within a steady background of one in %d', (period) => {
+  it.each([200, 100, 50, 20])('are not reported as new if one request in %d has always failed', (period) => {
     const history = newRequestHistory();
     let seed = 1;
     const fails = (): boolean => {
@@ -111,7 +111,7 @@ describe('server errors', () => {
     expect(alarms.flat()).toEqual([]);
   });
 
-  it('are found at one request in 25 on a busy site', () => {
+  it('are detected when one request in 25 starts to fail on a busy site', () => {
     expect(hasNewFailureAfter([12, { '/ ok': 1000 }], [4, { '/ ok': 960, '/ 500': 40 }])).toBe(true);
   });
 
@@ -124,7 +124,7 @@ describe('server errors', () => {
     );
   });
 
-  it('are found at one request in ten', () => {
+  it('are detected when one request in ten starts to fail', () => {
     expect(hasNewFailureAfter([12, { '/ ok': 20 }], [4, { '/ ok': 18, '/ 500': 2 }])).toBe(true);
   });
 
@@ -142,15 +142,15 @@ describe('server errors', () => {
       'a scanner whose requests fail while the usual ones succeed',
       [HEALTHY_MINUTE, [12, { ...NORMAL_TRAFFIC, '/ 500': 30 }]],
     ],
-  ])('are not new for %s', (_, phases) => {
+  ])('are not reported as a new failure in the case of %s', (_, phases) => {
     expect(hasNewFailureAfter(...phases)).toBe(false);
   });
 
-  it('are new if a path that fails now and then fails completely', () => {
+  it('are reported as new when a path goes from occasional errors to failing every request', () => {
     expect(hasNewFailureAfter([200, { '/ ok': 9, '/ 500': 1 }], [3, { '/ 500': 10 }])).toBe(true);
   });
 
-  it('are classed as "untried" on a new path, and as "always" if the log has no healthy period', () => {
+  it('are not reported as new on a path that has never been seen to succeed', () => {
     expect(failuresAfter(HEALTHY_MINUTE, [4, { ...NORMAL_TRAFFIC, '/new 500': 3 }])).toEqual([
       '/new 500 untried',
     ]);
@@ -161,10 +161,13 @@ describe('server errors', () => {
 });
 
 describe('rejected requests', () => {
-  it.each(['403', '404', '429', 'slow'])('are new if %s takes the place of the successes', (outcome) => {
-    const rejected = { '/ ok': 10, [`/checkout ${outcome}`]: 4 };
-    expect(failuresAfter(HEALTHY_MINUTE, [3, rejected])).toEqual([`/checkout ${outcome} new`]);
-  });
+  it.each(['403', '404', '429', 'slow'])(
+    'are reported as a new failure when all requests for a working path get the outcome %s',
+    (outcome) => {
+      const rejected = { '/ ok': 10, [`/checkout ${outcome}`]: 4 };
+      expect(failuresAfter(HEALTHY_MINUTE, [3, rejected])).toEqual([`/checkout ${outcome} new`]);
+    },
+  );
 
   it('are reported for many declined payments, but not for a few', () => {
     const declined = { '/ ok': 10, '/checkout 402': 4 };
@@ -172,7 +175,7 @@ describe('rejected requests', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [30, declined])).toBe(true);
   });
 
-  it('are harmless for a path that has only been redirected before', () => {
+  it('are not reported for a path that previously returned only redirects', () => {
     expect(
       hasNewFailureAfter(
         [12, { ...NORMAL_TRAFFIC, '/go 301': 15 }],
@@ -185,7 +188,7 @@ describe('rejected requests', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [100, {}], [4, { '/checkout 404': 3 }])).toBe(false);
   });
 
-  it('include a redirect of all pages, but not of one', () => {
+  it('are reported when all paths start to redirect, but not when only one does', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [3, { '/ 301': 50, '/checkout 301': 20 }])).toBe(true);
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [9, { '/ ok': 10, '/checkout 301': 4 }])).toBe(false);
   });
@@ -205,11 +208,14 @@ it.each([
   [{ '/ ok': 10, '/ 502': 10 }, true],
   [{ '/ 403': 30 }, true],
   [{ '/ ok': 2, '/ 401': 30 }, false],
-])('uses an undated log sample as the baseline for %j if no healthy period was observed', (counts, isNew) => {
-  const history = newRequestHistory();
-  addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
-  expect(trafficIn(history, [12, counts]).failures.some(({ novelty }) => novelty === 'new')).toBe(isNew);
-});
+])(
+  'decides from an undated log sample whether the requests %j are a new failure, if no healthy period was observed',
+  (counts, isNew) => {
+    const history = newRequestHistory();
+    addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
+    expect(trafficIn(history, [12, counts]).failures.some(({ novelty }) => novelty === 'new')).toBe(isNew);
+  },
+);
 
 it('reports new failures from a single interval of a very busy log, and marks their start as uncertain', () => {
   const history = newRequestHistory();
@@ -252,7 +258,7 @@ it.each([
     { '/a ok 50': 10, '/a ok 4000': 10 },
     false,
   ],
-])('reports only a significant slowdown: latency %s', (_, before, after, isSlow) => {
+])('decides whether a change in latency %s is reported as a slowdown', (_, before, after, isSlow) => {
   expect(hasNewFailureAfter([12, before], [4, after])).toBe(isSlow);
 });
 

@@ -124,7 +124,7 @@ describe("sudo's log message", () => {
 describe('the parser of sudo entries in the journal', () => {
   const message = sudoMessage('/usr/bin/systemctl restart chainfire');
 
-  it("dates entries by the clock of this host, through the node's monotonic clock if its boot is known", () => {
+  it('converts entry times to the local clock if the boot ID is known, and otherwise keeps the time of the node', () => {
     const time = { boot: 'b'.repeat(32), readings: [{ atMs: 100_000, monotonicMs: 9000 }] };
     expect(parseJournalOutput(journalLine(message), 'node02', time)).toMatchObject([
       { node: 'node02', atMs: 96_000 },
@@ -218,7 +218,7 @@ describe('recent sudo actions of others', () => {
     ]);
   });
 
-  it('exclude a command that a console sent at the same time', () => {
+  it('exclude a logged command that plasmatop itself had just sent to that node', () => {
     const consoleCommand = loggedCommand('/usr/bin/systemctl restart -- fiberlb.service');
     const sent: SentCommands = { node: 'node02', atMs: consoleCommand.atMs - 2000, commands: plan.commands };
     expect(recentActionTexts([consoleCommand], [sent])).toEqual([]);

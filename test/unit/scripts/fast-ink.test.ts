@@ -33,7 +33,7 @@ const line = fc
   .array(fc.tuple(style, fc.string({ unit: character, maxLength: 8 })), { maxLength: 3 })
   .map((parts) => parts.map(([paint, text]) => paint(text)).join(''));
 
-it('the stand-ins measure and tokenize text exactly as the published modules do', () => {
+it('the faster replacements of string-width and ansi-tokenize return the same results as the originals', () => {
   const publishedWidth: typeof stringWidth = loadPublished('string-width/index').default;
   const publishedTokens: typeof tokenize = loadPublished('@alcalzone/ansi-tokenize/build/tokenize').tokenize;
   fc.assert(
@@ -77,7 +77,7 @@ const frameOf = (
   );
 };
 
-it('the Output stand-in renders the same frames as Ink, whichever rows it has cached', () => {
+it('the caching replacement of the Ink Output class renders the same frames as the original', () => {
   fc.assert(
     fc.property(fc.array(write, { maxLength: 6 }), (writes) => {
       for (const count of [...writes.keys(), 0]) {
@@ -91,7 +91,7 @@ it('the Output stand-in renders the same frames as Ink, whichever rows it has ca
   );
 });
 
-it('the Output stand-in does not reuse cached rows at another width', () => {
+it('the caching replacement of the Ink Output class does not reuse rows after the width changes', () => {
   const writes = [2, 16].map((x) => ({ x, y: 0, lines: ['ab'], paint: String, clips: [] }));
   frameOf(loadStandIn('output'), writes, 10);
   expect(frameOf(loadStandIn('output'), writes)).toEqual(frameOf(loadPublished('ink/build/output'), writes));

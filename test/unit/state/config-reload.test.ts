@@ -97,7 +97,7 @@ describe('a new configuration', () => {
     expect(verdict()).toBe('ok');
   });
 
-  it('keeps the cursor on its row, and ends a pause that shows the old nodes', () => {
+  it('resumes a paused display when nodes are added, without moving the cursor', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-down', 'move-down', 'move-down', 'pause');
     const row = selectedRow(store.getState());

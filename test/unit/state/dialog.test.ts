@@ -54,7 +54,7 @@ describe('a dialog that requires a reason', () => {
     expect(emittedEffects()).toEqual([]);
   });
 
-  it('is cancelled by enter after the reason, and by esc at any time', () => {
+  it('is cancelled by Esc while the reason is typed, or by a second Enter after it is submitted', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     typeText(store, 'because');
     press(store, ['enter']);
@@ -81,7 +81,7 @@ describe('a dialog that requires a reason', () => {
     expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);
   });
 
-  it('ignores keys that arrive together with the reason and its enter', () => {
+  it('is not confirmed by a Ctrl-Y that arrives in the same terminal read as the reason', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     press(store, [...'why', 'enter', 'ctrl-y']);
     expect(reasonInputOf(store)).toEqual({ text: 'why', given: true });

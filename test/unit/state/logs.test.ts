@@ -99,7 +99,7 @@ describe('the log of the selected row', () => {
     }
   });
 
-  it('ignores the log batches of the previous log', () => {
+  it('ignores lines that arrive late for a log view that was already closed', () => {
     const { store } = openLogWithLines();
     const { session } = logsOf(store);
     runCommands(store, 'back', 'logs');
@@ -112,7 +112,7 @@ describe('the log of the selected row', () => {
 });
 
 describe('scrolling in a log', () => {
-  it('pauses the screen when it goes up, counts new lines, and follows again at the end', () => {
+  it('stops following new lines after a move up, and resumes after a jump to the end', () => {
     const { store } = openLogWithLines();
     runCommands(store, 'move-up');
     expect(bottomLineText(store)).toBe('line 99');
@@ -197,7 +197,7 @@ describe('a search in a log', () => {
     expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
-  it('can hide all other lines until it is dropped', () => {
+  it('hides non-matching lines in matches-only mode, until the search is cleared', () => {
     const { store } = openLogWithLines();
     searchFor(store, 'line 10');
     runCommands(store, 'logs-matches-only');

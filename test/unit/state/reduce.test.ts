@@ -197,8 +197,8 @@ describe('the cursor', () => {
   });
 });
 
-describe('views', () => {
-  it('include a what-if view that can be copied, and that returns to the selected row', () => {
+describe('view navigation', () => {
+  it('opens a copyable what-if forecast for the selected instance, and returns to its node afterwards', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'view-nodes', 'move-down', 'unfold', 'what-if');
     expect(topFrame(store.getState().ui)).toMatchObject({
@@ -220,7 +220,7 @@ describe('views', () => {
     expect(topFrame(store.getState().ui).view).toBe('tree');
   });
 
-  it('are stacked, and remember their selected rows', () => {
+  it('restores the selected row of a view on returning to that view', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-down', 'view-nodes', 'move-down', 'open');
     expect(store.getState().ui.stack.map((frame) => frame.view)).toEqual(['tree', 'nodes', 'detail']);
@@ -231,7 +231,7 @@ describe('views', () => {
     expect(selectedRow(store.getState())).toBe('node:node02');
   });
 
-  it('move to the parent row by folding, and to the first child by unfolding', () => {
+  it('moves the cursor to the parent row on fold, and to the first child on unfold', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'unfold', 'unfold');
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node01');
@@ -245,7 +245,7 @@ describe('views', () => {
     expect(selectedRow(store.getState())).toBe('level:1');
   });
 
-  it('scroll a text no further than its end', () => {
+  it('stops scrolling at the end of a text', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'open');
     store.dispatch({ kind: 'measured', lines: 15 });
@@ -289,7 +289,7 @@ describe('a stall of the console process', () => {
 });
 
 describe('actions', () => {
-  it('copy the selected row as text', () => {
+  it('include a copy command, which copies the name and state of the selected row', () => {
     const store = sampleStore('quorum-lost');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));

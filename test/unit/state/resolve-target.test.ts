@@ -92,7 +92,7 @@ describe('the target of a rerun', () => {
     return resolveTarget(store.getState(), 'rerun');
   };
 
-  it('is the selected failed unit or the only one below the row, and undecided among several', () => {
+  it('is the only failed unit at or below the selected row, and must be chosen if several have failed', () => {
     expect(rerunTargetAfter('quorum-lost', '2', 'j', 'l')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
     });
@@ -126,7 +126,7 @@ describe('the target of a start', () => {
 });
 
 describe('the target of a bring-up', () => {
-  it('is the node of the selected row, and names the service of that row', () => {
+  it('is the selected node, or the node of the selected instance', () => {
     const store = sampleStore('healthy');
     const bringUpTarget = () => resolveTarget(store.getState(), 'bring-up');
     expect(bringUpTarget()).toEqual({ targets: [], note: 'no node has anything to bring up' });
@@ -139,7 +139,7 @@ describe('the target of a bring-up', () => {
     });
   });
 
-  it('is the only node on which units were not started again, whatever row is selected', () => {
+  it('is the only node whose dependent units were left stopped, if no node is selected', () => {
     const { world, store, advanceTo } = watchBoot({ scenario: 'steady' });
     const leaveDependantsStopped = (node: string): void => {
       runScriptOn(world, node, 'systemctl stop chainfire');

@@ -42,7 +42,7 @@ const startRollout = (store: AppStore, overrides: Partial<Rollout> = {}): Rollou
   return rollout;
 };
 
-describe('a verb on a service row', () => {
+describe('an action on a service row', () => {
   it('applies to all nodes of the service while all are healthy', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
@@ -70,7 +70,7 @@ describe('marks', () => {
     expect(dialogPlan(store)?.refusals).toEqual([]);
   });
 
-  it('are set on all instances of a row, and removed again', () => {
+  it('are toggled by Space for all instances of the selected row', () => {
     const store = sampleStore('healthy');
     press(store, [' ']);
     expect(marksOf(store)).toEqual(['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
@@ -82,7 +82,7 @@ describe('marks', () => {
     expect(marksOf(store)).toEqual([]);
   });
 
-  it('select a single target, wherever the cursor is', () => {
+  it('direct an action to the one marked instance instead of the row under the cursor', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['l', 'l', ' ', 'j', 'r']);

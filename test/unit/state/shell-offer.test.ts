@@ -33,7 +33,7 @@ describe('a shell', () => {
     expect(shellNodeAfter('healthy', 'k')).toBe('choose a node, or what is on it');
   });
 
-  it('lets the console ignore all keys until it has ended', () => {
+  it('makes the console ignore all keys until the shell exits', () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));

@@ -25,7 +25,7 @@ it.each<[label: string, situation: Situation, event: AppEvent, canSkip: boolean]
     },
     false,
   ],
-])('rendering %s', (_, situation, event, canSkip) => {
+])('a redraw of the screen %s', (_, situation, event, canSkip) => {
   const state = sampleStore(situation).getState();
   expect(canSkipRender(state, reduce(state, event).state)).toBe(canSkip);
 });

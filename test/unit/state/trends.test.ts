@@ -30,7 +30,7 @@ it('a trend advances once a minute while healthy, and with each sample in an out
   expect(samplePattern(sampledInSlots([0, 6, 7], 'quorum-lost'))).toHaveLength(8);
 });
 
-it('a trend drops later samples when the clock is set back, but not for a jump of one slot', () => {
+it('a trend drops samples that lie in the future after the clock is set back by more than one sampling interval', () => {
   expect(samplePattern(sampledInSlots([0, 6, 12, 3]))).toBe('x');
   expect(samplePattern(sampledInSlots([0, 6, 5, 6]))).toBe('x     x');
 });

@@ -21,7 +21,7 @@ const consoleAfterKeys = (...keys: readonly string[]) => {
   return { store, before, pressEscAndUndo, newEffects: () => effects.slice(earlierEffectCount) };
 };
 
-describe('an undone Esc', () => {
+describe('undoing an Esc that was only the first byte of another key', () => {
   it.each([
     ['a page', ['enter', 'j', 'j']],
     ['the help with a search', ['?', '/', 'q', 'enter', 'j']],
@@ -36,7 +36,7 @@ describe('an undone Esc', () => {
     expect(newEffects()).toEqual([]);
   });
 
-  it('reopens a log that it had closed', () => {
+  it('reopens the log that the Esc closed', () => {
     const { store, before, pressEscAndUndo, newEffects } = consoleAfterKeys('l', 'l', 'L');
     pressEscAndUndo();
     expect(store.getState().ui.stack).toEqual(before.ui.stack);
@@ -44,7 +44,7 @@ describe('an undone Esc', () => {
     expect(newEffects().map(({ kind }) => kind)).toEqual(['close-logs', 'open-logs']);
   });
 
-  it('reopens a dialog that it had closed', () => {
+  it('reopens the dialog that the Esc closed', () => {
     const { store, before, pressEscAndUndo, newEffects } = consoleAfterKeys('l', 'l', 'r');
     store.dispatch({ kind: 'quiet' });
     pressEscAndUndo();

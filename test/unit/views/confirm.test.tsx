@@ -70,7 +70,7 @@ describe('a confirmation', () => {
     },
   );
 
-  it('has four entries for a safe restart, and shows all commands after Tab', () => {
+  it('of a safe restart shows only user impact, quorum, effect and main command until Tab reveals all commands', () => {
     const { text, press } = mount(createStoreFrom(openConfirmation('healthy', RESTART_COMMANDS).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
       'users   No impact is expected.',

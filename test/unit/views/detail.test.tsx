@@ -136,7 +136,7 @@ describe('the page of an instance', () => {
       { memory: { used: 509 * 1024 ** 2, limit: 512 * 1024 ** 2, high: 500 * 1024 ** 2 } },
       /memory +509 MiB used · limit 512 MiB · slowed down by MemoryHigh=/u,
     ],
-  ])('explains the unit problem %j', (facts, expected) => {
+  ])('shows an explanation or a repair command for a unit with the properties %j', (facts, expected) => {
     const text = pageWithUnits('iam@node02', (unit) =>
       unit.unit === 'iam.service' ? { ...unit, ...facts } : unit,
     );
@@ -164,7 +164,7 @@ describe('the page of a service', () => {
     return textOf(<SubjectPage id={id} />, { ...state, topology, cluster: { ...state.cluster, topology } });
   };
 
-  it('says that a service is critical, but does not print the default', () => {
+  it('has a "critical" line only if the service is critical', () => {
     expect(pageWith({})).toMatch(/critical +yes/u);
     expect(pageWith({ critical: { value: false } })).not.toMatch(/^ +critical /mu);
   });
@@ -177,7 +177,7 @@ describe('the page of a service', () => {
     expect(pageWith(database, 'instance:flaredb@node02')).toMatch(/role +standby/u);
   });
 
-  it('says that the quorum holds', () => {
+  it('shows the vote count and "the quorum holds" while all members are healthy', () => {
     expect(pageWith({})).toMatch(/votes +3 of 3, 2 needed: the quorum holds/u);
   });
 });

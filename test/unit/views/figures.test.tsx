@@ -54,7 +54,7 @@ describe('the resource columns of services', () => {
     expect(press('O')).toMatch(/▾MEMORY.*\n❯ +iam@node02 .* 900 MiB/u);
   });
 
-  it('are sorted one after the other by the O key, which finally restores the default order', () => {
+  it('become the sort column in turn with each press of O, until the default order returns', () => {
     const store = storeWithUsage('healthy');
     const { text, press } = mount(store);
     const unsortedFrame = text();

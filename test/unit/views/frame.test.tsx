@@ -18,7 +18,7 @@ describe('the tabs', () => {
     },
   );
 
-  it('give way to an active filter in a narrow terminal', () => {
+  it('leave room for the text of an active filter in a narrow terminal', () => {
     expect(tabLineOf(mount(sampleStore('quorum-lost'), 40, 15).press('/', 'dns'))).toContain('filter dns');
   });
 });

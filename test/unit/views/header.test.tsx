@@ -40,7 +40,7 @@ it('wraps the log message of a cause without truncating it if there are enough r
   ]);
 });
 
-it('names three causes, and counts the others', () => {
+it('the header lists three of five causes, followed by "+2 more"', () => {
   const rows = causeRows(
     [1, 2, 3, 4, 5].map((nodeNumber) => cause(nodeNumber)),
     7,
@@ -87,7 +87,7 @@ it('shows an earlier incident with the command that opens it', () => {
   expect(text(undefined, 80)).not.toContain('earlier');
 });
 
-it('wraps a long verdict into a free row, and clips it where a cause needs that row', () => {
+it('the header wraps a long headline if a row is free, and truncates it if a cause needs that row', () => {
   const sentence = 'The certificates of all 3 nodes have expired: 27 instances there cannot be trusted.';
   const headline = { verdict: 'down', sentence, causes: [cause(2)] } as const;
   const state = { ...healthy, cluster: { ...healthy.cluster, headline } };

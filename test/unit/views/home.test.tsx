@@ -55,7 +55,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('novanet');
   });
 
-  it('stays on a cause that the operator has opened, when it recovers', () => {
+  it('stays on a failed service after its recovery if the operator had opened its page', () => {
     const store = sampleStore('healthy');
     const screen = mount(store);
     poll(store, 'fiberlb');
@@ -82,7 +82,7 @@ describe('the cursor', () => {
 });
 
 describe('a dependency level in the tree', () => {
-  it('has only a number if it has no name, and its page opens from the palette', () => {
+  it('is identified by its number, in the tree and in the palette, if it has no name', () => {
     const state = sampleStore('healthy').getState();
     const withoutTitles = <T extends object>(levels: readonly T[]) =>
       levels.map((one) => ({ ...one, title: '' }));

@@ -147,7 +147,7 @@ describe('the log of an instance', () => {
     },
   );
 
-  it('is empty when ssh is down, because the section of the unit says so', () => {
+  it('shows nothing, not even an error, while ssh is down', () => {
     const store = sampleStore('healthy');
     const failure = { kind: 'timeout', detail: 'timed out', remedy: '' } as const;
     observe(store, {

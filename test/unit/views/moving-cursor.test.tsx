@@ -57,14 +57,14 @@ const mountWithRenderLog = async () => {
   return { store, rendersDuring };
 };
 
-it('a cursor move renders only two rows, and the header follows after a pause in typing', async () => {
+it('a cursor move redraws only the old and the new row, and defers the header until typing pauses', async () => {
   const { store, rendersDuring } = await mountWithRenderLog();
   const { rendered } = await rendersDuring(() => press(store, ['j']));
   expect(rendered).toEqual(['service:chainfire', 'service:flaredb']);
   expect((await rendersDuring(() => store.dispatch({ kind: 'quiet' }))).rendered).toContain('header');
 });
 
-it('a cursor move in a sorted list also renders the header at once', async () => {
+it('a cursor move in a sorted list redraws the header without waiting for a pause in typing', async () => {
   const { store, rendersDuring } = await mountWithRenderLog();
   await rendersDuring(() => press(store, ['O']));
   // The first move also removes the notice about columns without figures.

@@ -153,7 +153,7 @@ describe('the screen-reader mode', () => {
     expect(announcementsAfter(store, 'esc')).toEqual(['Closed.']);
   });
 
-  it('reads changes with the headline first, then the worst ones', () => {
+  it('announces an outage with the headline first, then failed instances, then blocked ones', () => {
     const before = sampleStore('healthy').getState();
     const after = sampleStore('quorum-lost').getState();
     const announcements = announce(before, { ...after, ui: before.ui });

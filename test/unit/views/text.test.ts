@@ -10,7 +10,7 @@ const mixedWidthText = fc.string({
 });
 
 describe('width', () => {
-  it('equals the columns that the terminal uses, also on the fast path', () => {
+  it('returns the same number of terminal columns as the string-width package', () => {
     fc.assert(fc.property(mixedWidthText, (text) => width(text) === stringWidth(text)));
     fc.assert(
       fc.property(

@@ -57,7 +57,7 @@ const openUnitsView = (
   return { store, effects, press, firstFrame: press('3') };
 };
 
-it('lists failed units first, groups equal units, sorts, filters, and names the nodes without data', async () => {
+it('the units view merges a unit across nodes into one row of a sortable, filterable list with failed units first', async () => {
   const list = await readList();
   const { firstFrame, press } = openUnitsView({
     node01: list,
@@ -143,7 +143,7 @@ it('refuses an action on a unit that matches ignoreUnits', async () => {
   expect(effects).toEqual([]);
 });
 
-it('lists a unit that is installed and not loaded, but no template', async () => {
+it('the unit list includes installed units that are not loaded, but omits template units', async () => {
   const { units } = await readList(RECORDED_OUTPUT, MAX_UNITS, await readList());
   expect(units.filter(({ unit }) => /^(spare|etcd)/u.test(unit))).toMatchObject([
     { unit: 'etcd.service', active: 'active' },

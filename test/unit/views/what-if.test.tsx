@@ -27,7 +27,7 @@ const renderWithTones = (node: ReactNode, state: AppState) => {
 };
 
 describe('the colours of failures', () => {
-  it('are on the page of a service that has failed', () => {
+  it('are used on the page of a service that has failed', () => {
     const state = sampleStore('quorum-lost').getState();
     expect(renderWithTones(<SubjectPage id="service:chainfire" />, state).failureTones).toContain('down');
   });
@@ -42,7 +42,7 @@ describe('the colours of failures', () => {
     expect(failureTones).toEqual([]);
   });
 
-  it('are not in the what-if view of a healthy cluster', () => {
+  it('are not used in the what-if view of a healthy cluster', () => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'command', command: 'what-if' });
     const { text, failureTones } = renderWithTones(<WhatIfView />, store.getState());

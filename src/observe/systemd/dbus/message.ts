@@ -96,6 +96,7 @@ const DEPTH_MAX = 64;
 const VALUES_MAX = 20_000;
 const SIGNATURE_MAX = 255;
 
+/** The library's decoder, with limits on depth, number of values and length, because its input is untrusted. */
 class BoundedBuffer extends DBusBuffer {
   #depth = 0;
   #values = 0;
@@ -192,7 +193,10 @@ export const decodeMessage = (bytes: Buffer): Message =>
 /** Encodes a message. Throws when the body does not match its signature, which is a bug in the caller. */
 export const encodeMessage = (message: OutgoingMessage): Buffer => native.marshall(message);
 
-/** `chainfire_2eservice`: every byte that is not a letter or digit, and a digit at the start, is written in hex. */
+/**
+ * Escapes a name for an object path, as in `chainfire_2eservice`. Every byte that is not a letter or digit, and a digit
+ * at the start, is written in hex.
+ */
 export const busLabel = (name: string): string => {
   if (name === '') return '_';
   return [...Buffer.from(name)]

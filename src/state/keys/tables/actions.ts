@@ -40,7 +40,7 @@ const verbKey = <const Name extends Verb>(command: Name, help: string): KeyRow<N
   run: (state) => requestPlan(state, requestFor(state, command)),
 });
 
-/** On a node, a plain "restart" could be taken for a reboot. */
+/** Names what the `act` key would do. On a node it says "restart services", which cannot be taken for a reboot. */
 const defaultActionTitle = (state: AppState): string => {
   if (timerJobRequest(state)) return 'run now';
   const phrase = verbPhrase(rowVerb(state));

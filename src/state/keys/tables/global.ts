@@ -57,7 +57,10 @@ const goBack = (state: AppState): StateChange => {
   return nextState === state && state.liveStatus !== undefined ? goToTime('now')(state) : nextState;
 };
 
-/** Resumes a paused screen first, so that nobody pauses or resumes a rollout based on outdated data. */
+/**
+ * Toggles the pause of the running rollout, or else of the open log, or else of the screen. A paused screen is always
+ * resumed first, so that nobody controls a rollout based on outdated data.
+ */
 const pause = (state: AppState): StateChange => {
   if (state.pausedData !== undefined) return { ...state, pausedData: undefined };
   const rollout = runningRollout(state);

@@ -136,7 +136,7 @@ export const DIALOG_KEYS = [
   },
 ] as const satisfies readonly KeyRow[];
 
-/** The keys that need the list of entries do not run here: `paletteEvent` turns them into events of their own. */
+/** Builds a row for the palette. By default `run` does nothing, because `paletteEvent` handles the key instead. */
 const paletteKey = <const Name extends string>(
   key: Omit<KeyRow, 'scopes' | 'run'> & Partial<Pick<KeyRow, 'run'>> & { readonly command: Name },
 ): KeyRow<Name> => ({

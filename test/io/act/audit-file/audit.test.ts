@@ -253,7 +253,7 @@ describe('a full disk', () => {
     return base;
   };
 
-  it('is reported, also during a rotation, and no partial line damages a later record', async (context) => {
+  it('fails the audit write with a reason, and does not corrupt records written after space is freed', async (context) => {
     const base = mountSmallDisk();
     if (base === undefined) context.skip('only root can mount a small disk');
     const file = join(base ?? '', 'audit.jsonl');
@@ -325,7 +325,7 @@ describe('the system log', () => {
     expect(readFileSync(out, 'utf8')).toBe('line\nline\n');
   });
 
-  it('may fail without failing the audit write, and the problem is reported', async () => {
+  it('has its errors reported without failing the write to the audit file', async () => {
     fakeLogger('echo no socket >&2; exit 1');
     const problems: string[] = [];
     const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, {

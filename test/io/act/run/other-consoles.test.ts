@@ -120,7 +120,7 @@ describe('two concurrent restarts from two hosts', () => {
   });
 });
 
-it('names the operator of the other restart, even when polls already show its member as down', async () => {
+it('a refused restart names the operator who is restarting another member, even once that member is down', async () => {
   const shm = sharedMemory();
   const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
   const plan = bob.plan('chainfire@node02');
@@ -157,7 +157,7 @@ it('allows only one of two restarts through a shared audit file when the node re
   expect(alice.auditRecords().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
 });
 
-describe('a forged note that has a new id each time it is read', () => {
+describe('a forged lease note that has a new id each time it is read', () => {
   /** Starts Bob's console against a node that forges a new restart note about `target` before every command. */
   const consoleWithForgedNote = async (target: string) => {
     const shm = sharedMemory();
@@ -202,7 +202,7 @@ describe('a forged note that has a new id each time it is read', () => {
   );
 });
 
-it("refuses a restart confirmed by typed name once polls show that the other console's restart is real", async () => {
+it("refuses a restart despite the typed name once another console's restart has taken a second member down", async () => {
   const shm = sharedMemory();
   const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
   const first = alice.runner.execute(alice.plan('chainfire@node01'));

@@ -159,7 +159,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('names an unreachable node as the first change although its verdict was initially unknown', async () => {
+  test('names an unreachable node as the start of the incident although its verdict was initially unknown', async () => {
     const session = openConsole();
     for (let count = 0; count < 3; count += 1) session.poll();
     for (let count = 0; count < 2; count += 1) session.poll('only node02');

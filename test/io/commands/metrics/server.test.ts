@@ -75,7 +75,7 @@ it.each([
   [undefined, 503, 'no data yet\n'],
   [60_000, 200, 'ok\n'],
   [60_001, 503, 'no data for a minute\n'],
-])('responds to /healthz at a data age of %s ms with %d', async (dataAgeMs, status, body) => {
+])('when the newest data is %s ms old, /healthz responds with status %d', async (dataAgeMs, status, body) => {
   const { url } = await startMetricsServer(dataAgeMs);
   const response = await fetch(`${url}/healthz`);
   expect([response.status, await response.text()]).toEqual([status, body]);

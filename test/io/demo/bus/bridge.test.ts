@@ -57,7 +57,7 @@ const subscribeToBus = async (demo: Demo, node: string) => {
   return { signals, ended, child };
 };
 
-test('the system bus reports a stop as a real systemd does', async () => {
+test("the demo's system bus signals each state of a stopping unit before JobRemoved, as systemd does", async () => {
   const demo = await startTestDemo();
   const { signals } = await subscribeToBus(demo, 'node02');
   const stopCommand = runSsh(demo, ['node02', 'sudo -n systemctl stop iam.service']);

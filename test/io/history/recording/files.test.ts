@@ -36,7 +36,7 @@ const files = (): string[] => readdirSync(directory).sort();
 const timesOf = (moments: readonly Moment[]): number[] => moments.map(({ nowMs }) => nowMs - START_MS);
 
 describe('a recording on disk', () => {
-  test('has mode 0600, and replays every moment and change, or the state at a given time', async () => {
+  test('has mode 0600, and replays the states and events of the live console, in full or for a given time', async () => {
     const { poll, close, states } = openConsole();
     for (let minute = 0; minute < 25; minute += 1) poll(minute > 12 ? ['iam@node02'] : [], 60_000);
     await close();
@@ -126,7 +126,7 @@ describe('a recording on disk', () => {
     expect(recording.problems).toEqual([]);
   });
 
-  test("uses only one console's moments for a period that two consoles recorded", async () => {
+  test('replays the states of only one console for a period that two consoles recorded', async () => {
     const first = openConsole();
     const second = openConsole({ pid: 2 }, worldWithNodes(), START_MS + 3000);
     for (let count = 0; count < 3; count += 1) first.poll();
@@ -136,7 +136,7 @@ describe('a recording on disk', () => {
     expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000, 6000, 7000, 9000, 11_000]);
   });
 
-  test('fills the gap of a suspended console with the moments of another console', async () => {
+  test('fills the gap of a suspended console with the states that another console recorded', async () => {
     const suspended = openConsole();
     const second = openConsole({ pid: 2 }, worldWithNodes(), START_MS + 1000);
     suspended.poll();
@@ -147,7 +147,7 @@ describe('a recording on disk', () => {
     expect(times).toEqual([2000, 601_000, 1_201_000, 1_801_000, 2_401_000, 3_602_000]);
   });
 
-  test('has all of its moments after the clock was set back', async () => {
+  test('loses no recorded state when the clock is set back', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 3; count += 1) poll();
     poll([], -1_800_000);

@@ -146,7 +146,7 @@ it.each([
 it.each([
   ['in pieces', 'postgresql', { ok: true, response: { body: 'asks for a password' } }],
   ['with an error', 'postgresql-full', { failure: { detail: 'says "sorry, too many clients already"' } }],
-])('reads the answer of PostgreSQL %s', async (_, name, expected) => {
+])('a PostgreSQL check parses a login response that arrives %s', async (_, name, expected) => {
   const response = Buffer.from(readFixture(name).base64, 'base64');
   const login = { id: 'clients', kind: 'postgresql', port: 5432 };
   const result = await probeAgainst(login, (socket) => {

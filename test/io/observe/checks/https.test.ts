@@ -121,7 +121,7 @@ describe('a healthy endpoint', () => {
     expect(hosts).toEqual([`node01:${port}`, `127.0.0.1:${port}`]);
   });
 
-  it('may answer with text, and white space around it is ignored', async () => {
+  it('passes a text check although white space surrounds the expected text', async () => {
     const { port } = await servers.https(validCertificate, (_request, response) => response.end('ok\n'));
     expect(await probe(loopbackTarget(port, textSpec()))).toMatchObject({
       ok: true,
@@ -218,7 +218,7 @@ describe('connections', () => {
     await until(() => server.open() === 1);
   });
 
-  it('are renewed with X25519 only, and fall back to other curves if the server rejects it', async () => {
+  it('offer only the curve X25519 on renewal, and fall back to other curves if the server rejects it', async () => {
     const reply = `HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${HEALTHY_BODY.length}\r\n\r\n${HEALTHY_BODY}`;
     const respond = (socket: Socket) => socket.once('data', () => socket.end(reply));
     const first = await servers.tls(validCertificate, respond);
@@ -323,7 +323,7 @@ describe('an unhealthy response', () => {
     expect(result.response).toMatchObject({ body: '{\ufffd\ufffd}' });
   });
 
-  it('is unpacked only up to 64 KiB, and only from gzip', async () => {
+  it('is reported for a compressed body that exceeds 64 KiB when unpacked, is corrupt, or is not gzip', async () => {
     const bomb = gzipSync(Buffer.alloc(30_000_000));
     const result = await probeResponse(200, bomb, { 'content-encoding': 'gzip' });
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
@@ -507,7 +507,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     expect(failureOf(aborted)).toBe('timeout: stopped before it was answered');
   });
 
-  it('is an ordinary failure if its address or path is invalid', async () => {
+  it('fails the check without throwing if its address or path is invalid', async () => {
     expect((await probe(loopbackTarget(1, jsonSpec(), { host: 'not a host' }))).ok).toBe(false);
     expect((await probe(loopbackTarget(1, jsonSpec({ path: 'no slash' })))).ok).toBe(false);
   });
@@ -543,20 +543,23 @@ describe('certificate validation', () => {
     );
   });
 
-  it.each(['TLSv1.2', 'TLSv1.3'] as const)('requires the right name at every probe (%s)', async (version) => {
-    const other = await ca.issue({ names: ['node07', '10.9.8.7', 'a.example', 'b.example'] });
-    const checkTarget = await targetWithCertificate(other, { minVersion: version, maxVersion: version });
-    const prober = proberWith();
-    for (let i = 0; i < 3; i += 1) {
-      const result = await probe(checkTarget, prober);
-      expect(failureOf(result)).toBe(
-        'tls-name: certificate is for node07, 10.9.8.7, a.example and 1 more, not for 127.0.0.1',
-      );
-      expect(result.certificate?.subject).toBe('CN=node07');
-    }
-    expect(failureOf(await probe({ ...checkTarget, serverName: 'node07' }, prober))).toBe('none');
-    expect(failureOf(await probe({ ...checkTarget, serverName: '10.9.8.7' }, prober))).toBe('none');
-  });
+  it.each(['TLSv1.2', 'TLSv1.3'] as const)(
+    'rejects a certificate for another host name at every probe, not only the first (%s)',
+    async (version) => {
+      const other = await ca.issue({ names: ['node07', '10.9.8.7', 'a.example', 'b.example'] });
+      const checkTarget = await targetWithCertificate(other, { minVersion: version, maxVersion: version });
+      const prober = proberWith();
+      for (let i = 0; i < 3; i += 1) {
+        const result = await probe(checkTarget, prober);
+        expect(failureOf(result)).toBe(
+          'tls-name: certificate is for node07, 10.9.8.7, a.example and 1 more, not for 127.0.0.1',
+        );
+        expect(result.certificate?.subject).toBe('CN=node07');
+      }
+      expect(failureOf(await probe({ ...checkTarget, serverName: 'node07' }, prober))).toBe('none');
+      expect(failureOf(await probe({ ...checkTarget, serverName: '10.9.8.7' }, prober))).toBe('none');
+    },
+  );
 
   it('rejects a certificate from an unknown CA', async () => {
     const unknownCa = await createTestCa('Other CA');
@@ -631,7 +634,7 @@ describe('certificate validation', () => {
     );
   });
 
-  it('includes a client certificate if the node asks for one', async () => {
+  it('passes on a node that requires a client certificate only if one is configured', async () => {
     const requireClientCert = { ca: ca.cert, requestCert: true, rejectUnauthorized: true };
     const checkTarget = await targetWithCertificate(validCertificate, requireClientCert);
     expect(failureOf(await probe(checkTarget))).toBe('tls-untrusted: the node asks for a client certificate');

@@ -83,7 +83,7 @@ it('opens a new connection for every probe of an entry point', async () => {
 });
 
 it.each(['the same', 'another'])(
-  'releases a single-connection server that is blocked by the keep-alive connection of %s check',
+  'a probe unblocks a single-connection server that is held by the keep-alive connection of %s check',
   async (blockingCheck) => {
     const server = createServer({ keepAliveTimeout: 0 }, (request, response) =>
       response.writeHead(request.url === '/' ? 302 : 200, { location: '/login' }).end('{}'),

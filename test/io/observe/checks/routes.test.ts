@@ -117,7 +117,7 @@ const listenOnFreePort = async (host?: string): Promise<number> =>
   (await servers.tcp((socket) => socket.resume(), host)).port;
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump host', () => {
-  it('is checked over ssh, from the first time on, if this host does not know its name', async () => {
+  it("is checked over ssh from the first probe if the console's host cannot resolve its name", async () => {
     const checkPort = await setUpPortChecker();
     const port = await listenOnFreePort();
     const passedOverSsh = { ok: true, fromNode: '127.0.0.1' };
@@ -198,7 +198,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
   });
 
   it.each(['node01', 'node02'])(
-    'gets a local-only failure for a closed port while another port of %s is directly reachable',
+    'reports remote-connections-fail for a port that responds only over ssh, if another port of %s responds directly',
     async (node) => {
       const openProber = await proberFactory();
       const host = '127.0.0.2';
@@ -294,7 +294,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(await connection?.isIndirect()).toBe(true);
     });
 
-    it('gets a local-only failure for a filtered port if the same port of a peer is reachable', async () => {
+    it('reports remote-connections-fail for a filtered port if the same port of a peer is reachable', async () => {
       const checkPort = await setUpPortChecker([]);
       const port = await listenOnFreePort();
       await dropConnections('127.0.0.2', port);

@@ -91,7 +91,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     });
   });
 
-  it('passes when the port on the node accepts, is refused when it does not, and leaves no process', async () => {
+  it('passes for an open port, reports a closed port as refused, and leaves no extra ssh process', async () => {
     const { prober, sshProcesses } = connect(await startSshdConfig());
     const { port, accepted } = await servers.tcp((socket) => socket.resume());
     expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({
@@ -263,7 +263,7 @@ describe('a command as a check', () => {
     expect(chosen.map(({ isOff }) => isOff)).toEqual([undefined, undefined, true]);
   });
 
-  it('does not pass where a forced command runs instead', async () => {
+  it('is reported as not run if ForceCommand in sshd replaces it', async () => {
     const { prober } = connect(await startSshdConfig('ForceCommand true'));
     expect(await runCommandCheck(prober, ['true'])).toMatchObject({ failure: { kind: 'not-run' } });
   });

@@ -251,7 +251,7 @@ describe('a feed', () => {
     expect(sessions).toHaveLength(0);
   });
 
-  it('cleans up after a reader that gives up at once', async () => {
+  it('closes its command and cleans up once if its output reader fails immediately', async () => {
     let cleanupCount = 0;
     const { setSshState, commands } = createTestFeed({
       read: ({ fail }) => {

@@ -112,7 +112,7 @@ it('reports a log file that is listed in the topology but does not exist', async
   expect(await blindSpotsOf(node)).toContain('/srv/shop/*.log: no such file or directory');
 });
 
-it('reads a file of the topology even if many others are newer', async () => {
+it('reads a log file that the topology lists, even if 45 other log files are newer', async () => {
   const node = loggingNode({ command: '/opt/shop', service: 'logs: [/srv/visits.txt]' });
   node.pass(5, (atMs) => node.write('/srv/visits.txt', combinedLogLine(atMs, '/cart', 200)));
   node.pass(1, () => {

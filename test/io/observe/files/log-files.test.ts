@@ -64,7 +64,7 @@ const fakeNode = (files: Readonly<Record<string, string>>, edit = (out: string) 
 const logLine = (agoS: number, text: string): string =>
   `${new Date(Date.now() - agoS * 1000).toISOString().slice(0, 19)}Z ${text}\n`;
 
-test('finds files by name, setting, logrotate, account and topology, and no others', async () => {
+test('finds only the log files that belong to a unit by name, configuration, logrotate rule, account or topology', async () => {
   const expected = {
     '/var/log/nginx/error.log': 'nginx.service',
     '/srv/site/visits.txt': 'nginx.service',
@@ -192,12 +192,15 @@ test.each([
   ['an error just now', false, 1, ERROR],
   ['an error ten minutes ago', true, 600, ERROR],
   ['an ordinary line', true, 1, '[info] order sent'],
-])('after %s, the logs of a quiet node may be read less often: %s', async (_, maySlowDown, agoS, text) => {
-  const state = logFilesCollector.newState?.() as never;
-  const { shell } = fakeNode({ '/var/log/iam.log': logLine(agoS, text) });
-  await collectorOn({ ...logFilesCollector, newState: () => state }, {})({ shell, units: ['iam.service'] });
-  expect(logFilesCollector.maySlowDown?.(state, undefined)).toBe(maySlowDown);
-});
+])(
+  'decides from the last log line whether log files may be polled less often (last line: %s, less often: %s)',
+  async (_, maySlowDown, agoS, text) => {
+    const state = logFilesCollector.newState?.() as never;
+    const { shell } = fakeNode({ '/var/log/iam.log': logLine(agoS, text) });
+    await collectorOn({ ...logFilesCollector, newState: () => state }, {})({ shell, units: ['iam.service'] });
+    expect(logFilesCollector.maySlowDown?.(state, undefined)).toBe(maySlowDown);
+  },
+);
 
 test('does not mark an error as new if the rotated file also contains it', async () => {
   const node = fakeNode({ '/var/log/iam.log.1': linesEverySecond(150, 30, ERROR) });

@@ -125,7 +125,7 @@ describe('an outage is found', () => {
     });
   });
 
-  it('when all requests come from one proxy, and a monitor still gets its page', async () => {
+  it('when all requests of a single proxy fail, although the requests of a monitor succeed', async () => {
     const node = loggingNode(plainNginx);
     const log = (status: number) => (atMs: number) =>
       node.write(
@@ -136,7 +136,7 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(503))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
-  it('when half of the requests of a proxy fail, and a monitor gets its page', async () => {
+  it('when half of the requests of a single proxy fail, although the requests of a monitor succeed', async () => {
     const node = loggingNode(plainNginx);
     const log = (status: number) => (atMs: number) =>
       node.write(
@@ -148,7 +148,7 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(500))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
-  it('when it began before the log did and only a crawler request succeeded, without naming the path', async () => {
+  it('when all but one crawler request have failed since the log began, and is reported for "unfamiliar paths"', async () => {
     const node = loggingNode(plainNginx);
     node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 500).repeat(4)));
     node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/robots.txt', 200, 'robot')));
@@ -188,7 +188,7 @@ describe('an outage is found', () => {
     });
   });
 
-  it('when conditions divide the requests between two files', async () => {
+  it('when nginx logs successful and failed requests to separate files', async () => {
     const node = loggingNode(
       nginxWith('access_log /srv/ok.log combined if=$ok; access_log /srv/failed.log combined if=$failed;'),
     );
@@ -226,35 +226,41 @@ describe('delayed access log lines', () => {
   it.each([
     ['that the configuration states', nginxWith(`access_log ${ACCESS_LOG} combined buffer=64k flush=30s;`)],
     ['that is only observed', { command: '/opt/shop' }],
-  ])('raise an alarm without flapping, and clear it, with a 30 s buffer %s', async (_, setup) => {
-    const node = loggingNode(setup);
-    const buffer: string[] = [];
-    const log = (status: number) => (atMs: number) => {
-      if (buffer.push(trafficLines(atMs, status)) === 30) node.write(ACCESS_LOG, buffer.splice(0).join(''));
-    };
-    const before = await node.watch(60, log(200));
-    expect(new Set(before.slice(6).map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
-    const during = await node.watch(60, log(500));
-    expect(during.slice(5).map(({ verdict }) => verdict)).toEqual(Array(7).fill('down'));
-    expect((await node.watch(30, log(200))).at(-1)).toMatchObject({ verdict: 'ok' });
-  });
+  ])(
+    'raise a steady alarm during an outage, and clear it afterwards, with a 30 s log buffer %s',
+    async (_, setup) => {
+      const node = loggingNode(setup);
+      const buffer: string[] = [];
+      const log = (status: number) => (atMs: number) => {
+        if (buffer.push(trafficLines(atMs, status)) === 30) node.write(ACCESS_LOG, buffer.splice(0).join(''));
+      };
+      const before = await node.watch(60, log(200));
+      expect(new Set(before.slice(6).map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
+      const during = await node.watch(60, log(500));
+      expect(during.slice(5).map(({ verdict }) => verdict)).toEqual(Array(7).fill('down'));
+      expect((await node.watch(30, log(200))).at(-1)).toMatchObject({ verdict: 'ok' });
+    },
+  );
 
   it.each([
     ['among successful requests', true],
     ['without other requests', false],
-  ])('count when timeouts are dated by the start of their request, %s', async (_, hasOthers) => {
-    const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} combined`));
-    const others = (atMs: number): string => (hasOthers ? combinedLogLine(atMs, '/news', 200) : '');
-    node.pass(20, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
-    node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs)));
-    node.pass(30, (atMs) =>
-      node.write(ACCESS_LOG, others(atMs) + combinedLogLine(atMs - 30_000, '/cart', 502)),
-    );
-    expect(await node.read()).toMatchObject({
-      verdict: 'down',
-      sentence: expect.stringContaining('/cart returns 502'),
-    });
-  });
+  ])(
+    'reveal an outage when timed-out requests are logged with their start time, %s',
+    async (_, hasOthers) => {
+      const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} combined`));
+      const others = (atMs: number): string => (hasOthers ? combinedLogLine(atMs, '/news', 200) : '');
+      node.pass(20, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
+      node.pass(30, (atMs) => node.write(ACCESS_LOG, others(atMs)));
+      node.pass(30, (atMs) =>
+        node.write(ACCESS_LOG, others(atMs) + combinedLogLine(atMs - 30_000, '/cart', 502)),
+      );
+      expect(await node.read()).toMatchObject({
+        verdict: 'down',
+        sentence: expect.stringContaining('/cart returns 502'),
+      });
+    },
+  );
 
   it('do not mask a stop in traffic when one long download is stamped with its start time', async () => {
     const node = loggingNode(plainNginx);
@@ -330,7 +336,7 @@ describe('server-specific log interpretation', () => {
     expect(await node.read()).toMatchObject({ verdict: 'ok', traffic: undefined });
   });
 
-  it('claims no success while nginx logs Early Hints instead of the status', async () => {
+  it('reports a blind spot instead of successful requests while nginx logs 103 Early Hints as the status', async () => {
     const node = loggingNode(plainNginx);
     expect(
       (await node.watch(10, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)))).at(-1)?.claim,
@@ -346,18 +352,21 @@ describe('server-specific log interpretation', () => {
   it.each([
     ['milliseconds', 25, 'ok'],
     ['milliseconds', 9000, 'degraded'],
-  ])('reads a duration in %s from the configuration: %d is %s', async (_, ms, verdict) => {
-    const format = String.raw`"{\"time\":\"%{%FT%T%z}t\",\"uri\":\"%U\",\"status\":%>s,\"duration\":%{ms}T}"`;
-    const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} ${format}`));
-    const log = (duration: number) => (atMs: number) =>
-      node.write(
-        ACCESS_LOG,
-        `${JSON.stringify({ time: new Date(atMs), uri: '/orders', status: 200, duration })}\n`.repeat(2),
-      );
-    node.pass(30, log(0));
-    node.pass(25, log(ms));
-    expect(await node.read()).toMatchObject({ verdict, blindSpots: [] });
-  });
+  ])(
+    'reads request durations in %s if the log format says so: a duration of %d gives the verdict %s',
+    async (_, ms, verdict) => {
+      const format = String.raw`"{\"time\":\"%{%FT%T%z}t\",\"uri\":\"%U\",\"status\":%>s,\"duration\":%{ms}T}"`;
+      const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} ${format}`));
+      const log = (duration: number) => (atMs: number) =>
+        node.write(
+          ACCESS_LOG,
+          `${JSON.stringify({ time: new Date(atMs), uri: '/orders', status: 200, duration })}\n`.repeat(2),
+        );
+      node.pass(30, log(0));
+      node.pass(25, log(ms));
+      expect(await node.read()).toMatchObject({ verdict, blindSpots: [] });
+    },
+  );
 });
 
 describe('a single misbehaving client raises no alarm', () => {
@@ -405,7 +414,7 @@ describe('a single misbehaving client raises no alarm', () => {
     expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
   });
 
-  it('as a crawler at a rate limit, which is only noted', async () => {
+  it('when it is a rate-limited crawler, whose errors are attributed to one client', async () => {
     const results = await watchVisitor(
       true,
       (atMs) => singleClientRequests('/news', 200)(atMs) + singleClientRequests('/news', 503)(atMs),

@@ -112,7 +112,7 @@ describe('access log format detection', () => {
   });
 });
 
-describe('a format from a configuration', () => {
+describe('a configured access log format', () => {
   const AGENT = 'Mozilla/5.0 (X11; 200 0.001) x';
   it.each([
     ['nginx', '$request $status $request_time', 'GET /cart HTTP/1.1 500 9.004', 9004],
@@ -150,10 +150,13 @@ describe('a format from a configuration', () => {
       `192.0.2.7:4711 500 {${AGENT}} 9004 "GET /cart HTTP/1.1"`,
       9004,
     ],
-  ] as const)('gives the status and the duration for %s: %s', (syntax, format, line, meanMs) => {
-    const content = readLog(`${line}\n`, { formats: configuredFormats(syntax, format) });
-    expect(content?.requests).toMatchObject([{ path: '/cart', outcome: '500', meanMs }]);
-  });
+  ] as const)(
+    'is used to parse the status and duration of a request (%s: %s)',
+    (syntax, format, line, meanMs) => {
+      const content = readLog(`${line}\n`, { formats: configuredFormats(syntax, format) });
+      expect(content?.requests).toMatchObject([{ path: '/cart', outcome: '500', meanMs }]);
+    },
+  );
 
   it.each([
     ['a WebSocket', '101 60.002'],
@@ -270,7 +273,7 @@ it('reads a bounded part of a log of 5 GB, with a bounded number of paths', () =
   expect(requestCount).toBeGreaterThan(5000);
 });
 
-it('gives each path its rate, its errors and its 95th percentile, and names no path that never worked', () => {
+it('computes the request rate, error share and p95 of each path, and hides the name of a path that never succeeded', () => {
   const request = (ms: number, status: number, path: string) =>
     haproxyLine('203.0.113.9', `0/0/0/${ms}/${ms}`, status, path);
   const lines = [

@@ -82,29 +82,32 @@ const fixtureNames = readdirSync(FOLDER).flatMap((file) =>
   file.endsWith('.yaml') ? file.slice(0, -'.yaml'.length) : [],
 );
 
-it.each(fixtureNames)('classifies the requests of %s', (name) => {
-  const { server, format, cases } = parse(readFileSync(join(FOLDER, `${name}.yaml`), 'utf8')) as Recording;
-  const syntax = knownServer([server])?.syntax;
-  const formats = syntax && configuredFormats(syntax, format ?? '');
-  const ranges = cases.map(({ lines }) => {
-    const text = lines.map((line) => `${line}\n`).join('');
-    return {
-      source: temporaryLogFile(text),
-      from: 0,
-      bytes: Buffer.byteLength(text),
-      formats,
-      isDated: true,
-    };
-  });
-  const contents = readRanges(ranges);
-  const outcomes = Object.fromEntries(
-    cases.map((recordedCase, index) => [recordedCase.case, contents[index] && outcomeOf(contents[index])]),
-  );
-  expect({ ...TRUE_OUTCOMES, ...KNOWN_DEVIATIONS[name] }).toMatchObject(outcomes);
-  for (const [index, { case: path }] of cases.entries())
-    for (const request of contents[index]?.requests ?? []) {
-      expect(request.path).toBe(`/${path}`);
-      expect(request.loggedMs).toBeGreaterThan(0);
-      if (path === 'slow') expect(Math.round((request.meanMs ?? 6000) / 100)).toBe(60);
-    }
-});
+it.each(fixtureNames)(
+  'derives the expected outcome of each request in the recorded access log %s',
+  (name) => {
+    const { server, format, cases } = parse(readFileSync(join(FOLDER, `${name}.yaml`), 'utf8')) as Recording;
+    const syntax = knownServer([server])?.syntax;
+    const formats = syntax && configuredFormats(syntax, format ?? '');
+    const ranges = cases.map(({ lines }) => {
+      const text = lines.map((line) => `${line}\n`).join('');
+      return {
+        source: temporaryLogFile(text),
+        from: 0,
+        bytes: Buffer.byteLength(text),
+        formats,
+        isDated: true,
+      };
+    });
+    const contents = readRanges(ranges);
+    const outcomes = Object.fromEntries(
+      cases.map((recordedCase, index) => [recordedCase.case, contents[index] && outcomeOf(contents[index])]),
+    );
+    expect({ ...TRUE_OUTCOMES, ...KNOWN_DEVIATIONS[name] }).toMatchObject(outcomes);
+    for (const [index, { case: path }] of cases.entries())
+      for (const request of contents[index]?.requests ?? []) {
+        expect(request.path).toBe(`/${path}`);
+        expect(request.loggedMs).toBeGreaterThan(0);
+        if (path === 'slow') expect(Math.round((request.meanMs ?? 6000) / 100)).toBe(60);
+      }
+  },
+);

@@ -244,7 +244,7 @@ it('a log session reads the previous boot once, to its end', async () => {
   expect(command).not.toContain('--follow');
 });
 
-it('a log session reports a journal that was not kept, and one that may not be read', async () => {
+it('a log session reports when the journal of the previous boot is missing, or unreadable without sudo', async () => {
   const serverWithoutJournal = await startServer((_command, channel) =>
     finishCommand(
       channel,

@@ -66,7 +66,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () =
     expect(connectCount()).toBe(2);
   });
 
-  it('skips the socket listing in a poll that connects anyway, and uses it in the next poll', async () => {
+  it('does not run ss in a poll that renews its connection, and relies on ss again in the next poll', async () => {
     const { poll, runLineSpy } = await pollFiveTimes();
     runLineSpy.mockClear();
     await poll(RENEW_MS);

@@ -123,8 +123,10 @@ it.each([
   ['mode tcp', []],
   ['mode tcp\noption tcplog', [{ destination: JOURNAL, format: TCP_LOG_FORMAT }]],
   ['stats enable\nstats auth admin:secret', []],
-])('derives the log of a frontend with %j', async (settings, expected) => {
-  const { accessLogs } = await readHaproxyConfig(`global
+])(
+  'derives the log destination and format of a frontend from the directives %j',
+  async (settings, expected) => {
+    const { accessLogs } = await readHaproxyConfig(`global
       log /dev/log local0
       log /dev/log local1 notice
       setenv OWN %ST
@@ -137,8 +139,9 @@ it.each([
     frontend www
       bind :80
       ${settings}`);
-  expect(accessLogs).toEqual(expected.map((log) => ({ ...log, site: 'www' })));
-});
+    expect(accessLogs).toEqual(expected.map((log) => ({ ...log, site: 'www' })));
+  },
+);
 
 it('reads only the first branch of an .if block, and reports that as a problem', async () => {
   const { listeners, problems } = await readHaproxyConfig(

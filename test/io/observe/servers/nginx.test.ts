@@ -52,7 +52,7 @@ it('joins the strings of a format, and resolves their quotes and escapes', async
   ]);
 });
 
-it('applies the default log, and lets each level replace the logs above it', async () => {
+it('uses the default log paths without log directives, and lets an inner block override inherited logs', async () => {
   expect(await readNginxConfig('server {}')).toMatchObject({
     accessLogs: [{ destination: fileDestination('/var/log/nginx/access.log'), format: COMBINED }],
     errorLogs: ['/var/log/nginx/error.log'],

@@ -18,7 +18,7 @@ it.each([
   ['/usr/bin/env A=b /usr/bin/uwsgi --ini a.ini', 'uwsgi'],
   ['/bin/sh -c exec caddy run', 'caddy'],
   ['/usr/bin/docker run nginx', 'docker'],
-])('names the program of %s with a single command', async (command, program) => {
+])('identifies the program in the command line %s with one query to the node', async (command, program) => {
   const node = configuredNode(systemctlShowOutput(command));
   expect(await readServers(node.shellWith(), [UNIT])).toEqual(new Map([[UNIT, { program }]]));
   expect(node.traffic.lines).toHaveLength(1);
@@ -48,7 +48,7 @@ it("prefers the running process's command line to the unit's", async () => {
   expect(await node.configuration()).toMatchObject({ sites: [{ port: 81 }], problems: [] });
 });
 
-it('reports each bad file, and uses the others', async () => {
+it('reports each unreadable or invalid included file, and still finds the sites in the other files', async () => {
   const site = (name: string) => `server { server_name ${name}.example; }\n`;
   const node = configuredNode(systemctlShowOutput('nginx -c ROOT/nginx.conf'), {
     'nginx.conf':

@@ -22,21 +22,24 @@ const RUN_OPTIONS = { timeoutMs: 30_000 };
 describe('a login banner', () => {
   const banner = '# One more check is needed.\n# Please open https://login.example/a/0123\n';
 
-  it.each(['node', 'jump host'])('with a link is shown while the login to a %s waits', async (host) => {
-    const { promise: approval, resolve: approve } = Promise.withResolvers<void>();
-    const { connection } =
-      host === 'node'
-        ? await connectTo({ banner, approval })
-        : openSshPool((await startNodeBehindJumpHost({ banner, approval })).configFile);
-    const firstCommand = connection.run(['true'], RUN_OPTIONS);
-    const detail = expect.stringContaining('needed. Please open https://login.example/a/0123') as unknown;
-    await expect.poll(connection.state).toMatchObject({ failure: { kind: 'approval', detail } });
-    approve();
-    await expect.poll(connection.state).toMatchObject({ state: 'up' });
-    expect(await firstCommand).toMatchObject({ ok: true });
-  });
+  it.each(['node', 'jump host'])(
+    'that contains an approval URL is shown while the login to a %s awaits approval',
+    async (host) => {
+      const { promise: approval, resolve: approve } = Promise.withResolvers<void>();
+      const { connection } =
+        host === 'node'
+          ? await connectTo({ banner, approval })
+          : openSshPool((await startNodeBehindJumpHost({ banner, approval })).configFile);
+      const firstCommand = connection.run(['true'], RUN_OPTIONS);
+      const detail = expect.stringContaining('needed. Please open https://login.example/a/0123') as unknown;
+      await expect.poll(connection.state).toMatchObject({ failure: { kind: 'approval', detail } });
+      approve();
+      await expect.poll(connection.state).toMatchObject({ state: 'up' });
+      expect(await firstCommand).toMatchObject({ ok: true });
+    },
+  );
 
-  it('does not change the kind of a refusal by PAM behind a jump host', async () => {
+  it('that says "timed out" does not hide the authentication failure of a node behind a jump host', async () => {
     const node = { banner: 'Idle sessions are timed out.\n', refusal: 'Closed until 5 pm.\n' };
     const { connection } = openSshPool(
       (await startNodeBehindJumpHost({}, 'ProxyJump jump', node)).configFile,

@@ -48,7 +48,7 @@ describe('the effective ssh configuration', () => {
     expect(result).toMatchObject({ ok: true, ssh: { proxied } });
   });
 
-  it('is replaced by the error message of ssh if ssh_config is invalid', async () => {
+  it('fails to load, with the error message of ssh, if ssh_config is invalid', async () => {
     const configFile = join(directory, 'wrong');
     writeFileSync(configFile, 'NoSuchOption yes\n');
     const result = await effectiveSsh({ target: 'far', configFile }, systemClock);

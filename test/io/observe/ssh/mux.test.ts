@@ -76,7 +76,7 @@ const startEchoServer = async (port: number) => {
 };
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMaster', () => {
-  it('is the only process for commands, feeds and connections', async () => {
+  it('carries commands, feeds and forwarded ports without a second ssh process', async () => {
     const { connection, open, processes } = await connect();
     const port = await freePort();
     await startEchoServer(port);
@@ -236,7 +236,7 @@ describe('a socket that breaks the protocol', () => {
     expect(await mux.open({ type: 'session' }).ended).toEqual({});
   });
 
-  it('keeps an exit code that has come before the connection ends', async () => {
+  it('still yields the exit code of a command if it arrived before the connection ended', async () => {
     const exit = message(CHANNEL.request, lengthPrefixed(Buffer.from('exit-status')), Buffer.of(0), u32(3));
     const { channel } = await muxOver(Buffer.concat([...GREETING, CONFIRMED, message(CHANNEL.eof), exit]));
     expect(await channel.ended).toEqual({ exitCode: 3 });

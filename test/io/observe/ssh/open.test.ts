@@ -61,7 +61,7 @@ const collectText = (stdout: Readable): (() => string) => {
 };
 
 describe('a streaming command', () => {
-  it('is quoted, and exchanges data while other commands run', async () => {
+  it('has its arguments quoted, and exchanges data while other commands run', async () => {
     const { server, connection } = await connect((command, channel) =>
       command === 'true' ? finishCommand(channel, 0) : echo(command, channel),
     );

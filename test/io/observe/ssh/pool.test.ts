@@ -171,7 +171,7 @@ describe("an operator's own settings in ssh_config", () => {
     await waitFor(() => expect(server.open()).toBe(0));
   });
 
-  it('are not overridden for an old client, which would refuse to connect', async () => {
+  it('are not overridden with options that an old ssh client rejects', async () => {
     const server = await startServer();
     const oldClientDirectory = tempDirectory();
     const rejectOptionCase = '*ForkAfterAuthentication*) echo Bad configuration option >&2; exit 255';
@@ -510,7 +510,7 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(1);
   });
 
-  it('is kept for a running restart when a snapshot meanwhile is slow', async () => {
+  it('stays open for a running restart when another command times out', async () => {
     const server = await startServer();
     let finish = (): void => {};
     server.handle((command, channel) => {
@@ -541,8 +541,8 @@ describe('a connection that may be dead', () => {
   });
 });
 
-describe('preflight and close', () => {
-  it('connect to all nodes, and report the state of each', async () => {
+describe('the connection pool', () => {
+  it('connects to all nodes in the preflight, and reports the state of each', async () => {
     const accepting = await startServer();
     const rejecting = await startServer({ wrongKey: true });
     const connections = createSshPool({
@@ -568,7 +568,7 @@ describe('preflight and close', () => {
     expect(outputLines).toEqual([]);
   });
 
-  it('stop prompting for further nodes after three refused logins', async () => {
+  it('stops prompting for further nodes after three refused logins in the preflight', async () => {
     const server = await startServer({ wrongKey: true });
     const connections = createSshPool({
       nodes: ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name, target: 'node01' })),
@@ -587,7 +587,7 @@ describe('preflight and close', () => {
     expect(server.connections()).toBe(5 + 3);
   });
 
-  it('leave no process and no socket, even if a command is running', async () => {
+  it('leaves no process and no socket when it is closed, even if a command is running', async () => {
     const server = await startServer({ exec: () => {} });
     const { connections, connection, runtimeDir } = createTestPool(server.configFile);
     const running = connection.run(['hang'], { timeoutMs: 20_000 });
@@ -604,7 +604,7 @@ describe('preflight and close', () => {
     });
   });
 
-  it('end a connection that is still being opened', async () => {
+  it('aborts a pending connection when it is closed', async () => {
     const server = await startServer();
     const { connections, connection, runtimeDir } = createTestPool(server.configFile, {
       options: ['ProxyCommand=sleep 60'],
@@ -644,7 +644,7 @@ describe('the logins to a large cluster', () => {
     await waitFor(() => expect(countIn(connections, 'up')).toBe(12));
   });
 
-  it('need a prompt if the first three are refused', async () => {
+  it('require an interactive prompt if the first three logins are refused', async () => {
     expect(await (await poolOfTwelve({ wrongKey: true })).needsPrompt(60_000, signal)).toBe(true);
   });
 });

@@ -101,7 +101,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a connection to a real
   it.each<[string, (connection: SshConnection, runtimeDir: string) => unknown]>([
     ['its directory is removed', (_, runtimeDir) => removeDirectory(runtimeDir)],
     ['it is full of refused channels', refuseChannels],
-  ])('stays if the login for its replacement is refused: %s', async (_, triggerRenewal) => {
+  ])('stays in use if a login to replace it is refused after %s', async (_, triggerRenewal) => {
     const { connection, runtimeDir, states, directory, countInSshdLog } =
       await connect('AllowTcpForwarding no');
     const originalId = await connectionIdOf(connection);

@@ -55,25 +55,28 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('ConnectTimeout', () =>
   it.each([
     ['ConnectTimeout 30', { ok: true }],
     ['', { ok: false, failure: { kind: 'timeout' } }],
-  ])('decides whether the first command waits for a server that answers late: "%s"', async (line, result) => {
-    const { configFile } = await setUpSshd();
-    const config = readFileSync(configFile, 'utf8');
-    const servers = createServers();
-    onTestFinished(servers.closeAll);
-    const { port } = await servers.tcp((socket) => {
-      const timer = setTimeout(() => {
-        const sshd = connect(Number(/Port (\d+)/u.exec(config)?.[1]), '127.0.0.1').on('error', () => {});
-        socket
-          .on('close', () => sshd.destroy())
-          .pipe(sshd)
-          .pipe(socket);
-      }, 2 * SHORT_MS);
-      onTestFinished(() => clearTimeout(timer));
-    });
-    writeFileSync(configFile, `Port ${port}\n${line}\n${config}`);
-    const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
-    expect(await connection.run(['true'], { timeoutMs: 1.5 * SHORT_MS })).toMatchObject(result);
-  });
+  ])(
+    'lets the first command wait for a slow server only if ssh_config raises it (line: "%s")',
+    async (line, result) => {
+      const { configFile } = await setUpSshd();
+      const config = readFileSync(configFile, 'utf8');
+      const servers = createServers();
+      onTestFinished(servers.closeAll);
+      const { port } = await servers.tcp((socket) => {
+        const timer = setTimeout(() => {
+          const sshd = connect(Number(/Port (\d+)/u.exec(config)?.[1]), '127.0.0.1').on('error', () => {});
+          socket
+            .on('close', () => sshd.destroy())
+            .pipe(sshd)
+            .pipe(socket);
+        }, 2 * SHORT_MS);
+        onTestFinished(() => clearTimeout(timer));
+      });
+      writeFileSync(configFile, `Port ${port}\n${line}\n${config}`);
+      const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
+      expect(await connection.run(['true'], { timeoutMs: 1.5 * SHORT_MS })).toMatchObject(result);
+    },
+  );
 });
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () => {
@@ -144,7 +147,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     expect(connection.state().state).toBe('up');
   });
 
-  it('that times out silently suggests :log in, and is retried by :log in but not by the preflight', async () => {
+  it('that times out without output gets the remedy ":log in", which retries it although the preflight does not', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');
     configure(writeTunnel(path('tunnel'), 'until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done'));
@@ -226,7 +229,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('an ssh agent', () => {
     return { configFile, requests: () => requests };
   };
 
-  it('that signs one request at a time gets the logins one after the other', async () => {
+  it('that refuses concurrent signing requests still lets the logins to all five nodes succeed', async () => {
     const { configFile, requests } = await agentWithToken((isBusy) => isBusy);
     const names = ['a', 'b', 'c', 'd', 'e'];
     const { connections } = openSshPool(configFile, names);

@@ -86,7 +86,7 @@ const startBusFeed = async (configFile: string, node: string, clock: Clock = sys
 };
 
 describe('the bus feed of a demo node', () => {
-  it('pushes changes, names the changed units and asks for a snapshot', async () => {
+  it('reports the state changes of a stopped unit and its dependant, and requests a new snapshot', async () => {
     const demo = await startTestDemo();
     const { waitForState, units, changedUnits, observed, snapshotRequests } = await startBusFeed(
       demo.sshConfigFile,

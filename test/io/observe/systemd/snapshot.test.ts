@@ -209,7 +209,7 @@ for unit; do
   printf 'Id=%s\\nLoadState=loaded\\nActiveState=active\\nSubState=running\\n' "$unit"
 done`;
 
-  it('dates the snapshot after the wait for the login, when the node reads its clock', async () => {
+  it('dates a snapshot at the end of a slow ssh login, not at the time of the request', async () => {
     const connection = await nodeWith(systemctlFailingFor('none'));
     let waitedMs = 0;
     const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + waitedMs };

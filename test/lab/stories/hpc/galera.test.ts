@@ -60,7 +60,7 @@ const stopInOrder = async (): Promise<void> => {
 const advisedSteps = async ({ run }: OperatorHost): Promise<readonly { readonly message: string }[]> =>
   JSON.parse((await run('status', '--json')).stdout).next;
 
-it('advises a Galera bootstrap after an orderly stop, with or without saved state, and F then starts the other members', async () => {
+it('advises a Galera bootstrap after an orderly stop, and the fix starts the other members after the bootstrap', async () => {
   await formGalera();
   await sql('node01', 'create user plasmatop');
   const operatorWithState = operatorWithoutConfig();

@@ -96,11 +96,14 @@ describe('a host with alternative tools', () => {
     );
   });
 
-  it.each(['elvish', 'fish', 'tcsh'])('works with %s as the login shell', async (shell) => {
-    await onHost(NODE, 'usermod', '-s', `/usr/bin/${shell}`, 'ops');
-    await expectBasicCommandsWork(operatorFor());
-    expect(await doctorProblems(operatorFor())).toEqual([]);
-  });
+  it.each(['elvish', 'fish', 'tcsh'])(
+    'runs the basic commands without doctor problems when the login shell is %s',
+    async (shell) => {
+      await onHost(NODE, 'usermod', '-s', `/usr/bin/${shell}`, 'ops');
+      await expectBasicCommandsWork(operatorFor());
+      expect(await doctorProblems(operatorFor())).toEqual([]);
+    },
+  );
 });
 
 describe('permissions', () => {

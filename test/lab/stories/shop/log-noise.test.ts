@@ -46,7 +46,7 @@ const expectHealthy = async (operator: OperatorHost): Promise<void> => {
   expect(verdict, headline.summary).toBe('ok');
 };
 
-it('causes log errors only during the first discovery, and does not report those caused by other consoles', async () => {
+it('probes cause server log errors only in the first discovery, and other consoles do not report those errors', async () => {
   await onHost('node03', 'sh', '-c', 'echo "$0" >/opt/front.py', FAKE_CADDY);
   await addService('caddy', '/usr/bin/python3 -u /opt/front.py', 2019);
   await addService('handbook', '/usr/bin/python3 -u -m http.server -d /usr/share/doc 8095', 8095);

@@ -136,7 +136,7 @@ describe('a cluster that Prometheus watches', () => {
     await session.until((text) => ALL_WORKING.test(text) && !/does not answer/.test(text));
   });
 
-  it('connects directly to a node whose page is opened, and restarts a service only there', async () => {
+  it('lets the operator restart a stopped service from the page of its node, over a direct connection', async () => {
     const { operator } = startMonitoring();
     const session = await operator.open(120, 70);
     await session.until(ALL_WORKING);

@@ -31,7 +31,7 @@ it('distinguishes two primaries of one replication group from independent server
   });
 });
 
-it('reports a disabled service as down after a reboot, but drops it after a deliberate stop', async () => {
+it('reports a disabled service as down after a reboot, but stops listing it after a deliberate stop', async () => {
   const redisDown = /Redis is down on node03: stopped, disabled at boot/u;
   const consoleOperator = operatorWithoutConfig();
   const statusOperator = operatorWithoutConfig();

@@ -16,7 +16,7 @@ const MEMORY_HOG = 'import signal; held = b"x" * (400 << 20); signal.pause()';
 const workerPids = () =>
   Promise.all((['node01', 'node02'] as const).map((node) => onHost(node, 'pgrep', '-nf', 'nginx: worker')));
 
-it('finds failed and memory-hungry units, compares unit files, reloads nginx and starts a maintenance', async () => {
+it('an operator can do routine tasks in one console: inspect units, reload nginx and start a maintenance window', async () => {
   await onHost('node02', 'systemd-run', '--unit=hog', 'python3', '-c', MEMORY_HOG);
   const operator = operatorWithoutConfig();
   const screen = await operator.open(120, 40);

@@ -94,7 +94,7 @@ describe('the console on a cluster without a topology file', () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('discovers the services, as commands do, if the configuration lists only the nodes', async () => {
+  it('discovers the services if the configuration lists only nodes, and so do status, wait and restart', async () => {
     const directory = temporaryDirectory();
     mkdirSync(join(directory, 'plasmatop'));
     writeFileSync(join(directory, 'plasmatop', 'plasmatop.yaml'), `nodes: [${nodes.join(', ')}]\n`);
@@ -108,7 +108,7 @@ describe('the console on a cluster without a topology file', () => {
     expect((await operator.run('restart', 'etcd@node01', '--dry-run')).stdout).toMatch(/etcd/);
   });
 
-  it('resumes a suspended process with F, and does not restart it', async () => {
+  it('fixes a suspended process by resuming it, without a restart', async () => {
     const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const invocationId = await unitProperty('node02', 'nginx', 'InvocationID');

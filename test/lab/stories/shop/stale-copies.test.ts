@@ -76,7 +76,7 @@ it('the fix starts the last primary before its stale replicas, and loses no writ
   });
 });
 
-it('starts no stale replica while the primary has no power, also from a console that opens afterwards', async () => {
+it('neither an open console nor a later start --yes starts a stale replica while the primary is powered off', async () => {
   const { operator, session, leader, replicas } = await withStaleReplicas();
   await lab('yank', leader);
   await session.until(new RegExp(`${NEXT_LABEL}  .*check power and network of ${leader}`, 'u'));

@@ -17,7 +17,7 @@ import {
 
 const REMOVAL_MESSAGE = 'the member has been permanently removed from the cluster';
 
-it('trusts a "member removed" message in the log of etcd, but not when a client injects it into that of PostgreSQL', async () => {
+it('reports a removed member from the log of etcd, but ignores the same message injected into the log of PostgreSQL', async () => {
   const operator = operatorWithoutConfig();
   await operator.status();
   // A stopped primary would have a headline of its own.

@@ -4,7 +4,7 @@ import { it } from 'vitest';
 import { healthyPattern } from '../../../helpers/screen-text.ts';
 import { operatorWithoutConfig, pressAndConfirm, sh } from '../../hosts.ts';
 
-it('finds the busy process, runs the job of a timer, and shows the failed requests', async () => {
+it("an operator can do daily tasks in one console: find a busy process, run a timer's job and view failed requests", async () => {
   // Without Type=, the job is a simple service, as on many hosts.
   await sh('node01', 'systemd-run -q --unit backup --on-calendar yearly touch /run/backup-done');
   const session = await operatorWithoutConfig().open(120, 50);
@@ -47,7 +47,7 @@ it('shows versions, and finds what needs a restart, a reload or a reboot after a
   await session.until(/No row matches.*2 of 2 done/su);
 });
 
-it("shows a balancer's backends and requests, and finds the clients of a port", async () => {
+it('detail pages show the backends and requests of HAProxy, and the clients of the PostgreSQL port', async () => {
   const session = await operatorWithoutConfig().open(120, 90);
   await session.until(healthyPattern({ nodes: 3 }));
   await session.press(':', 'haproxy node01', 'enter', 'enter');

@@ -44,7 +44,7 @@ it('names a program that supervisord has given up on, and a container that is un
   expect((await operator.run('status')).stdout).not.toContain('exit 143');
 });
 
-it('finds a lock wait, a standby that cannot catch up, and a kill of PostgreSQL', async () => {
+it('status reports PostgreSQL faults: a lock wait, a standby that receives no WAL, and a killed main process', async () => {
   await sh(
     NODE,
     `cd /; as() { runuser -u postgres -- "$@"; }

@@ -63,7 +63,7 @@ it.each<[string, string, Processes, Processes]>([
   ['a pool gets its first worker', 'unverified', { 1: MASTER }, { 1: MASTER, 2: WORKER }],
   ['a script starts another program', 'unverified', { 1: 'sh loop', 2: 'sleep 1' }, { 1: 'sh loop', 3: 'sleep 1' }],
   ['the processes are hidden afterwards', 'unverified', { 1: MASTER, 2: WORKER }, {}],
-])('a reload after which %s ends as %s', async (_, outcome, before, after) => {
+])("if after a reload %s, the outcome of the reload is %s", async (_, outcome, before, after) => {
   expect(await reloadOutcome([inspection(before), inspection(after)])).toBe(outcome);
 });
 
@@ -82,7 +82,7 @@ it.each([
   ['10.0.0.9 - - "GET /config.json HTTP/1.1" 404 Not Found', 'unverified'],
   ['Configuration reloaded, 0 errors', 'unverified'],
   ['ERROR:  relation "orders" does not exist', 'unverified'],
-])('a reload that is followed by the line %j ends as %s', async (line, outcome) => {
+])('a reload after which the unit logs %j has the outcome %s', async (line, outcome) => {
   expect(await reloadOutcome([inspection(POSTGRES, 'ready'), inspection(POSTGRES, 'ready', line)])).toBe(
     outcome,
   );
@@ -93,7 +93,7 @@ it.each([
   [['attempt 1 failed: Connection refused', 'joined the cluster'], 'succeeded'],
   [['12 files copied, 0 errors'], 'succeeded'],
   [[], 'succeeded'],
-])('a step that logs %j and exits with 0 ends as %s', async (lines, outcome) => {
+])('the rerun of a boot step that logs %j and exits with 0 has the outcome %s', async (lines, outcome) => {
   const step = 'flaredb-cluster-join';
   const { server, runner, planOf, poller } = await setUpRunner({
     units: { [`${step}.service`]: { type: 'oneshot', active: 'failed', sub: 'failed', result: 'exit-code' } },

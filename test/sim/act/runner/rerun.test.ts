@@ -69,7 +69,7 @@ describe('a rerun that works', () => {
   it.each([
     ['systemd has no failed state to reset', `Unit ${STEP} not loaded.`],
     ['sudo does not allow reset-failed', 'sudo: a password is required'],
-  ])('continues when %s', async (_name, refusal) => {
+  ])('sends the restart although reset-failed fails because %s', async (_name, refusal) => {
     const { server, handleAll, runner, planOf, poller } = await setUpFailedStep();
     handleAll((command, reply) => {
       if (command === RESET) return reply(1, '', `${refusal}\n`);
@@ -101,7 +101,7 @@ describe('a rerun that works', () => {
     });
   });
 
-  it('ends for a service instance when the instance is healthy', async () => {
+  it('reports success for a failed service once its instance is healthy', async () => {
     const UNIT = 'fiberlb.service';
     const failed: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
     const { server, runner, planOf, poller } = await setUpRunner({ units: { [UNIT]: failed } });

@@ -106,7 +106,7 @@ describe('a restart without a recovery', () => {
     });
   });
 
-  it('is not healthy while the endpoint refuses connections', async () => {
+  it('has the outcome not-healthy if the endpoint keeps refusing connections', async () => {
     const { server, runner, plan, poller, auditRecords } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
@@ -130,14 +130,14 @@ describe('a restart without a recovery', () => {
     });
   });
 
-  it('is not healthy while systemd still shows the old invocation', async () => {
+  it('has the outcome not-healthy if systemd still shows the old invocation', async () => {
     const { runner, plan } = await setUpRunner(SHORT_WATCH);
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'not-healthy',
     });
   });
 
-  it('is not healthy while the health check passes and fails in turn', async () => {
+  it('has the outcome not-healthy if the health check alternately passes and fails', async () => {
     const { server, runner, plan, poller } = await setUpRunner({ ...SHORT_WATCH, stableMs: () => 20_000 });
     server.handle((_command, reply) => {
       poller.invocation = 'after';
@@ -298,7 +298,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('to start or reset a node is still allowed after more units have failed', async () => {
+  it('is still allowed after more units have failed if it is a start or reset-failed of a whole node', async () => {
     const failedUnit = { active: 'failed', sub: 'failed', result: 'exit-code' };
     const { runner, planOf, poller, world } = await setUpRunner({ units: { 'iam.service': failedUnit } });
     const target = { kind: 'node', node: 'node02' } as const;
@@ -500,7 +500,7 @@ describe('cancelling an action', () => {
     expect(await runner.close()).toEqual([]);
   });
 
-  it('ends the watch for its recovery', async () => {
+  it('while it awaits recovery gives the outcome cancelled', async () => {
     const { runner, plan, actions } = await setUpRunner({ minWatchMs: 20_000 });
     const running = runner.execute(plan());
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));

@@ -159,7 +159,7 @@ describe('a start', () => {
   const RESET = `sudo -n systemctl reset-failed -- ${IAM}`;
   const START = `sudo -n systemctl start -- ${IAM}`;
 
-  it('ends when the instance is healthy and stable, not when it is active', async () => {
+  it('succeeds only once the instance is healthy and stable, not as soon as its unit is active', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({ units: { [IAM]: DEAD } });
     poller.down = ['iam@node02'];
     server.handle((_command, reply) => {

@@ -39,7 +39,7 @@ const stepLines = (target: string, outcome?: string): readonly string[] => [
 const findInterrupted = (lines: readonly string[], nowMs = START_MS + 1000) =>
   interruptedRollout(readAudit(lines).entries, inventory, nowMs, ({ pid }) => pid === DEAD_PID);
 
-it('lists the remaining targets of a killed console, including a step without a success', () => {
+it('lists the remaining targets of an interrupted rollout, including one whose step began but did not succeed', () => {
   const rollout = findInterrupted([
     beginLine(),
     ...stepLines('iam@node02', 'succeeded'),

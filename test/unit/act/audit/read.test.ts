@@ -168,7 +168,7 @@ describe('the audit filter', () => {
     [{ outcome: 'failed' }, false],
     [{ open: true }, false],
     [{ node: 'node02', verb: 'stop' }, false],
-  ])('with %j accepts the record: %s', (filter, matches) => {
+  ])('matches a record only if all criteria hold (filter: %j, matches: %s)', (filter, matches) => {
     expect(matchesAuditFilter(entry, filter)).toBe(matches);
   });
 

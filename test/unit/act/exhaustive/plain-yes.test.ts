@@ -152,7 +152,7 @@ describe('no typed name is required', () => {
     ['reset-failed member', 'node01', 'single', 'failed'],
     ['thaw member', 'node03', 'quorum', 'healthy, healthy, frozen'],
     ['fix', 'all', 'quorum', 'healthy, failed, failed'],
-  ])('for "%s" on %s of a %s group that is [%s]', (form, scope, kind, state) => {
+  ])("for the action \"%s\" (scope: %s) in a %s group whose members are [%s]", (form, scope, kind, state) => {
     const { refusals, confirmationText, leftOut, steps } = planOf(form, scope, kind, state);
     const hazards = steps.flatMap(({ plan }) => plan.hazards ?? []);
     expect({ refusals, confirmationText, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });

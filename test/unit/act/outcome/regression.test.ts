@@ -31,11 +31,14 @@ describe('the ports of a restarted unit', () => {
     ['tcp 10.0.0.1:5000 lb', 'tcp 0.0.0.0:5000 lb', undefined],
     ['udp 0.0.0.0:40123 lb', 'udp 0.0.0.0:51234 lb', undefined],
     ['tcp 0.0.0.0:5000 neighbour', 'tcp 0.0.0.0:80 lb', undefined],
-  ])('a change from "%s" to "%s" is reported as the loss of: %s', (before, after, lostPort) => {
-    expect(
-      regressionOf(UNITS, readingWithSockets(before), undefined, readingWithSockets(after))?.message,
-    ).toBe(lostPort && `it no longer listens on ${lostPort}`);
-  });
+  ])(
+    'are reported if the unit no longer listens on them (before: "%s", after: "%s", lost: %s)',
+    (before, after, lostPort) => {
+      expect(
+        regressionOf(UNITS, readingWithSockets(before), undefined, readingWithSockets(after))?.message,
+      ).toBe(lostPort && `it no longer listens on ${lostPort}`);
+    },
+  );
 
   it('are not reported as lost if the sockets cannot be read after the restart', () => {
     const failedReading = { sockets: undefined, lines: undefined };

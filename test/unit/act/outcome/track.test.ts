@@ -100,7 +100,7 @@ it('counts polls after the clock was set back, and measures durations by the mon
   expect(tookMs()).toBeLessThanOrEqual(4000);
 });
 
-it('starts over when the clock is set back: earlier polls do not confirm the recovery', async () => {
+it('polls from before the clock was set back do not count towards confirming a recovery', async () => {
   const { poll, setClockBack, tookMs, end } = startWatch();
   poll();
   poll();

@@ -5,7 +5,7 @@ import { safeTexts, unprovedTexts } from '../../../../src/act/plan/change-text.t
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { planOn, smallCluster } from './small-cluster.ts';
 
-it('groups safe changes by reason, and does not list a custom command as an unproved change', () => {
+it('the plan text groups safe changes by reason, and does not list a custom command as not proved safe', () => {
   const customCommand = { ...REBOOT, name: 'upgrade', run: ['upgrade'] };
   const plan = planOn(smallCluster({ services: { app: {}, web: {} } }), 'run', 'node01', { customCommand });
   expect(safeTexts([plan])).toEqual([

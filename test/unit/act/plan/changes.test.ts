@@ -32,15 +32,18 @@ describe('a systemctl command', () => {
   it.each([
     ['storage.target', ['start db.service systemd']],
     ['network-online.target', []],
-  ])('for a unit that wants the active %s has the further changes %j', (target, expected) => {
-    const settings = [
-      settingsOf('app.service', { Wants: [target] }),
-      settingsOf(target, { Wants: ['db.service'] }),
-    ];
-    const plan = planOn(smallCluster({ services: { app: {}, db: {} }, units, settings }), 'restart');
-    expect(changeLabels(plan).slice(1)).toEqual(expected);
-    expect(plan.starts).toEqual([]);
-  });
+  ])(
+    'that restarts a unit with Wants= on the active %s lists the propagated starts %j',
+    (target, expected) => {
+      const settings = [
+        settingsOf('app.service', { Wants: [target] }),
+        settingsOf(target, { Wants: ['db.service'] }),
+      ];
+      const plan = planOn(smallCluster({ services: { app: {}, db: {} }, units, settings }), 'restart');
+      expect(changeLabels(plan).slice(1)).toEqual(expected);
+      expect(plan.starts).toEqual([]);
+    },
+  );
 
   it('lists only watched services among the units that a start pulls in', () => {
     const settings = [
@@ -112,11 +115,14 @@ it.each<[label: string, setup: Setup, isHazard: boolean]>([
   ['one of two instances', {}, false],
   ['one of two voters', { services: { app: { quorum: {} } } }, true],
   ['one of three voters', { services: { app: { quorum: {} } }, nodes: 3 }, false],
-])('decides whether a restart of %s with a changed file is a hazard', (_, setup, isHazard) => {
-  expect(planOn(smallCluster({ ...setup, observations: [CHANGED_FILE] }), 'restart').hazards).toEqual(
-    isHazard ? [expect.stringContaining('would start with changed files')] : undefined,
-  );
-});
+])(
+  'a restart with a changed file is a hazard only without a spare instance or vote: %s',
+  (_, setup, isHazard) => {
+    expect(planOn(smallCluster({ ...setup, observations: [CHANGED_FILE] }), 'restart').hazards).toEqual(
+      isHazard ? [expect.stringContaining('would start with changed files')] : undefined,
+    );
+  },
+);
 
 describe('a reboot', () => {
   const planReboot = (setup: Setup): Plan =>
@@ -174,9 +180,12 @@ describe('a reboot', () => {
     [{ ...FAILED, unitFile: 'enabled-runtime' }, ['start app.service reboot']],
     [{ ...STOPPED, unitFile: 'disabled' }, []],
     [{ ...STOPPED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] }, []],
-  ])('lists a unit that is down with %j as %j', (facts, expected) => {
-    expect(changeLabels(planRebootWithUnit(facts)).slice(1)).toEqual(expected);
-  });
+  ])(
+    'plans a start for a unit that is down only if it starts at boot (unit: %j, changes: %j)',
+    (facts, expected) => {
+      expect(changeLabels(planRebootWithUnit(facts)).slice(1)).toEqual(expected);
+    },
+  );
 
   it.each<[other: object, facts: Partial<UnitFacts>, isListed: boolean]>([
     [{ job: true }, {}, false],

@@ -37,7 +37,7 @@ describe('a unit whose peer is running', () => {
     ['start', { ...DISABLED, ...STOPPED }, [disabledHazard]],
     ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger] }, [disabledHazard]],
     ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger, activeTrigger] }, []],
-  ])('a %s in the state %j has the hazards %j', (verb, facts, expected) => {
+  ])("has a hazard if the action may conflict with a cluster manager (verb: %s, unit: %j, hazards: %j)", (verb, facts, expected) => {
     expect(hazardsOf({ units: { 'app@node01': facts } }, verb)).toEqual(expected);
   });
 });
@@ -71,7 +71,7 @@ it.each<[name: string, others: string[], units: Setup['units'], manager: string 
   ['app', ['pacemaker'], {}, undefined],
   ['keepalived', ['app'], {}, undefined],
   ['keepalived', ['app'], { 'app@node01': DISABLED }, 'Keepalived'],
-])('a restart of %s on a node that also runs %j (%j) warns about the cluster manager: %s', (name, others, units, manager) => {
+])("a restart of %s warns only if a cluster manager would move services (others: %j, units: %j, manager: %s)", (name, others, units, manager) => {
   const services = Object.fromEntries([name, ...others].map((one) => [one, {}]));
   expect(hazardsOf({ services, units }, 'restart', `${name}@node01`)).toEqual(
     manager ? [`${manager} stops or moves what it runs on node01`] : [],

@@ -35,7 +35,7 @@ it.each([
   [{ isSuspended: true }, 'CONT'],
   [{ isSuspended: true, isFrozen: true }, 'thaw'],
 ] as const)(
-  'resumes a unit with %j using %s, and stops it with an ordinary systemctl stop',
+  'for a unit with %j, the thaw command uses %s, and the stop command is a plain systemctl stop',
   (facts, commandPart) => {
     const cluster = withUnits(smallCluster(), 'node01', () => facts);
     expect(lastCommandOf(planOn(cluster, 'thaw'))).toContain(commandPart);

@@ -37,7 +37,7 @@ describe('a confirmed action', () => {
     ['its last peer has failed and another hazard was already accepted', 'restart', rebootsOnFailure, { ...rebootsOnFailure, ...peerFailed }, 'it would stop the last working instance of app now'],
     ['a condition has failed', 'restart', withUnmetCondition(), withUnmetCondition('app.service'), 'ConditionPathExists=/a'],
     ['a second condition has failed', 'restart', withUnmetCondition('app.service'), withUnmetCondition('app.service', 'web.service'), 'web'],
-  ])('is refused if %s, but not after the reverse change', (_, verb, before, after, objection) => {
+  ])("is refused if its plan became riskier because %s, but not if its plan became safer", (_, verb, before, after, objection) => {
     const saferPlan = planOn(smallCluster(before), verb);
 const riskierPlan = planOn(smallCluster(after), verb);
     expect(objectionsSinceConfirmation(saferPlan, riskierPlan, 0)).toEqual([expect.stringContaining(objection)]);
@@ -97,7 +97,7 @@ describe('an action of another console', () => {
     ['restart', 'restart', 'app@node01', { phase: 'done' }, 'ignored'],
     ['restart', 'restart', 'app@node02', { from: undefined }, 'ignored'],
   ])(
-    'during a local %s, a concurrent %s of %s with %j is %s',
+    'affects a local %s only if they conflict (other action: %s of %s with %j, result: %s)',
     (localVerb, verb, target, fields, expected) => {
       const [confirmed, current] = plansBeforeAndDuring(
         THREE_STATELESS_NODES,
@@ -129,7 +129,7 @@ describe('an action of another console', () => {
     ]);
   });
 
-  it('refuses an action on the same node, even if a higher risk was accepted', () => {
+  it('blocks a confirmed restart of the same instance, even if the operator accepted a higher risk', () => {
     expect(
       objectionsSinceConfirmation(
         ...plansBeforeAndDuring({ nodes: 1 }, 'restart', 'restart', 'app@node01'),

@@ -8,7 +8,7 @@ it.each([
   [['Orders', 'Search'], false],
   [['Orders', 'Login'], true],
 ])(
-  'after the loss of orders and search was confirmed, losing %j is a higher risk: %s',
+  'a risk exceeds the confirmed loss of Orders and Search only if it adds a capability (lost: %j, exceeds: %s)',
   (titles, isHigher) => {
     expect(
       isHigherRisk({ kind: 'capability', titles }, { kind: 'capability', titles: ['Orders', 'Search'] }),

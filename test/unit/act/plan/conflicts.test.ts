@@ -11,7 +11,7 @@ it.each<[label: string, nodes: number, targets: string[], otherOperator: string 
   ['itself and its peer', 2, ['app@node01', 'app@node02'], undefined, ['node01', 'node02'], undefined],
   ['another service', 2, ['web@node01'], undefined, [], undefined],
   ['its only peer by another console', 2, ['app@node02'], 'alice', [], 'app'],
-])('decides whether a restart waits for the recovery after a restart of %s', (_, nodes, targets, otherOperator, awaitedNodes, typedName) => {
+])("a restart waits only for this console's restarts of the same instance or its last peer (earlier restart: %s)", (_, nodes, targets, otherOperator, awaitedNodes, typedName) => {
   const cluster = smallCluster({ services: { app: {}, web: {} }, nodes });
   const running = targets.map((target) =>
     runningAction(planOn(cluster, 'restart', target), { phase: 'watching', hasReturned: true, from: otherOperator }),

@@ -31,7 +31,7 @@ it.each<[label: string, change: Partial<RolloutPlan>, isCovered: boolean, isReve
   ['a risk', withSecondStep({ risk: { kind: 'quorum' } }), false, true],
   ['a side effect', withSecondStep({ effects: ['a container stops'] }), false, true],
 ])(
-  'decides whether a confirmation remains valid for a plan with %s, and in reverse',
+  'a confirmation stays valid only if the plan keeps its steps and gains no risk (the plans differ by: %s)',
   (_, change, isCovered, isReverseCovered) => {
     const changedPlan = { ...CONFIRMED_PLAN, ...change };
     expect(coversPlan(CONFIRMED_PLAN, changedPlan)).toBe(isCovered);

@@ -57,7 +57,7 @@ it.each<[State, string]>([
   ['an idle job', ''],
   ['a running job', 'stop kill'],
   ['a failed job', 'reset-failed'],
-])('a unit that is %s is offered "%s"', (state, offeredVerbs) => {
+])('for a unit that is %s, the offered actions are "%s"', (state, offeredVerbs) => {
   expect(VERBS.filter((verb) => isOffered(verb, makeUnit('web', STATES[state]))).join(' ')).toBe(
     offeredVerbs,
   );

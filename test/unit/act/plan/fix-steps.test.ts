@@ -22,7 +22,7 @@ it.each<[label: string, setup: Setup, expectedOffer: unknown, unfixedTargets: st
   ['the only step has a hazard', { settings, units: { 'app@node01': FAILED } }, needsDecision('the node reboots'), ['app@node01']],
   ['one of two steps has a hazard', { settings, units: { 'app@node01': FAILED, 'web@node02': FAILED } }, true, ['app@node01']],
   ['the only step is refused', { units: { 'app@node01': { ...FAILED, unitFile: 'disabled' } } }, needsDecision('is disabled'), ['app@node01']],
-])('reports whether a fix is available, and which targets it leaves out, if %s', (_, setup, expectedOffer, unfixedTargets) => {
+])("a fix is offered only if it has a safe step, and lists the targets of unsafe steps as left out: %s", (_, setup, expectedOffer, unfixedTargets) => {
   const cluster = smallCluster({ services, ...setup });
   const fix = planRequest({ verb: 'fix', cluster, sudo: false });
   expect(hasProvedStep(cluster)).toEqual(expectedOffer);
@@ -42,7 +42,7 @@ it.each([
   ['db@node01', 'it would start a unit that is down for maintenance'],
   ['db@node02', undefined],
 ])(
-  'objects to a rerun only if it would start a dependency in maintenance (maintenance on %s)',
+  'a rerun is not proved safe if it would start a dependency in maintenance on its own node (maintenance on %s)',
   (name, why) => {
     const cluster = smallCluster({
       services: { db: {}, cache: {}, app: { wants: ['db.service', 'cache.service'] } },
@@ -58,6 +58,9 @@ it.each<[label: string, setup: Setup, expected: string[]]>([
   ['during an attempt', { units: { 'app@node01': { ...RETRYING, sub: 'start' } } }, ['restart app@node01']],
   ['in maintenance', { units: { 'app@node01': RETRYING }, observations: [maintenanceOf('app@node01')] }, []],
   ['under Pacemaker', { units: { 'app@node01': { ...RETRYING, manager: 'Pacemaker' } } }, []],
-])('decides whether to rerun a unit in a restart loop %s', (_, setup, expected) => {
-  expect(fixActions(smallCluster(setup)).map(actionName)).toEqual(expected);
-});
+])(
+  'the fix restarts a unit in a restart loop unless it is in maintenance or managed by Pacemaker: %s',
+  (_, setup, expected) => {
+    expect(fixActions(smallCluster(setup)).map(actionName)).toEqual(expected);
+  },
+);

@@ -30,7 +30,7 @@ it.each<[(string | undefined)[], boolean | undefined]>([
   [[undefined, 'leader', 'follower'], false],
   [[undefined, undefined, 'down'], false],
   [[undefined, 'leader', 'down', 'down', 'down'], false],
-])('in a group with the roles %j, the first member holds a vote: %s', (roles, expected) => {
+])("derives from the reported roles whether the first member holds a vote (roles: %j, holds a vote: %s)", (roles, expected) => {
   const cluster = smallCluster(groupWithRoles(...roles));
   expect(cluster.topology.services.map((service) => holdsVote(cluster, service, 'node01'))).toEqual([expected]);
 });

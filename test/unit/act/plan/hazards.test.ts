@@ -25,7 +25,7 @@ describe('the hazard of losing writes', () => {
     ['stop', 'healthy primary, healthy replica, stopped replica', []],
     ['kill', 'healthy primary, stopped replica, stopped replica', []],
     ['kill', 'healthy replica, healthy primary, stale replica', []],
-  ])('a %s of the first member of [%s] has the hazards %j', (verb, state, expected) => {
+  ])("applies only to killing a primary with running replicas, or stopping one with a stale replica (%s, [%s]: %j)", (verb, state, expected) => {
     expect(planOn(clusterWithMembers('failover', state), verb).hazards ?? []).toEqual(containing(...expected));
   });
 
@@ -37,7 +37,7 @@ describe('the hazard of losing writes', () => {
     ['has no role, and no replica', MANUAL_FAILOVER, [undefined, 'leader'], []],
     ['has lost its primary', MANUAL_FAILOVER, ['candidate', 'down'], ['may hold the only copy']],
     ['waits for an election', AUTO_FAILOVER, ['candidate', 'follower'], []],
-  ])('is assessed for a member that %s', (_, app, roles, expected) => {
+  ])("applies to a stop only if the member may be the primary or hold the only copy: a member that %s", (_, app, roles, expected) => {
     const setup = { services: { app }, nodes: roles.length, responses: reportingRoles(...roles) };
     expect(hazardsOf(setup, 'stop')).toEqual(containing(...expected));
   });
@@ -53,17 +53,20 @@ it.each<[label: string, app: object, down: string[], isHazard: boolean]>([
   ['a database whose store has lost one member', AUTO_FAILOVER, ['store@node03'], false],
   ['a database without a primary', AUTO_FAILOVER, ['store@node02', 'store@node03', 'app@node01'], false],
   ['a group with its own majority', { ...WITH_ROLES, quorum: {} }, ['store@node02', 'store@node03'], false],
-])('decides whether stopping a replica of %s may cost the leader lock', (_, app, down, isHazard) => {
-  const cluster = smallCluster({
-    services: { store: { ...WITH_ROLES, quorum: {} }, dns: {}, app: { ...app, needs: ['store', 'dns'] } },
-    nodes: 3,
-    units: Object.fromEntries(down.map((id) => [id, FAILED])),
-    responses: refuseConnections(...down),
-  });
-  expect(planOn(cluster, 'stop', 'app@node02').hazards).toEqual(
-    isHazard ? containing('app runs without store') : undefined,
-  );
-});
+])(
+  'stopping a replica is a hazard only while its primary runs without the consensus store: %s',
+  (_, app, down, isHazard) => {
+    const cluster = smallCluster({
+      services: { store: { ...WITH_ROLES, quorum: {} }, dns: {}, app: { ...app, needs: ['store', 'dns'] } },
+      nodes: 3,
+      units: Object.fromEntries(down.map((id) => [id, FAILED])),
+      responses: refuseConnections(...down),
+    });
+    expect(planOn(cluster, 'stop', 'app@node02').hazards).toEqual(
+      isHazard ? containing('app runs without store') : undefined,
+    );
+  },
+);
 
 describe('a restart with a changed file', () => {
   const unitFiles = (unit: string, isNewer?: true) => ({

@@ -88,7 +88,7 @@ describe('the last working instance', () => {
     });
   });
 
-  it('is a risk to interrupt even if its loss only degrades the service for users', () => {
+  it('has the risk last-instance for a restart or stop, even if users would only see a degraded service', () => {
     expect(planOnNode01('restart', 'cache', worldWith({}))).toMatchObject({
       risk: { kind: 'last-instance' },
     });

@@ -71,7 +71,7 @@ describe('the plan of a restart', () => {
     });
   });
 
-  it('counts no vote for a learner, neither lost nor regained', () => {
+  it('forecasts no change in votes when the restarted member is a learner', () => {
     const world = createWorld(inventoryOf(5), NOW - 6000, 3);
     world.setLearners('node04', 'node05');
     const down = ['chainfire@node03', 'chainfire@node05'] as const;
@@ -395,8 +395,8 @@ describe('the plan of a restart', () => {
   });
 });
 
-describe('the expected duration', () => {
-  it('is at least the longest start time and at most the sum of all', () => {
+describe('the expected start-up time of several units', () => {
+  it('lies between the longest start time of one unit and the sum of all start times', () => {
     const allUnits = topology.services.map((service) => service.unit);
     fc.assert(
       fc.property(fc.subarray(allUnits, { minLength: 1 }), (units) => {

@@ -96,7 +96,7 @@ test('restarting two peers in one batch requires a typed name', () => {
   expect([typedNameForBatch(1), typedNameForBatch(2)]).toEqual([undefined, 'db']);
 });
 
-test('a probable quorum changes no verdict, but makes the fix start the failed peers together', () => {
+test('a suspected quorum does not change the verdict of a service, but makes the fix start its failed peers in parallel', () => {
   const cluster = clusterOf(3, { dead: ['db@node02', 'db@node03', 'web@node02', 'web@node03'] });
   expect(cluster.services.get('db')?.verdict).toBe(cluster.services.get('web')?.verdict);
   const { steps } = fixPlan(cluster);

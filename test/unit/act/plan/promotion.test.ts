@@ -388,7 +388,7 @@ describe('the start of a member', () => {
     );
   });
 
-  it('guesses that the member that stopped last was the primary, but the fix does not start it', () => {
+  it('warns that the member that stopped last may be the primary if roles are unknown, and is left out of the fix', () => {
     const world = worldAfter('noRoles', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED);
     expect(planOnDb(world, 'node01').hazards).toEqual([
       expect.stringContaining('(a guess: node03, which stopped last)'),

@@ -27,7 +27,7 @@ it.each<[verb: Verb, name: string, facts: Partial<UnitFacts>, refusal: string | 
   ['restart', 'web', { ...STOPPED, job: 7 }, undefined],
   ['restart', 'app', { active: 'activating', sub: 'start', job: 7 }, undefined],
   ['restart', 'app', { ...FAILED, ...STOPPED, restarts: 3, job: 7 }, undefined],
-])('a %s of app while %s has %j is refused with: %s', (verb, name, facts, refusal) => {
+])("a %s is refused only if a unit state prevents it (unit: %s, state: %j, refusal: %s)", (verb, name, facts, refusal) => {
   const services = { db: {}, app: { requires: ['db.service'] }, web: { requires: ['app.service'] } };
   const cluster = smallCluster({ services, units: { [`${name}@node01`]: facts } });
   expect(planOn(cluster, verb).refusals).toEqual(refusalsContaining(refusal));
@@ -61,19 +61,25 @@ describe('a node without a systemd snapshot', () => {
     ['stop', 'app@node01', NO_DATA],
     ['bring-up', 'node01', NO_DATA],
     ['daemon-reload', 'app@node01', NO_DATA],
-  ])('a %s of %s has the refusals %j', (verb, target, refusals) => {
-    expect(planOn(clusterWithoutSnapshots(), verb, target).refusals).toEqual(refusals);
-  });
+  ])(
+    'allows only the restart of a single service (action: %s of %s, refusals: %j)',
+    (verb, target, refusals) => {
+      expect(planOn(clusterWithoutSnapshots(), verb, target).refusals).toEqual(refusals);
+    },
+  );
 
-  it.each([REBOOT, FLUSH_COMMAND])('refuses $name, whose result could not be verified', (customCommand) => {
-    expect(planOn(clusterWithoutSnapshots(), 'run', 'node01', { customCommand }).refusals).toEqual(NO_DATA);
-  });
+  it.each([REBOOT, FLUSH_COMMAND])(
+    'refuses the custom command $name, because its result could not be verified',
+    (customCommand) => {
+      expect(planOn(clusterWithoutSnapshots(), 'run', 'node01', { customCommand }).refusals).toEqual(NO_DATA);
+    },
+  );
 
   it.each([
     ['no-systemd', undefined, 'no data from systemd on node01'],
     ['timeout', 'no ssh to node01', 'no ssh to node01'],
   ] as const)(
-    'can be brought up after the failure %s only if ssh works',
+    'allows a bring-up only if ssh itself works (connection failure: %s)',
     (kind, bringUpRefusal, restartRefusal) => {
       const connection: SshState = {
         state: 'failed',

@@ -12,18 +12,21 @@ it.each<[name: string, facts: Partial<UnitFacts>, typedName: string | undefined]
   ['app@node02', STOPPING, 'app'],
   ['app@node02', { active: 'activating', sub: 'start' }, 'app'],
   ['web@node02', STOPPING, undefined],
-])('restarting a voter while %s is in the state %j requires the typed name: %s', (name, facts, typedName) => {
-  const services = { app: { ...WITH_ROLES, quorum: {} }, web: {} };
-  expect(
-    planOn(smallCluster({ services, nodes: 3, units: { [name]: facts } }), 'restart').confirmationText,
-  ).toBe(typedName);
-});
+])(
+  'restarting a voter requires a typed name while another voter stops or starts (unit: %s, state: %j, name: %s)',
+  (name, facts, typedName) => {
+    const services = { app: { ...WITH_ROLES, quorum: {} }, web: {} };
+    expect(
+      planOn(smallCluster({ services, nodes: 3, units: { [name]: facts } }), 'restart').confirmationText,
+    ).toBe(typedName);
+  },
+);
 
 it.each([
   [3, 'node03 may not vote while unhealthy'],
   [5, undefined],
 ])(
-  'in a group of %i, a follower whose peer port times out adds this uncertainty to the forecast: %s',
+  'a follower whose peer port times out makes the forecast uncertain only if its vote is needed (%i members: %s)',
   (nodes, uncertainty) => {
     const cluster = smallCluster({
       services: {
@@ -69,7 +72,7 @@ it.each([
   [false, 'last-instance'],
   [true, undefined],
 ])(
-  'restarting the only instance while it is degraded (rejects requests: %s) has the risk %s',
+  'restarting a degraded sole instance is a risk unless it already rejects clients (rejects: %s, risk: %s)',
   (rejectsClients, kind) => {
     const fields = [
       {

@@ -28,11 +28,14 @@ it.each<[confirmed: Risk, risk: Risk, isCovered: boolean]>([
   [{ kind: 'split' }, { kind: 'hazard' }, true],
   [{ kind: 'quorum' }, { kind: 'quorum' }, true],
   [{ kind: 'quorum' }, { kind: 'capability', titles: ['Orders'] }, true],
-])('the confirmation of %j covers %j: %s', (confirmed, risk, isCovered) => {
-  expect(isHigherRisk(risk, confirmed)).toBe(!isCovered);
-});
+])(
+  'a confirmation covers only the same or a lower risk (confirmed: %j, current: %j, covered: %s)',
+  (confirmed, risk, isCovered) => {
+    expect(isHigherRisk(risk, confirmed)).toBe(!isCovered);
+  },
+);
 
-it('finds the highest risk in any order', () => {
+it('highestOfRisks returns the most severe risk, regardless of the order of the list', () => {
   const risks = [{ kind: 'hazard' }, undefined, { kind: 'quorum' }] as const;
   expect([highestOfRisks(risks), highestOfRisks(risks.toReversed())]).toEqual([
     { kind: 'quorum' },

@@ -47,7 +47,7 @@ describe('an action on the first member of a group', () => {
     ['reload', 'quorum', 'healthy, healthy, stopped', 'unproved: its new configuration may not work, and the quorum'],
     ['daemon-reload', 'single', 'healthy', 'safe: no process starts or stops'],
     ['reset-failed', 'single', 'failed', 'safe: no process starts or stops'],
-  ])('a %s in a %s group of [%s] is assessed as "%s"', (verb, kind, state, expected) => {
+  ])("is assessed for safety from the states of the members (%s in a %s group of [%s]: \"%s\")", (verb, kind, state, expected) => {
     const plan = planOn(clusterWithMembers(kind, state), verb);
     expect(safetyLabels(plan)[0]).toContain(expected);
     if (expected.startsWith('unproved')) expect(plan.confirmationText).toBe('app');
@@ -86,7 +86,7 @@ describe('a unit that is not watched', () => {
     ['restart', 'Wants', settingsOf('a.target', {}, INACTIVE), true],
     ['reload', 'PropagatesReloadTo', settingsOf('a.service'), false],
   ])(
-    'is safe or unproved depending on its type when a %s propagates to it through %s (case %#)',
+    'makes a %s that reaches it through %s a risk, unless it is a socket, a target, or a start that leaves nothing active (case %#)',
     (verb, setting, other, isSafe) => {
       const plan = planWithRelatedUnit(verb, setting, other);
       expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
@@ -130,7 +130,7 @@ describe('a unit that is not watched', () => {
 });
 
 describe('the restart of a watched service', () => {
-  it('is refused if it loses its peer after the operator has accepted an unrelated hazard', () => {
+  it('is refused if its only peer enters maintenance after a confirmation that accepted an unrelated hazard', () => {
     const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
     const confirmed = planOn(smallCluster({ settings }), 'restart');
     const current = planOn(smallCluster({ settings, observations: [maintenanceOf('node02')] }), 'restart');
@@ -211,7 +211,7 @@ describe('the restart of a watched service', () => {
       { observations: [{ kind: 'conditions', node: 'node01', asked: ['app.service'], unmet }] },
       'unproved: it would not start again',
     ],
-  ])('states why it is safe or unproved if %s', (_, setup, expected) => {
+  ])('gives the reason why it is or is not proved safe when %s', (_, setup, expected) => {
     expect(safetyLabels(planOn(smallCluster(setup), 'restart'))).toEqual([expect.stringContaining(expected)]);
   });
 });
@@ -248,7 +248,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
   });
 
-  it('does not wait for a repair that no step needs', () => {
+  it('continues while that member is still faulty if the next step is safe without it', () => {
     const cluster = clusterWithMembers('stateless', 'healthy, failing, healthy');
     expect(unrepairedObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
   });
@@ -324,7 +324,7 @@ it.each([
   ['active', 10_000, undefined],
   ['inactive', 86_400_000, undefined],
 ])(
-  'reset-failed on a job with an %s timer and a start limit interval of %i ms requires the typed name: %s',
+  'reset-failed requires a typed name only if it lifts a long start limit for an active timer (%s, %i ms, name: %s)',
   (active, withinMs, typedName) => {
     const relations = {
       unit: 'app.service',

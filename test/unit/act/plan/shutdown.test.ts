@@ -65,7 +65,7 @@ describe('the check for running work before a reboot', () => {
     [{ jobs: undefined }, 'the running jobs of node02 could not be read'],
     [{ inhibitors: undefined }, 'the shutdown inhibitors of node02 could not be read'],
     [{ packageManagers: undefined }, 'the package locks of node02 could not be read'],
-  ])('requires a typed name for %o, and invalidates an earlier confirmation', (facts, hazard) => {
+  ])('requires a new confirmation with a typed name if the node reports %o', (facts, hazard) => {
     expect(planReboot(facts)).toMatchObject({ confirmationText: 'node02', hazards: [hazard] });
     expect(objectionsSinceConfirmation(planReboot({}), planReboot(facts), NOW)).toEqual([
       expect.stringContaining(hazard),
@@ -108,11 +108,14 @@ describe('the hosts that the console depends on', () => {
       [shutdownFacts('node02', { isConsoleHost: true }), networkFacts('node03', [], '10.0.0.2')],
       'console-host',
     ],
-  ])('derives the role of a node from an ssh connection that comes from %s', (_, observations, role) => {
-    expect(hostRoleOf(clusterWith(...observations), 'node02')).toBe(role);
-  });
+  ])(
+    'include a node only if it relays ssh or runs the console (ssh connection from %s)',
+    (_, observations, role) => {
+      expect(hostRoleOf(clusterWith(...observations), 'node02')).toBe(role);
+    },
+  );
 
-  it('recognises a node that is accessed without ssh as the console host', () => {
+  it('include a node that is accessed without ssh, as the console host', () => {
     const nodes = inventory.nodes.map((node) => ({ ...node, ssh: THIS_HOST }));
     expect(hostRoleOf(healthyWorld({ ...inventory, nodes }, NOW).cluster(), 'node02')).toBe('console-host');
   });
@@ -132,7 +135,7 @@ describe('the hosts that the console depends on', () => {
       ),
     });
 
-  it('reboots the leader, then the jump host, then the console host, and requires a typed name', () => {
+  it('are rebooted after the leader, the jump host before the console host, and require a typed name', () => {
     const { steps, confirmationText, why } = planOnAllNodes(true);
     expect(steps.map(({ plan, role }) => [plan.target.node, role, plan.hazards])).toEqual([
       ['node01', 'leader', undefined],

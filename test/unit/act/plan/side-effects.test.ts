@@ -88,7 +88,7 @@ const sideEffectTexts = ({ hazards = [], effects = [], refusals }: Plan): readon
 
 const NOT_PREDICTED = 'whose effect is not predicted';
 
-describe('the side effects of unit settings in a plan', () => {
+describe('the plan of an action', () => {
   // biome-ignore format: one case in a line
   it.each<[verb: Verb, dbSettings: string, otherUnits: ShowOutputs, sentence: string]>([
     ['restart', 'PropagatesStopTo=a.service', {}, 'hazard: a stops, and stays stopped (PropagatesStopTo=, through db)'],

@@ -21,13 +21,16 @@ const rerun = { verb: 'rerun', target: targetOf('app@node01') } as const;
 it.each<[label: string, facts: Partial<UnitFacts>, refusalCount: number]>([
   ['allows a rerun of a unit in a restart loop', { ...RETRYING, sub: 'start' }, 0],
   ['still refuses a rerun of a unit in its first start', STARTING, 1],
-])('the state projected between automatic restarts %s', (_, facts, refusalCount) => {
-  const cluster = smallCluster({ units: { 'app@node01': facts } });
-  expect(runGuard(cluster, rerun).refusals).toHaveLength(1);
-  expect(runGuard(projectBetweenRestarts(cluster, 'node01'), rerun).refusals).toHaveLength(refusalCount);
-});
+])(
+  'the guard, given the state that a unit will have between automatic restarts, %s',
+  (_, facts, refusalCount) => {
+    const cluster = smallCluster({ units: { 'app@node01': facts } });
+    expect(runGuard(cluster, rerun).refusals).toHaveLength(1);
+    expect(runGuard(projectBetweenRestarts(cluster, 'node01'), rerun).refusals).toHaveLength(refusalCount);
+  },
+);
 
-it('projects started units as healthy only on the node of the rerun', () => {
+it('projectUnitsRunning marks the given units as healthy only on the node of the action', () => {
   const cluster = smallCluster({
     services: { app: {}, db: {} },
     units: { 'app@node01': FAILED, 'db@node01': FAILED, 'db@node02': FAILED },
@@ -44,7 +47,7 @@ it.each<[label: string, setup: Setup, isRerun: boolean]>([
   ['runs', {}, false],
   ['is in maintenance', { units: { 'app@node01': RETRYING }, observations: [maintenanceOf('node01')] }, false],
   ['belongs to Pacemaker', { units: { 'app@node01': { ...RETRYING, manager: 'Pacemaker' } } }, false],
-])('decides whether a manual step becomes a rerun if its unit %s', (_, setup, isRerun) => {
+])("a manual step becomes a rerun only for a restart loop outside maintenance and Pacemaker: the unit %s", (_, setup, isRerun) => {
   const steps = plannedSteps(smallCluster({ units: { 'app@node01': FAILED } }));
   const actions = steps.map((step) => actionsFor(smallCluster(setup), { ...step, action: undefined, manualTarget: rerun.target }));
   expect(actions).toEqual([isRerun ? [rerun] : []]);

@@ -142,7 +142,7 @@ describe('a failure to read processes and sockets', () => {
   });
 });
 
-it('compares an interrupted unit with at most four healthy peers', () => {
+it('a restart plan compares the processes and sockets of its unit with at most four healthy peers', () => {
   const cluster = smallCluster({ nodes: 7, units: { 'app@node02': FAILED } });
   const comparedNodes = (verb: Verb) => [...nodesToCompare(cluster, planOn(cluster, verb).changes)];
   expect(comparedNodes('restart')).toEqual(['node03', 'node04', 'node05', 'node06']);

@@ -113,11 +113,14 @@ describe('a stop', () => {
       undefined,
     ],
     ['targets a whole node', {}, wholeNode, { kind: 'stays-down' }, node],
-  ])('that %s has the matching risk and typed name', (_name, setup, target, risk, typedName) => {
-    const planned = planVerb('stop', target, setup);
-    expect(planned.risk).toEqual(risk);
-    expect(planned.confirmationText).toBe(typedName);
-  });
+  ])(
+    'has a risk and requires a typed name only if it costs a vote, a capability or a node: it %s',
+    (_name, setup, target, risk, typedName) => {
+      const planned = planVerb('stop', target, setup);
+      expect(planned.risk).toEqual(risk);
+      expect(planned.confirmationText).toBe(typedName);
+    },
+  );
 
   it('warns when one more failure would lose the quorum', () => {
     expect(planVerb('stop', serviceTarget('chainfire')).users.join()).toMatch(/One more failure/);
@@ -259,7 +262,7 @@ describe('a restart of a node', () => {
   });
 });
 
-describe('a plan with nothing to do', () => {
+describe('an action that does not apply to the state of its target', () => {
   it.each<[label: string, verb: Verb, target: ActionTarget, units: Units, refusal: string]>([
     ['start', 'start', serviceTarget('iam'), {}, 'iam on node02 is already running'],
     [
@@ -351,7 +354,7 @@ describe('a plan with nothing to do', () => {
       {},
       'iam on node02 is one service: bring-up works on a whole node',
     ],
-  ])('refuses a %s', (_name, verb, target, units, refusal) => {
+  ])('is refused with the reason: %s', (_name, verb, target, units, refusal) => {
     expect(planVerb(verb, target, { units }).refusals).toEqual([refusal]);
   });
 
@@ -359,11 +362,14 @@ describe('a plan with nothing to do', () => {
     expect(planVerb('start', wholeNode).commands).toEqual([]);
   });
 
-  it.each<Verb>(['start', 'stop', 'reset-failed'])('refuses a %s without data from systemd', (verb) => {
-    expect(planVerb(verb, serviceTarget('iam'), { hasSnapshot: false }).refusals).toEqual([
-      'no data from systemd on node02 yet',
-    ]);
-  });
+  it.each<Verb>(['start', 'stop', 'reset-failed'])(
+    'is refused if systemd has not reported that state: %s',
+    (verb) => {
+      expect(planVerb(verb, serviceTarget('iam'), { hasSnapshot: false }).refusals).toEqual([
+        'no data from systemd on node02 yet',
+      ]);
+    },
+  );
 });
 
 describe('a systemd job that has not ended', () => {
@@ -412,16 +418,19 @@ describe('a systemd job that has not ended', () => {
     ['stop', 'start', 'waiting', STOPPED, false],
     ['stop', 'start', 'running', { active: 'activating', sub: 'start' }, false],
     ['stop', 'restart', 'running', {}, true],
-  ])('blocks or allows a %s by its type and state: %s, %s', (verb, type, state, facts, collides) => {
-    const { refusals } = planVerb(
-      verb,
-      serviceTarget('fiberlb'),
-      withSystemdJob('fiberlb.service', type, state, facts),
-    );
-    expect(refusals).toEqual(
-      collides ? [`${type} of fiberlb, job 812, ${state} on node02: wait until it ends`] : [],
-    );
-  });
+  ])(
+    'blocks a %s only if the two would conflict (job type: %s, job state: %s)',
+    (verb, type, state, facts, collides) => {
+      const { refusals } = planVerb(
+        verb,
+        serviceTarget('fiberlb'),
+        withSystemdJob('fiberlb.service', type, state, facts),
+      );
+      expect(refusals).toEqual(
+        collides ? [`${type} of fiberlb, job 812, ${state} on node02: wait until it ends`] : [],
+      );
+    },
+  );
 });
 
 describe('a running action on another node', () => {

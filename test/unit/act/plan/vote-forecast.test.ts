@@ -117,7 +117,7 @@ describe('no typed name is required', () => {
     );
   });
 
-  it('if a node has never responded, but the group reports its size or can spare another vote', () => {
+  it('to restart a member while a node has never responded, if the group reports its size or can spare another vote', () => {
     expect(
       planOnMember(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower]))),
     ).not.toHaveProperty('confirmationText');
@@ -125,7 +125,7 @@ describe('no typed name is required', () => {
     expect(planOnMember(withEmptyNode(fiveMembers))).not.toHaveProperty('confirmationText');
   });
 
-  it('if an additional node responds and runs no member', () => {
+  it('to restart one of three healthy members if a fourth node is known to run no member', () => {
     const world = withEmptyNode(groupOf(checksWithoutSize, [leader, follower, follower]));
     const units = new Map([['node09', { atMs: world.nowMs, units: [] }]]);
     expect(planOnMember({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty(
@@ -187,7 +187,7 @@ describe('a member has no vote', () => {
     });
   });
 
-  it('on a dead node, but counts towards the size that the others list', () => {
+  it('if only its peers list it, but it still counts towards the group size', () => {
     const world = groupOf(etcd.checks, [etcdMember(1, 1, 4), etcdMember(1, 0, 4), etcdMember(1, 0, 4)]);
     expect(planOnMember(world)).toMatchObject({
       ...BREAKS_QUORUM,
@@ -255,7 +255,7 @@ describe('a running member that reports no role, in a group with one healthy and
   });
 
   it.each(['node01', 'node02'])(
-    'makes a restart of %s require a typed name if the group has only a health check',
+    'makes a restart on %s require a typed name if no check of the group reports roles',
     (node) => {
       expect(
         planOnMember(withUnitRunningOnNode02(groupOf(HEALTH_CHECKS, [{}, undefined, undefined])), node),

@@ -34,7 +34,7 @@ const rolloutPlan = (
     ...overrides,
   });
 
-it('sums the durations of batches and of steps on one node, and extends the gate timeout for slow steps', () => {
+it('the expected duration and the health gate timeout of a rollout follow from the durations of its steps', () => {
   const cluster = smallCluster();
   const step = (name: string, expectedMs: number) =>
     ({
@@ -54,7 +54,7 @@ it.each<[label: string, setup: Setup, gated: boolean]>([
   ['one instance is running', { units: { 'app@node01': FAILED } }, true],
   ['all have failed', allFailed, false],
   ['all have failed, and their hazard does not depend on the order', { ...allFailed, settings: [settingsOf('app.service', { FailureAction: ['reboot'] })] }, false],
-])('decides whether restarts run one at a time if %s', (_, setup, gated) => {
+])("restarts run one at a time unless every instance has already failed: %s", (_, setup, gated) => {
   expect(rolloutPlan(setup, 'restart').gated).toBe(gated);
 });
 
@@ -70,12 +70,15 @@ it.each<[label: string, dependant: string, units: Setup['units'], stepCount: num
   ['on the same node', 'web@node01', {}, 1],
   ['on another node', 'web@node02', {}, 2],
   ['of a refused target', 'web@node01', { 'app@node01': { load: 'masked' } }, 2],
-])('decides whether a dependant %s needs a step of its own', (_, dependant, units, stepCount) => {
-  const services = { app: {}, web: { requires: ['app.service'] } };
-  expect(rolloutPlan({ services, units }, 'restart', ['app@node01', dependant]).steps).toHaveLength(
-    stepCount,
-  );
-});
+])(
+  'a dependant gets its own restart step unless another step already restarts it: a dependant %s',
+  (_, dependant, units, stepCount) => {
+    const services = { app: {}, web: { requires: ['app.service'] } };
+    expect(rolloutPlan({ services, units }, 'restart', ['app@node01', dependant]).steps).toHaveLength(
+      stepCount,
+    );
+  },
+);
 
 it('refuses a rollout with the reason for each target if no target can run', () => {
   expect(rolloutPlan({}, 'start')).toMatchObject({

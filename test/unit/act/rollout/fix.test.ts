@@ -58,12 +58,12 @@ describe('the plan of a fix', () => {
     });
   });
 
-  it('has no bring-up for a service without dependants', () => {
+  it('only reruns the failed instances, without a bring-up step, if their service has no dependants', () => {
     const fix = threeServices(TWO_WEBS_FAILED).fix();
     expect([stepLabels(fix), fix.leftOut]).toEqual([['1 rerun web@node02', '2 rerun web@node03'], []]);
   });
 
-  it('brings up a queued dependant, which the rerun may stop', () => {
+  it('adds a step to start a queued dependant, because rerunning its dependency may stop it', () => {
     const fix = threeServices({ 'db@node02': RETRYING, 'app@node02': QUEUED, 'web@node03': FAILED }).fix();
     const bringUps = fix.steps.map(({ plan }) => plan).filter(({ verb }) => verb === 'bring-up');
     expect(bringUps).toMatchObject([{ target: { node: 'node02' }, starts: ['app.service'] }]);
@@ -107,14 +107,17 @@ describe('a confirmed step of a fix', () => {
     ['not needed at present', { 'web@node03': FAILED }],
     ['not needed at present', { 'app@node02': FAILED }],
     ['web on node02 has not failed: use restart instead', { 'web@node02': STOPPED }],
-  ])('has the objection "%s" with the faults %j', (why, faults) => {
-    const { cluster, fix, poll } = threeServices(TWO_WEBS_FAILED);
-    const first = fix().steps[0]?.plan as Plan;
-    poll(faults);
-    expect(fixStepObstacle(cluster(), first)).toBe(why);
-  });
+  ])(
+    'is checked again before it runs, and gets the objection "%s" if the faults are now %j',
+    (why, faults) => {
+      const { cluster, fix, poll } = threeServices(TWO_WEBS_FAILED);
+      const first = fix().steps[0]?.plan as Plan;
+      poll(faults);
+      expect(fixStepObstacle(cluster(), first)).toBe(why);
+    },
+  );
 
-  it('names its own refusal, and not that of another step', () => {
+  it('is reported as not needed, rather than refused, if only another step lacks privileges', () => {
     const { cluster, fix, poll, observe } = threeServices(TWO_WEBS_FAILED);
     const { steps } = fix();
     poll({ 'web@node03': FAILED });
@@ -156,7 +159,7 @@ describe('a confirmed step of a fix', () => {
     ['stopped', { 'app@node02': STOPPED }, []],
     ['running', {}, []],
   ])(
-    'propagates to a previously stopped dependant only if its start is now queued: %s',
+    'is expected to restart a previously stopped dependant only if that is now queued to start: it is %s',
     (_, app, propagatesTo) => {
       const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
       const { steps } = rolloutWithProgress(fix());
@@ -179,15 +182,18 @@ describe('a confirmed step of a fix', () => {
   });
 });
 
-describe('the outage', () => {
+describe('the outage that a fix repairs', () => {
   it.each<[faults: Faults, hasEnded: boolean, recovers: boolean]>([
     [{}, true, false],
     [{ 'web@node02': FAILED }, false, false],
     [{ 'web@node02': STARTING }, false, true],
-  ])('with the faults %j has ended: %s, and is recovering: %s', (faults, hasEnded, recovers) => {
-    const cluster = threeServices(faults).cluster();
-    expect([hasOutageEnded(cluster, []), isRecovering(cluster)]).toEqual([hasEnded, recovers]);
-  });
+  ])(
+    'has ended once all units run, and is recovering while one starts (faults: %j, ended: %s, recovering: %s)',
+    (faults, hasEnded, recovers) => {
+      const cluster = threeServices(faults).cluster();
+      expect([hasOutageEnded(cluster, []), isRecovering(cluster)]).toEqual([hasEnded, recovers]);
+    },
+  );
 
   it('has not ended while the check results are outdated or the cluster verdict is down', () => {
     const cluster = threeServices().cluster();
@@ -212,13 +218,16 @@ describe('the outage', () => {
     [['db@node02', 'web@node02'], false],
     [['node02'], false],
     [['web@node02'], true],
-  ])('with steps on %j, counts as ended although app receives no requests: %s', (targets, hasEnded) => {
-    const { cluster, readLog, plan } = threeServices();
-    readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START_MS, perSecond: 5 } });
-    expect(hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps)).toBe(hasEnded);
-  });
+  ])(
+    'has not ended while a service that the steps affect receives no requests (steps: %j, ended: %s)',
+    (targets, hasEnded) => {
+      const { cluster, readLog, plan } = threeServices();
+      readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START_MS, perSecond: 5 } });
+      expect(hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps)).toBe(hasEnded);
+    },
+  );
 
-  it('has not ended while a degraded instance still has a step of the fix', () => {
+  it('has not ended while the target of a step is still degraded', () => {
     const { cluster, poll, plan } = threeServices();
     const hasEndedWithStepsOn = (...targets: string[]) =>
       hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps);

@@ -48,7 +48,7 @@ describe('a step that would break the quorum now', () => {
     role: StepRole = 'down',
   ) => withRestoredVotes(cluster.topology, plan, [{ plan: repair, role }]);
 
-  it('requires no typed name once an earlier step restores a vote, which counts only for that group', () => {
+  it('requires no typed name if an earlier step of the rollout restores a vote in its group', () => {
     const { quorum, users, confirmationText } = afterRepair(quorumBreakingStep());
     expect({ quorum, users, confirmationText }).toEqual({
       quorum: [votes(4, 3, 4), votes(4, 3, 4, IN_DB_GROUP)],
@@ -60,7 +60,7 @@ describe('a step that would break the quorum now', () => {
     ['a working member', 'app@node02', votes(3, 2, 3), 'follower'],
     ['a learner', 'app@node02', votes(3, 3, 3), 'down'],
     ['a dependency of a member', 'db@node02', votes(3, 3, 4), 'down'],
-  ])('is unchanged by an earlier restart of %s', (_, name, forecast, role) => {
+  ])('still requires a typed name if the rollout first restarts %s', (_, name, forecast, role) => {
     expect(afterRepair(quorumBreakingStep(), stepPlan(name, forecast), role)).toEqual(quorumBreakingStep());
   });
 
@@ -93,7 +93,7 @@ it.each<[label: string, first: QuorumForecast, second: QuorumForecast, interrupt
   ['restarts of which one is uncertain', votes(5, 4, 5), votes(5, 4, 5, { uncertainty: 'no check' }), true, votes(5, 4, 5, { uncertainty: 'no check' })],
   ['starts that restore the quorum', votes(1, 1, 2), votes(1, 1, 2), false, votes(1, 1, 3, { breaks: false })],
   ['starts that are too few', votes(0, 0, 1), votes(0, 0, 1), false, votes(0, 0, 2)],
-])('combines the forecasts of two %s, separately for each group', (_, first, second, interrupts, expected) => {
+])("the quorum forecast of a rollout has the lowest vote count of its steps, for each group: two %s", (_, first, second, interrupts, expected) => {
   const otherGroup = votes(5, 4, 5, IN_DB_GROUP);
   const plans = [stepPlan('app@node01', first, otherGroup), stepPlan('app@node02', second)];
   expect(worstQuorumForecasts(plans, plans, interrupts)).toStrictEqual([expected, otherGroup]);

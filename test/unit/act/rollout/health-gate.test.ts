@@ -36,7 +36,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baselineOf(world.cluster()))).toBeUndefined();
   });
 
-  it('waits for every vote that was there before, and for no others', () => {
+  it('waits only for the votes that the group had before the rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['chainfire@node02']);
@@ -141,7 +141,7 @@ describe('the gate between two batches', () => {
     );
   });
 
-  it('does not treat a step that was blocked all along as newly broken', () => {
+  it('does not wait for a boot step that was already blocked before the rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02']);
     const steps = topology.firstBoot.steps.map(({ unit }) => unit);
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 };
@@ -173,7 +173,7 @@ describe('the gate between two batches', () => {
     expect(reason).toMatch(/^waiting for novanet on node01: .+, which is a new problem$/u);
   });
 
-  it('does not treat the rest of a partly fixed cause as a new one', () => {
+  it('does not wait for the second of two failed instances after the first was repaired', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02', 'fiberlb@node03']);
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['fiberlb@node03']);
@@ -237,15 +237,15 @@ describe('the gate, while every check passes,', () => {
   });
 });
 
-describe('the baseline after a batch', () => {
-  it('keeps the votes, the quorum and the healthy instances from before', () => {
+describe('the health that the gate expects after a batch', () => {
+  it('still includes the votes, quorum and healthy instances that were lost during the batch', () => {
     const { cluster, poll } = threeServices();
     const before = baselineOf(cluster());
     poll({ 'db@node02': FAILED, 'db@node03': FAILED });
     expect(baselineOf(cluster(), before)).toEqual(before);
   });
 
-  it('expects no vote from the repair of another service', () => {
+  it('does not include the vote of a failed member if the batch repaired another service on its node', () => {
     const { cluster } = threeServices({ 'db@node02': FAILED, 'db@node03': FAILED });
     const { quorums } = baselineOf(cluster(), baselineOf(cluster()), [targetOf('web@node02')]);
     expect([...quorums]).toEqual([['db', { voters: new Set(['node01']), held: false }]]);

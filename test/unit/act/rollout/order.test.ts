@@ -18,7 +18,7 @@ it.each<[StepRole[], string]>([
   [['down', 'plain'], 'what is already down first'],
   [['follower', 'leader'], 'the leader last'],
   [['plain', 'leader', 'leader'], 'leaders last'],
-])('explains the order of %j as "%s"', (roles, summary) => {
+])('the order of rollout steps with the roles %j is explained as "%s"', (roles, summary) => {
   expect(orderSummary(roles)).toBe(summary);
 });
 
@@ -31,7 +31,7 @@ it.each<[name: string, fields: object, roles: string[], role: StepRole]>([
   ['app@node09', {}, ['leader', 'follower'], 'plain'],
   ['unknown@node01', {}, ['leader', 'follower'], 'plain'],
 ])(
-  '%s, in a service with %j whose members report %j, has the rollout role %s',
+  'the role of the rollout target %s follows from its service (%j) and the reported roles (%j): %s',
   (name, fields, roles, role) => {
     const services = { app: { ...WITH_ROLES, ...fields }, web: {} };
     const cluster = smallCluster({ services, nodes: roles.length, responses: reportingRoles(...roles) });
@@ -48,7 +48,7 @@ it.each([
   ['running voters in turn', 'running@node01 running@node02', 'running@node01 | running@node02'],
   ['replicas in turn', 'db@node01 db@node02', 'db@node01 | db@node02'],
   ['independent instances in turn', 'web@node01 web@node02', 'web@node01 | web@node02'],
-])('a fix runs %s', (_, steps, expected) => {
+])("a fix orders its steps into stages that run %s", (_, steps, expected) => {
   const names = steps.split(' ');
   const cluster = smallCluster({
     services: { voter: { quorum: {} }, running: { quorum: {} }, db: { quorum: { votes: 1 }, replication: 'async' }, web: {} },

@@ -68,7 +68,7 @@ describe('the order of a rollout', () => {
     expect(rolloutPlan(world, instancesOf(world, 'chainfire'))).toMatchObject({ gated: true });
   });
 
-  it('is sequential if one member restores the quorum and parallel restarts would break that of a dependant', () => {
+  it('is sequential for failed members if one restart restores the quorum and parallel restarts would break another quorum', () => {
     const { world, down } = withoutChainfire(3);
     const plan = rolloutPlan(world, down);
     expect(plan).toMatchObject({ gated: true });
@@ -100,7 +100,7 @@ describe('the order of a rollout', () => {
     expect(confirmationLines).toContain('two leaders: these votes are not from one cluster');
   });
 
-  it('follows the request when any order would do', () => {
+  it('keeps the requested order for healthy instances without a quorum', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, ['fiberlb@node03', 'fiberlb@node01']);
     expect(nodeOrder(plan)).toEqual(['node03', 'node01']);
@@ -126,7 +126,7 @@ describe('the impact of a rollout', () => {
     expect(plan).not.toHaveProperty('confirmationText');
   });
 
-  it('counts all members of a batch as away at once', () => {
+  it('counts all members of a batch as unavailable at the same time', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { batch: 2 });
     expect(plan.quorum[0]).toMatchObject({ during: 1, breaks: true });
@@ -208,7 +208,7 @@ describe('the impact of a rollout', () => {
     expect(startPlan.quorum[0]).toMatchObject({ now: 1, after: 3, breaks: false });
   });
 
-  it('leaves all votes in place after a rolling restart, whatever the batch size', () => {
+  it('forecasts that all votes are back after a rolling restart, whatever the batch size', () => {
     const world = healthyWorld(inventoryOf(5), NOW);
     for (const batch of [1, 2]) {
       const [chainfire] = rolloutPlan(world, instancesOf(world, 'chainfire'), { batch }).quorum;
@@ -256,7 +256,7 @@ describe('the refusal of a rollout', () => {
     ).toEqual([]);
   });
 
-  it('applies if there are no targets, or more than the maximum', () => {
+  it('says that there are no targets, or more than the maximum', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     expect(rolloutPlan(world, []).refusals).toEqual(['no targets']);
     const targets = Array.from(
@@ -277,7 +277,7 @@ describe('a rollout leaves out', () => {
     ]);
   });
 
-  it('a refused target if its steps do not wait for each other', () => {
+  it('a refused target and runs the others, if there is no health gate between the steps', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.setConnection(NOW, 'node03', { state: 'none' });
     world.snapshotUnits(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });

@@ -28,15 +28,18 @@ it.each<[label: string, unprovedBefore: string[], target: string, unprovedAfter:
   ['was neither current nor restarted', ['node02'], 'app@node03', ['node02'], false],
   ['only shares its node with the target', ['node02'], 'dump@node02', ['node02'], false],
   ['belongs to a group that never shows its progress', BOTH_REPLICAS, 'app@node02', BOTH_REPLICAS, false],
-])('decides whether to wait for a replica that %s', (_, unprovedBefore, target, unprovedAfter, waits) => {
-  const cluster = clusterWithUnprovedReplicas(unprovedAfter);
-  const baseline = baselineOf(cluster, baselineOf(clusterWithUnprovedReplicas(unprovedBefore)), [
-    targetOf(target),
-  ]);
-  expect(whyGateIsClosed(baseline, cluster, 0, new Set(), [])).toBe(
-    waits ? 'waiting for app on node02 to catch up with its leader' : undefined,
-  );
-});
+])(
+  'the health gate waits only for replicas that are expected to catch up: a replica that %s',
+  (_, unprovedBefore, target, unprovedAfter, waits) => {
+    const cluster = clusterWithUnprovedReplicas(unprovedAfter);
+    const baseline = baselineOf(cluster, baselineOf(clusterWithUnprovedReplicas(unprovedBefore)), [
+      targetOf(target),
+    ]);
+    expect(whyGateIsClosed(baseline, cluster, 0, new Set(), [])).toBe(
+      waits ? 'waiting for app on node02 to catch up with its leader' : undefined,
+    );
+  },
+);
 
 it('does not wait for a replica that has become the primary', () => {
   const promoted = clusterWithMembers('failover', 'healthy replica, healthy primary, healthy replica');

@@ -153,7 +153,7 @@ describe('a rolling restart', () => {
 });
 
 describe('a rollout with one target', () => {
-  it('has the id of its action, and neither a gate nor audit records of its own', async () => {
+  it('runs as a plain action, without a health gate or rollout audit records', async () => {
     const cluster = simulateRollouts({ nodes: 3 });
     const target = { kind: 'instance', service: 'chainfire', node: 'node02' } as const;
     const result = await cluster.rollouts.execute(cluster.plan(1, { targets: [target] }));
@@ -256,7 +256,7 @@ describe('a running rollout', () => {
     expect(cluster.restarted).toEqual(['node02']);
   });
 
-  it('ends when the console closes during a pause, and ignores a pause in its last step', async () => {
+  it('is stopped if the console closes during a pause, but completes if the pause is requested in its last step', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       onRestart: () => cluster.rollouts.steer(rolloutId(), 'pause'),

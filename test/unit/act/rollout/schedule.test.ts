@@ -121,7 +121,7 @@ const startRestart = (targets = WEB_INSTANCES, batch = 1) => {
 };
 
 describe('a fix', () => {
-  it('starts a step that stops no unit without waiting for a poll, and ends when nothing is down', async () => {
+  it('runs steps that stop no unit back to back, and ends once a poll shows that nothing is down', async () => {
     const fix = await startFix(TWO_FAILED);
     expect(fix.running()).toEqual(['web@node02']);
     await fix.end('web@node02');
@@ -160,13 +160,16 @@ describe('a fix', () => {
       'failed',
       /^stopped: stopped after a failure/u,
     ],
-  ])('%s', async (_, faults, outcome, status) => {
-    const fix = await startFix(faults);
-    await fix.end(fix.running()[0] ?? '', outcome);
-    expect(fix.status()).toMatch(status);
-  });
+  ])(
+    'survives an unsuccessful step only if that step failed without stopping a unit: it %s',
+    async (_, faults, outcome, status) => {
+      const fix = await startFix(faults);
+      await fix.end(fix.running()[0] ?? '', outcome);
+      expect(fix.status()).toMatch(status);
+    },
+  );
 
-  it('skips a step that is not needed, and treats the return of its fault as a new problem', async () => {
+  it('reports a new problem if an instance fails again after its step was skipped as not needed', async () => {
     const world = threeServices(TWO_FAILED);
     const plan = world.fix();
     world.poll(ONE_FAILED);
@@ -251,7 +254,7 @@ describe('a rolling restart', () => {
     expect(rollout.status()).toMatch(/^stopped: stopped after 2 min/u);
   });
 
-  it('stops after a failure even if the failed step stopped nothing', async () => {
+  it('ends at a failed step, even if that step stopped no running unit', async () => {
     const world = threeServices(ONE_FAILED);
     const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES));
     await rollout.end('web@node03', 'failed');
@@ -285,14 +288,17 @@ describe('a rollout without gates', () => {
     ['succeeded', ['web@node01', 'web@node02']],
     ['failed', ['web@node02']],
     ['cancelled', []],
-  ])('after a step on node01 ends as %s, continues with %j', async (outcome, next) => {
-    const rollout = await startStop();
-    await rollout.end('app@node01', outcome);
-    await rollout.end('app@node02');
-    expect(rollout.running()).toEqual(next);
-    for (const target of next) await rollout.end(target);
-    expect(rollout.status()).toMatch(outcome === 'succeeded' ? /^done: 4 of 4/u : /^stopped/u);
-  });
+  ])(
+    'skips the node after a failed step, and all nodes after a cancelled one (step on node01: %s, next: %j)',
+    async (outcome, next) => {
+      const rollout = await startStop();
+      await rollout.end('app@node01', outcome);
+      await rollout.end('app@node02');
+      expect(rollout.running()).toEqual(next);
+      for (const target of next) await rollout.end(target);
+      expect(rollout.status()).toMatch(outcome === 'succeeded' ? /^done: 4 of 4/u : /^stopped/u);
+    },
+  );
 });
 
 describe('a confirmed plan', () => {

@@ -39,7 +39,7 @@ describe('the name of a rollout', () => {
     );
   });
 
-  it('counts the targets only if some but not all are left out', () => {
+  it('says "2 of 3 targets" only if some but not all targets are left out', () => {
     expect(rolloutTitle(restartPlan)).toBe('Restart the marked');
     expect(rolloutTitle({ ...restartPlan, steps: [] })).toBe('Restart the marked');
     const resetPlan = threeServices(TWO_FAILED).plan('reset-failed', ['node01', 'node02', 'node03']);
@@ -119,7 +119,7 @@ describe('the summary of a rollout', () => {
     ).toHaveLength(4);
   });
 
-  it('lists skipped and omitted steps with reasons for a fix, but no omitted targets for a restart', () => {
+  it('explains why steps were skipped or left out for a fix, but does not list left-out targets for a restart', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
     const rollout = rolloutWithProgress({ ...fix(), leftOut }, 'succeeded');

@@ -17,17 +17,20 @@ it.each([
   [3, true, true],
   [3, false, false],
   [0, true, false],
-])('a rollout with %i timer jobs (gated: %s) waits for each job to end: %s', async (count, gated, awaits) => {
-  const awaitsEndByStep: boolean[] = [];
-  const cluster = simulateRollouts({
-    nodes: 3,
-    onRestart: (_, request) => awaitsEndByStep.push(request?.awaitsJobEnd !== undefined),
-  });
-  await cluster.rollouts.execute({ ...withJobs(cluster.plan(), count), gated });
-  expect(awaitsEndByStep).toEqual([awaits, awaits, awaits]);
-});
+])(
+  'a rollout waits for its timer jobs to end only if it has health gates (jobs: %i, gated: %s, waits: %s)',
+  async (count, gated, awaits) => {
+    const awaitsEndByStep: boolean[] = [];
+    const cluster = simulateRollouts({
+      nodes: 3,
+      onRestart: (_, request) => awaitsEndByStep.push(request?.awaitsJobEnd !== undefined),
+    });
+    await cluster.rollouts.execute({ ...withJobs(cluster.plan(), count), gated });
+    expect(awaitsEndByStep).toEqual([awaits, awaits, awaits]);
+  },
+);
 
-it('stops watching a job after an abort, but not after a pause', async () => {
+it('a rollout stops waiting for a timer job when it is aborted, but not when it is paused', async () => {
   const abortFlags: unknown[] = [];
   const cluster = simulateRollouts({
     nodes: 3,
@@ -48,7 +51,7 @@ it.each([
   [3, 'chainfire', 1],
   [2, 'iam', 1],
 ])(
-  'while %i of 3 running steps are timer jobs, a second rollout on %s gets %i refusals',
+  'a rollout of only timer jobs does not block rollouts on other services (%i of 3 steps are jobs, second on %s, %i refusals)',
   (count, service, refusalCount) => {
     const plan = withJobs(simulateRollouts({ nodes: 3 }).plan(), count);
     const running: Rollout = { id: '1', plan, state: 'running', steps: [], startedAtMs: 0, message: '' };

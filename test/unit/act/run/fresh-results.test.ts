@@ -52,7 +52,7 @@ const objectionsTo = (service: string, before: World, after: World): Promise<rea
   );
 };
 
-it('does not count an instance without checks whose node has lost its ssh connection', async () => {
+it('the check before an action does not count an instance without checks as working after its node has lost ssh', async () => {
   let before = worldWithNodes(
     2,
     undefined,
@@ -75,7 +75,7 @@ it('does not count an instance without checks whose node has lost its ssh connec
   ]);
 });
 
-it('does not count a voter whose newest poll got no answer, although its verdict is still ok', async () => {
+it('the check before an action does not count the vote of a member whose last poll timed out, although its verdict is ok', async () => {
   const before = afterPolls(worldWithNodes(3, ['chainfire']), 3);
   const after = afterPoll(before, ({ node }, atMs) =>
     node === 'node03' ? failingProbe(atMs, 'timeout') : undefined,

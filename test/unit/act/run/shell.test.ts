@@ -39,7 +39,7 @@ const setUpShells = (overrides: Partial<ShellsOptions> = {}, end: ChildEnd = { k
 };
 
 describe('a shell', () => {
-  it('has the reason of the operator in both of its records', async () => {
+  it("has the operator's reason in the audit records of its start and its end", async () => {
     const { timeline, shells } = setUpShells({ needsReason: true });
     await shells.open('node02', async () => ({ kind: 'exited', code: 0 }), 'disk full');
     expect(timeline).toMatchObject([{ reason: 'disk full' }, { reason: 'disk full' }]);

@@ -26,14 +26,17 @@ describe('a duration', () => {
     ['1h30m', 5400],
     ['1h1m1s', 3661],
     ['1d', 86_400],
-  ])('%s means the same to every command and in the configuration', async (input, seconds) => {
-    const ms = seconds * 1000;
-    for (const command of ['wait', 'restart'])
-      expect(await parseFlagValue(command, 'timeout', input)).toBe(ms);
-    for (const command of ['logs', 'audit', 'report'])
-      expect(await parseFlagValue(command, 'since', input)).toBe(NOW - ms);
-    expect(durationSchema.parse(input)).toBe(ms);
-  });
+  ])(
+    '%s is parsed to the same length of time by --timeout, --since and the configuration',
+    async (input, seconds) => {
+      const ms = seconds * 1000;
+      for (const command of ['wait', 'restart'])
+        expect(await parseFlagValue(command, 'timeout', input)).toBe(ms);
+      for (const command of ['logs', 'audit', 'report'])
+        expect(await parseFlagValue(command, 'since', input)).toBe(NOW - ms);
+      expect(durationSchema.parse(input)).toBe(ms);
+    },
+  );
 
   it('may be 0, or a week', async () => {
     expect(await parseFlagValue('wait', 'timeout', '0')).toBe(0);
@@ -88,7 +91,7 @@ it.each([
   ['logs', 'lines', '0', 0],
   ['demo', 'speed', '0.5', 0.5],
   ['watch', 'view', 'first-boot', 'first-boot'],
-])('accepts %s --%s %s', async (command, flag, input, value) => {
+])('parses the valid flag value in "plasmatop %s --%s %s"', async (command, flag, input, value) => {
   expect(await parseFlagValue(command, flag, input)).toBe(value);
 });
 
@@ -107,6 +110,9 @@ it.each([
   ['demo', 'nodes', '201', /is not a number from 1 to 200/u],
   ['demo', 'speed', '0', /is not a speed/u],
   ['watch', 'view', '\u001b[2Jx', /^--view ·x is not a view/u],
-])('%s --%s %j is refused', async (command, flag, input, expectedError) => {
-  expect(await parseFlagValue(command, flag, input)).toMatch(expectedError);
-});
+])(
+  'explains why the flag value in "plasmatop %s --%s %j" is invalid',
+  async (command, flag, input, expectedError) => {
+    expect(await parseFlagValue(command, flag, input)).toMatch(expectedError);
+  },
+);

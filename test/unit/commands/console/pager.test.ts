@@ -15,9 +15,12 @@ describe('the pager command', () => {
     ['cat -A | less', ['sh', '-c', 'cat -A | less "$@"', 'cat -A | less', '/tmp/f']],
     ['', ['less', '/tmp/f']],
     [undefined, ['less', '/tmp/f']],
-  ])('is built from the pager setting %j', (pagerSetting, argv) => {
-    expect(pagerArgs(pagerSetting, '/tmp/f')).toEqual(argv);
-  });
+  ])(
+    'defaults to less, and uses a shell only if the pager setting has arguments: %j',
+    (pagerSetting, argv) => {
+      expect(pagerArgs(pagerSetting, '/tmp/f')).toEqual(argv);
+    },
+  );
 });
 
 describe('a text in the pager', () => {

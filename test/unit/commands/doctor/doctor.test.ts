@@ -30,7 +30,7 @@ const unit = (name: string, overrides: Partial<UnitFacts> = {}): UnitFacts => ({
 describe('the units of a node', () => {
   const node = { name: 'node02', ssh: 'ops@node02' };
 
-  it('are grouped by what keeps them from running, each unit once, with a remedy', () => {
+  it('are reported in one finding per problem, such as masked or disabled, each with a remedy', () => {
     const reported = unitResults(node, true, [
       unit('a.service'),
       unit('b.service', { load: 'not-found', unitFile: '' }),

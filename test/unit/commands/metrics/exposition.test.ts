@@ -30,7 +30,7 @@ const scrapeMetrics = async (incident: Incident, cluster = 'demo-cluster') => {
 };
 
 describe('the exported metrics', () => {
-  it('set exactly one series of each state set to 1, that of the evaluated state', async () => {
+  it('have the value 1 for the current state of each state metric, and for no other state', async () => {
     const incident = startIncident(3);
     incident.crash('chainfire.service', ['node01', 'node02']);
     incident.wait();

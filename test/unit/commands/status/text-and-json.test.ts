@@ -179,7 +179,7 @@ describe('causes', () => {
     });
   });
 
-  test('have no section in the text of a healthy cluster, and neither have contradictions', () => {
+  test('and contradictions are omitted from the status text of a healthy cluster', () => {
     expect(textOf(worldWithResults())).not.toMatch(/Causes|Contradictions/u);
   });
 });

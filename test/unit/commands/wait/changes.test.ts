@@ -23,7 +23,7 @@ const printedFor = (...states: readonly (Condition | ConditionState)[]): string[
 };
 
 describe('the reported changes', () => {
-  test('include each change once, and no item that is waiting or done from the start', () => {
+  test('list each state transition once, but not an initial state of waiting or done', () => {
     expect(printedFor('unknown', 'waiting', 'waiting', 'starting', 'starting', 'done', 'done')).toEqual([
       'waiting>starting',
       'starting>done',

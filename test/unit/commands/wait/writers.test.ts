@@ -25,7 +25,7 @@ const unicodeWriter = writerFor(false);
 const finalLine = (end: Partial<WaitEnd>): string =>
   unicodeWriter.end({ outcome: 'timeout', afterMs: 600_000, missing: [startingUnit], ...end }, AT_MS);
 
-describe('text lines', () => {
+describe('the text lines of plasmatop wait', () => {
   it('have fixed columns: time, node, name, state, details', () => {
     expect(unicodeWriter.change(startingUnit, AT_MS)).toBe(
       '09:41:07  node03  flaredb                 starting     0:07 of about 0:15\n',
@@ -42,7 +42,7 @@ describe('text lines', () => {
     );
   });
 
-  it('end with the outcome', () => {
+  it('end with a line that says whether the goal was met, timed out or failed', () => {
     expect(finalLine({ outcome: 'met', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
     expect(finalLine({ heldBy: { name: 'chainfire', node: 'node03', message: 'exit 1' } })).toBe(
       'timeout after 10:00: missing flaredb on node03 (starting 0:07 of about 0:15), blocked by chainfire on node03 (exit 1)\n',
@@ -74,10 +74,10 @@ describe('text lines', () => {
   });
 });
 
-describe('JSON lines', () => {
+describe('the JSON lines of plasmatop wait', () => {
   const json = jsonWriter(goal);
 
-  it('are one object each, with stable names', () => {
+  it('contain one object each, with stable field names', () => {
     expect(JSON.parse(json.change({ ...startingUnit, from: 'waiting' }, AT_MS))).toEqual({
       v: 1,
       ts: '2026-11-23T09:41:07.120Z',

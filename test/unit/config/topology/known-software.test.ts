@@ -426,11 +426,14 @@ describe('a recorded response', () => {
     );
   });
 
-  it.each(Object.entries(EXPECTED_READINGS))('%s is read as %j', async (name, [, , expectedText, role]) => {
-    const reading = await readingOf(name);
-    expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(expectedText);
-    expect(reading.raft).toBe(role);
-  });
+  it.each(Object.entries(EXPECTED_READINGS))(
+    '%s yields the expected health reason and role: %j',
+    async (name, [, , expectedText, role]) => {
+      const reading = await readingOf(name);
+      expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(expectedText);
+      expect(reading.raft).toBe(role);
+    },
+  );
 });
 
 describe('known software', () => {

@@ -324,7 +324,7 @@ describe('the units of a service', () => {
     },
   );
 
-  it('are user units with "scope: user", as are their dependencies, and then cannot be patterns', () => {
+  it('and their dependencies become user units with "scope: user", which does not allow unit patterns', () => {
     expect(servicesOrProblemsFor('web.service, scope: user, after: [database.service]')).toMatchObject([
       { unit: 'user/web.service', after: ['user/database.service'] },
     ]);
@@ -355,16 +355,19 @@ firstBoot:
 });
 
 describe('a mistake in a topology file', () => {
-  it.each(MISTAKES)('is reported with a place and remedy: %s → %s', (from, to, place, message, remedy) => {
-    const text = topologyReplacing(from, to);
-    const problems = problemsIn(text);
-    const found = problems.find((problem) => message.test(problem.message));
-    expect(problems.map((problem) => problem.message).join('\n')).toMatch(message);
-    expect(found?.remedy).toMatch(remedy);
-    expect(found?.file).toBe('mine.yaml');
-    // A cycle points at the unit that starts it; everything else at the text itself.
-    if (!/itself/u.test(found?.message ?? '')) expect(found?.line).toBe(lineOf(text, place));
-  });
+  it.each(MISTAKES)(
+    'is reported with its line and a remedy when %s is replaced by %s',
+    (from, to, place, message, remedy) => {
+      const text = topologyReplacing(from, to);
+      const problems = problemsIn(text);
+      const found = problems.find((problem) => message.test(problem.message));
+      expect(problems.map((problem) => problem.message).join('\n')).toMatch(message);
+      expect(found?.remedy).toMatch(remedy);
+      expect(found?.file).toBe('mine.yaml');
+      // A cycle points at the unit that starts it; everything else at the text itself.
+      if (!/itself/u.test(found?.message ?? '')) expect(found?.line).toBe(lineOf(text, place));
+    },
+  );
 
   it('is reported with its column', () => {
     expect(problemsIn(topologyReplacing('type: simple', 'type: sipmle'))).toMatchObject([

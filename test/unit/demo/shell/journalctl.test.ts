@@ -57,7 +57,7 @@ test('-f prints later lines, but only those of the given units', () => {
   expect(follower.poll().out).toBe('');
 });
 
-test('an empty result is reported, and wrong options fail', () => {
+test('the simulated journalctl prints "No entries" for an unknown unit, and exits with 1 for an invalid option', () => {
   const world = simulatedWorld('steady');
   expect(runScriptOn(world, NODE, 'journalctl -u nosuch')).toEqual({
     out: '-- No entries --\n',

@@ -269,7 +269,7 @@ describe('several units in one command', () => {
     expect(sh(world, 'systemctl is-active iam-initial-setup').out).toBe('inactive\n');
   });
 
-  test('all restart, in whatever order they are named', () => {
+  test('are all restarted by systemctl restart, in whatever order they are named', () => {
     for (const names of [services, services.toReversed()]) {
       const world = simulatedWorld('steady');
       const before = invocations(world);
@@ -289,7 +289,7 @@ describe('several units in one command', () => {
   });
 });
 
-test('where polkit refuses, only root may act, and others get the error of systemd', () => {
+test("the simulated systemctl refuses a non-root user with systemd's error message if polkit denies the action", () => {
   const world = simulatedWorld('no-sudo');
   const errorAndExitCode = (node: string, script: string, user?: string) => {
     const { err, code } = runScriptOn(world, node, script, user);

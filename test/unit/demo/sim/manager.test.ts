@@ -112,7 +112,7 @@ describe('a restart', () => {
 });
 
 describe('stop and start jobs', () => {
-  test('stop the dependents of a unit, too, but start only the unit itself', () => {
+  test('differ in that a stop propagates to dependent units and a start does not', () => {
     const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
@@ -218,7 +218,7 @@ describe('finished oneshot units', () => {
 });
 
 describe('a failing unit', () => {
-  test('restarts after RestartSec if it was killed; its dependents run on until then', () => {
+  test('is restarted RestartSec after a kill, and its dependents keep running until that restart', () => {
     const world = simulatedWorld('steady');
     world.kill(NODE, CHAINFIRE, SIGKILL);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
@@ -306,7 +306,7 @@ describe('the boot of a node', () => {
     expect(managerOf(world, 'node01').systemState).toBe('running');
   });
 
-  test('continues without a waiting unit that was stopped', () => {
+  test('starts the remaining units after a stop has cancelled the queued start of one unit', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     world.request(NODE, 'stop', 'novanet.service');

@@ -163,7 +163,7 @@ it('proposes undoing a change first, unless the running process predates the cha
   expect(firstStep(fileChange(DROP_IN, 10), running)).toMatch(pattern`^${READ_LOG}`);
 });
 
-it('ignores a file change after which the unit has worked', () => {
+it('does not blame a failure on a file change if the unit has worked since that change', () => {
   const args = [
     [fileChange(DROP_IN, 70)],
     FAILING_NODES,

@@ -136,7 +136,7 @@ describe('a backend without a server', () => {
     ]);
   });
 
-  test('is explained by the service behind it, and not by that of another backend', () => {
+  test('is a symptom of a failing service only if that service is behind this backend', () => {
     expect(causesOf(evaluateWithBackends(webWithoutServers, { answers: failChecksOf('app') }))).toEqual([
       'app haproxy@node01',
     ]);

@@ -150,7 +150,7 @@ describe('a certificate fault', () => {
   });
 });
 
-describe('a certificate of another node', () => {
+describe('a service that presents the certificate of another node', () => {
   /** Certificates are not verified. A target shows the certificate that `certificateFor` gives for it, or none. */
   const passWithCertificate =
     (certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined): CheckResponder =>
@@ -168,7 +168,7 @@ describe('a certificate of another node', () => {
   const NOTICE = 'iam@node02 answers with the certificate of node03';
 
   test.each([{ names: ['node03'] }, { names: ['10.0.0.3'] }, { subject: 'CN=node03, O=x' }])(
-    'is a notice: %j',
+    'is reported in a notice if the certificate has %j',
     (presented) => expect(noticeIn(passWithCertificate(onIam(presented)))).toBe(NOTICE),
   );
 
@@ -177,11 +177,11 @@ describe('a certificate of another node', () => {
     { names: ['localhost'] },
     { names: [] },
     { names: ['node03'], namesCut: true as const },
-  ])('is not assumed for %j', (presented) =>
+  ])('is not reported unless the names clearly belong to another node: %j', (presented) =>
     expect(noticeIn(passWithCertificate(onIam(presented)))).toBeUndefined(),
   );
 
-  test('is reported only for failed checks when names are verified', () => {
+  test('is reported if the check fails on the name, but not if the certificate passes verification', () => {
     expect(noticeIn(failWithCertificate(onIam({ names: ['node03'] }), 'tls-name'))).toBe(NOTICE);
     const trusted: CheckResponder = (target, atMs) => ({
       ...passingProbe(target, atMs),

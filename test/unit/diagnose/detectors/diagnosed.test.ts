@@ -89,9 +89,12 @@ test.each([
     { tasks: { used: 5, limit: 5 } },
     ['out of tasks, TasksMax=5', 'raise TasksMax=, or find what uses them: nginx on node02'],
   ],
-])('derives the cause of a timeout and its next steps from the diagnostics %j', (diagnostics, expected) => {
-  expect(causesAndSteps(withDiagnostics(nginxTimesOut, diagnostics))).toEqual(expected);
-});
+])(
+  'blames a timeout on a firewall or a task limit only if current diagnostics show it: %j',
+  (diagnostics, expected) => {
+    expect(causesAndSteps(withDiagnostics(nginxTimesOut, diagnostics))).toEqual(expected);
+  },
+);
 
 test('explains a refused connection by a service that listens on loopback only', () => {
   expect(

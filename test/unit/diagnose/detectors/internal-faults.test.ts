@@ -115,12 +115,15 @@ test.each([
   [{ container: 'f01ed34dfe5f', state: 'unhealthy' }, 'warning container-failed'],
   [{ unit: DB, state: 'stopped' }, 'notice stopped-program'],
   [{ unit: DB, state: 'running' }, undefined],
-] as const)('the state of a supervised program or container decides its finding: %j', (program, expected) => {
-  const finding = evaluateWorld(withProgram(program)).findings.find(
-    ({ role, summary }) => role !== 'symptom' && summary.includes('mailer'),
-  );
-  expect(finding && `${finding.role} ${finding.kind}`).toBe(expected);
-});
+] as const)(
+  'a supervised program or container is reported as a cause, warning or notice unless it runs normally: %j',
+  (program, expected) => {
+    const finding = evaluateWorld(withProgram(program)).findings.find(
+      ({ role, summary }) => role !== 'symptom' && summary.includes('mailer'),
+    );
+    expect(finding && `${finding.role} ${finding.kind}`).toBe(expected);
+  },
+);
 
 test.each([
   [143, 'stopped'],
@@ -138,7 +141,7 @@ test('the forecast for a stop of the primary says that the standby remains', () 
   expect(whatIf(cluster, { kind: 'service', service: 'db' }).sentence).toMatch(/^No db would be left/u);
 });
 
-test('the forecast distinguishes a stopped service from a dependant that keeps running', () => {
+test('the forecast of a stop says that a dependant would keep running but could not serve requests', () => {
   const withWeb = topologyFromYaml(`name: t
 services:
   - { name: db, unit: db.service }

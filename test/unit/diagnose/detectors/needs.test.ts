@@ -108,13 +108,16 @@ describe('services that need each other', () => {
   it.each([
     ['with a declared before b', definitionsWithUncheckedA],
     ['with b declared before a', definitionsWithUncheckedA.toReversed()],
-  ])('use the time of a unit failure to find which failed first if one has no checks, %s', (_, services) => {
-    const first = ['b@node01', 'b@node02', 'b@node03'];
-    expect(causesAfterUnitFailure(services, 5000)).toEqual([
-      expect.objectContaining({ subjects: instancesOfA }),
-    ]);
-    expect(causesAfterUnitFailure(services, 1000)).toEqual([expect.objectContaining({ subjects: first })]);
-  });
+  ])(
+    "have the one that failed first as their cause, using systemd's failure time for a service without checks, %s",
+    (_, services) => {
+      const first = ['b@node01', 'b@node02', 'b@node03'];
+      expect(causesAfterUnitFailure(services, 5000)).toEqual([
+        expect.objectContaining({ subjects: instancesOfA }),
+      ]);
+      expect(causesAfterUnitFailure(services, 1000)).toEqual([expect.objectContaining({ subjects: first })]);
+    },
+  );
 });
 
 describe('a lost service that others need on any node', () => {

@@ -139,7 +139,7 @@ const withFailedUnit = (world: World, name: string): World =>
     ),
   );
 
-test('a failed unit remains a second cause, even when a service that it requires is silent', () => {
+test('a failed unit is a separate cause on a node whose checks all time out, even though its dependency times out too', () => {
   const world = withFailedUnit(worldWithTimeouts(['node02']), 'iam');
   const { causes, instances, nodes } = evaluateWorld(world);
   expect(causes.map(({ kind, subjects }) => [kind, subjects.map(subjectName)])).toEqual([
@@ -155,7 +155,7 @@ test('a failed unit remains a second cause, even when a service that it requires
   );
 });
 
-test('a failed unit counts as blocked until the last check of its node has timed out', () => {
+test('a failed unit counts as blocked by its timed-out dependency only until all checks of its node time out', () => {
   const timeoutsExceptNovanet: CheckResponder = (target, atMs) =>
     target.service === 'novanet' ? undefined : timeoutsOn('node02')(target, atMs);
   const once = afterPoll(
@@ -295,7 +295,7 @@ describe('a network path fault', () => {
     expect(evaluateWorld(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
   });
 
-  test('on two nodes has a first step that is expected to restore the lost quorums', () => {
+  test('that breaks quorums gets a first next step that is expected to restore them', () => {
     const world = worldWithTimeouts(['node02', 'node03']);
     const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ regains }) => regains)).toEqual([['chainfire', 'flaredb'], [], []]);

@@ -57,7 +57,7 @@ const obstacleOrGuess: typeof obstacleOf = (...given) => {
 };
 
 describe('the detected reason why a failed unit cannot start', () => {
-  test('can only be a recently logged full disk after a long run, and is absent after a kill', () => {
+  test('is, for a unit that ran for a long time, only a full disk that it logged just before exiting by itself', () => {
     const times = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
     const end = logLine('Main process exited, code=exited, status=1/FAILURE', {
       from: 'systemd',
@@ -74,7 +74,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(why('no space left on device', 599_000, { result: 'signal', exitCode: 9 })).toBeUndefined();
   });
 
-  test('points to the log after an immediate failure, unless another service refused a connection', () => {
+  test('has the remedy "read its log" if the unit fails at once, unless it logged a refused connection', () => {
     const restarted = { ...FAILED, activeEnterMs: 0, activeExitMs: 600_000, inactiveExitMs: 600_010 };
     expect(obstacleOrGuess(makeUnit('iam', restarted), [])?.remedy).toBe(READ_LOG);
     expect(obstacleOrGuess(makeUnit('iam', restarted), [logLine('db: connection refused')])).toBeUndefined();
@@ -341,7 +341,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(obstacleOrGuess(makeUnit('iam'), [logLine(inUse)])).toBeUndefined();
   });
 
-  test('is six failed starts by systemd, not two, or a program that cannot be executed', () => {
+  test('is the number of failed starts after six attempts but not after two, or a missing program on exit code 203', () => {
     const reasonAfterRestarts = (restarts: number, overrides: Partial<UnitFacts> = {}) =>
       obstacleOrGuess(makeUnit('iam', { ...FAILED, restarts, ...overrides }), [])?.why;
     expect(reasonAfterRestarts(1)).toBeUndefined();
@@ -349,7 +349,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(reasonAfterRestarts(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
   });
 
-  test('is not a series of restarts after which the unit stayed up', () => {
+  test('does not count earlier restarts as failed starts if the unit then ran for an hour', () => {
     const reasonAfterUptime = (upMs: number, overrides: Partial<UnitFacts> = {}) => {
       const activeExitMs = 1000 + upMs;
       const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
@@ -420,7 +420,7 @@ describe('the next steps for a unit that cannot start', () => {
     );
   });
 
-  test('name the mount also if another unit of the node was stopped by hand', () => {
+  test('blame a failed mount only for the units that require it, not for a unit that was stopped by hand', () => {
     const world = afterPolls(worldWithNodes(3), 3);
     const stopped = ['novanet', 'fiberlb', 'lightningstor'];
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 5000 };
@@ -443,7 +443,7 @@ describe('the next steps for a unit that cannot start', () => {
     ]);
   });
 
-  test('begin with the failed mount before a bring-up of several units, whose confirmation names the mount too', () => {
+  test('repair a failed mount before starting several units, as the confirmation of that start also advises', () => {
     const world = afterPolls(worldWithNodes(3), 3);
     const gone = {
       active: 'inactive',

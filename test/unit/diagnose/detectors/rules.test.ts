@@ -35,7 +35,7 @@ test.each([
   'switch (cause.kind) {',
   'STOPPING.has(cause.kind)',
   'WORDS[cause.kind]',
-])('the pattern for branches on a finding kind matches %s', (code) => {
+])('the source scan for code that branches on a finding kind detects %s', (code) => {
   expect(code).toMatch(BRANCH_ON_KIND);
 });
 

@@ -60,7 +60,7 @@ describe('a first boot', () => {
     expect(done.at(-1)).toBe(12);
   });
 
-  test('names a queued job that is not a start', () => {
+  test('shows "queued to stop" for a unit whose queued job is a stop', () => {
     const snapshot = firstBootSnapshot(6);
     const id = snapshot.units.find(({ unit }) => unit === 'k8shost.service')?.job ?? 0;
     const entryWithJob = (type: string, unit = 'k8shost.service'): string => {
@@ -182,14 +182,14 @@ describe('a failed boot entry', () => {
     );
   });
 
-  test('is named as the reason for the delay before an entry that is only slow', () => {
+  test('takes precedence over a slow entry as the reason why the boot is delayed', () => {
     const progress = progressOf(firstBootSnapshot(6), finishedBoot);
     expect(progress.phase).toBe('booting');
     expect(progress.heldBy?.node).toBe('node02');
     expect(progress.etaMs).toBeUndefined();
   });
 
-  test('is reported for a service whose unit is missing, whereas a missing step is left out', () => {
+  test('is shown for a service whose unit does not exist, but not for a boot step whose unit does not exist', () => {
     const missingUnit = { load: 'not-found', active: 'inactive', sub: 'dead' } as const;
     const snapshot = withUnitChange(
       withUnitChange(firstBootSnapshot(12), 'k8shost.service', missingUnit),

@@ -198,7 +198,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     };
   };
 
-  it('calls everything down if no node answers, and unknown if only the exporters are gone', () => {
+  it('reports the services as unknown if all exporters are down, and the cluster as down if all probes fail too', () => {
     const noExporters = allExportersDown();
     expect(evaluate(noExporters)).toMatchObject({
       verdict: 'degraded',

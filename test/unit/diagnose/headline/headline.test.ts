@@ -88,7 +88,7 @@ describe('a lost quorum', () => {
     });
   });
 
-  test('gives every service and member its own verdict and reason', () => {
+  test('marks its service as down, and the dependent services as blocked or degraded, each with a reason', () => {
     const cluster = evaluateWorld(withFailedUnits);
     const rows = [...cluster.services.values()].map((service) => [
       service.name,

@@ -57,12 +57,15 @@ services:
 it.each([
   ['known', 'database'],
   ['not known', ''],
-])('leads with the lost host, not with the pages that hang, if the dependency is %s', (_, needs) => {
-  expect(evaluateWorld(afterPowerLoss(needs)).headline).toMatchObject({
-    sentence: 'database is down on node03: node unreachable.',
-    cause: expect.stringMatching(/^node03 · no answer/u),
-  });
-});
+])(
+  'the headline names the unreachable database host, not the hanging web pages, if their dependency is %s',
+  (_, needs) => {
+    expect(evaluateWorld(afterPowerLoss(needs)).headline).toMatchObject({
+      sentence: 'database is down on node03: node unreachable.',
+      cause: expect.stringMatching(/^node03 · no answer/u),
+    });
+  },
+);
 
 it('does not quote the status that a unit had before its node was lost', () => {
   expect(headlineClues(evaluateWorld(afterPowerLoss('database'))).map(({ label }) => label)).not.toContain(

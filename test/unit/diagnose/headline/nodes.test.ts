@@ -169,7 +169,7 @@ describe('a failed unit while all services are healthy', () => {
       });
   });
 
-  test('cannot be ruled out if the truncated list of failed units holds only ignored units', () => {
+  test('may be missing from a truncated list of ignored failed units, so the verdict is unknown', () => {
     const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
     const scopes = Array.from({ length: MAX_FAILED_UNITS }, (_, index) => `session-${index}.scope`);
     expect(evaluateWorld(withFailedUnits({ ...healthy, options }, ...scopes)).headline.verdict).toBe(

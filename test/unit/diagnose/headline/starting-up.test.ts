@@ -282,7 +282,7 @@ describe('the headline during start-up', () => {
     });
   });
 
-  test('says that enough members answer but none leads yet', () => {
+  test('says "no leader yet" if all members respond but none has been elected', () => {
     const responder: CheckResponder = (target, atMs) =>
       target.service === 'chainfire'
         ? unhealthyResponse(atMs, { raft: 'candidate' })

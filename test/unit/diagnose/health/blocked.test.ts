@@ -193,7 +193,7 @@ describe('a lost quorum', () => {
     });
   });
 
-  test('does not degrade other services if expired certificates may only hide it from the console', () => {
+  test('does not degrade other services if its members fail their checks only because of expired certificates', () => {
     const world = afterPolls(healthyWorld(), 3, (target, atMs) =>
       target.node === 'node01' ? undefined : failingProbe(atMs, 'tls-expired'),
     );
@@ -259,7 +259,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(world, 'flaredb@node02').blockedBy).toEqual({ service: 'chainfire' });
   });
 
-  test('blocks dependent services already during an election', () => {
+  test('is named as the blocker of failing dependants as soon as the group has no leader', () => {
     const electing: CheckResponder = (target, atMs) => {
       if (target.service === 'flaredb') return chainfireQuorumLost(target, atMs);
       if (target.service !== 'chainfire') return undefined;

@@ -213,7 +213,7 @@ describe('an instance with unhealthy responses', () => {
     });
   });
 
-  test('is degraded after two in a row, while a single one only changes the reason', () => {
+  test('is degraded after two such responses in a row, and stays ok with "checking again" after one', () => {
     const unhealthyCases: readonly (readonly [ResultFactory, string])[] = [
       [
         (_target, atMs) => unhealthyResponse(atMs, { status: 'degraded' }),
@@ -310,7 +310,7 @@ describe('an instance with unhealthy responses', () => {
     ).toBe('degraded');
   });
 
-  test('counts as slow only above the limit of its check', () => {
+  test('is degraded for slowness only if its latency exceeds the threshold configured for its check', () => {
     const topology = builtinTopology();
     const topologyWithHigherLimit = {
       ...topology,
@@ -468,7 +468,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('has an elapsed start time that advances between snapshots, and is late after twice the expected time', () => {
+  test('changes from starting to late after twice its expected start time, even without a new snapshot', () => {
     const world = withSnapshot(refusingWorld(), 'node02', [
       makeUnit('plasmavmc', { active: 'activating', sub: 'start-pre', inactiveExitMs: NODE_CLOCK_MS - 7000 }),
     ]);
@@ -616,7 +616,7 @@ describe('an instance that refuses connections', () => {
     );
   });
 
-  test('differs from an instance that still responds during a slow stop, which is degraded', () => {
+  test('(contrast) an instance that still responds is degraded once its unit has been stopping for 45 s', () => {
     const stopping = {
       active: 'deactivating',
       sub: 'stop-sigterm',
@@ -670,7 +670,7 @@ describe('an instance that refuses connections', () => {
   });
 
   test.each(['simple', 'exec', 'idle'] as const)(
-    'is starting while its port may still open, though a Type=%s unit is active at once',
+    'counts as starting for twice its expected start time, although its Type=%s unit is already active',
     (type) => {
       const builtin = builtinTopology();
       const services = builtin.services.map((one) => (one.name === 'iam' ? { ...one, type } : one));

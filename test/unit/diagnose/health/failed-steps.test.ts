@@ -71,7 +71,7 @@ const evaluateWithStep = (world: World, step: Partial<UnitFacts>, name = 'flared
   );
 
 describe('a member that never joined', () => {
-  test('names its failed step, as do its node and the headline', () => {
+  test('has its failed join step named in its own reason, in that of its node and in the headline', () => {
     const state = evaluateWithStep(worldWithUnjoinedMember(), FAILED);
     expect(state.instances.get('flaredb@node03')).toMatchObject({
       verdict: 'degraded',
@@ -145,7 +145,7 @@ describe('a member that never joined', () => {
     }
   });
 
-  test('is not reported from an outdated snapshot', () => {
+  test('no longer has its failed join step reported once the systemd snapshot is outdated', () => {
     const world = withSnapshot(worldWithUnjoinedMember(), 'node03', [
       makeUnit('flaredb'),
       makeUnit('flaredb-cluster-join', FAILED),
@@ -251,7 +251,7 @@ describe('a skipped first-boot step', () => {
   });
 });
 
-describe('the cluster stays healthy with', () => {
+describe('the cluster stays healthy', () => {
   test.each<readonly [string, Partial<UnitFacts>]>([
     ['a step whose unit does not exist', { load: 'not-found', active: 'inactive', sub: 'dead' }],
     ['a step that was masked', { load: 'masked', active: 'inactive', sub: 'dead' }],
@@ -262,13 +262,13 @@ describe('the cluster stays healthy with', () => {
       { active: 'inactive', sub: 'dead', condition: false, conditionMs: NODE_CLOCK_MS - 100_000 },
     ],
     ['a step that its ExecCondition= skipped', { active: 'inactive', sub: 'dead', result: 'exec-condition' }],
-  ])('%s', (_what, facts) => {
+  ])('with a boot step that has not run: %s', (_what, facts) => {
     const state = evaluateWithStep(healthyWorld(), facts);
     expect(state.verdict).toBe('ok');
     expect(state.nodes.get('node03')).toMatchObject({ verdict: 'ok', reason: reasonWithText(''), steps: [] });
   });
 
-  test('a step of a service that the node does not run', () => {
+  test('with a boot step of a service that the node does not run', () => {
     const [step] = recordedUnits('show-notfound.out');
     if (step === undefined) throw new Error('no unit');
     const world = withSnapshot(healthyWorld(), 'node03', [{ ...step, unit: 'flaredb-cluster-join.service' }]);

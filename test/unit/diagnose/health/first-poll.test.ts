@@ -65,7 +65,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     }
   });
 
-  test('is unknown if its other check passes, unlike a service that responds with an error', () => {
+  test('is unknown even if its other check passes, whereas a 503 or an expired certificate is a fault at once', () => {
     const start = withSshState(worldWithNodes(3), connecting);
     const onlyDnsPasses: CheckResponder = (target, atMs) =>
       target.spec.kind === 'dns' ? undefined : failingProbe(atMs, 'refused');
@@ -100,7 +100,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     ).toBe(0);
   });
 
-  test('is unknown when its node refuses everything and may boot, but down when other services answer', () => {
+  test('is unknown if its node refuses all connections, as in a boot, but down if only this service refuses', () => {
     const world = refusingWorld(failedSsh('refused'));
     expect(verdictCounts(world).unknown).toBe(27);
     expect(verdictCounts(withSshState(world, connecting)).unknown).toBe(27);
@@ -137,7 +137,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     });
   });
 
-  test('gets its verdict from the first snapshot', () => {
+  test('changes from unknown to starting or down when the first snapshot shows the state of its unit', () => {
     const world = withSnapshot(refusingWorld(connecting), 'node02', [
       makeUnit('novanet', { active: 'inactive', sub: 'dead', job: 71 }),
       makeUnit('plasmavmc', { active: 'failed', sub: 'failed' }),

@@ -147,11 +147,14 @@ describe('the reason why a unit is inactive', () => {
       { kind: 'held', by: 'chainfire-cluster-join.service' },
     ],
   ];
-  test.each(table)('%s (%s)', (_what, name, units, expected) => {
-    expect(inactiveReasonFor(name, units)).toEqual(expected);
-  });
+  test.each(table)(
+    'is derived from the systemd snapshot of its node: %s (%s)',
+    (_what, name, units, expected) => {
+      expect(inactiveReasonFor(name, units)).toEqual(expected);
+    },
+  );
 
-  test('a boot is over when systemd reports it or has no jobs left', () => {
+  test('assumes that the boot is over once systemd reports "running" or has no jobs left', () => {
     expect(isBootOver({ ...snapshotOf(STOPPED), systemState: 'starting' })).toBe(false);
     expect(isBootOver({ ...snapshotOf(STOPPED), systemState: 'running' })).toBe(true);
     expect(isBootOver(snapshotOf(STOPPED))).toBe(true);
@@ -234,7 +237,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(mainProblemOf(state)).toMatchObject(instanceDown('flaredb@node02', UNIT_STOPPED));
   });
 
-  test('is not reported as such while its node boots', () => {
+  test('is not reported as "not restarted" while its node boots', () => {
     const world = afterRefusedPolls(STOPPED_DEPENDANTS)(afterPolls(worldWithNodes(3), 3));
     const snapshot = { ...snapshotOf(RESTARTED), atMs: world.nowMs, systemState: 'starting' };
     const state = evaluateWorld(withObservations(world, [{ kind: 'units', node: 'node02', snapshot }]));
@@ -256,7 +259,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     });
   });
 
-  test('is one cause on two nodes, and a lost quorum comes first in the headline', () => {
+  test('is merged with such units on another node into one cause, which the headline names after a lost quorum', () => {
     const ids = [...STOPPED_DEPENDANTS, 'flaredb@node03', 'iam@node03'];
     const world = withSnapshot(afterRefusedPolls(ids)(afterPolls(worldWithNodes(3), 3)), 'node02', RESTARTED);
     const state = evaluateWorld(withSnapshot(world, 'node03', RESTARTED));

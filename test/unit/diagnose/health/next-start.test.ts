@@ -72,12 +72,12 @@ const configEditedAgo = (agoMs: number, hash?: string): NodeSetUp => ({
   changes: [{ kind: 'file', path: '/etc/web.conf', atMs: START_MS - agoMs }],
 });
 
-describe('a running instance with a changed file on which a peer fails to start', () => {
+describe('a running instance whose peer fails to start with the same changed file', () => {
   const programReplaced = {
     manifest: { parts: programWithHash('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
   };
 
-  test('gets a warning in its row, the clues and the restart confirmation, which requires the typed name', () => {
+  test('is marked "will not start again", and its restart requires the typed name', () => {
     const cluster = clusterOf(programReplaced, { unit: failed, manifest: programWithHash('a1') });
     const warning = 'will not start again: node02 fails with the same new web';
     expect(reasonOnNode01(cluster)).toBe(warning);
@@ -142,7 +142,7 @@ describe('a running instance with a changed file on which a peer fails to start'
       ],
       false,
     ],
-  ])('gets a warning only if the file is the likely cause: %s', (_, nodes, isWarned) => {
+  ])('gets a warning only if the file is likely to break its next start too: %s', (_, nodes, isWarned) => {
     expect(reasonOnNode01(clusterOf(...nodes)).includes('web.conf')).toBe(isWarned);
   });
 });

@@ -68,7 +68,7 @@ const unitsNeedingReload = ({ facts }: World): readonly string[] | undefined =>
   facts.units.get(node)?.units.flatMap(({ unit, needsReload }) => (needsReload ? [unit] : []));
 
 test.each(['[]', '[{ id: port, kind: tcp, port: 80 }]'])(
-  'a frozen unit is a cause, with the checks %s',
+  'a frozen unit is reported as the cause, with a step to thaw it (checks: %s)',
   (checks) => {
     const cluster = evaluateWorld(worldWatching(['well', 'frozen'], checks));
     expect(cluster.headline.cause).toMatch(/^frozen on node01 · frozen/u);

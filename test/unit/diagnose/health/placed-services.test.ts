@@ -89,10 +89,13 @@ test.each([
   ['/etc/systemd/system/a.service.d/x.conf /run/systemd/system/a.service.d/reactor.conf', 'drbd-reactor'],
   ['/etc/systemd/system/a.service.d/50-pacemaker.conf', undefined],
   ['/run/systemd/system/a.service.d/my-reactor.conf', undefined],
-])('derives from the drop-ins %s that the cluster manager is %s', (paths, manager) => {
-  const [facts] = parseShow(`Id=a.service\nActiveState=active\nSubState=running\nDropInPaths=${paths}\n\n`);
-  expect(facts).toMatchObject({ manager });
-});
+])(
+  'the cluster manager of a unit is recognised by its runtime drop-in (drop-ins: %s, manager: %s)',
+  (paths, manager) => {
+    const [facts] = parseShow(`Id=a.service\nActiveState=active\nSubState=running\nDropInPaths=${paths}\n\n`);
+    expect(facts).toMatchObject({ manager });
+  },
+);
 
 describe.each([
   ['Pacemaker', pacemaker, MANAGED],
@@ -219,7 +222,7 @@ describe('Pacemaker', () => {
     ['kill', 'ash'],
     ['start', 'birch'],
     ['restart', 'birch'],
-  ])('is named in a hazard for a %s of its resource on %s', (verb, node) => {
+  ])('makes a manual %s of its resource on %s a hazard that requires the typed name', (verb, node) => {
     expect(plan(cluster, verb, node)).toMatchObject({
       confirmationText: 'ledger',
       hazards: [expect.stringContaining('Pacemaker decides where ledger runs')],
@@ -264,7 +267,7 @@ describe('Pacemaker', () => {
     expect(plan(stopped, 'restart', 'ash', 'pacemaker').hazards).toBeUndefined();
   });
 
-  test('may run a clone on several nodes, whose lost copy is a fault', () => {
+  test('may run a cloned resource on several nodes, and the cluster is degraded when one copy stops', () => {
     const grown: LedgerStates[] = [
       [MANAGED, MANAGED, DISABLED],
       [MANAGED, MANAGED, MANAGED],
@@ -277,7 +280,7 @@ describe('Pacemaker', () => {
     ]);
   });
 
-  test('has two copies of a resource reported as a duplicate after a move, or after Pacemaker stopped on one node', () => {
+  test('resources that run twice are reported as duplicates if they moved before or Pacemaker has stopped on a node', () => {
     const duplicateCauses = ['duplicate-instance ledger on ash, birch'];
     expect(
       causes(
@@ -298,7 +301,7 @@ describe('Pacemaker', () => {
 describe('a service without a cluster manager', () => {
   const enabled = { unitFile: 'enabled' };
 
-  test('has a fault where it is stopped, also if it ran disabled on all nodes', () => {
+  test('is reported as stopped on one node, even if it was started by hand and is disabled on all nodes', () => {
     expect(
       evaluateSequence(siteWith(), [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND]).headline.verdict,
     ).toBe('ok');

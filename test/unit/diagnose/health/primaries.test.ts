@@ -93,7 +93,7 @@ it.each([
   expect(conflictingPrimaries(afterSeconds(between, 40, PRIMARY, REPLICA, REPLICA, PRIMARY))).toEqual([]);
 });
 
-it('recognises the primaries of one group by a shared id, also after that id has expired', () => {
+it('reports two primaries that share a former replication id as conflicting, even after they stop reporting that id', () => {
   const split = afterSeconds(
     unpolledWorld(3),
     40,

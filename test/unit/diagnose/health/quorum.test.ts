@@ -269,7 +269,7 @@ describe('a group that is larger than the inventory', () => {
     });
   });
 
-  test('is not assumed when only one member says so, and a smaller size is ignored', () => {
+  test('is not assumed if only one member reports a larger size, and a size below the inventory is ignored', () => {
     const one = (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined;
     expect(chainfireState(afterPolls(worldWithNodes(3), 3, one)).quorum.expected).toBe(3);
@@ -328,7 +328,7 @@ describe('the voters of a group', () => {
     ]);
   });
 
-  test("are healthy only in the roles that the topology lists, under the program's names for them", () => {
+  test('are degraded if they report a role that the topology does not list as healthy', () => {
     const topologyAcceptingRoles = (...oneOf: readonly [string, ...string[]]): Topology => {
       const known = builtinTopology();
       const services = known.services.map((service) => ({
@@ -377,7 +377,7 @@ describe('the voters of a group', () => {
     ).toMatchObject({ expected: 3, votes: 3 });
   });
 
-  test('may include a member that has never answered', () => {
+  test('are assumed to include a member whose role is unknown because it has never responded', () => {
     const state = chainfireState(afterPolls(worldWithNodes(5), 3, groupOfFive({ node05: 'refusing' })));
     expect(state.quorum).toMatchObject({ status: 'held', expected: 4, needed: 3, votes: 3 });
   });
@@ -433,7 +433,7 @@ describe('the voters of a group', () => {
 describe('a lost quorum', () => {
   const lost = respondWithRoles({ node01: 'candidate', node02: 'refusing', node03: 'refusing' });
 
-  test('has too few votes, although one member answers', () => {
+  test('makes its service down with 1 of 3 votes, although one member still responds', () => {
     const state = chainfireState(afterPolls(healthyWorld(), 2, lost));
     expect(state).toMatchObject({ verdict: 'down', reason: { kind: 'no-quorum', votes: 1, expected: 3 } });
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });

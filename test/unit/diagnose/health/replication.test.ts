@@ -159,7 +159,7 @@ describe('an action on a primary', () => {
     expect(plan(stopped).hazards).toBeUndefined();
   });
 
-  it('has only the hazard of an unknown last primary if the unit is in a crash loop', () => {
+  it('in a crash loop has a single hazard, which says that the last primary is not known', () => {
     const world = worldWithTopology(topologyWith({ replication: 'async' }), { nodes: 3 });
     const looping = makeUnit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
     expect(plan(withSnapshot(world, 'node01', [looping]), 'node01', 'rerun').hazards).toEqual([

@@ -77,7 +77,7 @@ test.each([
   expect(evaluateWorld(world).causes.filter(({ services }) => !services.includes('web'))).toHaveLength(1);
 });
 
-test('a service is retired if its last instance is first disabled and later stopped', () => {
+test('the cluster stays healthy if the last instance of a service is first disabled and later stopped', () => {
   const withCacheState = (world: World, facts: Partial<UnitFacts>) => {
     const others = ['vote', 'ssh', 'web'].map((name) => makeUnit(name));
     return afterPolls(withSnapshot(world, 'node03', [makeUnit('cache', facts), ...others]), 1);
@@ -94,7 +94,7 @@ test('a stopping sshd degrades the cluster only if the stop takes long', () => {
   expect([verdictAfter(100), verdictAfter(15_000)]).toEqual(['ok', 'degraded']);
 });
 
-test('regular restarts are a fault when they are new, but not after a whole day', () => {
+test('recurring restarts of a unit degrade the cluster at first, but not once they have gone on for about a day', () => {
   const world = worldWith('cache', {});
   const verdictAfter = (count: number) => {
     const recurrence = { count, firstMs: world.nowMs - count * 120_000, lastMs: world.nowMs };
@@ -156,7 +156,7 @@ describe('a disabled service that is stopped after a reboot', () => {
   test.each([
     ['down if both nodes ran it', ['node01', 'node02'], 'down'],
     ['a standby if it has moved to the other node', ['node01'], 'ok'],
-  ])('is %s, according to the saved history', (_, nodes, verdict) => {
+  ])('is evaluated by where the saved history says it ran: it is %s', (_, nodes, verdict) => {
     const history = [{ name: 'cache', lastRuns: nodes.map((node) => ({ node, boot: 'first' })) }];
     const world = { ...unpolledWorld(2), options: { ...unpolledWorld().options, history } };
     expect(verdictOf(pollInBoot(pollInBoot(world, 'first', RUNNING, {}, 'node02'), 'second', DISABLED))).toBe(

@@ -45,7 +45,7 @@ describe('a service on unreachable nodes', () => {
     ).toBe('degraded 3 of 5 up, node02, node05 unreachable');
   });
 
-  test('is down when all its nodes are unreachable, and reports known faults first', () => {
+  test('is down if all its nodes are unreachable, and degraded with "1 of 3 up" if one instance still works', () => {
     const base = afterPolls(worldWithNodes(3, SERVICES), 3);
     expect(verdictAndReason(afterPolls(base, 2, timeoutsOn('node01', 'node02', 'node03')), 'novanet')).toBe(
       'down unreachable',

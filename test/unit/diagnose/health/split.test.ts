@@ -38,7 +38,7 @@ const arbitraryMember = fc.record({
   size: fc.constantFrom(5, 5, 5, 4),
 });
 
-test('a member that contradicts its group does not count as healthy', () => {
+test('a member that is one of two leaders or reports a different group size is degraded, although its checks pass', () => {
   const before = afterPolls(worldWithNodes(5), 3);
   const kinds = new Set<string>();
   const quorumStatuses = new Set<string>();
@@ -133,7 +133,7 @@ describe('two leaders whose group loses its quorum', () => {
     }
   });
 
-  test('cause no new event, whereas the lost quorum does', () => {
+  test('are not reported again in the events when the loss of the quorum is reported', () => {
     expect(chainfireEventsBetween(before, after)).toEqual([
       'chainfire@node03 ok → down: refused',
       `chainfire down → down: ${noQuorum(2, 5)}`,
@@ -200,7 +200,7 @@ test('two leaders are reported even when the other members have no new data', ()
   ).toEqual([]);
 });
 
-test('the reason gives the number of leaders if there are more than two', () => {
+test('a group with three leaders is described as "3 leaders", with their nodes', () => {
   expect(concurrentLeadersText(['node01', 'node02'])).toBe('two leaders: node01, node02');
   const three = afterPolls(afterPolls(worldWithNodes(5), 3), 3, (target, atMs) =>
     target.service === 'chainfire' && target.node < 'node04'

@@ -126,7 +126,7 @@ describe('a unit that a snapshot shows as down', () => {
   });
 });
 
-test('an instance that answers is ok even when its node gives no clock', () => {
+test("an instance whose checks pass is ok, although a snapshot without the node's clock shows its unit as stopped", () => {
   const world = healthyWorld();
   const snapshot = { atMs: world.nowMs, systemState: 'running', units: [makeUnit('plasmavmc', STOPPED)] };
   const answering = afterPolls(

@@ -108,7 +108,7 @@ describe('the units that a start of the boot target brings back', () => {
       },
       { starts: [], leftDown: [] },
     ],
-  ])('%s', (_name, changes, expected) => {
+  ])('are predicted from the unit states, and %s', (_name, changes, expected) => {
     expect(predictWith(changes)).toEqual(expected);
   });
 
@@ -125,7 +125,7 @@ describe('the units that a start of the boot target brings back', () => {
     });
   });
 
-  it('are replaced by an explanation if no unit can be started', () => {
+  it('may be none, in which case a message explains why there is nothing to start', () => {
     expect(nothingToStartText('node02', [])).toBe('nothing is down on node02');
     const { leftDown } = predictWith({ 'flaredb.service': FAILED, 'iam.service': DEAD });
     expect(nothingToStartText('node02', leftDown)).toBe(

@@ -56,7 +56,7 @@ const clusterWithout = (services: readonly string[], options: TopologyOptions = 
 const ordersState = ({ capabilities }: Cluster): string | undefined => capabilities[0]?.state;
 
 describe('a lost cache', () => {
-  test('degrades a program that needs nothing else', () => {
+  test('degrades the capability of a service whose only dependency is that cache', () => {
     const state = clusterWithout(['redis']);
     expect(ordersState(state)).toBe('degraded');
     expect(state.headline.users).toBe(
@@ -73,7 +73,7 @@ describe('a lost cache', () => {
     ['tcp', 'lost'],
     ['http', 'unknown'],
   ])(
-    'neither softens nor outranks the loss of the database, for an app with a %s check',
+    'leaves the headline and the user impact to a database that is also lost, for an app with a %s check',
     (check, expected) => {
       const state = clusterWithout(['redis', 'db'], { needs: 'redis, db', check });
       expect(ordersState(state)).toBe(expected);

@@ -139,20 +139,23 @@ test('"No user impact" implies that no capability is degraded and no failure has
 test.each([
   ['a remaining instance prevent', 'node01', false],
   ['the failed instance do not prevent', 'node02', true],
-])('new log errors on %s the claim "No user impact"', (_, node, isProved) => {
-  const start = worldWithTopology(dbTopology([IMPACT, FAILOVER_MITIGATION]), { nodes: 3 });
-  const connected = withObservations(start, [
-    { kind: 'connection', node, connection: { state: 'up', sinceMs: start.nowMs } },
-  ]);
-  const cluster = evaluateWorld(afterPolls(afterPolls(connected, 3), 4, refuseConnections('db@node02')));
-  const error = {
-    unit: 'db.service',
-    text: 'ERROR full',
-    priority: 3,
-    sinceMs: cluster.atMs,
-    perMinute: 60,
-    isNew: true,
-  };
-  const logErrors = new Map([[node, { errors: [error] }]]);
-  expect(hasNoUserImpact({ ...cluster, facts: { ...cluster.facts, logErrors } })).toBe(isProved);
-});
+])(
+  'new log errors matter only on working instances: errors on %s the claim "No user impact"',
+  (_, node, isProved) => {
+    const start = worldWithTopology(dbTopology([IMPACT, FAILOVER_MITIGATION]), { nodes: 3 });
+    const connected = withObservations(start, [
+      { kind: 'connection', node, connection: { state: 'up', sinceMs: start.nowMs } },
+    ]);
+    const cluster = evaluateWorld(afterPolls(afterPolls(connected, 3), 4, refuseConnections('db@node02')));
+    const error = {
+      unit: 'db.service',
+      text: 'ERROR full',
+      priority: 3,
+      sinceMs: cluster.atMs,
+      perMinute: 60,
+      isNew: true,
+    };
+    const logErrors = new Map([[node, { errors: [error] }]]);
+    expect(hasNoUserImpact({ ...cluster, facts: { ...cluster.facts, logErrors } })).toBe(isProved);
+  },
+);

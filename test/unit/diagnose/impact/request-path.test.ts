@@ -111,9 +111,12 @@ describe('a request', () => {
     ['plasmavmc', 'A create-VM request fails at PlasmaVMC: down on all 3 nodes.', 'plasmavmc'],
     ['chainfire', 'A create-VM request fails at PlasmaVMC: Chainfire has no quorum.', 'plasmavmc'],
     ['flashdns', 'A create-VM request fails at NovaNET: FlashDNS is down on all 3 nodes.', 'novanet'],
-  ])('fails without %s, and the sentence says where', (service, sentence, failsAt) => {
-    expect(pathAfter(refusedBy(service))).toMatchObject({ state: 'dead', sentence, failsAt });
-  });
+  ])(
+    'fails if %s is down on all nodes, and its summary names the service at which it fails',
+    (service, sentence, failsAt) => {
+      expect(pathAfter(refusedBy(service))).toMatchObject({ state: 'dead', sentence, failsAt });
+    },
+  );
 
   test('does not need services outside its path', () => {
     expect(pathAfter(refusedBy('k8shost')).sentence).toBe('A create-VM request would succeed.');
@@ -181,7 +184,7 @@ describe('a request', () => {
   });
 });
 
-test('a topology without a flow gives no sentence, and one without a request name says "a request"', () => {
+test('the request summary is empty if the topology has no flow, and says "A request" if the request has no name', () => {
   const world = afterPolls(worldWithNodes(1), 3);
   const { request: _, ...withoutRequestName } = world.topology;
   const withoutFlow: Topology = { ...withoutRequestName, flow: [] };
@@ -196,7 +199,7 @@ test('a topology without a flow gives no sentence, and one without a request nam
 });
 
 test.each(worldWithNodes().topology.services.map(({ name }) => name))(
-  'the forecast for a stop of %s agrees with the path and the header after that stop',
+  'the forecast for a stop of %s predicts failing requests exactly if the request path fails without that service',
   (service) => {
     const polled = afterPolls(worldWithNodes(), 2);
     const units = polled.topology.services.map(({ name }) => makeUnit(name));

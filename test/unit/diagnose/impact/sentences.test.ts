@@ -122,7 +122,7 @@ describe('a service that needs a lost quorum', () => {
     },
   );
 
-  test('loses the same capabilities as the forecast of that stop predicts', () => {
+  test("loses exactly the capabilities that were forecast for a stop of the quorum's service", () => {
     const world = worldIn(WITH_CAPABILITIES);
     const forecast = whatIf(evaluateWorld(world), { kind: 'service', service: 'etcd' });
     expect(forecast.sentence).toBe(
@@ -181,7 +181,7 @@ describe('the confirmation of an action', () => {
   };
   const node02Down = refuseConnections('haproxy@node02', 'nginx@node02');
 
-  test('shows what a stop takes away, and asks for the typed name, with and without capabilities', () => {
+  test('shows the user impact of stopping the last instance and requires the typed name, whether or not capabilities are defined', () => {
     expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'haproxy', node02Down)).toEqual({
       users: ['Nobody reaches the shop.'],
       confirmationText: 'haproxy',
@@ -194,7 +194,7 @@ describe('the confirmation of an action', () => {
     });
   });
 
-  test('warns of the redundancy that a stop takes away, with and without capabilities', () => {
+  test('warns that a stop leaves only one instance, whether or not the topology defines capabilities', () => {
     const warning = {
       users: ['One more failure stops HAProxy: only node02 runs it.'],
       confirmationText: 'haproxy',

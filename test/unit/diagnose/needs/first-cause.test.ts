@@ -151,7 +151,7 @@ describe('the causes in the headline', () => {
       returning503('slurmd@node02', 'slurmd@node03', 'web@node01'),
       ['slurmd on node02, node03', 'web on node01'],
     ],
-  ])('%s', (_, faults, expectedCauses) => {
+  ])('are root causes, with the most severe first: they %s', (_, faults, expectedCauses) => {
     const { causes, cause } = evaluateDuring(faults).headline;
     expect(causes?.map(({ where }) => where)).toEqual(expectedCauses);
     expect(cause?.split(' · ')[0]).toBe(expectedCauses[0]);
@@ -177,7 +177,7 @@ it.each([
 });
 
 it.each([3, 12])(
-  'a guessed dependency explains a group without a leader, %i polls after the console opened',
+  'a database without a leader is blamed on its failed guessed dependency, %i polls after the console opened',
   (polls) => {
     const services = shopTopology.services.map((one) =>
       one.name === 'patroni' ? { ...one, needs: [], mayNeed: ['etcd'] } : one,

@@ -92,6 +92,6 @@ it.each<[string, Case]>([
   ['some starts are too old to count', { startsSecondsAgo: [10, 20, 30, 301, 302] }],
   ['the limit is cleared first', { startsSecondsAgo: [10, 20, 30, 40, 50], mayReset: true }],
   ['the starts are not known', { startsSecondsAgo: undefined, startLimit: { starts: 1, withinMs: 60_000 } }],
-])('does not warn when %s', (_name, setUp) => {
+])('a restart gets no warning about the start limit when %s', (_name, setUp) => {
   expect(restartWarning(setUp)).toBeUndefined();
 });

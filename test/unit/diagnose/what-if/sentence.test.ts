@@ -114,7 +114,7 @@ describe('the forecast of a stop', () => {
       'Safe as far as is known: 1 of 3 FiberLB instances remain, no user impact.',
       'safe',
     ],
-  ])('%s', (_, world, stop, sentence, severity) => {
+  ])('states the effect and its severity, and %s', (_, world, stop, sentence, severity) => {
     expect(forecastOf(world, stop)).toMatchObject({ sentence, severity });
   });
 

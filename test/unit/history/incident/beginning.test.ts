@@ -42,7 +42,7 @@ describe('the start of the last incident', () => {
     expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [2.05, 'down', 'web'])).toBe(1);
   });
 
-  it('includes an earlier outage only if the cluster has not returned to its previous degraded state', async () => {
+  it('lies before an earlier outage only if the cluster had not yet recovered from that outage', async () => {
     const first: VerdictChanges = [
       [1, 'degraded', 'disk'],
       [2, 'down', 'db'],
@@ -81,7 +81,7 @@ describe('the last finished incident', () => {
     expect(await startAndEndMinutesOf([10, 'down'], [10.5, 'ok'])).toEqual([10, 10.5]);
   });
 
-  it('is built from 12 sampled states, one of them within the short outage', async () => {
+  it('is built from only 12 samples of the recording, without missing a short outage after a long degradation', async () => {
     const degraded = Array.from({ length: 30 }, (_, index) => [10 + index, 'degraded'] as const);
     const recording = recordingOf([...degraded, [40, 'down'], [40.1, 'ok']]);
     const sampledTimes: number[] = [];

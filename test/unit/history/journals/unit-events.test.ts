@@ -59,7 +59,7 @@ describe.each(['bookworm', 'trixie'])('the journal of Debian %s', (release) => {
     expect(descriptionsFor(events, 'node01')).toEqual(['booted']);
   });
 
-  it('names the unit where a service has several', () => {
+  it('yields events that name the unit if the service has several units', () => {
     const multiUnitServices = [{ name: 'both', unit: 'exits.service', moreUnits: ['cal*.service'] }];
     const node = { name: 'node01', services: ['both'] };
     const both = unitEvents(recordsOf(release), { node, services: multiUnitServices, clock: undefined });

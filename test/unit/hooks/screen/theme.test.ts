@@ -40,7 +40,7 @@ describe('the theme', () => {
   });
 
   it.each(['truecolor', '256', '16'] as const)(
-    'has distinct colours for the bright verdicts in %s',
+    'has distinct colours for ok, degraded, starting, late and down in the colour mode %s',
     (color) => {
       const theme = createTheme({ ascii: false, color });
       const paintedTones = (['ok', 'degraded', 'starting', 'late', 'down'] as const).map((tone) =>

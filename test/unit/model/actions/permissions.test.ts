@@ -45,13 +45,13 @@ const readShared = (name: string): string =>
   readFileSync(new URL(`../../../../share/${name}`, import.meta.url), 'utf8');
 
 describe('sudo rights', () => {
-  it('have one line in share/sudoers.all-units for each verb, and no other', () => {
+  it('in share/sudoers.all-units consist of exactly one rule for each systemctl verb that plasmatop uses', () => {
     const lines = readShared('sudoers.all-units').match(/^[^#\n].*$/gmu);
     const expected = RULES.map((rule) => `%plasmatop ALL=(root) NOPASSWD: /usr/bin/${rule}`);
     expect(lines?.toSorted()).toEqual(expected.toSorted());
   });
 
-  it('have the same commands in the list of verbs for NixOS', () => {
+  it('in share/systemctl-verbs.json, which NixOS reads, cover exactly the verbs that plasmatop uses', () => {
     const listed: string[] = JSON.parse(readShared('systemctl-verbs.json'));
     const rules = [...listed.map((verb) => `systemctl ${verb} -- *`), 'systemctl daemon-reload'];
     expect(rules.toSorted()).toEqual(RULES.toSorted());
@@ -65,7 +65,7 @@ describe('sudo rights', () => {
     );
   });
 
-  it('refuse exactly the command that sudo refuses', () => {
+  it('for one verb on one unit do not permit another verb or another unit', () => {
     const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
     const refusals = (...args: string[]) => rightsRefusals('node02', rights, [sudo(...args)]);
     expect(refusals('restart', '--', 'iam.service')).toEqual([]);
@@ -77,7 +77,7 @@ describe('sudo rights', () => {
     expect(refusals('restart', '--', 'iam.service', 'chainfire.service')).toEqual([]);
   });
 
-  it('refuse a sequence with one denied command, unless it runs without sudo or the rights are unknown', () => {
+  it('that lack one command of a sequence cause a refusal, but only if the sequence uses sudo', () => {
     const rights = rightsAllowing((verb) => verb === 'reset-failed');
     const rerun = [
       sudo('reset-failed', '--', 'iam.service'),
@@ -122,7 +122,7 @@ describe('sudo rights', () => {
     expect(rightsRefusals('n', onlyRestart, [sudo('restart', '--', 'iam.service')])).toEqual([]);
   });
 
-  it('deny a verb on a unit, and on a whole node only when no unit allows it', () => {
+  it('make a verb unavailable on each unit that lacks the right, and on a node only if all its units do', () => {
     const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
     expect(verbDenialReason('n', rights, 'restart', 'iam.service')).toBeUndefined();
     expect(verbDenialReason('n', rights, 'restart', 'chainfire.service')).toMatch(
@@ -151,7 +151,7 @@ describe('sudo rights', () => {
     );
   });
 
-  it('list the permitted units only if all usual verbs are allowed on a subset of units', () => {
+  it('are described by a list of units only if all usual verbs are allowed on some units but not on all', () => {
     expect(sudoPermittedUnits(rightsAllowing((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
     expect(
       sudoPermittedUnits(rightsAllowing((verb, unit) => verb !== 'stop' && unit === 'iam.service')),
@@ -164,7 +164,7 @@ describe('an account without sudo', () => {
   const accountRights = (privilege: Privilege): NodeRights => ({ by: 'account', atMs: 0, privilege });
   const restart = ['systemctl', 'restart', '--', 'iam.service'];
 
-  it('is refused only when it is not root and the node has no polkit', () => {
+  it('has its actions refused only if it is not root and the node has no polkit', () => {
     expect(rightsRefusals('node02', accountRights('none'), [restart])).toEqual([
       'no permission for `systemctl restart -- iam.service` on node02: without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md',
     ]);
@@ -190,7 +190,7 @@ describe('an account without sudo', () => {
     expect(polkitWarning('node02', undefined)).toBeUndefined();
   });
 
-  it('is not denied any action nor refused when its rights are unknown', () => {
+  it('may attempt any action while its rights are unknown', () => {
     const unknown: NodeRights = { by: 'unknown', atMs: 0 };
     expect(rightsRefusals('node02', unknown, [restart, ['sudo', '-n', ...restart]])).toEqual([]);
     expect(verbDenialReason('node02', unknown, 'stop')).toBeUndefined();

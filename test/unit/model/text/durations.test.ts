@@ -36,7 +36,7 @@ describe('formatting', () => {
     [7000, 30_000, '0:07 of about 0:30'],
     [30_999, 30_000, '0:30 of about 0:30'],
     [60_000, 30_000, '1:00 (expected 0:30)'],
-  ])('shows %d ms of an expected %s as %s', (ms, expectedMs, text) =>
+  ])('shows the progress after %d ms, with an expected duration of %s, as %s', (ms, expectedMs, text) =>
     expect(formatProgress(ms, expectedMs)).toBe(text),
   );
 
@@ -62,7 +62,7 @@ describe('formatting', () => {
     }
   });
 
-  it('builds plurals and lists', () => {
+  it('pluralises a noun by its count, and joins a list with commas and "and"', () => {
     expect(plural(1, 'node')).toBe('1 node');
     expect(plural(3, 'node')).toBe('3 nodes');
     expect(plural(2, 'proxy', 'proxies')).toBe('2 proxies');

@@ -68,7 +68,7 @@ describe('a check with its own schedule', () => {
     expect(instanceStateIn(afterOnePass, VMC).verdict).toBe('ok');
   });
 
-  test('keeps its node reachable until it has timed out as often as its schedule requires', () => {
+  test('keeps its node classed as reachable until its timeouts reach its own failure threshold', () => {
     const isReachableWithFall = (fall: number) => {
       const start = afterPolls(
         worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
@@ -85,7 +85,7 @@ describe('a check with its own schedule', () => {
     expect(isReachableWithFall(3)).toBe(true);
   });
 
-  test('does not keep its node reachable by a pass from before all other checks timed out', () => {
+  test('does not make its node count as reachable if its last pass predates the timeouts of all other checks', () => {
     const slow = topologyWithSchedules({ k8shost: { intervalMs: 3_600_000 } });
     const start = afterPolls(worldWithNodes(3, undefined, slow), 3);
     const timeout: CheckResponder = ({ node }, atMs) =>
@@ -126,7 +126,7 @@ describe('a check with its own schedule', () => {
     expect(state.instances.get('k8shost@node02')?.verdict).toBe('ok');
   });
 
-  test('counts as polled once it has failed as often as its schedule requires', () => {
+  test('delays the end of the first poll until its failures reach its own failure threshold', () => {
     const isCompleteWithFall = (fall: number) => {
       const world = afterPoll(
         worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
@@ -157,7 +157,7 @@ describe('a check with a longer interval', () => {
     });
   });
 
-  test('shows its age in whole intervals of its own', () => {
+  test('has the age of its result rounded down to a multiple of that interval', () => {
     expect(instanceStateIn(advanceClock(world, 5000), IAM).ageMs).toBe(4000);
     expect(instanceStateIn(advanceClock(world, 59_000), VMC).ageMs).toBe(0);
     expect(instanceStateIn(advanceClock(world, 61_000), VMC).ageMs).toBe(60_000);

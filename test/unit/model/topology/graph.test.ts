@@ -111,7 +111,7 @@ describe('the PlasmaCloud topology', () => {
     expect(allHardDependencies(plasmacloud, 'k8shost')).toEqual([]);
   });
 
-  it('is drawn as one tree', () => {
+  it('forms a single dependency tree with chainfire at the root', () => {
     const draw = (nodes: readonly DependencyNode[], indent = ''): string[] =>
       nodes.flatMap((node) => [
         `${indent}${node.service}${node.edge === undefined ? '' : ` (${node.edge})`}${node.otherDependencies.map((other) => ` +${other.service}`).join('')}`,
@@ -132,7 +132,7 @@ describe('the PlasmaCloud topology', () => {
 });
 
 describe('any topology', () => {
-  it('has requiredBy return exactly the services that transitively require a unit', () => {
+  it('lists as requiring a unit exactly the services that require it directly or transitively', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
         for (const { name, unit } of topology.services) {
@@ -204,7 +204,7 @@ describe('any topology', () => {
     );
   });
 
-  it('without cycles is drawn with each service under its strongest and deepest dependency, if any', () => {
+  it('without cycles places each service in the tree below its strongest dependency, the deepest one in a tie', () => {
     fc.assert(
       fc.property(topologies(true), (topology) => {
         const treeNodes = flatten(dependencyForest(topology));
@@ -232,7 +232,7 @@ describe('the checks of an inventory', () => {
   });
   const inventory = (...nodes: readonly ClusterNode[]): Inventory => ({ cluster: 'test', nodes });
 
-  it('are ten for each node, two of them for FlashDNS', () => {
+  it('comprise one check per PlasmaCloud service on each node, and two for FlashDNS', () => {
     const targets = expectedTargets(plasmacloud, inventory(node('n1'), node('n2')));
     expect(targets).toHaveLength(20);
     expect(targets.filter(({ node: name }) => name === 'n2').map(({ id }) => id)).toEqual([
@@ -281,7 +281,7 @@ describe('the checks of an inventory', () => {
     expect(hostOf('{address}')).toMatchObject({ host: 'n1.example', via: 'ssh' });
   });
 
-  it('fall back to the documented port and the address', () => {
+  it('use the default port, and the node address as server name, if the node sets neither', () => {
     const [target] = expectedTargets(plasmacloud, inventory(node('n1', { services: ['iam'] })));
     expect(target).toMatchObject({ host: 'n1.example', port: 8080, serverName: 'n1.example' });
   });

@@ -91,7 +91,7 @@ describe('withCertificate', () => {
     );
   });
 
-  it('leaves other failures, and those without a certificate, as they are', () => {
+  it('leaves a failure unchanged if it is unrelated to TLS or no certificate is available', () => {
     const refused = { kind: 'refused', detail: 'x' } as const;
     expect(withCertificate(refused, certificate, 'node01', now)).toBe(refused);
     const name = { kind: 'tls-name', detail: 'x' } as const;

@@ -49,9 +49,12 @@ describe('a command check', () => {
     ],
     ['slurmdbd', 'query', 1, '', `sacctmgr: error: slurm_persist_conn_open: …\n${NO_DATABASE}`, NO_DATABASE],
     ['sssd', 'lookup', 2, '', '', undefined],
-  ])('of %s (%s) interprets exit code %i and the output %j', (unit, id, exit, stdout, stderr, detail) => {
-    expect(readCommand(specOf(unit, id), exit, stdout, stderr).failure?.detail).toBe(detail);
-  });
+  ])(
+    'of %s (%s) derives a pass or a failure message from exit code %i and the output %j',
+    (unit, id, exit, stdout, stderr, detail) => {
+      expect(readCommand(specOf(unit, id), exit, stdout, stderr).failure?.detail).toBe(detail);
+    },
+  );
 
   it.each([
     [['hung', 'hung'], 'failing'],

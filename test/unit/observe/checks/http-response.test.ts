@@ -22,7 +22,7 @@ const CONTROL_CHARACTER = /[\u0000-\u0009\u000b-\u001f\u007f-\u009f\u202a-\u202e
 it.each([
   ['metrics', (label: string) => `up{job="${label}"} 0\nup 1\n`],
   ['a table', (label: string) => `# name,up,\n"${label}",0,\nb,1,\n`],
-])('skips a line of 20,000 characters in %s', (_, body) => {
+])('ignores an overlong line of 20,000 characters when it reads a value from %s', (_, body) => {
   expect(firstSampleValue(body('a'.repeat(1000)), 'up')).toBe('0');
   expect(firstSampleValue(body('a'.repeat(20_000)), 'up')).toBe('1');
 });
@@ -146,7 +146,7 @@ describe('readReply', () => {
     expect(readReply(jsonSpec({ status: [503] }), reply('{}', { status: 503 })).failure).toBeUndefined();
   });
 
-  it('reports a wrong status first, then a broken body, then a wrong content', () => {
+  it('reports a wrong HTTP status in preference to an incomplete body, and fails an incomplete body even if it looks healthy', () => {
     const bodyError = { kind: 'timeout', detail: 'unfinished' } as const;
     expect(readReply(jsonSpec(), reply('{', { status: 503, bodyError })).failure?.kind).toBe('status');
     expect(readReply(jsonSpec(), reply('{"status":"healthy"}', { bodyError })).failure).toEqual(bodyError);

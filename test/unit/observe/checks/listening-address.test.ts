@@ -47,7 +47,7 @@ const fakeNodeListeningOn = (...sockets: readonly (readonly [address: string, un
 };
 
 describe('a check over ssh of a port that is closed on loopback', () => {
-  it('connects to the address on which its service listens, and from then on only there', async () => {
+  it('falls back to the address on which its service listens, and skips loopback in later polls', async () => {
     const { check, tried } = fakeNodeListeningOn(
       ['10.0.0.100', 'haproxy.service'],
       ['10.0.0.1', 'etcd.service'],
@@ -63,7 +63,7 @@ describe('a check over ssh of a port that is closed on loopback', () => {
     expect(tried).toEqual(['node01', '10.0.0.1']);
   });
 
-  it('is refused if the port is only open on a floating address, and does not list the sockets at each poll', async () => {
+  it('fails as refused if only another unit listens on that port, without listing the sockets again at the next poll', async () => {
     const { check, listings } = fakeNodeListeningOn(['10.0.0.100', 'haproxy.service']);
     for (const _ of ['first poll', 'second poll'])
       expect(await check()).toMatchObject({ failure: { kind: 'refused' } });

@@ -15,14 +15,14 @@ const periodsOf = (checkCount: number, isStable = false): readonly number[] => {
   return targets.map(periodOf);
 };
 
-it('renews connections at the shortest period in a small cluster, and about 20 per second in a large one', () => {
+it('renews check connections at the minimum interval with 100 checks, and limits renewals to about 20 per second with 10,000', () => {
   expect(new Set(periodsOf(100))).toEqual(new Set([RENEW_MS]));
   const periods = periodsOf(10_000);
   expect(periods.reduce((rate, ms) => rate + 1000 / ms, 0)).toBeCloseTo(22, 0);
   expect(new Set(periods.map((ms) => Math.round(ms / 1000))).size).toBeGreaterThan(400);
 });
 
-it('lengthens the connection renewal period of stable nodes only with many checks, up to 150 s', () => {
+it('renews connections to stable nodes every 25 s with few checks, and up to every 150 s with many', () => {
   expect(new Set(periodsOf(149, true))).toEqual(new Set([25_000]));
   expect(Math.max(...periodsOf(1500, true))).toBeCloseTo(150_000, -3);
 });

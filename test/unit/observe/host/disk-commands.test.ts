@@ -69,7 +69,7 @@ describe('while a mount hangs', () => {
   );
 });
 
-describe('while the combined command for all mounts is suspended', () => {
+describe('after the disk query that covers all mounts has hung', () => {
   const { processes } = simulateHour({ isKillable: false });
   const withoutMnt = { ...node, mounts: ['/'], folders: [], hanging: new Map(), nowMs: 0 };
 
@@ -83,13 +83,13 @@ describe('while the combined command for all mounts is suspended', () => {
     ).toBe('/mnt');
   });
 
-  it('the command is reported as a fault if no single mount can be queried instead', () => {
+  it('the hang is reported as a fault if no mount can be queried separately', () => {
     expect(labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, mounts: [], processes }), []))).toBe(
       'disks',
     );
   });
 
-  it('the command is reported as a fault if it was killed and awaits a retry', () => {
+  it('the hang is reported as a fault while the killed query awaits a retry', () => {
     const first = planDisks({ ...withoutMnt, processes: [] });
     const hanging = hangingAfter(new Map(), first, first.toRun, 0);
     expect(labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, processes: [], hanging }), []))).toBe(

@@ -62,15 +62,18 @@ test('resets the backend state when HAProxy restarts', async () => {
 test.each([
   ['has been rotated', 0],
   ['is too large to search in time', 124],
-])('reports the partial backend state and a blind spot if the journal %s', async (_, exitCode) => {
-  const { emptyBackends, blindSpots } = fakeBalancer();
-  expect(await emptyBackends({ lines: outageLines.slice(indexOf('web/spare is DOWN')), exitCode })).toEqual([
-    'web',
-  ]);
-  expect(blindSpots.map(({ why }) => why)).toContain(
-    'the journal was not read back to its last start or reload',
-  );
-});
+])(
+  'reports the known backend outages, and warns of incomplete data, if the journal %s',
+  async (_, exitCode) => {
+    const { emptyBackends, blindSpots } = fakeBalancer();
+    expect(await emptyBackends({ lines: outageLines.slice(indexOf('web/spare is DOWN')), exitCode })).toEqual(
+      ['web'],
+    );
+    expect(blindSpots.map(({ why }) => why)).toContain(
+      'the journal was not read back to its last start or reload',
+    );
+  },
+);
 
 test('a journal that can no longer be read gives a blind spot instead of the old state', async () => {
   const { emptyBackends, blindSpots } = fakeBalancer();

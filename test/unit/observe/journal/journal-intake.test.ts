@@ -99,7 +99,7 @@ describe('the journal stream buffer', () => {
     expect(drainTexts(intake)).toEqual([40, 41, 42, 43, 44].map((index) => `line ${index} äöü`));
   });
 
-  it('does not count older lines of its first read as dropped', () => {
+  it('does not report dropped lines when the initial backlog exceeds its line limit', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     intake.restart(200);
     feedText(intake, lines(0, 200));

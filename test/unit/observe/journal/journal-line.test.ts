@@ -26,7 +26,7 @@ const parseWithFields = (fields: Readonly<Record<string, unknown>>) => parseJour
 const text = (message: unknown) => parseWithFields({ MESSAGE: message })?.line.text;
 
 describe('a line of journalctl -o json', () => {
-  it('gives the text, source, priority and job of a unit at its start limit', () => {
+  it('is parsed into its text, source, priority and systemd job', () => {
     const entries = fixtureLines('start-limit-journal-json.out').map((one) => parseJournalLine(one, UNITS));
     expect(entries.map((entry) => [entry?.line.from, entry?.line.priority, entry?.line.text])).toEqual([
       ['systemd', 6, 'Stopped chainfire.service - ChainFire consensus store.'],
@@ -84,7 +84,7 @@ describe('a line of journalctl -o json', () => {
     ).toBeUndefined();
   });
 
-  it('may contain its message in any of the forms of journalctl', () => {
+  it('has its MESSAGE decoded from a string, a byte array, a list of values or null', () => {
     expect(text('plain')).toBe('plain');
     expect(text([...Buffer.from('caf\u00e9 \u001b[31mred\u001b[2J', 'utf8')])).toBe('café red·');
     expect(text([255, 254, 104, 105])).toBe('\ufffd\ufffdhi');
@@ -98,7 +98,7 @@ describe('a line of journalctl -o json', () => {
     expect(text('x'.repeat(100_000))).toHaveLength(500);
   });
 
-  it('needs a valid time, and has one of eight priorities', () => {
+  it('is ignored if its timestamp is invalid, but defaults to priority 6 if its priority is invalid', () => {
     expect(parseWithFields({})).toMatchObject({ line: { atMs: AT_MS, priority: 6 } });
     for (const time of ['', '-1', '1e9', '9'.repeat(18), 5, null, [AT_US], undefined]) {
       expect(parseWithFields({ __REALTIME_TIMESTAMP: time })).toBeUndefined();

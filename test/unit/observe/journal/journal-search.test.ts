@@ -49,7 +49,7 @@ it.each([
   ['échec|ОШЕЙКА', [1, 5]],
   ['disk[ :-]\\d{1,2}(?= quota)', [6]],
 ])(
-  'matches the expected lines after the regular expression %j is converted for journalctl',
+  'the regular expression %j keeps its meaning when it is converted for journalctl --grep',
   (pattern, lines) => expect(journalctlMatches(pattern)).toEqual(lines),
 );
 

@@ -55,7 +55,7 @@ describe('the inbox', () => {
     expect(delivered).toEqual([[], [polledSnapshot('a'), polledSnapshot('b'), polledSnapshot('c')]]);
   });
 
-  it('keeps routine observations until the next delivery, in their order', () => {
+  it('holds back routine observations until another observation or a flush triggers a delivery', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     inbox.observe(polledSnapshot('a'), IS_ROUTINE);
@@ -71,7 +71,7 @@ describe('the inbox', () => {
     expect(delivered.at(-1)).toEqual([polledSnapshot('d')]);
   });
 
-  it('delivers pushed events before the round ends, and keeps the order', () => {
+  it('delivers a pushed event, after any queued poll results, without waiting for the poll round to end', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     vi.advanceTimersByTime(500);

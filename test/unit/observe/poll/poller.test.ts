@@ -51,7 +51,7 @@ afterEach(async () => {
 });
 
 describe('the poller', () => {
-  it('starts successful tasks together at a tick, and keeps their interval', async () => {
+  it('aligns successful tasks to start at the same time, without changing their interval', async () => {
     const starts: number[][] = [[], [], []];
     const tasks = starts.map(
       (times, index) => countingTask(`${index}`, () => times.push(systemClock.monotonic()) > 0).task,
@@ -63,7 +63,7 @@ describe('the poller', () => {
     expect(first.slice(1).map((ms, index) => ms - (first[index] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
   });
 
-  it('spreads many tasks over the ticks again after they have all run at once', async () => {
+  it('staggers the starts of 400 tasks again after all were requested at once', async () => {
     let starts: number[] = [];
     const tasks = Array.from(
       { length: 400 },

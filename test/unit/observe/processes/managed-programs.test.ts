@@ -102,7 +102,7 @@ const collect = async (facts: UnitFacts, outputFor: (command: string) => string)
   return { programs: await read(), commands, blindSpots };
 };
 
-test('podman: a container has its name, its health and its unit', async () => {
+test('podman: the name, state and systemd unit of each container are read from its events', async () => {
   const newestFirst = fixture('podman-events.jsonl').trim().split('\n').toReversed().join('\n');
   const { programs } = await collect(makeUnit('mailer', { unitFile: 'generated' }), () => `${newestFirst}\n`);
   expect(programs).toMatchObject([

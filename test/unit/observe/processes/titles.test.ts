@@ -95,7 +95,7 @@ test('consecutive short lock waits are not a fault', async () => {
   }
 });
 
-test('a running statement may hold the lock, and an advisory lock is not a fault', async () => {
+test('names a running VACUUM as the holder of a lock, but does not report a wait for an advisory lock', async () => {
   const [main] = await setUpCollector().pollFor(
     12,
     processListing('locks').replace('idle in transaction', 'VACUUM'),
@@ -141,7 +141,7 @@ test('a restart of the standby resets the grace period for a missing WAL receive
   expect((await pollFor(8, processListing('lost-standby')))[1]?.fault).toBeUndefined();
 });
 
-test('finds the lock waits of a PostgreSQL under Patroni by the same rules', () => {
+test('Patroni has the same lock wait rules as plain PostgreSQL', () => {
   const lockRules = (name: string) =>
     knownSoftwareNamed(name).titles?.faults.filter(({ kind }) => kind === 'lock-wait');
   expect(lockRules('patroni')).toEqual(lockRules('postgresql'));

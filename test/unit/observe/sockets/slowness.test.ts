@@ -65,13 +65,13 @@ it('omits the addresses of external clients when it reports a slow network path'
   expect(measure(lines)).toMatchObject([{ kind: 'slow-path', host: '' }]);
 });
 
-it('counts an open DNS query as a wait', () => {
+it('an open socket to a DNS server shows that its unit is waiting for that server', () => {
   expect(
     measureLookups(['0 0 10.0.0.1:41234 10.0.0.53:53 uid:33 cgroup:/system.slice/app.service <->']),
   ).toMatchObject([{ kind: 'wait', unit: 'app.service', host: '10.0.0.53', port: 53 }]);
 });
 
-describe('the baseline of a network flow', () => {
+describe('a wait for a network peer', () => {
   /**
    * Returns a function that simulates `seconds` with `count` waiting requests, and returns the number of anomalies.
    * The suspicion 'harmful' means that clients are affected.
@@ -96,37 +96,37 @@ describe('the baseline of a network flow', () => {
     };
   };
 
-  it('ignores a long poll that was always there, also during an incident', () => {
+  it('is not reported, even during an incident, if it has always been present, as with a long poll', () => {
     const simulate = createSimulation();
     expect([simulate(60, 2), simulate(60, 2, 'harmful'), simulate(5, 6, 'harmful')]).toEqual([0, 0, 1]);
   });
 
-  it('does not treat a hang that exists at startup as normal', () => {
+  it('is not accepted as normal merely because the hang already existed at startup', () => {
     const simulate = createSimulation();
     simulate(15, 5);
     expect(simulate(900, 5, 'harmful')).toBe(1);
   });
 
-  it('keeps reporting a wait for 10 s after its last sample, and then ends it', () => {
+  it('is reported until 10 s after it was last observed', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(5, 3), simulate(10, 0), simulate(10, 0)]).toEqual([0, 1, 1, 0]);
   });
 
-  it('keeps reporting a rarely sampled wait while clients are affected', () => {
+  it('is still reported without being observed again, as long as clients are affected', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(5, 1), simulate(60, 0, 'harmful'), simulate(5, 0)]).toEqual([
       0, 1, 1, 0,
     ]);
   });
 
-  it('accepts a harmless new wait as normal within an hour, and forgets it after it ends', () => {
+  it('is accepted as normal within an hour if it is harmless, but only until it ends', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(60, 2, 'unusual'), simulate(3600, 2, 'unusual')]).toEqual([0, 1, 0]);
     expect([simulate(700, 0), simulate(5, 2)]).toEqual([0, 1]);
   });
 });
 
-describe('the exhausted cgroup limits', () => {
+describe('the search for resource limits that slow a unit down', () => {
   /** In `lines`, `#` is a counter that rises by 10 between the two readings. */
   const limitsOf = (lines: readonly string[], state = 'Ssl') => {
     const reading = (count: number) => ({
@@ -159,11 +159,11 @@ describe('the exhausted cgroup limits', () => {
     ['TasksMax', ['app.service/pids.max:8', 'app.service/pids.events:max #'], ['tasks app.service 8']],
     ['a slow disk', ['app.service/io.pressure:some avg10=93.00 avg60=50.00'], ['disk app.service undefined']],
     ['nothing without the files', [], []],
-  ])('include %s', (_, lines, expected) => expect(limitsOf(lines)).toEqual(expected));
+  ])('reports %s', (_, lines, expected) => expect(limitsOf(lines)).toEqual(expected));
 
-  it('include a suspended process', () => expect(limitsOf([], 'T')).toEqual(['suspended app.service 812']));
+  it('reports a suspended process', () => expect(limitsOf([], 'T')).toEqual(['suspended app.service 812']));
 
-  it('are not read from a path that leaves the hierarchy', () => {
+  it('ignores a cgroup path that contains ".." or a shell metacharacter', () => {
     expect(parseProcessGroups(['1 S 0::/../other.service', '2 S 0::/a$b.service'])).toEqual([]);
   });
 });

@@ -25,12 +25,12 @@ describe('the check of an account’s rights', () => {
     expect(parseAccount(commandOutput('1000', '', BUS))).toBe('none');
   });
 
-  it('treats approval by polkit of polkit as a right for all units, and anything else as uncertain', () => {
+  it('reports rights for all units if pkcheck approves, and uncertain rights if it does not', () => {
     expect(parseAccount(commandOutput('1000', 'plasmatop:may\n', BUS + POLKIT))).toBe('polkit');
     expect(parseAccount(commandOutput('1000', '', BUS + POLKIT))).toBe('untold');
   });
 
-  it('finds no rights on a bus without polkit, and returns nothing without a complete output', () => {
+  it('reports that a non-root user has no rights without polkit, but only if the output is complete', () => {
     expect(parseAccount(commandOutput('1000', '', BUS))).toBe('none');
     expect(parseAccount(commandOutput('1000', '', BUS.replace('DBus', 'PolicyKit12')))).toBe('none');
     expect(parseAccount(commandOutput('1000', '', '', ''))).toBeUndefined();

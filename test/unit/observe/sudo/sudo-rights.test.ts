@@ -82,7 +82,7 @@ describe('the check of sudo rights', () => {
   it.each([
     ['sudo: sorry, you must have a tty to run sudo', true],
     ['sudo: a terminal is required to read the password', false],
-  ])('detects whether requiretty is the cause of: %s', async (stderr, isCause) => {
+  ])('decides whether to suggest disabling requiretty after the error "%s"', async (stderr, isCause) => {
     const rights = await fakeNode(() => false, stderr).rights();
     const remedy = rights && sudoRemedy('node01', { by: 'sudo', atMs: 0, ...rights });
     expect(remedy?.includes('"Defaults:ops !requiretty"')).toBe(isCause);

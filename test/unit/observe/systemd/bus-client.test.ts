@@ -162,7 +162,7 @@ describe('a client of the system bus', () => {
     ['systemd is not on the bus', 'org.freedesktop.DBus', 'org.freedesktop.DBus.Error.NoReply', false, 1],
     ['systemd had lost the subscription', ':1.0', undefined, false, 2],
   ])(
-    'derives the subscription state from a ping reply if %s',
+    'determines from the reply to a ping whether it is still subscribed: %s',
     (_, sender, errorName, isSubscribed, subscriptionCount) => {
       const bus = subscribedClient();
       bus.client.ping();

@@ -74,7 +74,7 @@ describe('properties from the bus', () => {
     );
   });
 
-  it('never rename a unit, whatever they hold', () => {
+  it('cannot change the name of a unit or add escape characters to its facts', () => {
     const name = fc.constantFrom('Id', ...Object.values(UNIT_PROPERTIES).map(([property]) => property));
     fc.assert(
       fc.property(fc.array(fc.tuple(name, fc.string({ unit: 'binary' }))), (entries) => {

@@ -89,7 +89,7 @@ describe('a unit that fails although its main process does not', () => {
     expect(text(failedUnit('pre', { ...restarting, ...main }))).toBe('keeps restarting, 1 restart');
   });
 
-  it('is queried once for each run, and not where the main process has failed', async () => {
+  it('is queried for its failed command only once per invocation', async () => {
     const { readResults, queries } = fakeSystemd();
     await readResults(failedUnit('pre'));
     await readResults(failedUnit('pre'));

@@ -40,9 +40,12 @@ describe('the memory data of an unhealthy unit', () => {
     ['no limit', 'MemoryMax=infinity\nMemoryHigh=infinity\nMemoryPeak=4096\n', { peak: 4096 }],
     ['systemd 252', 'MemoryCurrent=[not set]\nMemoryMax=67108864\n', { limit: 64 * MIB }],
     ['no memory controller', 'MemoryCurrent=18446744073709551615\nMemoryMax=[not set]\n', undefined],
-  ])('has the values that systemd reports: %s', async (_, showOutput, memory) => {
-    expect(await fakeSystemd({ 'iam.service': showOutput }).readMemory(oomKilled)).toEqual(memory);
-  });
+  ])(
+    'contains only the limits and usage figures that systemctl show provides: %s',
+    async (_, showOutput, memory) => {
+      expect(await fakeSystemd({ 'iam.service': showOutput }).readMemory(oomKilled)).toEqual(memory);
+    },
+  );
 
   it('includes the lowest limit among the parent slices', async () => {
     const { readMemory, queries } = fakeSystemd({

@@ -130,7 +130,7 @@ describe('systemctl show outputs with noise lines', () => {
     }
   });
 
-  it('have no control characters and only finite numbers, even with odd values', () => {
+  it('yield facts without control characters or non-finite numbers, whatever the property values', () => {
     const value = fc.oneof(
       fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\n', '')),
       fc.constantFrom('', '0', 'n/a', '[not set]', 'infinity', '18446744073709551615', '-1', '1e308', 'NaN'),

@@ -44,7 +44,7 @@ describe('the output of a real systemd', () => {
 const unitText = (unit: string, load = 'loaded'): string =>
   `Id=${unit}\nRequires=chainfire.service\nAfter=chainfire.service\nLoadState=${load}\n`;
 
-describe('a partly unusable output', () => {
+describe('the parser of unit dependencies', () => {
   test('leaves out units that do not exist or are not in the topology', async () => {
     const text = [
       unitText('iam.service', 'not-found'),

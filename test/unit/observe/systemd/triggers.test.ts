@@ -35,9 +35,12 @@ it.each([
   ],
   ['each month', [calendar('*-*-01 02:00:00')], undefined],
   ['only after the boot', ['TimersMonotonic={ OnBootUSec=15min ; next_elapse=15min }'], undefined],
-])('derives an upper bound for the period, if possible, of a timer that fires %s', (_, settings, everyMs) => {
-  expect(parseTriggers(timerOutput(...settings))[0]?.everyMs).toBe(everyMs);
-});
+])(
+  'derives the longest time between runs, where one exists, for a timer that fires %s',
+  (_, settings, everyMs) => {
+    expect(parseTriggers(timerOutput(...settings))[0]?.everyMs).toBe(everyMs);
+  },
+);
 
 it.each([
   ['2020..2024-*-* 02:00:00', true],

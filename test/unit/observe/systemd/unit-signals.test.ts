@@ -87,7 +87,7 @@ const propertiesChanged = (path: string, dict: readonly unknown[]): Message =>
 const CHAINFIRE_PATH = '/org/freedesktop/systemd1/unit/chainfire_2eservice';
 
 describe('signals of a real systemd', () => {
-  it('show how a stop passes through the units, and how they start again', () => {
+  it('yield each state change of the dependent units during a stop and a start', () => {
     const { states, ends, facts } = replay('stop-start', 1);
     expect(states.get('flaredb.service')).toEqual([
       'active/running',
@@ -132,7 +132,7 @@ describe('signals of a real systemd', () => {
     expect(states.get('chainfire.service')).toContain('activating/auto-restart');
   });
 
-  it('lead to the same facts however seldom they are drained, with fewer observations', () => {
+  it('yield the same unit facts in batches as one by one, with fewer observations', () => {
     for (const name of ['stop-start', 'dependency'] as const) {
       const often = replay(name, 1);
       fc.assert(
@@ -206,7 +206,7 @@ describe('unit signals', () => {
     ).toEqual([true, false, false]);
   });
 
-  it('name the units whose state changed, and not those that only have a job', () => {
+  it('mark a unit as changed when its state changes, but not when it only gets a job', () => {
     const units = ['chainfire.service', 'iam.service'];
     const signals = new UnitSignals('node02', units);
     signals.take(propertiesChanged(CHAINFIRE_PATH, [['ActiveState', ['s', 'deactivating']]]));
@@ -300,7 +300,7 @@ describe('a reload of the unit files', () => {
       [isStarting],
     );
 
-  it('has ended when systemd reports its end, and not when it begins', () => {
+  it('is detected from the signal for its end, not from the signal for its start', () => {
     expect(isReloaded(reloading(true))).toBe(false);
     expect(isReloaded(reloading(false))).toBe(true);
     expect(isReloaded(jobSignal('JobNew', 9, 'iam.service'))).toBe(false);

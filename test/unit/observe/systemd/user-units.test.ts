@@ -63,7 +63,7 @@ describe('the log of a user unit', () => {
       { ...userManagerFields, _SYSTEMD_USER_UNIT: 'init.scope', USER_UNIT: 'sync.service' },
       'systemd',
     ],
-  ])('has the lines of %s', (_, fields, from) => {
+  ])('includes the lines logged by %s', (_, fields, from) => {
     const text = line(fields);
     expect(unitOfRawLine(text, watched)).toBe('user/sync.service');
     expect(parseJournalLine(text, watched)?.line).toMatchObject({ unit: 'user/sync.service', from });

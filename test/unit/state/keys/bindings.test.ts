@@ -50,7 +50,7 @@ describe('the key table', () => {
     expect(FORBIDDEN_CHORDS.filter((chord) => usedChords.has(chord))).toEqual([]);
   });
 
-  it('has Ctrl-C in views, filters and confirmations', () => {
+  it('binds Ctrl-C in views, filters and confirmations', () => {
     for (const scope of ['view', 'filter', 'confirm', 'confirm-typed'] as const) {
       expect(chordsIn(scope)).toContain('ctrl-c');
     }

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { chordLabel, textOf } from '../../../../src/state/keys/chords.ts';
 
 describe('a chord', () => {
-  it('is text only if it is one character', () => {
+  it('counts as typed text if it is a single character, but not if it is a named key such as Enter', () => {
     expect(textOf('a')).toBe('a');
     expect(textOf('障')).toBe('障');
     expect(textOf('enter')).toBeUndefined();

@@ -64,7 +64,9 @@ describe('one read from the terminal', () => {
     ['the cursor position', `${ESC}[12;40R`],
     ['a colour', `${ESC}]11;rgb:1e1e/1e1e/1e1e${ESC}\\`],
     ['the terminal type', `${ESC}[?62;22c${ESC}P>|tmux 3.4${ESC}\\`],
-  ])('gives no key for a report of %s', (_, chunk) => expect(decodeChunks([chunk])).toEqual([]));
+  ])('yields no key press for the escape sequence that reports %s', (_, chunk) =>
+    expect(decodeChunks([chunk])).toEqual([]),
+  );
 });
 
 describe('a key that arrives in parts', () => {
@@ -95,7 +97,7 @@ describe('a key that arrives in parts', () => {
     expect(decodeChunks([ESC, '[', 'j'], 3000)).toEqual(['esc', '[', 'j']);
   });
 
-  it('decodes Esc followed by text as Alt with a character if fast, and otherwise as separate keys', () => {
+  it('is decoded as Alt plus a character only if the character follows Esc within the timeout', () => {
     for (const gapMs of [1, 100, 1000]) {
       expect(decodeChunks([ESC, '/', 'ry'], gapMs)).toEqual(
         gapMs < ESC_TIMEOUT_MS ? ['alt-/', 'r', 'y'] : ['esc', '/', 'r', 'y'],

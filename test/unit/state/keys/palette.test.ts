@@ -59,7 +59,7 @@ describe('the command palette', () => {
   });
 
   it.each([[SELECT_NODE02], [['2']], [['L']]])(
-    'finds each command that has no key when its displayed hint is typed, after the keys %j',
+    'ranks an unbound command first when its ":name" hint is typed, in the view reached by the keys %j',
     (keys) => {
       const { store } = openPalette('healthy', keys);
       press(store, ['esc']);
@@ -187,7 +187,7 @@ describe('the command palette', () => {
     expect(isOpen(store)).toBe(false);
   });
 
-  it('jumps to a step of a boot that is long past', () => {
+  it('jumps to the row of a boot step even if the boot finished long ago', () => {
     const { store, advanceTo } = watchBoot({ scenario: 'steady' });
     advanceTo(2000);
     press(store, [':']);
@@ -242,7 +242,7 @@ describe('the command palette', () => {
 });
 
 describe('fast or pasted input', () => {
-  it('runs the entry whose letters arrive together with Enter, and the keys after it', () => {
+  it('runs a palette command and the next key when the query, Enter and that key arrive in one read', () => {
     const store = sampleStore('healthy');
     press(store, [...':impact', 'enter', '?']);
     expect(store.getState().ui.stack.map(({ view }) => view)).toEqual(['tree', 'impact', 'help']);

@@ -19,7 +19,7 @@ const validationErrors = (entries: Readonly<Record<string, readonly string[]>>):
   keyFaults(BINDINGS, keyMap(entries)).map(({ command, message }) => `${command}: ${message}`);
 
 describe('a command with a configured key', () => {
-  it('runs on that key in every view that had the old one, and no longer on the old one', () => {
+  it('responds to the configured key instead of its default key in every view', () => {
     const store = sampleStore('healthy', { keys: keyMap({ act: ['Z', 'ctrl-r'] }) });
     withPlanner(store);
     press(store, ['l', 'l', 'r']);
@@ -32,7 +32,7 @@ describe('a command with a configured key', () => {
     expect(resolve(store.getState(), 'r')).toEqual({ kind: 'none' });
   });
 
-  it('is shown with that key in texts', () => {
+  it('is shown with the configured key where a text has a placeholder for its key', () => {
     const { mode } = sampleStore('healthy', {
       keys: keyMap({ restart: ['Z'], start: [], unfold: ['right'] }),
     }).getState();
@@ -103,13 +103,13 @@ describe('the check of configured keys', () => {
     ]);
   });
 
-  it('accepts keys of other views, and keys that other commands have given up', () => {
+  it('accepts a key that is bound only in another view, or whose default command was remapped or unbound', () => {
     expect(validationErrors({ 'what-if': ['w'] })).toEqual([]);
     expect(validationErrors({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
     expect(validationErrors({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });
 
-  it('accepts a free key for another command, but not for two', () => {
+  it('accepts an unused key for one command, but refuses the same key for two commands', () => {
     expect(validationErrors({ 'next-problem': ['f2'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
     expect(validationErrors({ copy: ['f2'], pause: ['f2'] })).toHaveLength(1);
   });

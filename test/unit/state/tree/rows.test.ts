@@ -144,7 +144,7 @@ describe('the tree by dependencies', () => {
     ]);
   });
 
-  test('moves a service up if its parent is hidden, and then names no dependency type', () => {
+  test('shows a service as a root, without a dependency type, if the filter hides its parent', () => {
     expect(treeLines(rowsOf(healthy, { mode: 'dependencies', filter: 'chainfire' }))).toEqual(['chainfire']);
     expect(treeLines(rowsOf(healthy, { mode: 'dependencies', filter: 'flaredb' }))).toEqual(['flaredb']);
   });
@@ -163,7 +163,7 @@ describe('nextProblem', () => {
     expect(nextProblem(rows, 'service:gone')).toBe('service:chainfire');
   });
 
-  test('goes to symptoms and unknown rows only if there is nothing else, and never to starting ones', () => {
+  test('falls back to blocked or unknown rows if no row is broken, and skips services that are starting', () => {
     const symptomRows = rows.filter((row) => row.id === 'service:flaredb' || row.id === 'service:iam');
     expect(nextProblem(symptomRows, 'service:iam')).toBe('service:flaredb');
     expect(nextProblem(rowsOf(worldWithNodes(3)), 'service:iam')).toBe('service:plasmavmc');

@@ -12,7 +12,7 @@ const feedText = (auth: Auth, text: string): { readonly send: string; readonly r
 };
 
 describe('D-Bus authentication', () => {
-  it('uses the current user, and returns the bytes that follow the login', () => {
+  it('logs in without naming a user, and passes on the bytes that arrive after the OK line', () => {
     const auth = new Auth();
     expect(feedText(auth, 'DATA\r\n')).toEqual({ send: 'DATA\r\n', rest: undefined });
     expect(feedText(auth, `${OK}l\u0002`)).toEqual({ send: 'BEGIN\r\n', rest: 'l\u0002' });

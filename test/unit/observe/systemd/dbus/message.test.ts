@@ -150,7 +150,7 @@ describe('D-Bus messages', () => {
     expect(decodeMessage(forgeMessage('s', body)).body()).toEqual(['\ufffd\ufffd']);
   });
 
-  it('of a real systemd, with any bytes changed or cut off, are read or refused', () => {
+  it('that are corrupted or truncated cause no error other than DbusError', () => {
     const frames = recordedFrames('stop-start');
     fc.assert(
       fc.property(
@@ -168,7 +168,7 @@ describe('D-Bus messages', () => {
     );
   });
 
-  it('with any signature and any body are read or refused', () => {
+  it('with a random signature and body cause no error other than DbusError', () => {
     const signature = fc.string({ unit: fc.constantFrom(...'(){}ybnqiuxtdsogavr'), maxLength: 40 });
     fc.assert(
       fc.property(signature, fc.uint8Array({ maxLength: 300 }), (types, body) => {
