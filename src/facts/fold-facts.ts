@@ -322,9 +322,9 @@ const addSshState = (draft: Draft, { node, connection }: ObservationOf<'connecti
 };
 
 /** Replaces the unmet start conditions of the units that were queried, and keeps those of the other units. */
-const addConditions = (draft: Draft, { node, asked, unmet }: ObservationOf<'conditions'>): void => {
+const addConditions = (draft: Draft, { node, testedUnits, unmet }: ObservationOf<'conditions'>): void => {
   const previous = [...(draft.facts.conditions.get(node) ?? [])];
-  const ofOtherUnits = previous.filter(([unit]) => !asked.includes(unit));
+  const ofOtherUnits = previous.filter(([unit]) => !testedUnits.includes(unit));
   if (ofOtherUnits.length < previous.length || unmet.size > 0)
     setFact(draft, 'conditions', node, new Map([...ofOtherUnits, ...unmet]));
 };

@@ -397,7 +397,7 @@ export const observationSchema = z.discriminatedUnion('kind', [
   z.object({ ...nodeObservationKeys('host'), host: hostSchema }),
   z.object({ ...nodeObservationKeys('connection'), connection: sshStateSchema }),
   // `unmet` has those of the `asked` units that systemd would not start now, each with its unmet condition.
-  z.object({ ...nodeObservationKeys('conditions'), asked: units, unmet: conditionsSchema }),
+  z.object({ ...nodeObservationKeys('conditions'), testedUnits: units, unmet: conditionsSchema }),
   // Pushed between two snapshots: one unit as it is at `atMs`.
   z.object({ ...nodeObservationKeys('unit'), atMs: number, unit: unitSchema }),
   z.object({ ...nodeObservationKeys('job-end'), end: jobEndSchema }),

@@ -16,6 +16,7 @@ const isDeepEqual = (a: unknown, b: unknown): boolean => {
       a.size === b.size &&
       [...a].every(([key, value]) => b.has(key) && isDeepEqual(value, b.get(key)))
     );
+  if (a instanceof Set) return b instanceof Set && a.size === b.size && a.isSubsetOf(b);
   return hasSameFields(a, b);
 };
 
@@ -30,13 +31,14 @@ const hasSameFields = (
   let keyCountDifference = 0;
   for (const key in a) {
     if (!isDeepEqual(a[key], b[key])) return false;
+    if (a[key] === undefined && !(key in b)) return false;
     keyCountDifference += 1;
   }
   for (const _ in b) keyCountDifference -= 1;
   return keyCountDifference === 0;
 };
 
-/** The previous value when the next one is deeply equal to it (plain objects, arrays and maps), else the next one. */
+/** The previous value when the next one is deeply equal to it (objects, arrays, maps and sets), else the next one. */
 export const reuseIfEqual = <T>(previous: T | undefined, next: T): T =>
   previous !== undefined && isDeepEqual(previous, next) ? previous : next;
 

@@ -21,7 +21,7 @@ export const PEER_PORT = 'peers';
 /** A real request costs more than a health check, and may take longer. */
 export const ENTRY_POINT_SCHEDULE = { intervalMs: 5000, timeoutMs: 4000, slowMs: 2000 } as const;
 /** The placeholder for the service name in the check target of an entry point. No service can have this name. */
-export const ENTRY_POINT_SERVICE = '(door)';
+export const ENTRY_POINT_SERVICE = '(entry)';
 
 /** The level of the operating system's units, unless they name another one. */
 export const SYSTEM_LEVEL = 0;

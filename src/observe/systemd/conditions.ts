@@ -92,6 +92,6 @@ export const conditionsCollector = defineCollector({
     const units = testedUnits.filter((unit) => !isUserUnit(unit));
     const lines = units.length === 0 ? [] : await shell.lines(conditionsCommand(units));
     const unmet = lines && parseConditions(lines.join('\n'), units);
-    return unmet && { kind: 'conditions', node: node.name, asked: testedUnits, unmet };
+    return unmet && { kind: 'conditions', node: node.name, testedUnits, unmet };
   },
 });

@@ -82,7 +82,7 @@ const failureText = (result: ProbeResult, columns: number): string => {
 const scheduleItems = ({ options }: AppState, { target }: CheckFacts): readonly string[] => {
   const { intervalMs, timeoutMs, fall } = scheduleOf(target.spec, options);
   return [
-    `every ${formatSpan(intervalMs)}${target.spec.isSecondary ? ' while the node is calm' : ''}`,
+    `every ${formatSpan(intervalMs)}${target.spec.isSecondary ? ' while the node is stable' : ''}`,
     `timeout ${formatSpan(timeoutMs)}`,
     `down after ${plural(fall, 'failure')}`,
   ];

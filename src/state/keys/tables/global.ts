@@ -49,7 +49,7 @@ const moveKey = <const Name extends string>(
 const goToTime = (to: TravelDestination) => (state: AppState) => withEffect(state, { kind: 'travel', to });
 
 const needsPast = ({ mode }: AppState): true | string =>
-  mode.source === 'past' || 'the present is shown; {change-before} goes back in time';
+  mode.source === 'past' || 'the present is shown; {previous-change} goes back in time';
 
 /** Goes one step back. When nothing else is left to close, that step leads from the past to now. */
 const goBack = (state: AppState): StateChange => {
@@ -142,7 +142,7 @@ export const GLOBAL_KEYS = [
     command: 'incident-start',
     scopes: CLUSTER_VIEWS,
     title: 'how it began',
-    help: 'Show what came first: the moment when the present trouble began, or the last one. {change-after} then shows what followed, change by change.',
+    help: 'Show what came first: the moment when the present incident began, or the last one. {next-change} then shows what followed, change by change.',
     footer: 'past',
     enabled: needsRecording,
     run: goToTime('incident-start'),

@@ -23,7 +23,14 @@ const SKIPPED: Partial<UnitFacts> = {
 
 const observeUnmetCondition = ({ world }: Pick<RunnerSetUp, 'world'>, ...units: readonly string[]): void =>
   world.observe(
-    [{ kind: 'conditions', node, asked: units, unmet: new Map(units.map((unit) => [unit, CONDITION])) }],
+    [
+      {
+        kind: 'conditions',
+        node,
+        testedUnits: units,
+        unmet: new Map(units.map((unit) => [unit, CONDITION])),
+      },
+    ],
     Date.now(),
   );
 

@@ -208,7 +208,7 @@ describe('the restart of a watched service', () => {
     ],
     [
       'its condition is not met',
-      { observations: [{ kind: 'conditions', node: 'node01', asked: ['app.service'], unmet }] },
+      { observations: [{ kind: 'conditions', node: 'node01', testedUnits: ['app.service'], unmet }] },
       'unproved: it would not start again',
     ],
   ])('gives the reason why it is or is not proved safe when %s', (_, setup, expected) => {

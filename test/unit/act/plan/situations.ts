@@ -49,7 +49,7 @@ export const runningAction = (plan: Plan, fields: Partial<Action> = {}): Action 
 export const unmetCondition = (...units: readonly string[]): Observation => ({
   kind: 'conditions',
   node: 'node01',
-  asked: units,
+  testedUnits: units,
   unmet: new Map(units.map((unit) => [unit, 'ConditionPathExists=/a'])),
 });
 

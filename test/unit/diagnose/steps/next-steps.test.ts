@@ -74,7 +74,7 @@ describe('the next steps', () => {
     skip(incident);
     const state = incident.appState();
     const facts = applyObservations(state.facts, [
-      { kind: 'conditions', node: 'node02', asked: [...unmet.keys()], unmet },
+      { kind: 'conditions', node: 'node02', testedUnits: [...unmet.keys()], unmet },
     ]);
     expect(nextSteps({ ...state.cluster, facts }).map(({ message }) => message)).toEqual([
       'fiberlb on node02: meet ConditionPathExists=/etc/fiberlb.toml',
