@@ -3,6 +3,7 @@ import { open, readdir, stat } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { gunzip } from 'node:zlib';
+import { codeOf } from '../../lib/error-code.ts';
 import { type ParsedAudit, readAudit } from '../audit/read.ts';
 
 const decompress = promisify(gunzip);
@@ -49,9 +50,12 @@ const listAuditFiles = async (file: string): Promise<readonly AuditFile[]> => {
   return files;
 };
 
-/** Resolves with the file's text; undefined if a rotation has put another file at its path since it was listed. */
+/** Resolves with the file's text; undefined if a rotation has moved or deleted the file since it was listed. */
 const readIfUnmoved = async ({ path, ino }: Pick<AuditFile, 'path' | 'ino'>): Promise<string | undefined> => {
-  const handle = await open(path, 'r');
+  const handle = await open(path, 'r').catch((error: unknown) => {
+    if (codeOf(error) !== 'ENOENT') throw error;
+  });
+  if (handle === undefined) return undefined;
   try {
     if ((await handle.stat()).ino !== ino) return undefined;
     const bytes = await handle.readFile();

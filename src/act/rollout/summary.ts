@@ -31,22 +31,29 @@ const stepName = ({ plan }: Rollout, step: RolloutStep, cluster: Cluster): strin
 const doneSteps = ({ steps }: Rollout): readonly RolloutStep[] =>
   steps.filter(({ action }) => isGoodOutcome(action?.outcome));
 
+/** Lists the results of failed steps before those of unverified ones, and counts the results that do not fit. */
+const unsuccessfulResults = ({ plan, steps }: Rollout): readonly string[] => {
+  const results = steps
+    .flatMap(({ action }) => (action === undefined || action.outcome === 'succeeded' ? [] : action))
+    .toSorted((a, b) => Number(isGoodOutcome(a.outcome)) - Number(isGoodOutcome(b.outcome)))
+    .map((action) => `${stepLabel(plan, action.plan.target)}: ${action.storedMessage ?? action.message}`);
+  const omittedCount = results.length - MAX_LISTED_NAMES;
+  return omittedCount > 0
+    ? [...results.slice(0, MAX_LISTED_NAMES), `${plural(omittedCount, 'more result')} not shown`]
+    : results;
+};
+
 /** Lists the steps that failed or could not be verified, those that did not begin, and those that a fix left out. */
 const shortfalls = (rollout: Rollout, cluster: Cluster): readonly string[] => {
   const { plan, steps } = rollout;
-  const failures = steps.flatMap(({ action }) =>
-    action === undefined || action.outcome === 'succeeded'
-      ? []
-      : `${stepLabel(plan, action.plan.target)}: ${action.storedMessage ?? action.message}`,
-  );
-  const waitingNames = steps
-    .filter(({ state }) => state === 'waiting')
+  const unstartedNames = steps
+    .filter(({ state }) => state === 'waiting' || state === 'skipped')
     .map((step) => stepName(rollout, step, cluster));
   const leftOut =
     plan.verb === 'fix' ? plan.leftOut.map(({ target, why }) => `${targetName(target)} (${why})`) : [];
   return [
-    ...failures.slice(0, MAX_LISTED_NAMES),
-    ...labelledList('not started', waitingNames),
+    ...unsuccessfulResults(rollout),
+    ...labelledList('not started', unstartedNames),
     ...labelledList('left out', leftOut),
   ];
 };

@@ -23,10 +23,11 @@ const WRONG_PASSWORD = /incorrect password|no password was provided|try again|au
 
 export const createSudoPassword = (promptForPassword: PromptForPassword) => {
   let sharedPrompt: Promise<string | undefined> | undefined;
-  const verifiedNodes = new Set<NodeName>();
+  /** The password that each node has accepted. */
+  const verifiedPasswords = new Map<NodeName, string>();
   return {
     /** Makes the next action on the node verify the password again. The runner calls this after a failure. */
-    requireVerification: (node: NodeName): void => void verifiedNodes.delete(node),
+    requireVerification: (node: NodeName): void => void verifiedPasswords.delete(node),
     /**
      * Resolves with the standard input for sudo on the connection's node, or with why nothing can be sent. Never
      * rejects.
@@ -46,10 +47,10 @@ export const createSudoPassword = (promptForPassword: PromptForPassword) => {
         return { ok: false, message: 'no password for sudo was given; nothing was sent' };
       }
       const input = `${password}\n`;
-      if (verifiedNodes.has(node)) return { ok: true, input };
+      if (verifiedPasswords.get(node) === password) return { ok: true, input };
       const result = await connection.run(VERIFY_COMMAND, { timeoutMs: VERIFY_TIMEOUT_MS, signal, input });
       if (result.ok && result.exitCode === 0) {
-        verifiedNodes.add(node);
+        verifiedPasswords.set(node, password);
         return { ok: true, input };
       }
       if (!result.ok) return { ok: false, message: `nothing was sent: ${result.failure.detail}` };

@@ -36,6 +36,12 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baselineOf(world.cluster()))).toBeUndefined();
   });
 
+  it('stays closed while the poll results are outdated, even if they are all healthy', () => {
+    const cluster = threeServices().cluster();
+    const outdated = { ...cluster, oldestOutdatedAgeMs: 60_000 };
+    expect(whyGateIsClosed(baselineOf(cluster), outdated, 0, new Set(), [])).toMatch(/^waiting for new/u);
+  });
+
   it('waits only for the votes that the group had before the rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());

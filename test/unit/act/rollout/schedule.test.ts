@@ -261,6 +261,14 @@ describe('a rolling restart', () => {
     expect(rollout.status()).toMatch(/^stopped: stopped after a failure/u);
   });
 
+  it('names the steps that it skipped after a failure on their node', async () => {
+    const world = threeServices();
+    const rollout = await startRollout(world, world.plan('stop', ['web@node01', 'app@node01', 'web@node02']));
+    await rollout.end('web@node01', 'failed');
+    await rollout.end('web@node02');
+    expect(rollout.status()).toContain('done web@node02; web@node01: failed; not started app@node01');
+  });
+
   it('cannot be paused or resumed after an abort', async () => {
     const rollout = await startRestart();
     for (const control of ['abort', 'pause', 'resume'] as const) await rollout.steer(control);

@@ -119,6 +119,20 @@ describe('the summary of a rollout', () => {
     ).toHaveLength(4);
   });
 
+  it('names the failed step even after four unverified steps, and counts the results that it omits', () => {
+    const rollout = rolloutWithProgress(
+      restartPlan,
+      'unverified',
+      'unverified',
+      'unverified',
+      'unverified',
+      'failed',
+    );
+    const summary = stoppedSummary('stopped after a failure', rollout, sixNodes.cluster());
+    expect(summary).toContain('node05: failed');
+    expect(summary).toContain('1 more result not shown');
+  });
+
   it('explains why steps were skipped or left out for a fix, but does not list left-out targets for a restart', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];

@@ -1,0 +1,82 @@
+/** Tests what the operator is told about commands that fail or are interrupted. */
+
+import { describe, expect, it } from 'vitest';
+import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
+import { sendCommands } from '../../../../src/act/run/send.ts';
+import type { Plan } from '../../../../src/model/action.ts';
+import { adHocCommand, REBOOT } from '../../../../src/model/actions/custom-command.ts';
+import type { RunResult } from '../../../../src/observe/ssh/types.ts';
+import { planRestart } from '../../../helpers/plan-restart.ts';
+import { threeServices } from '../rollout/three-services.ts';
+import { exited, scriptedConnection, sshFailed } from './scripted-connection.ts';
+
+const { cluster } = threeServices();
+const restartPlan = planRestart({ cluster: cluster(), instance: 'web@node01', sudo: false });
+
+const send = (fields: Partial<Plan>, ...results: RunResult[]) =>
+  sendCommands(
+    { cluster } as RunnerOptions,
+    { ...restartPlan, ...fields },
+    scriptedConnection('node01', ...results),
+    { signal: new AbortController().signal, input: undefined, onCommand: () => {} },
+  );
+
+describe('a restart that first clears the start limit', () => {
+  const commands = ['reset-failed', 'restart'].map((verb) => ['systemctl', verb, 'web.service']);
+
+  it.each([
+    ['nothing was sent', [sshFailed('cancelled', { sent: false })]],
+    ['reset-failed may have run, nothing else was sent', [sshFailed('cancelled', { sent: true })]],
+    ['only reset-failed ran', [exited(0), sshFailed('cancelled', { sent: false })]],
+  ])('says how far it came when it is cancelled: %s', async (message, results) => {
+    expect(await send({ commands }, ...results)).toEqual({ outcome: 'cancelled', message });
+  });
+
+  it('is still verified when a signal ends systemctl', async () => {
+    expect(await send({ commands }, exited(0), exited(255))).toHaveProperty('lost');
+  });
+});
+
+describe('an ad hoc command', () => {
+  const plan = { customCommand: adHocCommand('yes') };
+
+  it('does not succeed when it is ended for printing too much', async () => {
+    expect(await send(plan, exited(0, { truncated: true }))).toEqual({
+      outcome: 'failed',
+      message: expect.stringContaining('KiB of output'),
+    });
+  });
+
+  it.each([
+    ['nothing was sent', false],
+    ['may still run', true],
+  ])('reports "%s" when it is cancelled (sent: %s)', async (text, sent) => {
+    expect(await send(plan, sshFailed('cancelled', { sent }))).toMatchObject({
+      outcome: 'cancelled',
+      message: expect.stringContaining(text),
+    });
+  });
+});
+
+describe('a custom command', () => {
+  const customCommand = { ...REBOOT, name: 'upgrade', run: ['upgrade'], reboots: false };
+  const plan = { customCommand, commands: [customCommand.run] };
+
+  it.each(['stderr', 'stdout'])(
+    'that fails returns its last line of %s apart from the audited message',
+    async (stream) => {
+      expect(await send(plan, exited(3, { stdout: 'working', [stream]: 'first\nbad token\n' }))).toEqual({
+        outcome: 'failed',
+        exitCode: 3,
+        message: 'exit 3',
+        lastLine: 'bad token',
+      });
+    },
+  );
+
+  it('has failed when a signal ends it, unless it reboots the node', async () => {
+    expect(await send(plan, exited(255))).toMatchObject({ outcome: 'failed' });
+    const rebootPlan = { ...plan, customCommand: { ...customCommand, reboots: true } };
+    expect(await send(rebootPlan, exited(255))).toHaveProperty('lost');
+  });
+});
