@@ -75,7 +75,7 @@ export const blindSpotListOf = oncePer(
   (state): readonly { text: string; remedy?: string }[] => {
     const cluster = displayedCluster(state);
     const undiscovered = cluster.findings.flatMap(({ kind, summary }) =>
-      kind === 'not-found' ? { text: summary } : [],
+      kind === 'discovery-incomplete' ? { text: summary } : [],
     );
     const coverageText = cluster.topology.isProbingPorts
       ? undefined

@@ -72,7 +72,11 @@ const tallyOf = (
   // on all other nodes most likely ran there, too.
   const runsEverywhere =
     nodeCounts.reporting > 0 && nodeCounts.reporting === nodeCounts.nodes - nodeCounts.dead;
-  const longDeadCount = runsEverywhere ? Math.max(0, nodeCounts.dead - unreportedCount) : 0;
+  const unlistedDeadCount = Math.min(
+    nodeCounts.dead - unreportedCount,
+    nodeCounts.nodes - nodeCountOf(faults),
+  );
+  const longDeadCount = runsEverywhere ? Math.max(0, unlistedDeadCount) : 0;
   const count = (verdict: Verdict): number =>
     nodeCountOf(faults.filter(({ kind }) => FAULT_KINDS[kind].verdict === verdict));
   const sum = { down: count('down'), starting: count('starting'), unknown: count('unknown') + longDeadCount };

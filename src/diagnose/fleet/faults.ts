@@ -55,22 +55,23 @@ const kindOnNode = (fault: NodeFault['kind'] | undefined, otherwise: FaultKind):
   return fault === 'silent' ? 'no-node' : 'no-data';
 };
 
-/** Collects faults. The first one per service and node wins, but a failing probe replaces an unknown state. */
+/** A failing probe replaces an unknown state. */
+const replaces = (kind: FaultKind, existing: Fault): boolean =>
+  kind === 'no-answer' && FAULT_KINDS[existing.kind].verdict === 'unknown';
+
+/** Collects faults. The first one per service and node wins, unless a later one `replaces` it. */
 const createFaultList = () => {
   const faultsByKey = new Map<string, Fault>();
   return {
-    all: (): readonly Fault[] => [...faultsByKey.values()],
-    /** Counted faults of the same service, group and kind are added up. */
+    all: (): readonly Fault[] => [...faultsByKey.values()].filter(({ count }) => count > 0),
+    /** Counted faults of the same service, group and kind are added up. A negative count subtracts. */
     add: (service: ServiceName, place: FaultLocation, kind: FaultKind | undefined): void => {
       if (kind === undefined || place.count === 0) return;
       const key = `${service} ${place.node ?? `${place.group} ${kind}`}`;
       const existing = faultsByKey.get(key);
       if (place.node === undefined) {
         faultsByKey.set(key, { service, ...place, kind, count: place.count + (existing?.count ?? 0) });
-      } else if (
-        existing === undefined ||
-        (FAULT_KINDS[existing.kind].verdict === 'unknown' && kind === 'no-answer')
-      ) {
+      } else if (existing === undefined || replaces(kind, existing)) {
         faultsByKey.set(key, { service, ...place, kind });
       }
     },
@@ -110,7 +111,7 @@ const addMissingUnits = (
   faultList.add(service, { ...place, count: place.count - silentCount - noDataCount }, 'unreported');
 };
 
-/** Adds a counted group's probe faults, less the nodes that already have a fault of this service. */
+/** Adds a counted group's probe faults, less the nodes that keep another fault of this service. */
 const addProbeFaults = (
   faultList: FaultList,
   service: ServiceName,
@@ -120,7 +121,17 @@ const addProbeFaults = (
   const existingFaults = faultList
     .all()
     .filter((fault) => fault.service === service && fault.group === place.group);
-  faultList.add(service, { ...place, count: Math.max(0, place.count - nodeCountOf(existingFaults)) }, kind);
+  const { replaceable = [], kept = [] } = Object.groupBy(existingFaults, (fault) =>
+    fault.node === undefined && replaces(kind, fault) ? 'replaceable' : 'kept',
+  );
+  const count = Math.max(0, place.count - nodeCountOf(kept));
+  faultList.add(service, { ...place, count }, kind);
+  let remainingCount = count;
+  for (const fault of replaceable) {
+    const replacedCount = Math.min(remainingCount, fault.count);
+    faultList.add(service, { group: fault.group, count: -replacedCount }, fault.kind);
+    remainingCount -= replacedCount;
+  }
 };
 
 /** The faults of all services. A unit's state takes precedence over the result of its probe. */

@@ -27,7 +27,8 @@ export const programsFault = (programs: readonly Program[]): InternalFault | und
     .toSorted((a, b) => a.name.localeCompare(b.name));
   if (first === undefined) return undefined;
   const { state, end, sinceMs } = first;
-  const moreText = otherFailing.length === 0 ? '' : `, and ${otherFailing.length} more fail`;
+  const verb = otherFailing.length === 1 ? 'fails' : 'fail';
+  const moreText = otherFailing.length === 0 ? '' : `, and ${otherFailing.length} more ${verb}`;
   return {
     kind: state,
     message: `${programLabel(first)} ${PROBLEM_TEXTS[state]}${end && state !== 'unhealthy' ? ` (${end})` : ''}${moreText}`,

@@ -282,7 +282,7 @@ export const quietNotesOf = (state: AppState): readonly Item[] => {
   // Before the first verdict, a refused connection may only mean that the node is booting.
   const isWaiting = verdict === 'unknown' && hasQuietHeader(state);
   const notices = cluster.findings.flatMap(({ role, kind, summary }) =>
-    role === 'notice' && kind !== 'not-found' && !isWaiting ? summary : [],
+    role === 'notice' && kind !== 'discovery-incomplete' && !isWaiting ? summary : [],
   );
   // The note of a headline from Prometheus belongs to no finding.
   const texts = [

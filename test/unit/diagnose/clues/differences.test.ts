@@ -72,6 +72,8 @@ describe('the difference between a failing instance and its healthy peers', () =
       withVersion('1.22.1'),
       withVersion('1.24.0'),
     ],
+    ['the program lb differs on node03', withProgram, withProgram, withFile('/usr/bin/lb', 'b', 'program')],
+    ['node03 still runs the old program', {}, {}, runsReplacedProgram],
     ['the others still run the old program', runsReplacedProgram, runsReplacedProgram, {}],
   ])('is reported as "%s"', (text, ...manifests) => expect(differenceClue(...manifests)).toBe(text));
 

@@ -167,6 +167,18 @@ describe('a backend with fewer servers', () => {
   const oneDown = backendsAfterLogLine('web/web1 is DOWN');
   const LOST_WEB1 = 'HAProxy on node01 has lost server web1 of web: Layer7 wrong status, code: 503.';
 
+  test('is a warning while a server that keeps going down is up', () => {
+    const flapping = backendsAfterLogLine('web/web1 is DOWN', ['web']).map((backend) => ({
+      ...backend,
+      usable: 3,
+      unusable: [],
+      flapping: backend.unusable[0],
+    }));
+    expect(backendFindings(evaluateWithBackends(flapping))).toEqual([
+      expect.stringMatching(/^warning: .* keeps losing server web1 of web/u),
+    ]);
+  });
+
   test('is a warning that names the server and the reason', () => {
     const cluster = evaluateWithBackends(oneDown);
     expect(cluster.headline).toMatchObject({

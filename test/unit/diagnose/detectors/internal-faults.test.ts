@@ -5,6 +5,7 @@
 
 import { expect, test } from 'vitest';
 import { cluesOf } from '../../../../src/diagnose/clues/clues.ts';
+import { programsFault } from '../../../../src/diagnose/health/internal-faults.ts';
 import { promotionHazard } from '../../../../src/diagnose/steps/promotion.ts';
 import { whatIf } from '../../../../src/diagnose/what-if/what-if.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
@@ -71,6 +72,18 @@ test.each([
   ['a standby of a primary that is not watched', databasePair([KILLED, { role: 'follower' }])],
 ])('the database is degraded, not down, with %s', (_, world) => {
   expect(verdictIn(world)).toBe('degraded');
+});
+
+test('warns of a second primary before a start of the primary if the running standby no longer reports its role', () => {
+  const world = databasePair([KILLED, {}], healthyPair);
+  expect(promotionHazard(evaluateWorld(world), instanceStateIn(world, 'db@node01'))).toContain(
+    'node02 may have been promoted',
+  );
+});
+
+test('a dead standby may start beside its primary without a warning', () => {
+  const world = databasePair([{ role: 'leader' }, KILLED], healthyPair);
+  expect(promotionHazard(evaluateWorld(world), instanceStateIn(world, 'db@node02'))).toBeUndefined();
 });
 
 test('a standby that receives nothing from a healthy primary is the cause', () => {
@@ -154,3 +167,14 @@ services:
     'No db would be left. web would keep running, but could not serve requests.',
   );
 });
+
+test.each([
+  [['mailer', 'backup'], 'and 1 more fails'],
+  [['mailer', 'backup', 'worker'], 'and 2 more fail'],
+])(
+  'names the first of the failing programs %j with its exit status, and counts the others',
+  (names, rest) => {
+    const fault = programsFault(names.map((name) => ({ name, state: 'crashing', end: 'exit status 3' })));
+    expect(fault?.message).toBe(`program backup keeps restarting (exit status 3), ${rest}`);
+  },
+);

@@ -13,8 +13,10 @@ import {
   hostIn,
   type Sample,
 } from '../../../../src/diagnose/fleet/fleet-types.ts';
+import { withFleet } from '../../../../src/diagnose/fleet/headline.ts';
 import { fleetRows } from '../../../../src/state/tree/fleet-rows.ts';
 import { topologyFromYaml } from '../shop.ts';
+import { evaluateWorld, worldWithNodes } from '../world.ts';
 
 const topology = builtinTopology();
 const labels = { node: 'instance', group: 'rack' };
@@ -300,4 +302,64 @@ it.each([
   ['node07', 'node07'],
 ])('extracts the host from the instance label %s as %s', (instance, host) => {
   expect(hostIn(instance)).toBe(host);
+});
+
+describe('aggregated results for a rack of ten nodes', () => {
+  const iamUnits = (count: number) => [sample(count, { rack: 'r1', name: 'iam.service' })];
+  const iamProbes = (count: number) => [sample(count, { rack: 'r1', port: '8080' })];
+  const iamWith = (results: Partial<FleetQueryResults>) =>
+    evaluate({ ...racks(1), units: iamUnits(10), isCounted: true, ...results }).services[0];
+  const noExporters = { units: [], silentNodeList: [sample(10, { rack: 'r1' })], lostUnitList: iamUnits(10) };
+
+  it.each([0, 3, 10])(
+    'count %i failing probes as down and the rest as unknown while no exporter answers',
+    (down) => {
+      const failedProbeList = down === 0 ? [] : iamProbes(down);
+      expect(iamWith({ ...noExporters, probes: iamProbes(10), failedProbeList })).toMatchObject({
+        total: 10,
+        down,
+        unknown: 10 - down,
+      });
+    },
+  );
+
+  it('count no more instances than nodes if eight exporters and three probes fail', () => {
+    const results = {
+      units: iamUnits(2),
+      silentNodeList: [sample(8, { rack: 'r1' })],
+      lostUnitList: iamUnits(8),
+    };
+    expect(iamWith({ ...results, failedProbeList: iamProbes(3) })).toMatchObject({ total: 10, down: 3 });
+  });
+
+  it('count an instance once if its unit is inactive and its probe fails', () => {
+    expect(iamWith({ inactiveUnitList: iamUnits(3), failedProbeList: iamProbes(4) })).toMatchObject({
+      total: 10,
+      down: 4,
+    });
+  });
+});
+
+describe('the headline of a cluster that is evaluated from Prometheus data', () => {
+  const cluster = evaluateWorld(worldWithNodes(1));
+
+  it('changes from healthy to unknown once the data is outdated', () => {
+    const report = { fleet: evaluate({}), dataMs: 0, staleAfterMs: 60_000 };
+    expect(withFleet(cluster, report, 59_000)).toMatchObject({
+      verdict: 'ok',
+      counts: { ok: 270, unknown: 0 },
+    });
+    expect(withFleet(cluster, report, 61_000)).toMatchObject({
+      verdict: 'unknown',
+      counts: { ok: 0, unknown: 270 },
+    });
+  });
+
+  it('is unknown, with the problem and its remedy, if the first query fails', () => {
+    const queryFailure = { problem: 'Access is denied', remedy: 'Check the token.' };
+    expect(withFleet(cluster, { queryFailure }, 0).headline).toMatchObject({
+      verdict: 'unknown',
+      localProblem: 'Access is denied. Check the token.',
+    });
+  });
 });

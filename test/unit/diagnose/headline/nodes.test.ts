@@ -9,6 +9,9 @@ import { MAX_FAILED_UNITS } from '../../../../src/diagnose/health/failed-steps.t
 import { EMPTY_DISCOVERY } from '../../../../src/discovery/to-topology.ts';
 import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import type { SshFailureKind } from '../../../../src/model/observation.ts';
+import { blindSpotListOf } from '../../../../src/state/derived.ts';
+import { initialState } from '../../../../src/state/store.ts';
+import { quietNotesOf } from '../../../../src/views/frame/summary.ts';
 import { unreachableNode } from '../../../helpers/screen-text.ts';
 import { evaluateGoalIn, healthyGoal } from '../../commands/wait/goals.ts';
 import {
@@ -120,6 +123,18 @@ describe('a node without discovered services', () => {
       sentence: 'It is not known yet what runs on head.',
       cause: 'Could not find the services of head.',
     });
+  });
+
+  test('lists incomplete discovery as a blind spot, and not as a note', () => {
+    const topology = { ...world.topology, missing: 'the ports of head' };
+    const observed = withSnapshot({ ...world, topology }, 'head', []);
+    const mode = { readOnly: false, source: 'live' } as const;
+    const state = {
+      ...initialState({ ...observed, mode, timeZone: 'UTC' }),
+      cluster: evaluateWorld(observed),
+    };
+    expect(blindSpotListOf(state)).toContainEqual({ text: 'Could not find the ports of head.' });
+    expect(JSON.stringify(quietNotesOf(state))).not.toContain('the ports of head');
   });
 });
 

@@ -18,6 +18,7 @@ import type {
 import { reasonWithText } from '../../../helpers/reason-matcher.ts';
 import { degradedSentence, firstSeen } from '../../../helpers/screen-text.ts';
 import { problemsOf } from '../problems.ts';
+import { topologyFromYaml } from '../shop.ts';
 import {
   advanceClock,
   afterPoll,
@@ -705,4 +706,13 @@ describe('an instance that refuses connections', () => {
     });
     expect(instanceState(afterSnapshotExpired, PLASMAVMC).unit).toBeUndefined();
   });
+});
+
+test.each([
+  ['cannot be read', { load: 'unreadable' }],
+  ['is in an unfamiliar state', { active: 'hibernating' }],
+])('an instance without checks is unknown if its unit %s', (_, facts) => {
+  const topology = topologyFromYaml('{ name: x, services: [{ name: web, unit: web.service }] }');
+  const world = withSnapshot(worldWithTopology(topology, { nodes: 1 }), 'node01', [makeUnit('web', facts)]);
+  expect(instanceState(world, 'web@node01').verdict).toBe('unknown');
 });

@@ -100,6 +100,18 @@ describe('a running instance whose peer fails to start with the same changed fil
   });
 
   test.each([
+    ['gets a warning if the peer has the same version', '2.0', true],
+    ['gets no warning if the peer has another version', '2.1', false],
+  ])('after a package upgrade, %s', (_, peerVersion, isWarned) => {
+    const upgradedTo = (version: string): NodeSetUp => ({
+      manifest: { ...programWithHash(), package: { name: 'web', version } },
+      changes: [{ kind: 'package', name: 'web', from: '1.0', to: version, atMs: START_MS - 9000 }],
+    });
+    const cluster = clusterOf(upgradedTo('2.0'), { ...upgradedTo(peerVersion), unit: failed });
+    expect(cluster.instances.get('web@node01')?.reason?.kind === 'next-start').toBe(isWarned);
+  });
+
+  test.each([
     [
       'both files have the same hash',
       [configEditedAgo(9000, 'a1'), { ...configEditedAgo(9000, 'a1'), unit: failed }],

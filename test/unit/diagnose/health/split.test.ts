@@ -8,6 +8,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { countVerdicts } from '../../../../src/diagnose/health/rollup.ts';
 import { remainingSplitText, verdictIgnoringSplit } from '../../../../src/diagnose/health/split.ts';
+import { nextSteps } from '../../../../src/diagnose/next-steps.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import { concurrentLeadersText, sizeText } from '../../../../src/diagnose/reasons/group-text.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
@@ -269,4 +270,13 @@ describe('a member with a different group size', () => {
     expect(remainingSplitText(group(5, 5, 4, 4))).toBe('sizes still differ: 5, 4');
     expect(remainingSplitText(group(5, 5, 5, 5, 5))).toBe('');
   });
+});
+
+test('proposes to restart only the member that reports a smaller group than the others', () => {
+  const world = afterPolls(worldWithNodes(3, ['chainfire']), 20, (target, atMs) =>
+    target.node === 'node03' ? passingProbe(target, atMs, { cluster_size: 2 }) : undefined,
+  );
+  expect(nextSteps(evaluateWorld(world)).flatMap(({ action }) => action ?? [])).toMatchObject([
+    { verb: 'restart', target: { service: 'chainfire', node: 'node03' } },
+  ]);
 });

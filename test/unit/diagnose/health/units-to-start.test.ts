@@ -133,3 +133,14 @@ describe('the units that a start of the boot target brings back', () => {
     );
   });
 });
+
+it('a start of the boot target leaves a socket-activated unit down while its socket is stopped', () => {
+  expect(
+    predictWith({
+      'fiberlb.service': { ...DEAD, triggers: [{ unit: 'fiberlb.socket', active: 'inactive' }] },
+    }),
+  ).toEqual({
+    starts: [],
+    leftDown: [{ unit: 'fiberlb.service', why: 'waits for fiberlb.socket, which is stopped' }],
+  });
+});
