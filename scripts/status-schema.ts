@@ -229,7 +229,9 @@ const cause = z.strictObject({
   inMaintenance: z
     .literal(true)
     .optional()
-    .describe('This field is present if everything that the problem concerns is in maintenance.'),
+    .describe(
+      'This field is present if maintenance covers the problem, or all of its causes. A cause of an outage is not covered, unless it only concerns system units or jobs.',
+    ),
   recurrence: z
     .strictObject({
       count: z.number().describe('The number of episodes.'),

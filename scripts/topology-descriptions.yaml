@@ -134,7 +134,7 @@ needs:
 
 mitigations:
   text: The description of the mitigation.
-  when: With instances, the mitigation applies while other instances work. With quorum, it applies while the quorum holds. With loss, it applies when the service works nowhere.
+  when: With instances, the mitigation applies while other instances work, but only to a service without a quorum group. With quorum, it applies while the quorum holds although votes are missing. With loss, it applies when the service is lost or failing.
   capabilities: The ids of the capabilities that it helps. The default is all affected ones.
 
 checks: &checks

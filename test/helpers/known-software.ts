@@ -26,9 +26,9 @@ type RecordedResponse = {
   readonly software: string;
   readonly request: string;
   /** The program was unhealthy. */
-  readonly sick?: true;
+  readonly unhealthy?: true;
   /** Why this response does not reveal that the program was unhealthy. */
-  readonly unseen?: string;
+  readonly limitation?: string;
   /** The program was healthy, but denied the console access. */
   readonly refused?: true;
 } & (

@@ -27,9 +27,9 @@ it('the metrics reflect a lost quorum, and a second exporter on the same address
   const node = 'node02';
   const metricWhileHealthy = await scrape();
   expect(metricWhileHealthy('cluster_verdict', { verdict: 'ok' })).toBe(1);
-  expect(metricWhileHealthy('link_state', { node, state: 'up' })).toBe(1);
+  expect(metricWhileHealthy('ssh_state', { node, state: 'up' })).toBe(1);
   expect(metricWhileHealthy('probes_total', { service, node })).toBeGreaterThan(0);
-  expect(metricWhileHealthy('unit_looks_total', { node })).toBeGreaterThan(0);
+  expect(metricWhileHealthy('unit_polls_total', { node })).toBeGreaterThan(0);
 
   for (const stopped of [node, 'node03']) world.request(stopped, 'stop', 'chainfire.service');
   await clock.advance(20_000);

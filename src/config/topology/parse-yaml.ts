@@ -205,7 +205,9 @@ const problemsOf = (issue: z.core.$ZodIssue, problemAt: ProblemAt): Problem[] =>
   if (issue.code !== 'invalid_type')
     return [problemAt(path, `${quote(value, name)}: ${message}`, `correct "${name}"`)];
   const type = TYPE_LABELS[issue.expected] ?? `a ${issue.expected}`;
-  return [problemAt(path, `"${name}" must be ${type}`, `write ${type}`)];
+  const needsQuotes =
+    issue.expected === 'string' && (typeof value === 'number' || typeof value === 'boolean');
+  return [problemAt(path, `"${name}" must be ${type}`, needsQuotes ? 'put it in quotes' : `write ${type}`)];
 };
 
 const TYPE_LABELS: Readonly<Record<string, string>> = {

@@ -760,7 +760,7 @@ const MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
   ['readOnly: maybe', 'readOnly', /must be true or false/u, /true or false/u],
   ['audit: { file: "" }', 'audit.file', /is empty/u, /write a text/u],
   ['cluster: "a\\e]0;x"', 'cluster', /control character/u, /plain text/u],
-  ['cluster: 5', 'cluster', /must be text/u, /write text/u],
+  ['cluster: 5', 'cluster', /must be text/u, /put it in quotes/u],
   ['topology: nope.yaml', 'topology', /"nope.yaml" cannot be read/u, /plasmacloud/u],
 ];
 

@@ -356,7 +356,9 @@ const checkOf = (unit: string, id: string, request: string) => {
 
 /** Runs the matching check on the recorded response, and interprets the result. */
 const readingOf = async (name: string) => {
-  const [unit = '', id = ''] = EXPECTED_READINGS[name] ?? [];
+  const expected = EXPECTED_READINGS[name];
+  if (expected === undefined) throw new Error(`Add the fixture ${name} to EXPECTED_READINGS.`);
+  const [unit, id] = expected;
   const check = checkOf(unit, id, loadRecordedResponse(name).request.replace(/^GET https?:\/\/[^/]+/u, ''));
   return interpretResponse(check, await recordedResult(check, name));
 };
@@ -385,8 +387,8 @@ describe.each(namesIn(DEFINITIONS_FOLDER))('known/%s.yaml', (file) => {
     .filter((name) => definitionFileOf(name) === file)
     .map((name) => ({ name, ...loadRecordedResponse(name) }));
   const hasHealthyAndUnhealthyFixtures =
-    fixtures.some(({ sick, refused }) => !sick && !refused) &&
-    fixtures.some(({ sick, unseen }) => sick && !unseen);
+    fixtures.some(({ unhealthy, refused }) => !unhealthy && !refused) &&
+    fixtures.some(({ unhealthy, limitation }) => unhealthy && !limitation);
 
   it('lists tested versions and a user impact only if healthy and unhealthy fixtures exist', () => {
     const versions = new Set(fixtures.map((one) => /(?<= )(?:RELEASE\.)?\d[^\s,]*/u.exec(one.software)?.[0]));
@@ -408,9 +410,9 @@ describe.each(namesIn(DEFINITIONS_FOLDER))('known/%s.yaml', (file) => {
   it.each(fixtures.filter(({ name }) => !DISCOVERY_ONLY_FIXTURES.includes(name)))(
     'reports the expected health for the fixture $name',
     async (fixture) => {
-      const { name, sick = false, unseen, refused = false } = fixture;
-      if (hasOnlyPortChecks(file)) expect('exit' in fixture && fixture.exit !== 0).toBe(sick);
-      else expect((await readingOf(name)).reason !== undefined).toBe(refused || (sick && !unseen));
+      const { name, unhealthy = false, limitation, refused = false } = fixture;
+      if (hasOnlyPortChecks(file)) expect('exit' in fixture && fixture.exit !== 0).toBe(unhealthy);
+      else expect((await readingOf(name)).reason !== undefined).toBe(refused || (unhealthy && !limitation));
     },
   );
 });
