@@ -271,16 +271,16 @@ export const createApp = (options: AppOptions): App => {
     if (!isDeepStrictEqual(store.getState().config, update))
       store.dispatch({ kind: 'loaded', data: { config: update } });
   };
-  /** Returns `holds` if the newest valid configuration is now in effect, and `waits` if something still blocks it. */
-  const applyPending = (): Extract<ReloadResult, 'holds' | 'waits'> => {
-    if (pendingConfig === undefined) return 'holds';
+  /** Returns `applied` if the newest valid configuration is in effect, and `deferred` if something still blocks it. */
+  const applyPending = (): Extract<ReloadResult, 'applied' | 'deferred'> => {
+    if (pendingConfig === undefined) return 'applied';
     const until = reloadBlocker(store.getState(), session);
     if (until === undefined) {
       applyConfig(pendingConfig);
-      return 'holds';
+      return 'applied';
     }
     setConfigStatus(invalidStatus ?? { kind: 'waiting', until });
-    return 'waits';
+    return 'deferred';
   };
   // Deferred, so that the event that removed the obstacle is processed completely first.
   const unsubscribePending = store.subscribe(() => {

@@ -163,7 +163,7 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
   };
 
   /** Whether a failed check keeps its interval instead of backing off. */
-  const keepsInterval = (target: CheckTarget, result: ProbeResult & { ok: false }): boolean =>
+  const skipsBackoff = (target: CheckTarget, result: ProbeResult & { ok: false }): boolean =>
     // One such result can make a whole service count as down, so it must stay current.
     target.service === ENTRY_POINT_SERVICE ||
     statusFaultOf(interpretResponse(target.spec, result).reason)?.rejectsClients === true ||
@@ -178,7 +178,7 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
     const isCommand = spec.kind === 'command';
     let history = EMPTY_HISTORY;
     /** Whether the check passed when it was last sent; undefined before that. */
-    let wasOk: boolean | undefined;
+    let didLastSentPass: boolean | undefined;
 
     /** Reports a result, and wakes the nodes that it concerns. */
     const reportResult = (result: ProbeResult): void => {
@@ -186,19 +186,20 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       history = addResult(history, result, target, failuresToConfirm);
       const isKnownFailure = history.repeatedFailures > failuresToConfirm;
       const isSameResponse = previousVerdict !== undefined && history.verdict === previousVerdict;
+      // A routine result brings no news, so its evaluation can wait unless an action is waiting for it.
       const isRoutine = isKnownFailure || (isSameResponse && isTimelyPass(target, result));
       observe({ kind: 'probe', check: target.id, result }, isRoutine && !isActionWaiting?.());
       if (!isTimelyPass(target, result)) stability?.wake(target.node);
       // Only existing connections work. That firewall rule may be on every node, and stable nodes seldom reconnect.
-      if (wasOk && failureKind(result) === 'new-connections-fail') wakeService(target.service);
-      if (!isRoutine && wasOk !== undefined) wakeOnChange(target, previousVerdict, history.verdict);
+      if (didLastSentPass && failureKind(result) === 'new-connections-fail') wakeService(target.service);
+      if (!isRoutine && didLastSentPass !== undefined) wakeOnChange(target, previousVerdict, history.verdict);
     };
 
     const triggerRelatedPolls = (result: ProbeResult): void => {
       if (result.ok || !isUnreachable(result.failure.kind)) onNodeResponse(target.node);
       if (failureKind(result) === 'not-sent') return;
-      if (wasOk !== undefined && wasOk !== result.ok) runRelatedCommandChecks(target);
-      wasOk = result.ok;
+      if (didLastSentPass !== undefined && didLastSentPass !== result.ok) runRelatedCommandChecks(target);
+      didLastSentPass = result.ok;
     };
 
     return {
@@ -218,7 +219,8 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
         if (signal.aborted) return false;
         reportResult(result);
         triggerRelatedPolls(result);
-        return result.ok || keepsInterval(target, result);
+        // The poller backs off from a task that keeps returning false.
+        return result.ok || skipsBackoff(target, result);
       },
     };
   };

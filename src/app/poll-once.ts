@@ -180,6 +180,7 @@ const createCheckRounds = ({ config, context, targets, poller, results }: PollRu
 
   /** Repeats all checks until their results are confirmed. Resolves with one passed check for each node with one. */
   const confirmChecks = async (): Promise<ReadonlyMap<NodeName, CheckTarget>> => {
+    // Slow and failed results may alternate without confirming either, so the number of polls is limited.
     let unconfirmedChecks = targets;
     for (let polls = 1; unconfirmedChecks.length > 0 && !stopped.aborted; polls += 1) {
       await pollChecks(unconfirmedChecks);
@@ -375,7 +376,7 @@ const withoutInterval = (target: CheckTarget): CheckTarget => {
 };
 
 /**
- * Whether the last result is good, or `fall` in a row have failed or been slow; the two are counted separately. A
+ * Whether any result is good, or `fall` in a row have failed or been slow; the two are counted separately. A
  * result that was slow because this process was busy, as is common during the first handshakes, counts as neither.
  */
 const isConfirmed = (target: CheckTarget, results: readonly ProbeResult[], fall: number): boolean => {

@@ -58,9 +58,10 @@ const createSnapshotReporter = (
   let hasReportedFailure = false;
 
   const reportFailure = (failure: SshFailure): void => {
+    // Only a one-shot command, such as `status`, sets `loginMs`.
+    const isConsole = loginMs === undefined;
     // The console does not report a single timeout: it queries systemd again first.
-    const isToleratedTimeout =
-      failure.kind === 'timeout' && lastFailure?.kind !== 'timeout' && loginMs === undefined;
+    const isToleratedTimeout = failure.kind === 'timeout' && lastFailure?.kind !== 'timeout' && isConsole;
     if (lastFailure === undefined && previous !== undefined) stability?.wake(node);
     lastFailure = failure;
     if (connection.state().state !== 'up' || isToleratedTimeout) return;

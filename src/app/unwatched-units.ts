@@ -140,7 +140,7 @@ export const unwatchedUnitEffects = (app: App, clock: Clock) => {
     },
     'watch-and-run': async (effect) => {
       const { unit, nodes, plan, reason } = effect;
-      if (app.watchUnit({ unit, nodes }) === 'waits') return refuse(busyText(effect));
+      if (app.watchUnit({ unit, nodes }) === 'deferred') return refuse(busyText(effect));
       if (!(await untilUnitFacts(app, clock, effect, closeController.signal)))
         return refuse(noDataText(effect));
       // The runner plans again on the live facts, which must know as much as the preview did.

@@ -111,7 +111,7 @@ export const chooseJournals = (
   targetArgs: readonly string[],
   nodeArgs: readonly string[],
   config: Config,
-  isSearch = false,
+  { isSearch = false } = {},
 ): { readonly parts: readonly LogPart[]; readonly leftOut: readonly NodeName[] } => {
   if (targetArgs.length === 0 && !isSearch)
     throw refusal('logs needs a target', 'Example: plasmatop logs chainfire -f. See: plasmatop logs --help');
@@ -163,12 +163,9 @@ const logs = async (context: Context): Promise<number> => {
   if (grep !== undefined && flags.follow) throw refusal('--grep does not go with -f', 'Remove one of them.');
   const query = journalQueryFromFlags(flags, clock.now());
   const config = await loadConfigWithServices(context);
-  const { parts: requestedParts, leftOut } = chooseJournals(
-    context.args,
-    flags.node ?? [],
-    config,
-    grep !== undefined,
-  );
+  const { parts: requestedParts, leftOut } = chooseJournals(context.args, flags.node ?? [], config, {
+    isSearch: grep !== undefined,
+  });
   if (leftOut.length > 0)
     stderr.write(`plasmatop: not reading these nodes, because they have no ssh: ${leftOut.join(', ')}\n`);
 

@@ -23,8 +23,14 @@ const OPTION_BY_VARIABLE = {
   private_key_file: 'IdentityFile',
   password: 'password',
 };
-/** Matches ssh options that can change the destination, and arguments that are not of the form `Key=value`. */
-const MAY_CHANGE_DESTINATION = /^(?!proxyjump=)(?:proxy|hostname|canonical|tag|(?!\w+=))/iu;
+const KEY_VALUE_OPTION = /^\w+=/iu;
+const PROXY_JUMP_OPTION = /^proxyjump=/iu;
+const DESTINATION_OPTION = /^(?:proxy|hostname|canonical|tag)/iu;
+
+/** Whether the option may lead to an unknown host. Any unknown flag may, whereas a ProxyJump is understood. */
+const mayChangeDestination = (option: string): boolean =>
+  !KEY_VALUE_OPTION.test(option) || (DESTINATION_OPTION.test(option) && !PROXY_JUMP_OPTION.test(option));
+
 /** Matches the flags and options that affect only the session, and not the route. They are dropped. */
 const SESSION_ONLY = /^(?:-[46AaCqTtvXx]+$|control(?:master|persist|path)=|forward)/iu;
 const CONFIGURE_SSH_REMEDY = 'to see their units, give them "ssh:" under "nodes:" in the configuration';
@@ -57,7 +63,8 @@ const proxyCommandToJump = (option: string): string => {
   if (hop === undefined || hop.configFile !== undefined || /:|^none$/iu.test(hop.target)) return option;
   const port = hop.options?.join(' ').replace(/^port=/iu, ':') ?? '';
   const login = hop.user === undefined ? hop.target : `${hop.user}@${hop.target}`;
-  return /^(?::\d+)?$/u.test(port) && isSshName(login) ? `ProxyJump=${login}${port}` : option;
+  const hasNoOtherOption = /^(?::\d+)?$/u.test(port);
+  return hasNoOtherOption && isSshName(login) ? `ProxyJump=${login}${port}` : option;
 };
 
 /** Converts ssh arguments to `Key=value` options. An unknown flag is kept unchanged. */
@@ -91,7 +98,7 @@ const sshOptionsOf = (vars: AnsibleVars): readonly string[] => [
 /** Whether the options lead through a jump host. Throws if they contradict each other. */
 const hasJumpHost = (name: string, options: readonly string[]): boolean => {
   // After ProxyJump=none, ssh still takes a ProxyCommand, but no jump host.
-  const [jump = '', ...laterJumps] = options.filter((option) => /^proxyjump=/iu.test(option));
+  const [jump = '', ...laterJumps] = options.filter((option) => PROXY_JUMP_OPTION.test(option));
   if (/=none$/iu.test(jump) && laterJumps.some((option) => option !== jump))
     throw new NodeListError(`${name} has both ProxyJump=none and a jump host`, 'remove one of them');
   return /=(?!none$)/iu.test(jump);
@@ -107,7 +114,8 @@ const allowedOptions = (
     // Only the option's name is reported, because its value may be a secret.
     const [key] = option.split(/[=\s]/u, 1);
     const isAllowed = sshOptionSchema.safeParse(option).success;
-    if (MAY_CHANGE_DESTINATION.test(option) || (!isAllowed && /^(?:proxy|bind)/iu.test(option)))
+    const dropsPartOfRoute = !isAllowed && /^(?:proxy|bind)/iu.test(option);
+    if (mayChangeDestination(option) || dropsPartOfRoute)
       throw new NodeListError(
         `the route to ${name} is not known: its ${key} is not supported`,
         SSH_CONFIG_REMEDY,

@@ -1,4 +1,8 @@
-/** Reads the hosts of an Ansible inventory, INI or YAML, with their groups as tags. It runs and evaluates nothing. */
+/**
+ * Reads the hosts of an Ansible inventory, INI or YAML, with their groups as tags. It runs and evaluates nothing.
+ * A host's variables come from four layers, of which later ones win: its groups in the inventory, group_vars/, its own
+ * entry in the inventory, and host_vars/. ansible-route.ts converts them to a route.
+ */
 
 import { existsSync, readdirSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
@@ -21,11 +25,15 @@ const GROUP_NAME = /^\w[\w.-]{0,199}$/u;
 /** The variables that say how to reach a host. All others are ignored, whatever they hold. */
 const CONNECTION_VARIABLE =
   /^ansible_((?:ssh_)?(?:host|user|port|pass|password|private_key_file)|ssh_(?:(?:common_|extra_)?args|executable)|connection|group_priority)$/u;
-/** The files that Ansible skips in the folder of an inventory, and in a folder of variables. */
+/** In an inventory's folder, Ansible skips hidden files, the folders of variables, backups and these extensions. */
 const SKIPPED_INVENTORY_FILE =
   /^\.|^(?:(?:host|group)_vars|vars_plugins)$|~$|\.(?:py[co]|swp|bak|rpm|md|txt|rst|orig|cfg|retry)$/u;
+/** In a folder of variables, Ansible skips hidden files, backups, and all extensions but those of YAML and JSON. */
 const SKIPPED_VARS_FILE = /^\.|~$|\.(?!(?:ya?ml|json)$)[^.]*$/u;
-/** A line of ansible.cfg, or a variable of the environment, that changes the user or the route. */
+/**
+ * Matches the name of a setting, in ansible.cfg or the environment, that changes the user or the route: remote_user,
+ * remote_port, ssh_executable, or ssh_*args if its value mentions a proxy, host name, port, user, -F, -J, -l or -p.
+ */
 const ROUTE_SETTING =
   /^(?:ansible_)?(?:remote_(?:user|port)|ssh_executable|ssh_\w{0,9}args(?=.{0,999}(?:proxy|hostname|port|user|\W-[FJlp])))\b/imu;
 const NULL_VALUES = ['', '~', 'null', 'None'];
@@ -105,6 +113,9 @@ const parseAssignment = (text: string): readonly [string, string] => {
   return [text.slice(0, equalsIndex).trim(), literal?.replace(/\\(['"\\])/gu, '$1') ?? value];
 };
 
+/** Matches `[group]` and `[group:kind]`. */
+const SECTION_HEADER = /^\[([^:\]]+)(?::(hosts|vars|children))?\]$/u;
+
 const readIni = (text: string, { ensureGroup, addHosts }: InventoryBuilder): void => {
   let section = ensureGroup('ungrouped');
   let kind = 'hosts';
@@ -113,7 +124,7 @@ const readIni = (text: string, { ensureGroup, addHosts }: InventoryBuilder): voi
   const readLine = (line: string): void => {
     const [first, ...assignments] = shlexSplit(line);
     if (first === undefined || first.startsWith(';')) return;
-    const header = /^\[([^:\]]+)(?::(hosts|vars|children))?\]$/u.exec(first);
+    const header = SECTION_HEADER.exec(first);
     if (header !== null) {
       section = ensureGroup(header[1] ?? '');
       kind = header[2] ?? 'hosts';
@@ -206,6 +217,7 @@ const groupsByPrecedence = ({ groups }: InventoryBuilder): readonly Group[] => {
     depths.set(group, depth);
     return depth;
   };
+  // This finds every cycle before the sort begins.
   for (const group of groups.values()) depthOf(group);
   const priorityOf = ({ vars }: Group): number => Number(vars.group_priority ?? 1);
   return [...groups.values()].sort(
@@ -213,10 +225,13 @@ const groupsByPrecedence = ({ groups }: InventoryBuilder): readonly Group[] => {
   );
 };
 
+/** Matches a document marker, the start of a JSON object, or `key:`. */
+const YAML_START = /^(?:---|\{\s*(?:"|$)|[\w.-]+:(?:\s|$))/u;
+
 const readHosts = (path: string, text: string, builder: InventoryBuilder): void => {
   if (text.startsWith('#!')) throw needsAnsibleError('it is a program');
   const firstLine = text.split('\n').find((line) => /^[^#;]/u.test(line.trim())) ?? '';
-  const isYaml = /\.(?:ya?ml|json)$/u.test(path) || /^(?:---|\{\s*(?:"|$)|[\w.-]+:(?:\s|$))/u.test(firstLine);
+  const isYaml = /\.(?:ya?ml|json)$/u.test(path) || YAML_START.test(firstLine);
   if (isYaml) readYaml(yamlPairs(text), builder);
   else readIni(text, builder);
 };

@@ -32,12 +32,12 @@ const downSince = (
 /** The one explanation that is published: a failing dependency, a stop together with one, or a missing boot step. */
 const explanationOf = ({
   blockedBy,
-  left,
-  unmet,
-}: EvaluatedInstance): Pick<InstanceState, 'blockedBy' | 'left' | 'unmet'> => {
+  stoppedWith,
+  missingStep,
+}: EvaluatedInstance): Pick<InstanceState, 'blockedBy' | 'stoppedWith' | 'missingStep'> => {
   if (blockedBy) return { blockedBy };
-  if (left) return { left };
-  return unmet === undefined ? {} : { unmet };
+  if (stoppedWith) return { stoppedWith };
+  return missingStep === undefined ? {} : { missingStep };
 };
 
 /** Converts an evaluated instance to its published state. Returns the previous object if nothing has changed. */
@@ -55,7 +55,7 @@ const toState = (instance: EvaluatedInstance, { previous, nowMs }: EvaluationInp
     overdue,
     ...state
   } = instance;
-  const { blockedBy, left, unmet, ...publicFields } = state;
+  const { blockedBy, stoppedWith, missingStep, ...publicFields } = state;
   const hasSameVerdict = previousState?.verdict === instance.verdict;
   const downSinceMs = downSince(instance, previousState, nowMs);
   return reuseIfEqual(previousState, {

@@ -90,8 +90,9 @@ const chooseSite = async (
 
   const { check, result } = best;
   const status = probeHttpStatus(result);
-  // The check is chosen again after the fault, which may hide an unknown authority or a page that refuses us.
-  if (status >= 500 || /^(?:timeout|tls-expired|tls-name)$/u.test(failureOf(result)))
+  // The site has a fault now, which may hide an unknown authority or a page that refuses us. The check is therefore
+  // provisional: it is chosen again when the response changes.
+  if (status >= 500 || ['timeout', 'tls-expired', 'tls-name'].includes(failureOf(result)))
     return { check, isProvisional: true, response: probeSummary(result) } as const;
   const isLoggedAsError = software?.logsMissingPages && status > 401;
   if (result.ok && !isBadRequest(result) && !isLoggedAsError) return { check };

@@ -25,7 +25,7 @@ export type ChosenCheck = {
   /** The port listens on all addresses, and answers neither this host nor other nodes. */
   readonly isClosed?: true;
   /** The program accepts no connections on the port. */
-  readonly isHeld?: true;
+  readonly acceptsNoConnections?: true;
 };
 
 /** Sends one check to the member that is being probed. */

@@ -1,4 +1,12 @@
-/** Classifies a unit as a service, a boot step, a part of the operating system, or a job. Pure. */
+/**
+ * Classifies the units of a node. `servicesAmong` first marks those that the boot starts (`isPulledIn`). Pure.
+ * - `isServiceCandidate`: an installed unit that runs or should run, and is no part of the operating system.
+ * - `mayBeBootStep`: a one-shot unit that sets something up during the boot.
+ * - `isNotable`: a unit that is listed even if it is no service: a system daemon, a failed unit or a manual job.
+ *
+ * Of a unit's fields, `remains` is `RemainAfterExit=`, `isDone` means that its process soon exited successfully,
+ * `isSkipped` that a `Condition…=` is not met, and `isUnwanted` that at most graphical.target wants or requires it.
+ */
 
 import { baseName, knownSoftware } from '../config/topology/known-software.ts';
 import { isSystemTarget } from '../model/propagation.ts';
@@ -77,7 +85,7 @@ const startsAtBoot = (unit: FoundUnit): boolean =>
 
 const BOOT_TARGET = 'multi-user.target';
 
-const isService = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
+const hasServiceSuffix = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
 
 /**
  * Returns the units that the boot starts, directly or through Requires= and Wants=. Dependencies are not followed
@@ -85,7 +93,7 @@ const isService = ({ unit }: FoundUnit): boolean => unit.endsWith('.service');
  */
 const pulledInAtBoot = (byName: ReadonlyMap<string, FoundUnit>): ReadonlySet<FoundUnit> => {
   const isRoot = (unit: FoundUnit): boolean =>
-    unit.wantedBy.includes(BOOT_TARGET) || (isService(unit) && isDaemon(unit) && startsAtBoot(unit));
+    unit.wantedBy.includes(BOOT_TARGET) || (hasServiceSuffix(unit) && isDaemon(unit) && startsAtBoot(unit));
   const pulledInBy = (unit: FoundUnit): readonly FoundUnit[] =>
     isOsUnit(unit) || isSystemTarget(unit.unit) || unit.isSkipped
       ? []
@@ -93,7 +101,7 @@ const pulledInAtBoot = (byName: ReadonlyMap<string, FoundUnit>): ReadonlySet<Fou
   return new Set(transitiveClosure([...byName.values()].filter(isRoot), pulledInBy));
 };
 
-/** Returns the services among a node's units, each with what the other units show about how it is started. */
+/** Returns the `.service` units of a node, each with what the other units show about how it is started. */
 export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[] => {
   const byName = new Map(units.map((unit) => [unit.unit, unit]));
   const pulledIn = pulledInAtBoot(byName);
@@ -110,7 +118,7 @@ export const servicesAmong = (units: readonly FoundUnit[]): readonly FoundUnit[]
     pulledIn.has(unit) &&
     !unit.wasRequested &&
     transitiveClosure([unit], requirementsOf).some((one) => hasFailed(one) && !one.hasRun);
-  return units.filter(isService).map((unit) => ({
+  return units.filter(hasServiceSuffix).map((unit) => ({
     ...unit,
     ...(wasCancelled(unit) && { wasRequested: true }),
     triggers: unit.triggers.filter((name) => !isUnused(byName.get(name))),
@@ -133,7 +141,7 @@ const isPerConnection = ({ unit }: FoundUnit): boolean => /@\d+-\d/u.test(unit);
 
 /** The unit has a unit file, or had one when it started. */
 const hasUnitFile = (unit: FoundUnit): boolean =>
-  isService(unit) &&
+  hasServiceSuffix(unit) &&
   (isLoaded(unit) || hasBrokenFile(unit) || unit.runsWithoutFile === true) &&
   !unit.isTransient &&
   !isPerConnection(unit);
@@ -151,7 +159,7 @@ const isWrapper = (unit: FoundUnit): boolean =>
   (unit.hasSomethingToStop === true ||
     wasStoppedByHand(unit) ||
     unit.program === 'true' ||
-    knownSoftware(unit.unit)?.isNew === true);
+    knownSoftware(unit.unit)?.isOperatorDefined === true);
 
 /**
  * Returns true for a one-shot unit that the boot runs to set something up. A skipped one counts too, because its
@@ -172,7 +180,7 @@ const isWatchable = (unit: FoundUnit): boolean =>
   unit.triggers.length > 0 ||
   (unit.remains &&
     !mayBeBootStep(unit) &&
-    (isWrittenByAdmin(unit) || knownSoftware(unit.unit)?.isNew === true));
+    (isWrittenByAdmin(unit) || knownSoftware(unit.unit)?.isOperatorDefined === true));
 
 /** True if the unit may be a service of the cluster. */
 export const isServiceCandidate = (unit: FoundUnit): boolean =>

@@ -1,7 +1,12 @@
 /**
  * Finds the entry points of a cluster: listening ports that the checks of its services do not cover. Each gets a check,
- * and is remembered between runs so that its loss is noticed. The `sort` of a port is `moving` on a floating address,
- * `own` if it belongs to a watched service, and otherwise `stray`.
+ * and is remembered between runs so that its loss is noticed. A port passes through `entryPointCandidates`,
+ * `probeCandidatePort`, `mergeSavedPorts` and `discoveredEntryPoints`, in that order.
+ *
+ * The fields of a `SeenPort` have the names that they have in the state file:
+ * - `sort` is `moving` on a floating address, `own` if the port belongs to a watched service, and otherwise `stray`.
+ * - `asked` is the kind and route of the check that worked, if one did.
+ * - `isCalled` means that the port has, or probably has, clients.
  */
 
 import { baseName } from '../config/topology/known-software.ts';
@@ -17,7 +22,7 @@ import { checksUsedOn, type DiscoveryResult, portOverrides } from './discovery-r
 import type { DraftService } from './draft.ts';
 import { createAddressIndex, isAnyAddress, isLoopback } from './node-findings.ts';
 import type { Listener } from './node-queries.ts';
-import { type ConnectionEnds, openPortEntry, type SeenPort } from './node-queries.ts';
+import { type ConnectionEnds, openPortEntry, type SeenPort, unitStateEntry } from './node-queries.ts';
 import { isBadRequest } from './port-probing.ts';
 import { FIRST_EPHEMERAL_PORT, MARIADB_PORT, NON_HTTP_PORTS, stablePorts } from './port-rules.ts';
 
@@ -30,7 +35,7 @@ const MANAGER_UNITS = Object.values(MANAGERS).flatMap(({ units }) => units);
 /** The limit for one node, which may list thousands of ports. */
 const PORTS_MAX = 256;
 
-/** A port that has not been probed yet. `isCalled` means that it has, or probably has, clients. */
+/** A port that has not been probed yet. With no `kindsToTry`, it is only remembered. */
 type Candidate = SeenPort & { readonly kindsToTry: readonly ('http' | 'tcp')[] };
 
 const serviceAt = ({ draft }: DiscoveryResult, node: string, unit: string) =>
@@ -90,6 +95,10 @@ const candidatesFor = (
   ];
 };
 
+/** An ephemeral port changes with each start, and MariaDB blocks a host that often connects without a login. */
+const isCheckable = ({ protocol, port }: Listener): boolean =>
+  protocol === 'tcp' && port < FIRST_EPHEMERAL_PORT && port !== MARIADB_PORT;
+
 /** Lists the listening ports that may be entry points. Pure. */
 export const entryPointCandidates = (discovery: DiscoveryResult): readonly Candidate[] => {
   const { nodeAt } = createAddressIndex(discovery.nodes);
@@ -107,8 +116,9 @@ export const entryPointCandidates = (discovery: DiscoveryResult): readonly Candi
       isExternal,
     };
     return listeners.slice(0, PORTS_MAX).flatMap((listener) => {
-      const { unit, protocol, port } = listener;
-      if (protocol !== 'tcp' || port >= FIRST_EPHEMERAL_PORT || port === MARIADB_PORT) return [];
+      if (!isCheckable(listener)) return [];
+      const { unit } = listener;
+      // A cluster manager's ports belong to the programs that it runs, and not to the manager's service.
       if (MANAGER_UNITS.includes(unit)) return candidatesFor(discovery, context, listener, undefined);
       const service = serviceAt(discovery, node, unit);
       return service || isUserUnit(unit) ? candidatesFor(discovery, context, listener, service) : [];
@@ -162,31 +172,50 @@ export const probeCandidatePort = async (
   return port;
 };
 
-/** Whether the node's last poll lists this unit state or open port; undefined if the node was not polled. */
-const isListed = ({ nodes }: DiscoveryResult, node: string, entry: string): boolean | undefined =>
-  nodes.find((one) => one.node === node)?.running?.has(entry);
+const lastPollOf = ({ nodes }: DiscoveryResult, node: string) =>
+  nodes.find((one) => one.node === node)?.running;
+
+const isSeenOpen = (discovery: DiscoveryResult, { node, port }: SeenPort): boolean =>
+  lastPollOf(discovery, node)?.has(openPortEntry(port)) === true;
+
+const isUnitSeenActive = (discovery: DiscoveryResult, { node, unit }: SeenPort): boolean =>
+  lastPollOf(discovery, node)?.has(unitStateEntry({ unit, active: 'active' })) === true;
+
+/**
+ * Entry points with the same title are alternatives, of which only the best state is reported (see
+ * diagnose/signals/entry-points.ts). The article changes the title, so that a working peer does not hide this one.
+ */
+const reportedSeparately = (entryPoint: EntryPoint): EntryPoint => ({
+  ...entryPoint,
+  title: `the ${entryPoint.title}`,
+});
+
+/** A service's port is an entry point if a check has worked there, or if nothing else would report that it closed. */
+const serviceEntryPoint = (discovery: DiscoveryResult, seenPort: SeenPort): EntryPoint | undefined => {
+  const { node, unit, port, asked: workingCheck } = seenPort;
+  const service = serviceAt(discovery, node, unit);
+  if (service === undefined) return undefined;
+  const entryPoint = { ...entryPointFor(seenPort), holder: { node, service: service.name } };
+  const hasClosedUnnoticed =
+    !isSeenOpen(discovery, seenPort) &&
+    isUnitSeenActive(discovery, seenPort) &&
+    checkKindsAt(discovery, service, node, port).length === 0;
+  if (!hasClosedUnnoticed) return workingCheck ? entryPoint : undefined;
+  const isOpenElsewhere = discovery.ports?.some(
+    (one) => one.unit === unit && one.port === port && isSeenOpen(discovery, one),
+  );
+  return isOpenElsewhere ? reportedSeparately({ ...entryPoint, isMinor: true }) : entryPoint;
+};
 
 /** Returns an entry point for each port that passed a probe, or that has closed while its service still runs. Pure. */
-export const discoveredEntryPoints = (discovery: DiscoveryResult): readonly EntryPoint[] => {
-  const { ports = [] } = discovery;
-  const isOpen = ({ node, port }: SeenPort) => isListed(discovery, node, openPortEntry(port));
-  return ports.flatMap((seenPort): EntryPoint | readonly [] => {
-    const { node, unit, port, sort, asked: workingCheck } = seenPort;
-    if (sort !== 'own') {
-      const isWatched = sort === 'moving' || isOpen(seenPort) !== undefined;
-      return workingCheck && isWatched ? entryPointFor(seenPort) : [];
-    }
-    const service = serviceAt(discovery, node, unit);
-    if (service === undefined) return [];
-    const entryPoint = { ...entryPointFor(seenPort), holder: { node, service: service.name } };
-    const isClosed = !isOpen(seenPort) && isListed(discovery, node, `${unit} active`);
-    if (!isClosed || checkKindsAt(discovery, service, node, port).length > 0)
-      return workingCheck ? entryPoint : [];
-    const isOpenElsewhere = ports.some((one) => one.unit === unit && one.port === port && isOpen(one));
-    // The entry point gets a distinct title, so that a peer whose port works does not hide it.
-    return isOpenElsewhere ? { ...entryPoint, title: `the ${entryPoint.title}`, isMinor: true } : entryPoint;
+export const discoveredEntryPoints = (discovery: DiscoveryResult): readonly EntryPoint[] =>
+  (discovery.ports ?? []).flatMap((seenPort) => {
+    const { node, sort, asked: workingCheck } = seenPort;
+    if (sort === 'own') return serviceEntryPoint(discovery, seenPort) ?? [];
+    // A saved port may be on a node that this run has not polled. A floating address is tied to no node.
+    const isWatched = sort === 'moving' || lastPollOf(discovery, node) !== undefined;
+    return workingCheck && isWatched ? entryPointFor(seenPort) : [];
   });
-};
 
 /** A port that has been closed for this long is assumed to be closed on purpose, and is forgotten. */
 const FORGET_AFTER_MS = 24 * 3_600_000;
@@ -204,9 +233,7 @@ export const mergeSavedPorts = (
   for (const seenPort of discovery.ports ?? []) {
     const siblings = savedPorts.filter(({ node, unit }) => node === seenPort.node && unit === seenPort.unit);
     // A port that appears while another is missing may be a typo in a configuration, and disappear with the fix.
-    const mayBeTemporary = [seenPort, ...siblings].some(
-      ({ node, port }) => !isListed(discovery, node, openPortEntry(port)),
-    );
+    const mayBeTemporary = [seenPort, ...siblings].some((one) => !isSeenOpen(discovery, one));
     if (siblings.length > 0 && mayBeTemporary && !portsByKey.has(portKey(seenPort))) continue;
     const { asked: workingCheck, isCalled = false } = portsByKey.get(portKey(seenPort)) ?? {};
     const savedHttpCheck = workingCheck?.kind === 'http' &&

@@ -33,7 +33,7 @@ const disabledCheck = (port: number): ChosenCheck => ({
     'restart the program if it should serve clients on that port. If the port is only a lock, delete this entry of "blindSpots" in the topology file, which "plasmatop discover" writes',
   ),
   isOff: true,
-  isHeld: true,
+  acceptsNoConnections: true,
 });
 
 /**

@@ -2,6 +2,9 @@
  * Fills in from earlier runs what cannot be seen now: an outage closes the connections that show dependencies, and the
  * ports that show how to check a service. Current data always takes precedence. Pure. The saved form of the services is
  * called the memory.
+ *
+ * `withMemory` adds placeholders for the saved services that cannot be seen now. For each service, it then restores
+ * the checks (`mergeChecks`), the dependencies (`mergeNeeds`) and the members (`mergeMembers`), and saves the result.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -177,8 +180,9 @@ const mergePorts = (
 };
 
 /** Returns true if a port that used to answer this check now looks like that of a hung program. */
-const hasFallenBack = ({ kind, port }: CheckDefinition, currentChecks: readonly ChosenCheck[]): boolean => {
-  if (currentChecks.some(({ check, isHeld }) => isHeld && check.port === port)) return true;
+const seemsToHang = ({ kind, port }: CheckDefinition, currentChecks: readonly ChosenCheck[]): boolean => {
+  if (currentChecks.some(({ check, acceptsNoConnections }) => acceptsNoConnections && check.port === port))
+    return true;
   const portChecks = currentChecks.filter(({ check, isOff }) => check.port === port && !isOff);
   const isPortOnly =
     portChecks.length > 0 && portChecks.every((one) => one.check.kind === 'tcp' && !one.isUntrusted);
@@ -263,7 +267,7 @@ const mergeChecks = (
   if (saved === undefined) return checks;
   const runsNowhere = countRunning(discovery, service) === 0;
   const isDown = runsNowhere || hasNoListener(discovery, service);
-  const restoredChecks = saved.checks.filter(({ check }) => isDown || hasFallenBack(check, checks ?? []));
+  const restoredChecks = saved.checks.filter(({ check }) => isDown || seemsToHang(check, checks ?? []));
   return restoredChecks.length > 0 || runsNowhere
     ? addSavedChecks(checks ?? [], service, restoredChecks)
     : checks;

@@ -137,8 +137,8 @@ export const connectionsLine = (addresses: readonly string[]): string => {
   });
   const filter = `( ${fittingConditions.join(' or ')} )`;
   const listCommand = [...SOCKETS, '-t', 'state', 'established', filter];
-  const length = Math.max(1, Math.min(MAX_SAMPLES, Math.floor(MAX_LINE_LENGTH / filter.length)));
-  const samples = Array.from({ length }, () => [listCommand, ['sleep', '0.1']]).flat();
+  const sampleCount = Math.max(1, Math.min(MAX_SAMPLES, Math.floor(MAX_LINE_LENGTH / filter.length)));
+  const samples = Array.from({ length: sampleCount }, () => [listCommand, ['sleep', '0.1']]).flat();
   return partsLine({ connections: samples });
 };
 
@@ -219,6 +219,9 @@ const accountsIn = (lines: readonly string[]): ReadonlyMap<string, string> => {
 /** When a node was read. `listedUs` is its uptime just before its processes were listed, in microseconds. */
 type ReadAt = { readonly isBootRecent: boolean; readonly listedUs: number };
 
+/** Captures `etcd` in the `ExecStart` value `{ path=/usr/bin/etcd ; argv[]=… }`. */
+const PROGRAM_NAME = /^\{ path=\S*\/([^\s/;]+) ;/u;
+
 /** Converts the properties from `systemctl show` to a unit; undefined if its name is not valid. */
 const unitOf = (
   properties: Properties,
@@ -259,7 +262,7 @@ const unitOf = (
     ...((hasJob || beganUs > 0 || timeUs(properties, 'Condition') > 0) && { wasRequested: true }),
     ...((get('ExecStop') !== '' || hasProcesses) && { hasSomethingToStop: true }),
     source: get('SourcePath'),
-    program: /^\{ path=\S*\/([^\s/;]+) ;/u.exec(get('ExecStart'))?.[1] ?? '',
+    program: PROGRAM_NAME.exec(get('ExecStart'))?.[1] ?? '',
     dataFolder: folderOf(get('User') || (accounts?.get(unit) ?? ''), owners),
     isTransient: get('Transient') === 'yes',
     isSkipped: get('ConditionResult') === 'no' && timeUs(properties, 'Condition') > 0,
@@ -326,6 +329,7 @@ const ownerOf = ({ detail }: SocketRow): string | undefined => {
   const group = detail('cgroup');
   if (!group?.startsWith('/')) return undefined;
   const [systemPath = '', userPath] = group.split(/\/user@\d+\.service\//u);
+  // A process in user.slice that no user manager runs belongs to a login session, and not to a service.
   const unitPath = userPath ?? (systemPath.startsWith('/user.slice/') ? '' : systemPath);
   const unit = unitPath.split('/').findLast((name) => name.endsWith('.service') && isUnitName(name));
   return unit !== undefined && userPath !== undefined ? userUnit(unit) : unit;
@@ -355,7 +359,9 @@ export const parseRunning = (text: string): ReadonlySet<string> | undefined => {
   return new Set([...running, ...portsIn(parts.open).map(openPortEntry)]);
 };
 
+/** Captures the address in `2: eth0    inet 10.0.0.5/24 …`. */
 const ADDRESS = /^\d+:\s+\S+\s+inet6?\s+([0-9a-fA-F.:]+)/u;
+/** A floating address is either marked `secondary`, or is a /32 that is neither on `lo` nor from DHCP. */
 const SECONDARY_ADDRESS = / secondary |\/32 scope global (?!lo|dynamic)/u;
 
 export type FoundSockets = {

@@ -17,9 +17,12 @@ import type { ProbeResult } from '../model/observation.ts';
 import { raftRole } from '../model/votes.ts';
 import type { SendProbe } from './chosen-check.ts';
 
-/** Matches a body that reports health: a single word, a JSON status, or the health page of Rails. */
-const HEALTH_BODY =
-  /^\W{0,3}(?:ok|pong|up)\W{0,3}$|^\{\s*"status": ?"(?:ok|up|pass|healthy)"|<body style="background-color: (?:green|red)"><\/body>/iu;
+const HEALTH_WORD = /^\W{0,3}(?:ok|pong|up)\W{0,3}$/iu;
+const HEALTH_JSON = /^\{\s*"status": ?"(?:ok|up|pass|healthy)"/iu;
+const RAILS_HEALTH_PAGE = /<body style="background-color: (?:green|red)"><\/body>/iu;
+
+const isHealthBody = (body: string): boolean =>
+  HEALTH_WORD.test(body) || HEALTH_JSON.test(body) || RAILS_HEALTH_PAGE.test(body);
 
 const httpResponseOf = ({ response }: ProbeResult) => (response?.kind === 'http' ? response : undefined);
 
@@ -74,13 +77,14 @@ const hasSamples = (check: CheckDefinition, result: ProbeResult): boolean =>
  * Returns true if the response comes from the expected program: it passes, fails in the expected way, or reports a
  * role, as a leaderless member does. A `line` check must pass, because only that selects the right one of several.
  */
-const identifiesProgram = (check: CheckDefinition, result: ProbeResult): boolean =>
-  result.ok ||
-  (check.kind !== 'line' &&
-    (hasSamples(check, result) ||
-      (reportsFailure(result) && !('samples' in check)) ||
-      (result.response !== undefined &&
-        interpretResponse(checkSchema.parse(check), result).raft !== undefined)));
+const identifiesProgram = (check: CheckDefinition, result: ProbeResult): boolean => {
+  if (result.ok) return true;
+  if (check.kind === 'line') return false;
+  if ('samples' in check ? hasSamples(check, result) : reportsFailure(result)) return true;
+  return (
+    result.response !== undefined && interpretResponse(checkSchema.parse(check), result).raft !== undefined
+  );
+};
 
 const withBothSchemes = (check: CheckDefinition): readonly CheckDefinition[] => {
   if (check.kind === 'http') return [check, { ...check, kind: 'https' }];
@@ -171,8 +175,10 @@ export const isVotingInstallation = async (
   });
   const value = responseValues(response)?.[field];
   if (exists) return value !== undefined;
+  // Without `exists` and `equals`, only the installations that do not vote have the field.
+  if (equals === undefined) return ok && value === undefined;
   // An installation that does not say how it keeps its data may need a majority.
-  return equals === undefined ? ok && value === undefined : (value ?? equals) === equals;
+  return (value ?? equals) === equals;
 };
 
 type Field = { name: string; role: 'raft' | 'status'; equals?: string };
@@ -191,7 +197,7 @@ const fieldsIn = (result: ProbeResult): { readonly fields?: Field[] } => {
 };
 
 const isAboutHealth = (result: ProbeResult): boolean =>
-  probeHttpStatus(result) === 503 || HEALTH_BODY.test(httpResponseOf(result)?.body ?? '');
+  probeHttpStatus(result) === 503 || isHealthBody(httpResponseOf(result)?.body ?? '');
 
 /** Tries the usual health paths. `missingPage` is the server's response for a path that does not exist. */
 const searchHealthPaths = async (
@@ -217,6 +223,7 @@ export const findHealthPage = async (port: number, probe: SendProbe): Promise<re
   for (const kind of ['http', 'https'] as const) {
     const checkForPath = (path: string): CheckDefinition => ({ id: 'health', kind, port, path });
     const missingPage = await probe(checkForPath(NONEXISTENT_PATH));
+    // A server that answers every path with 200 would seem to have any health page.
     if (isHttpOk(missingPage)) return [];
     if (httpResponseOf(missingPage) !== undefined) return searchHealthPaths(checkForPath, missingPage, probe);
   }

@@ -2,6 +2,12 @@
  * Keeps discovery from sending requests that a service will reject, because each one may be an error in its log.
  * Rejected requests are remembered in a file, and the port of an unknown program is tested for its protocol before it
  * gets HTTP.
+ *
+ * A request is withheld for the first of these reasons that applies:
+ * 1. It is plain HTTP, and the unit's configuration says that the port uses TLS.
+ * 2. The program has no known checks, and the protocol test rules the request out (`substituteResult`).
+ * 3. The same request was rejected recently (`savedRejection`).
+ * 4. A program that answers empty requests does not do so in HTTP on an unusual port (`probeIfHttp`).
  */
 
 import { hash } from 'node:crypto';
@@ -77,7 +83,8 @@ const ruledOutBy = (result: ProbeResult): readonly string[] => {
     return !result.ok && result.failure.kind === 'protocol' ? ['http'] : [];
   const { body } = result.response;
   if (/^HTTP\/|<html/iu.test(body)) return [];
-  return /[a-z]{4}/iu.test(body) ? ['http', 'https'] : ['http'];
+  const isPlainText = /[a-z]{4}/iu.test(body);
+  return isPlainText ? ['http', 'https'] : ['http'];
 };
 
 /** Sends these lines to the port of a target, and reads until the service closes the connection. */
@@ -151,6 +158,7 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
       software?.rejectsEmptyRequests && target.spec.kind.startsWith('http') && !isUsualPort;
     const result = await (mayNotBeHttp ? probeIfHttp(probe, target, signal) : probe(target, signal));
     const isIgnored = await ignoresHttp(probe, target, result, signal);
+    // Only a protocol test has `greetingMs`. Its answer is saved like a rejection, so that the test is not repeated.
     const isProtocolTestDone = target.greetingMs !== undefined && result.ok;
     const mustNotRepeat = isIgnored || isProtocolTestDone || isRejection(result, isUsualPort);
     if (!signal.aborted && mustNotRepeat) saveRejection(key, result, rejection?.firstMs);
@@ -174,7 +182,10 @@ export const skipRejected = (probe: Probe, file: string, now: () => number, sett
     const isTls = unit?.configuration?.sites.some((site) => site.isTls && site.port === target.port);
     if (isTls && target.spec.kind === 'http') return { ...NOT_SENT, atMs: now() };
     const software = unit && knownSoftware(unit.unit, unit.program);
-    const isGuess = (software === undefined || software.hasNoChecks) && target.spec.kind.startsWith('http');
-    return (isGuess && (await substituteResult(target, signal, unit))) || send(target, signal, unit);
+    const needsProtocolTest =
+      (software === undefined || software.hasNoChecks) && target.spec.kind.startsWith('http');
+    return (
+      (needsProtocolTest && (await substituteResult(target, signal, unit))) || send(target, signal, unit)
+    );
   };
 };

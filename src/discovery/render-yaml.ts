@@ -25,8 +25,11 @@ const startDurationText = ({ startMs }: DraftService['unit']): string | undefine
   startMs === undefined ? undefined : `${Math.max(1, Math.ceil(startMs / 1000))}s`;
 
 /**
- * Returns the impact of losing a service: the `impactWithoutNeeds` text of dependants that need nothing else, or else
- * the software's known impact. Dependants are ignored for a cache, and so is a load balancer that has other backends.
+ * Returns the impact of losing a service. A dispensable one, such as a cache, keeps its software's known impact.
+ * Otherwise the first of these that exists is used:
+ * 1. the `impactWithoutNeeds` texts of the dependants that need nothing else
+ * 2. the software's known impact
+ * 3. the `impactWithoutNeeds` texts of all dependants
  */
 const impactOf = (service: DraftService, { services }: Draft): NonNullable<KnownSoftware['impact']> => {
   const knownImpact = service.software?.impact ?? [];
@@ -65,16 +68,20 @@ const quorumLines = (
   if (hasStandaloneMembers) return ['# Each of its members works for itself.'];
   const quorum = choices.some(({ isVoter }) => isVoter) ? software?.votesIf?.quorum : software?.quorum;
   // If an external system elects the leader, the members need no connections to each other.
-  if (quorum !== undefined && quorum.votes === undefined && hasUnconnectedMembers)
+  const needsMajority = quorum !== undefined && quorum.votes === undefined;
+  if (needsMajority && hasUnconnectedMembers)
     return [
       '# Its members are not connected to each other, so each works for itself. If they vote: quorum: {}',
     ];
-  if (quorum !== undefined || (software !== undefined && !software.isNew)) return yamlLine('quorum', quorum);
+  if (quorum !== undefined) return yamlLine('quorum', quorum);
+  // A shipped description would name the quorum if there were one. An operator's file may have omitted it.
+  if (software !== undefined && !software.isOperatorDefined) return [];
   // A program that reports its role is usually a member of a group that votes.
-  const guessedQuorum = choices.some(({ check }) => readsRole(check)) ? {} : undefined;
-  return guessedQuorum === undefined && peerPorts.length > 0
+  if (choices.some(({ check }) => readsRole(check)))
+    return yamlLine('quorum', {}, 'its answer reports a role; remove this if its members do not vote');
+  return peerPorts.length > 0
     ? [`# Its members are connected to each other on port ${peerPorts.join(', ')}. If they vote: quorum: {}`]
-    : yamlLine('quorum', guessedQuorum, 'its answer reports a role; remove this if its members do not vote');
+    : [];
 };
 
 /** Returns the title of known software, with the group or instance if there are several: `Redis cart`. */

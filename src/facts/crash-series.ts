@@ -2,6 +2,9 @@
  * Counts the crashes of a unit that comes up, crashes, and is started again by systemd. Between two crashes such a unit
  * looks healthy, so one snapshot does not show it. A series without `firstMs` began before the first snapshot, and is
  * known only from systemd's `NRestarts`. Pure.
+ *
+ * Of a unit's times, `activeExitMs` is when it last ceased to run, and so dates a crash. `inactiveExitMs` is when its
+ * last start began, and `restartMs` is the delay before an automatic restart (`RestartSec=`).
  */
 
 import { episodeIntervalMs, MAX_EPISODE_GAP_MS, seriesQuietMs } from '../model/fault-series.ts';
@@ -43,12 +46,13 @@ const afterUptime = (upMs: number, { isPaused: _, ...series }: CrashSeries): Cra
  * and it also counts starts that failed before the unit was active. Those are not crashes, and a console that had
  * watched them would not have counted them.
  */
-const seriesBeforeStart = (unit: UnitFacts, nowMs: number): CrashSeries | undefined => {
+const seriesAtFirstSnapshot = (unit: UnitFacts, nowMs: number): CrashSeries | undefined => {
   const { restarts = 0, activeExitMs: lastMs, inactiveExitMs = 0, restartMs = Infinity } = unit;
   if (lastMs === undefined || nowMs - lastMs >= MAX_EPISODE_GAP_MS || restarts < RESTARTS_TO_LOOP)
     return undefined;
-  const hasFailedSince = !isUp(unit) && inactiveExitMs - lastMs >= 2 * restartMs;
-  return hasFailedSince
+  // The first restart follows a crash after one delay. A start after two or more shows that others failed in between.
+  const hasFailedStartsSinceCrash = !isUp(unit) && inactiveExitMs - lastMs >= 2 * restartMs;
+  return hasFailedStartsSinceCrash
     ? { restarts, count: 1, firstMs: lastMs, lastMs }
     : { restarts, count: restarts, lastMs };
 };
@@ -90,7 +94,8 @@ export const withCrashes = (
   // A oneshot is active only once it has succeeded, however many tries that took.
   const hasEnded = unit.type === 'oneshot' || isIdle(unit) || (hasFailed(unit) && !awaitsAutoRestart(unit));
   if (hasEnded) return unit;
-  const series = previous === undefined ? seriesBeforeStart(unit, nowMs) : continuedSeries(unit, previous);
+  const series =
+    previous === undefined ? seriesAtFirstSnapshot(unit, nowMs) : continuedSeries(unit, previous);
   const crashes = series && afterUptime(isUp(unit) ? nowMs - (unit.activeEnterMs ?? 0) : 0, series);
   return crashes === undefined ? unit : { ...unit, crashes };
 };

@@ -48,6 +48,7 @@ const isStaleFromLag = (cluster: Cluster | undefined, instance: InstanceState | 
 /** Returns the change of an instance's verdict, unless it is routine or another event reports it. */
 const instanceChange = (previous: Cluster | undefined, next: Cluster, instance: InstanceState): Change[] => {
   const previousInstance = previous?.instances.get(instance.id);
+  // `asObserved` removes a degradation that was only concluded from the topology.
   const before = previousInstance && asObserved(previousInstance);
   if (isCoveredByNode(next, instance)) return [];
   const wasCoveredByNode = isCoveredByNode(previous, instance);
@@ -77,17 +78,16 @@ const awaitsFirstResults = (next: Cluster, instances: Iterable<InstanceId>): boo
   [...instances].every((id) => next.instances.get(id)?.ageMs === undefined);
 
 /** Returns a change if the status of the service's quorum has changed. Missing data at the start are no change. */
-const serviceChange = (before: ServiceState | undefined, service: ServiceState, next: Cluster): Change[] => {
+const quorumChange = (before: ServiceState | undefined, service: ServiceState, next: Cluster): Change[] => {
   const status = quorumStatus(service);
   const oldStatus = quorumStatus(before);
   if (status === undefined || status === oldStatus) return [];
   const wasKnown = oldStatus !== undefined && oldStatus !== 'unknown';
-  if (
-    status === 'unknown' &&
-    (!wasKnown || next.oldestOutdatedAgeMs || awaitsFirstResults(next, service.instances))
-  )
-    return [];
-  if (status === 'held' && !wasKnown && service.verdict === 'unknown') return [];
+  const isConsoleLagging = Boolean(next.oldestOutdatedAgeMs);
+  const awaitsData =
+    status === 'unknown' && (!wasKnown || isConsoleLagging || awaitsFirstResults(next, service.instances));
+  const hasQuorumBeforeVerdict = status === 'held' && !wasKnown && service.verdict === 'unknown';
+  if (awaitsData || hasQuorumBeforeVerdict) return [];
   const reason = `${status === 'held' ? 'has quorum, ' : ''}${reasonText(service.reason)}`;
   return [
     { subject: { kind: 'service', name: service.name }, from: before?.verdict, to: service.verdict, reason },
@@ -95,7 +95,10 @@ const serviceChange = (before: ServiceState | undefined, service: ServiceState, 
 };
 
 /** Reports that a service whose nodes a cluster manager chooses has moved to other nodes. */
-const moveOf = (before: ServiceState | undefined, { name, placed, verdict }: ServiceState): Change[] => {
+const placementChange = (
+  before: ServiceState | undefined,
+  { name, placed, verdict }: ServiceState,
+): Change[] => {
   const [previousNodes = [], currentNodes = []] = [before?.placed?.nodes, placed?.nodes];
   const oldNodes = previousNodes.filter((node) => !currentNodes.includes(node));
   const newNodes = currentNodes.filter((node) => !previousNodes.includes(node));
@@ -139,7 +142,7 @@ const recurringCauses = (cluster: Cluster | undefined): readonly Finding[] =>
  * Removes the changes that only repeat a recurring fault. Adds one cluster event when a fault starts to recur, and one
  * when it stops.
  */
-const withoutRepeats = (
+const summariseRecurringFaults = (
   changes: readonly Change[],
   previous: Cluster | undefined,
   next: Cluster,
@@ -149,6 +152,7 @@ const withoutRepeats = (
   if (previous === undefined || recurringBefore.length + recurringNow.length === 0) return changes;
   const includesCause = (causes: readonly Finding[], { id }: Finding): boolean =>
     causes.some((cause) => cause.id === id);
+  // These causes were present before, and recur now. Both versions of each are kept, because their subjects may differ.
   const ongoingCauses = [...recurringBefore, ...recurringNow].filter(
     (cause) => includesCause(previous.causes, cause) && includesCause(recurringNow, cause),
   );
@@ -164,15 +168,17 @@ const withoutRepeats = (
       (cause) =>
         `${cause.where} ${includesCause(next.causes, cause) ? 'now fails permanently' : 'no longer fails repeatedly'}`,
     );
+  const isRepeat = (change: Change): boolean => {
+    if (change.subject.kind === 'cluster') return areAllOngoing;
+    // A subject that has recovered may be named only in the earlier version of its cause.
+    const isRecovery = change.to === 'ok';
+    return ongoingCauses.some(
+      (cause) => isAbout(cause, change) && (isRecovery || recurringNow.includes(cause)),
+    );
+  };
   return [
     ...[...startMessages, ...endMessages].map((reason) => clusterEvent(previous, next, reason)),
-    ...changes.filter((change) =>
-      change.subject.kind === 'cluster'
-        ? !areAllOngoing
-        : !ongoingCauses.some(
-            (cause) => isAbout(cause, change) && (change.to === 'ok' || recurringNow.includes(cause)),
-          ),
-    ),
+    ...changes.filter((change) => !isRepeat(change)),
   ];
 };
 
@@ -204,11 +210,11 @@ export const diffEvents = (previous: Cluster | undefined, next: Cluster, nextSeq
   if (previous?.services !== next.services) {
     for (const service of next.services.values()) {
       const before = previous?.services.get(service.name);
-      changes.push(...serviceChange(before, service, next), ...moveOf(before, service));
+      changes.push(...quorumChange(before, service, next), ...placementChange(before, service));
     }
   }
   changes.push(...clusterChange(previous, next));
-  return withoutRepeats(changes, previous, next).map((change, index) => ({
+  return summariseRecurringFaults(changes, previous, next).map((change, index) => ({
     seq: nextSeq + index,
     atMs: next.atMs,
     ...change,

@@ -38,16 +38,18 @@ const FLAP_WINDOW_MS = 180_000;
  * Versions before 2.5 put the day and the time before the process id. "config" marks the lines of a start or reload.
  */
 const STDERR_PREFIX = /^\[(?:NOTICE|WARNING|ALERT)\] +(?:\d+\/\d+ )?\((\d+)\) : (?:config : )?/u;
-const WORKER = /^(?:(?<isReady>New)|Initializing new) worker (?:#1 )?\((?<pid>\d+)\)(?: forked)?$/u;
+/** "New worker (812) forked", which serves at once, or "Initializing new worker (812)", which awaits `LOADED`. */
+const NEW_WORKER = /^(?:(?<isReady>New)|Initializing new) worker (?:#1 )?\((?<pid>\d+)\)(?: forked)?$/u;
 const LOADED = 'Loading success.';
 const RELOADING = /^(?:Reloading HAProxy|Reexecuting Master process)$/u;
 /** With `load-server-state-from-file`, a server stays down across a reload. Its line does not say why. */
 const RESTORED = 'is DOWN, changed from server-state';
 const NO_SERVER = /^(?:backend|proxy) '?([\w.:-]+)'? has no server available!$/u;
-const SERVER = /^(?:Backup )?Server '?([\w.:-]+)\/([\w.:-]+)'? (.+(?: in queue|\)|maintenance))\.$/u;
+/** Captures the backend, the server and the message of "Server web/app1 is DOWN, …, 0 remaining in queue." */
+const SERVER_CHANGE = /^(?:Backup )?Server '?([\w.:-]+)\/([\w.:-]+)'? (.+(?: in queue|\)|maintenance))\.$/u;
 /** With `option log-health-checks`, only this line has the reason. */
 const FAILED_CHECK = /^Health check for (?:backup )?server ([\w.:-]+)\/([\w.:-]+) failed(, .+ DOWN)\.$/u;
-const COUNTS = /\. (\d+) active and (\d+) backup servers /u;
+const USABLE_COUNTS = /\. (\d+) active and (\d+) backup servers /u;
 
 /** The first matching pattern gives the new state of a server. */
 const STATE_PATTERNS = [
@@ -112,7 +114,10 @@ const setUsable = (history: BackendHistory, usable: number, atMs: number): void 
   history.changedMs = atMs;
 };
 
-/** Extracts why a server is unusable from the text after its name. Its own message is left out if a code exists. */
+/**
+ * Extracts why a server is unusable from the text after its name. Its own message is left out if a code exists.
+ * `declines` means that the server answers but will not serve, as a replica does when it is asked for the primary.
+ */
 const reasonIn = (text: string): Pick<UnusableServer, 'reason' | 'declines'> => {
   const [, check, code, info] = /, reason: ([\w /-]+)(, code: \d+)?(?:, info: "([^"]*)")?/u.exec(text) ?? [];
   if (check === undefined) {
@@ -121,6 +126,7 @@ const reasonIn = (text: string): Pick<UnusableServer, 'reason' | 'declines'> => 
     return reason === undefined ? {} : { reason: sanitiseLine(reason, REASON_CHARS) };
   }
   const reason = sanitiseLine(`${check}${code ?? (info ? `: ${info}` : '')}`, REASON_CHARS);
+  // Any failure above the transport layer counts, and not only a wrong status.
   // A check of a database's role over plain TCP times out or gets an invalid response where the role differs.
   return { reason, declines: /^(?:Layer7|External)/u.test(check) };
 };
@@ -131,7 +137,7 @@ const updateUsableCount = (
   { text, wasUp, isUp }: Readonly<{ text: string; wasUp: boolean; isUp: boolean }>,
   atMs: number,
 ): void => {
-  const [, active, backup] = COUNTS.exec(text) ?? [];
+  const [, active, backup] = USABLE_COUNTS.exec(text) ?? [];
   if (active !== undefined) {
     const usable = Number(active) + Number(backup);
     // The first line about a backend also implies the count before the change.
@@ -175,14 +181,17 @@ const keepEarlierState = (
 /** Applies a line about a server or a backend to the state of the worker `pid`. Other lines are ignored. */
 const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number): void => {
   const [, emptyBackend] = NO_SERVER.exec(text) ?? [];
-  const [, backend = emptyBackend, server = '', message = ''] =
-    SERVER.exec(text) ?? FAILED_CHECK.exec(text) ?? [];
+  if (emptyBackend !== undefined) {
+    setUsable(ensureHistory(ensureWorker(log, pid), emptyBackend, atMs), 0, atMs);
+    return;
+  }
+  const serverChange = SERVER_CHANGE.exec(text);
+  const [, backend, server = '', message = ''] = serverChange ?? FAILED_CHECK.exec(text) ?? [];
   if (backend === undefined) return;
   const history = ensureHistory(ensureWorker(log, pid), backend, atMs);
   // Only the text that `FAILED_CHECK` captures begins with a comma.
   const isFailedCheck = message.startsWith(',');
-  if (emptyBackend !== undefined) setUsable(history, 0, atMs);
-  else if (isFailedCheck) history.failedCheck = { server, text: message };
+  if (isFailedCheck) history.failedCheck = { server, text: message };
   else changeServer(history, server, message, atMs);
   if (message.startsWith(RESTORED))
     keepEarlierState(history, log.workers.get(log.current ?? '')?.backends.get(backend), server, atMs);
@@ -194,7 +203,7 @@ const addWorkerLine = (log: BalancerLog, pid: string, text: string, atMs: number
  * the worker inherits the states that the master has restored.
  */
 const addMasterLine = (log: BalancerLog, master: string, text: string, atMs: number): void => {
-  const { pid, isReady } = WORKER.exec(text)?.groups ?? {};
+  const { pid, isReady } = NEW_WORKER.exec(text)?.groups ?? {};
   if (pid !== undefined) {
     log.loading = pid;
     const worker = ensureWorker(log, pid);

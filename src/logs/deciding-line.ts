@@ -1,6 +1,9 @@
 /**
  * Chooses the one log record that best explains a fault. Every quotation of a failure comes from here. Pure. A record
  * is a line or a whole stack trace, and a run is one invocation of a unit by systemd.
+ *
+ * `errorLine` selects the records to look at: the final ones of a run that has exited (`recordOfExit`), or the last
+ * attempt of a start that hangs (`lastUsefulRecord`). `rankOf` classifies one record, and `bestError` compares several.
  */
 
 import type { Cluster } from '../model/cluster.ts';
@@ -45,20 +48,22 @@ const RANK = {
   warningWithReason: 3,
   error: 4,
   /** A client library logs the error of a call as a warning, and its program then reports only a timeout. */
-  warningWithError: 5,
-  specificError: 6,
+  warningWithErrorField: 5,
+  detailedError: 6,
 };
 
-const ERROR_RANKS = { vague: RANK.vagueError, plain: RANK.error, detailed: RANK.specificError };
+const ERROR_RANKS = { vague: RANK.vagueError, plain: RANK.error, detailed: RANK.detailedError };
 
 const rankOf = (record: LogRecord): number => {
   const { text, priority, isTrace } = record;
   const hasReason = statesReason(messageOf(text));
   const level = priority <= ERROR ? ERROR : levelOf(text);
-  if (!isError(record) && !isTrace && !(hasReason && level === undefined)) return RANK.none;
+  const reportsProblem = isError(record) || isTrace || (hasReason && level === undefined);
+  if (!reportsProblem) return RANK.none;
   // A tool's error on stderr has no level, so only a stated level makes a line a warning.
-  if ((level ?? ERROR) > ERROR) {
-    if (level === WARNING && hasErrorField(text)) return RANK.warningWithError;
+  const isMilderThanError = (level ?? ERROR) > ERROR;
+  if (isMilderThanError) {
+    if (level === WARNING && hasErrorField(text)) return RANK.warningWithErrorField;
     return hasReason ? RANK.warningWithReason : RANK.warning;
   }
   if (isTolerated(record.lines[0]?.text ?? text)) return RANK.warning;
@@ -80,25 +85,30 @@ const PAUSE_MS = 500;
 /** Whether the program retried after this error, got past it, and later met a new error that is as specific. */
 const wasOvercome = ({ record, rank, template }: Candidate, candidates: readonly Candidate[]): boolean => {
   const repetitions = candidates.filter((other) => other.template === template);
-  if (repetitions.length === 1 && !blamesPeer(record)) return false;
-  const untilMs = (repetitions.at(-1)?.record.atMs ?? 0) + PAUSE_MS;
+  // Programs usually retry when a peer does not answer, even if they log that only once.
+  const wasRetried = repetitions.length !== 1 || blamesPeer(record);
+  if (!wasRetried) return false;
+  const retriesEndMs = (repetitions.at(-1)?.record.atMs ?? 0) + PAUSE_MS;
   const earlierTemplates = new Set(
-    candidates.flatMap((other) => (other.record.atMs < untilMs ? other.template : [])),
+    candidates.flatMap((other) => (other.record.atMs < retriesEndMs ? other.template : [])),
   );
-  return candidates.some(
-    (other) => other.rank >= Math.min(rank, RANK.warningWithError) && !earlierTemplates.has(other.template),
-  );
+  // A warning with an error field is specific enough to supersede even a detailed error.
+  const rankToSupersede = Math.min(rank, RANK.warningWithErrorField);
+  return candidates.some((other) => other.rank >= rankToSupersede && !earlierTemplates.has(other.template));
 };
 
-/** The best error; undefined if there is none. Among equals the first wins, because the later ones follow from it. */
+/**
+ * The best error; undefined if there is none. An error that known-errors.ts recognises always wins. Otherwise each
+ * score below breaks the ties of the one above it. Among equals the first wins, because the later ones follow from it.
+ */
 const bestError = (records: readonly LogRecord[]): Candidate | undefined => {
   const recognisedRecord = knownRecord(records);
-  if (recognisedRecord !== undefined) return { ...candidateOf(recognisedRecord), rank: RANK.specificError };
+  if (recognisedRecord !== undefined) return { ...candidateOf(recognisedRecord), rank: RANK.detailedError };
   const errors = records.map(candidateOf).filter(({ rank }) => rank > RANK.none);
   return sortByScores(errors, (error) => [
     error.rank >= RANK.error,
     !wasOvercome(error, errors),
-    error.rank === RANK.specificError && !isAboutRequest(error.record.text),
+    error.rank === RANK.detailedError && !isAboutRequest(error.record.text),
     error.rank,
   ])[0];
 };
@@ -128,8 +138,8 @@ const lastUsefulRecord = (records: readonly LogRecord[]): LogRecord | undefined 
   return error !== undefined && error.rank >= RANK.warningWithReason ? error.record : last.record;
 };
 
-/** The record that explains why a run has exited. `isCompared` is described at `errorLine`. */
-const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared = false) => {
+/** The record that explains why a run has exited. */
+const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], areUsualLinesRemoved = false) => {
   const finalRecords = finalRecordsOf(unit, lines).filter(({ invocation }) => invocation !== undefined);
   const best = bestError(finalRecords);
   if (best !== undefined && best.rank >= RANK.error) return best.record;
@@ -141,7 +151,7 @@ const recordOfExit = (unit: UnitFacts, lines: readonly LogLine[], isCompared = f
   if (earlierError !== undefined && earlierError.rank >= RANK.error) return earlierError.record;
   // A script ends at the command that has failed, however that command words its error.
   if (unit.type === 'oneshot') return lastUsefulRecord(finalRecords);
-  return best?.record ?? (isCompared ? finalRecords.findLast(mayExplain) : undefined);
+  return best?.record ?? (areUsualLinesRemoved ? finalRecords.findLast(mayExplain) : undefined);
 };
 
 /** systemd's `ExecMainCode` for a process that exited and was not killed. */
@@ -178,13 +188,13 @@ const recordsOfHang = (unit: UnitFacts, lines: readonly LogLine[]): readonly Log
 
 /**
  * The message that best explains a failed run, or a start that hangs. Undefined if there is none, or if the run was
- * killed for another reason than its start timeout. `lines` are oldest first. `isCompared` means that the unit's usual
- * lines were removed, so that the last warning counts even if it does not read like an error.
+ * killed for another reason than its start timeout. `lines` are oldest first. With `areUsualLinesRemoved`, the last
+ * warning counts even if it does not read like an error.
  */
-export const errorLine = (unit: UnitFacts, lines: readonly LogLine[], isCompared = false) => {
+export const errorLine = (unit: UnitFacts, lines: readonly LogLine[], areUsualLinesRemoved = false) => {
   const hasExited = endedByItself(unit, lines);
   const record = hasExited
-    ? recordOfExit(unit, lines, isCompared)
+    ? recordOfExit(unit, lines, areUsualLinesRemoved)
     : lastUsefulRecord(recordsOfHang(unit, lines));
   if (record !== undefined) return messageOf(record.text);
   return hasExited ? controlProcessExit(unit, lines) : undefined;

@@ -29,7 +29,7 @@ type ErrorPattern = Pick<Obstacle, 'why'> & {
   /** Restricts the files to which `remedyForFile` applies. */
   readonly file?: RegExp;
   /** The error is a shortage on the node, and not a fault in the unit's files. */
-  readonly isOfNode?: true;
+  readonly isNodeShortage?: true;
   /** The program ends after this line, whatever it logs then, and whatever its exit code is. */
   readonly isFinal?: true;
   /** The facts of the node that may confirm the error: a full disk, or a wrong clock that rejects certificates. */
@@ -37,6 +37,10 @@ type ErrorPattern = Pick<Obstacle, 'why'> & {
 };
 
 const CONFIGURATION = /\/etc\/|\b(?:conf|cfg|cn?f|ya?ml|toml|ini|directive|configuration file)\b/iu;
+
+/** Matches any of the alternatives, ignoring case. */
+const anyOf = (...alternatives: readonly RegExp[]): RegExp =>
+  new RegExp(alternatives.map(({ source }) => source).join('|'), 'iu');
 
 /** The first pattern that matches a line wins. */
 export const ERROR_PATTERNS: readonly ErrorPattern[] = [
@@ -57,7 +61,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern: /address (?:is )?already in use|EADDRINUSE/iu,
     why: 'another process uses its port',
     remedy: 'find the process on its port (ss -ltnp)',
-    isOfNode: true,
+    isNodeShortage: true,
   },
   {
     pattern: /can(?:no|')t assign requested address|EADDRNOTAVAIL/iu,
@@ -78,7 +82,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     why: 'its disk is full',
     remedy: 'check the space on its disk (df -h, df -i)',
     confirmWith: 'disks',
-    isOfNode: true,
+    isNodeShortage: true,
   },
   {
     // A unit's sandbox (`ProtectSystem=`) also makes folders read-only. A faulty disk is detected from the host facts.
@@ -94,8 +98,14 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
   },
   {
     // Many programs make a self-signed certificate at their start, which is no error.
-    pattern:
-      /certificate verify failed|certificate is not valid|(?:error|failed|problem|reason): self.signed certificate|^self.signed certificate$|self.signed certificate in certificate chain|unable to (?:verify the first|get (?:local )?issuer) certificate|x509:|unable to load (?:the )?(?:certificate|private key)/iu,
+    pattern: anyOf(
+      /certificate verify failed|certificate is not valid/u,
+      /(?:error|failed|problem|reason): self.signed certificate/u,
+      /^self.signed certificate$|self.signed certificate in certificate chain/u,
+      /unable to (?:verify the first|get (?:local )?issuer) certificate/u,
+      /x509:/u,
+      /unable to load (?:the )?(?:certificate|private key)/u,
+    ),
     why: 'a certificate that it needs is refused',
     remedy: 'check that certificate and its issuer',
   },
@@ -121,7 +131,7 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
     pattern: /cannot allocate memory|ENOMEM|bad_alloc|MemoryError|OutOfMemoryError|out of memory/iu,
     why: 'it ran out of memory',
     remedy: 'check the memory of its node, and its limit',
-    isOfNode: true,
+    isNodeShortage: true,
   },
   {
     // Unix sockets are excluded, because their errors are about file permissions.
@@ -144,8 +154,14 @@ export const ERROR_PATTERNS: readonly ErrorPattern[] = [
   },
   {
     // The pattern matches a line number, or else the usual phrases.
-    pattern:
-      /\bline(?=:? \d)|(?<=\.(?:conf|cfg|cn?f|ya?ml|toml|ini)|\/etc\/[\w./@+-]{1,100}):(?=\d)|(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter)|(?:syntax|pars(?:e|ing)) error|(?:error|failed|cannot|unable)(?: \w+)? pars/iu,
+    pattern: anyOf(
+      /\bline(?=:? \d)/u,
+      // The colon in "nginx.conf:12". The path is left out of the match, because it is `CLIENT_TEXT`.
+      /(?<=\.(?:conf|cfg|cn?f|ya?ml|toml|ini)|\/etc\/[\w./@+-]{1,100}):(?=\d)/u,
+      /(?:unknown|unrecogni[sz]ed|bad|invalid) (?:configuration )?(?:directive|keyword|option|parameter)/u,
+      /(?:syntax|pars(?:e|ing)) error/u,
+      /(?:error|failed|cannot|unable)(?: \w+)? pars/u,
+    ),
     // Errors about requests mention parameters too, so the line must be about a configuration file.
     contextPattern: CONFIGURATION,
     file: CONFIGURATION,
@@ -175,8 +191,13 @@ const TOLERATED =
 
 export const isTolerated = (text: string): boolean => TOLERATED.test(text);
 
-/** Quotations and paths, which a client may choose. A quotation may contain quotes, so it ends only at the last one. */
-const CLIENT_TEXT = /(?<!message: |\w)(["'])(?:.{0,2000}…$|.{0,2000}\1|.*)|(?<!\w)\/[^\s:]*/gu;
+/** A quote that is not an apostrophe within a word, and does not open the program's own `message: "…"`. */
+const OPENING_QUOTE = String.raw`(?<!message: |\w)(["'])`;
+/** A quotation may contain quotes, so it ends only at the last one, or at the end of a clipped or unbalanced line. */
+const REST_OF_QUOTATION = '(?:.{0,2000}…$|.{0,2000}\\1|.*)';
+const ABSOLUTE_PATH = String.raw`(?<!\w)\/[^\s:]*`;
+/** Quotations and paths, which a client may choose. */
+const CLIENT_TEXT = new RegExp(`${OPENING_QUOTE}${REST_OF_QUOTATION}|${ABSOLUTE_PATH}`, 'gu');
 
 /** The known error that a record reports. */
 const patternIn = (record: LogRecord): ErrorPattern | undefined => {
@@ -210,7 +231,7 @@ const isIndependentError = (text: string): boolean =>
  * The newest known error, and the first record that reports it, if possible with a file. Undefined if the program went
  * on and failed for another reason.
  */
-const findPattern = (
+const newestKnownError = (
   records: readonly LogRecord[],
 ): { readonly match: ErrorPattern; readonly record: LogRecord } | undefined => {
   const matches = records.map(patternIn);
@@ -227,17 +248,17 @@ const findPattern = (
 
 /** The record that reports the newest known error. `records` are oldest first, here and below. */
 export const knownRecord = (records: readonly LogRecord[]): LogRecord | undefined =>
-  findPattern(records)?.record;
+  newestKnownError(records)?.record;
 
 /** The error after which a program has ended, though it may have exited with success. */
 export const finalError = (records: readonly LogRecord[]): Obstacle | undefined => {
-  const { match } = findPattern(records) ?? {};
+  const { match } = newestKnownError(records) ?? {};
   return match?.isFinal && match;
 };
 
 /** Whether the newest known error is a shortage on the node, and not a fault of the unit's files. */
 export const blamesNode = (records: readonly LogRecord[]): boolean =>
-  findPattern(records)?.match.isOfNode === true;
+  newestKnownError(records)?.match.isNodeShortage === true;
 
 /**
  * Returns the newest known error with its remedy; undefined if there is none. The result is only a `Guess`, unless the
@@ -248,13 +269,13 @@ export const knownError = (
   records: readonly LogRecord[],
   hadClients = false,
 ): ((Obstacle | Guess) & Pick<ErrorPattern, 'confirmWith'>) | undefined => {
-  const { match, record } = findPattern(records) ?? {};
+  const { match, record } = newestKnownError(records) ?? {};
   if (match === undefined || record === undefined) return undefined;
   const { why, confirmWith } = match;
   const remedy = remedyFor(match, record.text);
   const namesFile = remedy !== match.remedy;
-  const isGuess = (!namesFile || hadClients) && record.from === 'unit' && !match.isFinal;
-  return isGuess ? { maybe: `${why}: ${remedy}`, confirmWith } : { why, remedy, confirmWith };
+  const isCertain = match.isFinal || record.from !== 'unit' || (namesFile && !hadClients);
+  return isCertain ? { why, remedy, confirmWith } : { maybe: `${why}: ${remedy}`, confirmWith };
 };
 
 /** systemd's own exit codes: it could not run the program at all (systemd.exec(5)). */

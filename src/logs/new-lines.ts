@@ -1,6 +1,9 @@
 /**
  * Separates new log lines from those that a unit also logged while healthy, here or on a peer. The latter are called
  * its usual lines. A run is one invocation of the unit by systemd. Pure.
+ *
+ * When a unit's log is read, `sampleOf` reduces it to a sample: the hashes of the usual lines, and the new lines. At
+ * each evaluation, `newLinesOn` and `newRecordsAt` also remove the lines that are usual in any other node's sample.
  */
 
 import { LOG_LINES_KEPT, withBacklog } from '../facts/pushed-events.ts';
@@ -45,14 +48,17 @@ const isNew = (record: LogRecord, usual: ReadonlySet<string> | undefined): boole
 /** A program may log errors for this long before it exits. A fault of unknown age is searched for this far back. */
 const LEAD_UP_MS = 300_000;
 /** A line may come a little before the check that fails, or the stop that systemd logs. */
-const EARLY_MS = 5000;
+const ONSET_MARGIN_MS = 5000;
+
+/** systemd logs the failure of a run as a warning or worse, which is a lower syslog priority. */
+const reportsFailure = ({ from, priority }: LogLine): boolean => from === 'systemd' && priority <= WARNING;
 
 /** Until when a run was healthy, by the node's clock. */
 const healthyUntilMs = (run: readonly LogLine[]): number => {
   const systemdLines = run.filter(({ from }) => from === 'systemd');
-  const failure = systemdLines.find(({ priority }) => priority <= WARNING);
+  const failure = systemdLines.find(reportsFailure);
   if (failure !== undefined) return failure.atMs - LEAD_UP_MS;
-  return (systemdLines.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - EARLY_MS;
+  return (systemdLines.find(({ text }) => text.startsWith('Stopping '))?.atMs ?? Infinity) - ONSET_MARGIN_MS;
 };
 
 /** A line with its age, which is infinite for a line of an earlier boot. */
@@ -86,7 +92,7 @@ export const sampleOf = (
   const healthyUntilByRun = new Map([...runs].map(([run, lines]) => [run, healthyUntilMs(lines)]));
   const isBeforeFault = ({ line, agoMs }: AgedLine): boolean => {
     if (onset === undefined) return true;
-    if (onset.agoMs !== undefined) return agoMs > onset.agoMs + EARLY_MS;
+    if (onset.agoMs !== undefined) return agoMs > onset.agoMs + ONSET_MARGIN_MS;
     return line.invocation !== undefined && line.invocation !== onset.run;
   };
   const healthyLines = log
@@ -94,7 +100,7 @@ export const sampleOf = (
     .map(({ line }) => line);
   const usual = new Set(recordsOf(healthyLines.filter(({ from }) => from === 'unit')).map(hashOf));
   if (onset === undefined) return { usual: [...usual], lines: [] };
-  const recentEntries = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? LEAD_UP_MS) + EARLY_MS);
+  const recentEntries = log.filter(({ agoMs }) => agoMs <= (onset.agoMs ?? LEAD_UP_MS) + ONSET_MARGIN_MS);
   const withoutOurRequests = createEchoFilter()(recentEntries.map(({ line }) => line));
   const lines = filterRecords(
     withShortTraces(withoutOurRequests),
@@ -104,15 +110,15 @@ export const sampleOf = (
 };
 
 /** A run that fails sooner has not got through its start. */
-const STARTUP_MS = 10_000;
+const MIN_WORKING_RUN_MS = 10_000;
 
 /** The age of the oldest line of a run that did not fail at once, ms; undefined if there is none. */
 export const workedAgoMs = (log: readonly AgedLine[]): number | undefined => {
   for (const [invocation, run] of Map.groupBy(log, ({ line }) => line.invocation)) {
     const [first] = run;
     if (invocation === undefined || first === undefined) continue;
-    const failure = run.find(({ line }) => line.from === 'systemd' && line.priority <= WARNING);
-    if ((failure?.line.atMs ?? Infinity) - first.line.atMs >= STARTUP_MS) return first.agoMs;
+    const failure = run.find(({ line }) => reportsFailure(line));
+    if ((failure?.line.atMs ?? Infinity) - first.line.atMs >= MIN_WORKING_RUN_MS) return first.agoMs;
   }
   return undefined;
 };
@@ -137,16 +143,15 @@ const withoutUsual = (lines: readonly LogLine[], usual: ReadonlySet<string> | un
 });
 
 /** A run that has lasted this long after systemd's "Started" had a healthy start. */
-const STARTED_MS = 2000;
+const MIN_UPTIME_AFTER_START_MS = 2000;
 
 /** Removes the lines that the unit has also logged during a healthy start, because they explain no failure. */
 const withoutStartLines = (lines: readonly LogLine[]): readonly LogLine[] => {
   const startupLines = [...Map.groupBy(lines, ({ invocation }) => invocation).values()].flatMap((run) => {
     const startedIndex = run.findIndex(({ from, text }) => from === 'systemd' && text.startsWith('Started '));
-    const failure = run.find(({ from, priority }) => from === 'systemd' && priority <= WARNING);
-    return startedIndex >= 0 && (failure?.atMs ?? Infinity) - (run[startedIndex]?.atMs ?? 0) > STARTED_MS
-      ? run.slice(0, startedIndex)
-      : [];
+    const failure = run.find(reportsFailure);
+    const uptimeMs = (failure?.atMs ?? Infinity) - (run[startedIndex]?.atMs ?? 0);
+    return startedIndex >= 0 && uptimeMs > MIN_UPTIME_AFTER_START_MS ? run.slice(0, startedIndex) : [];
   });
   return startupLines.length === 0
     ? lines

@@ -2,6 +2,10 @@
  * Groups log lines into records. A stack trace or a report of several lines is one record, also if every line repeats
  * the time, process id, level and logger. The lines have lost their indentation, so their words decide. Pure. A frame
  * is one call in a stack trace.
+ *
+ * 1. `classifyLine` gives each line a kind, from its text alone. A classified line is called a part.
+ * 2. `continuation` decides whether a part joins the group before it, and may correct its kind from that context.
+ * 3. `messagePart` chooses the part of a group to quote, and `recordOf` builds the record around it.
  */
 
 import type { LogLine } from '../model/observation.ts';
@@ -27,15 +31,19 @@ const PATTERNS = [
   ['python-frame', /^File "[^"]*", line \d/u],
   ['chain', /^(?:During handling of the above|The above exception was the direct cause)/u],
   ['caret', /^[~^][\s~^]*$/u],
-  // Java, Node.js, Ruby, PHP, Go and Erlang.
+  // Java and Node.js: "at main (app.js:3:9)", "... 12 more". Ruby: "from app.rb:3:in …".
   ['frame', /^at \S.*(?:[)\]]|:\d+)(?: \{)?$|^\.\.\. \d+ (?:more|common frames)|^from \S+:\d+:in /u],
+  // PHP: "Stack trace:", "#0 {main}", "thrown in /srv/index.php".
   ['frame', /^(?:PHP )?Stack ?trace\b.{0,20}:$|^#\d+ \S|^thrown in \//iu],
+  // Go: "goroutine 1 [running]:", "/src/main.go:12 +0x1d".
   ['frame', /^goroutine \d+ .*\]:$|^\S+\.go:\d+(?: \+0x\w+)?$|^created by \S+\.|^\[signal SIG/u],
+  // Elixir and Erlang: "(app 1.0) lib/app.ex:12: …", "in function lists:map/2".
   ['frame', /^(?:\(\w+ [\w.-]+\) )?\S+\.(?:exs?|erl):\d+: |^in (?:function|call from) +\w+:/u],
   // PostgreSQL's details, SQLAlchemy's, and the properties that Node.js prints below an error.
   ['detail', /^(?:STATEMENT|DETAIL|HINT|CONTEXT): {2}|^LINE \d+: |^\[SQL: |^\(Background on this error/u],
   ['detail', /^(?!error)[a-z]\w*: (?:'[^']*'|-?\d+),?$|^Emitted '|^Suppressed: |^Node\.js v\d|^[\]}]+,?$/u],
   ['location', /^in "[^"]*", line \d/u],
+  // The remaining kinds make up a report in prose, with underlined headings and lists.
   ['underline', /^(?:={3,}|-{3,})$/u],
   ['item', /^\* /u],
   ['heading', /^[^:]{1,80}:$|^[A-Z][A-Z ]{3,30}$/u],
@@ -55,6 +63,9 @@ const PYTHON_EXCEPTION = /^(?:(?:\w+\.)*[A-Z]\w*(?:: |$)|\w+(?:\.\w+)+: )/u;
 /** A line of source code, or a function in a trace of Go: `main.(*Server).start(0xc000012345)`. */
 const CALL = /^[\w./*()[\]-]+\([^()]*\)$/u;
 
+/** A line of only "Error:" begins a record, and the next line has its message. */
+const BARE_ERROR_LABEL = /^error:?$/iu;
+
 const kindOf = ({ text, from }: LogLine, body: string): LineKind => {
   if (from === 'systemd') return 'text';
   if (body === '') return 'empty';
@@ -63,15 +74,15 @@ const kindOf = ({ text, from }: LogLine, body: string): LineKind => {
   return PATTERNS.find(([, pattern]) => pattern.test(body))?.[0] ?? 'text';
 };
 
-/** Caches `partOf`, because the kept lines of a failing unit are grouped again at each evaluation. */
-const partCache = new WeakMap<LogLine, Part>();
+/** Caches `classifyLine`, because the kept lines of a failing unit are grouped again at each evaluation. */
+const classifiedLines = new WeakMap<LogLine, Part>();
 
-const partOf = (line: LogLine): Part => {
-  const cachedPart = partCache.get(line);
+const classifyLine = (line: LogLine): Part => {
+  const cachedPart = classifiedLines.get(line);
   if (cachedPart !== undefined) return cachedPart;
   const body = withoutPrefix(line.text.trim());
   const part = { line, body, kind: kindOf(line, body) };
-  partCache.set(line, part);
+  classifiedLines.set(line, part);
   return part;
 };
 
@@ -81,9 +92,9 @@ const GAP_MS = 1000;
 const SOURCE_LINES = 10;
 
 /** The kinds of lines that make a record a stack trace. */
-const FRAMES: readonly LineKind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
+const TRACE_KINDS: readonly LineKind[] = ['traceback', 'python-frame', 'chain', 'caret', 'frame', 'source'];
 /** The kinds of lines that mean nothing without the line that they belong to. */
-const DEPENDENT: readonly LineKind[] = [...FRAMES, 'detail', 'location', 'underline', 'empty'];
+const DEPENDENT_KINDS: readonly LineKind[] = [...TRACE_KINDS, 'detail', 'location', 'underline', 'empty'];
 
 /**
  * The line reports an error, and may look like a frame or a detail only by chance: "ERROR at least one is needed (see
@@ -113,8 +124,9 @@ const continuesError = (
   const isBelowError = first.kind === 'item' || isError(first.line);
   switch (kind) {
     case 'traceback':
+      // A traceback is either chained to the previous one, or the first one below the error that announces it.
       return (
-        last.kind === 'chain' || (isBelowError && !laterParts.some((part) => FRAMES.includes(part.kind)))
+        last.kind === 'chain' || (isBelowError && !laterParts.some((part) => TRACE_KINDS.includes(part.kind)))
       );
     case 'exception':
       // A source line, perhaps with a caret, may come first. A Java program logs its own words first.
@@ -128,6 +140,7 @@ const continuesError = (
     case 'question':
       return isBelowError || last.kind === 'heading' || last.kind === 'item';
     default:
+      // Plain text continues a report only as the first line of a section.
       return last.kind === 'underline' && laterParts.at(-2)?.kind === 'heading';
   }
 };
@@ -141,14 +154,15 @@ const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | und
   if (line.from !== 'unit' || !isSameRun || Math.abs(line.atMs - previousLine.atMs) > GAP_MS)
     return undefined;
   if (awaitsException(group)) return inTraceback(part);
+  // Go prints a function and its file on alternate lines.
   if (previousKind === 'frame' && CALL.test(body)) return { ...part, kind: 'frame' };
-  // A line of only "Error:" begins a record, and the next line has its message.
-  if (kind === 'empty' && /^error:?$/iu.test(line.text)) return undefined;
-  if (group.length === 1 && /^error:?$/iu.test(previousLine.text))
+  if (kind === 'empty' && BARE_ERROR_LABEL.test(line.text)) return undefined;
+  if (group.length === 1 && BARE_ERROR_LABEL.test(previousLine.text))
     return { ...part, kind: kind === 'text' ? 'exception' : kind };
-  if (mayBeSeparateError(part) && !isError(group[0].line) && !DEPENDENT.includes(previousKind))
+  if (mayBeSeparateError(part) && !isError(group[0].line) && !DEPENDENT_KINDS.includes(previousKind))
     return undefined;
-  const isDependent = kind === 'cause' || (kind !== 'traceback' && DEPENDENT.includes(kind));
+  // A traceback has its own message at its end, so it can also begin a record.
+  const isDependent = kind === 'cause' || (kind !== 'traceback' && DEPENDENT_KINDS.includes(kind));
   return isDependent || continuesError(group, part) ? part : undefined;
 };
 
@@ -156,7 +170,7 @@ const continuation = (group: readonly [Part, ...Part[]], part: Part): Part | und
 const groupLines = (lines: readonly LogLine[]): readonly (readonly Part[])[] => {
   const groups: Part[][] = [];
   const openGroups = new Map<string, [Part, ...Part[]]>();
-  for (const part of lines.map(partOf)) {
+  for (const part of lines.map(classifyLine)) {
     const writer = `${part.line.from} ${part.line.file ?? part.line.unit}`;
     const group = openGroups.get(writer);
     const next = group && continuation(group, part);
@@ -200,7 +214,7 @@ const messagePart = (group: readonly Part[]): Part | undefined => {
   if (first !== undefined && second === undefined && mayBeSeparateError(first)) return first;
   // The lines may begin at a source line in the middle of a traceback.
   const isSource = second?.kind === 'caret' || second?.kind === 'python-frame';
-  const head = first === undefined || isSource || DEPENDENT.includes(first.kind) ? undefined : first;
+  const head = first === undefined || isSource || DEPENDENT_KINDS.includes(first.kind) ? undefined : first;
   return reportErrorOf(group) ?? exceptionOf(group) ?? head;
 };
 
@@ -219,7 +233,7 @@ const recordOf = (group: readonly Part[]): LogRecord | undefined => {
     text: next?.kind === 'location' ? `${message.line.text} ${next.body}` : message.line.text,
     priority: Math.min(message.line.priority, priority, levelOf(text) ?? priority),
     lines,
-    isTrace: group.some(({ kind }) => FRAMES.includes(kind)),
+    isTrace: group.some(({ kind }) => TRACE_KINDS.includes(kind)),
     source: previousPart?.kind === 'source' || previousPart?.kind === 'text' ? previousPart.body : undefined,
   };
 };
@@ -270,7 +284,9 @@ export const withShortTraces = (lines: readonly LogLine[]): readonly LogLine[] =
     for (const { line, kind } of group.slice(END_LINES, -END_LINES).toReversed()) {
       const isFrame = ['python-frame', 'frame', 'source', 'caret'].includes(kind);
       if (isFrame && !isFrameNeeded) omittedLines.add(line);
-      isFrameNeeded = !isFrame || (isFrameNeeded && (kind === 'source' || kind === 'caret'));
+      // A source line or a caret is recognised only below its frame, so that frame is still needed.
+      if (!isFrame) isFrameNeeded = true;
+      else if (kind !== 'source' && kind !== 'caret') isFrameNeeded = false;
     }
   }
   return omittedLines.size === 0 ? lines : lines.filter((line) => !omittedLines.has(line));

@@ -3,7 +3,8 @@
  * sums up the unit's traffic. The input is the counts of consecutive intervals. A history is changed in place, and has
  * no I/O and no clock.
  * Each path has three series, for errors, rejections and delays. A run is a stretch of a series with unusually many bad
- * requests. The time 0 marks an undated sample from the older part of the log.
+ * requests. The time 0 marks an undated sample from the older part of the log. `addToSeries` begins and ends runs,
+ * `classifyRun` decides which are outages, and `failuresOf` which are reported.
  */
 
 import type { PathTraffic, RequestFailure, UnitTraffic } from '../model/traffic.ts';
@@ -69,7 +70,7 @@ const PATHS_REPORTED = 20;
 /** The smallest share of bad requests that begins a run. */
 const MIN_BAD_SHARE = { errors: 0.02, rejections: 0.5, delays: 0.25 };
 /** A run is reported from this size on. The errors during one restart are over sooner. */
-const CONFIRMED = { bad: 5, intervals: 3 };
+const MIN_RUN_SIZE = { bad: 5, intervals: 3 };
 /** Without a dated past, this many failures confirm a run, instead of its duration and a comparison of rates. */
 const FAILURES_WITHOUT_PAST = 100;
 /** These statuses reject the content of a request, as for a declined payment. Only very many of them are a fault. */
@@ -77,7 +78,7 @@ const CONTENT_REJECTED = { statuses: ['402', '409', '412', '416', '422'], confir
 /** A run is over after enough successes that this many failures would have been expected among them. */
 const EXPECTED_FAILURES = 5;
 /** A path has worked before if its earlier successes are less likely than this at the present share of failures. */
-const COINCIDENCE = 0.02;
+const MAX_COINCIDENCE = 0.02;
 /**
  * The values of `surpriseOf` from which a run is suspected and confirmed. Every site has a background of errors.
  * Thousands of runs a day are tested, so a confirmed one must be very unlikely.
@@ -121,13 +122,15 @@ const sumCounts = (list: readonly Counts[]): Counts => ({
  * only for all paths together, as in a redirect loop.
  */
 const isBad = ({ path, category }: Series, outcome: string): boolean => {
-  if (category === 'delays' || outcome === 'slow') return category === 'delays' && outcome === 'slow';
-  if (category === 'errors' || isServerError(outcome)) return category === 'errors' && isServerError(outcome);
+  if (outcome === 'slow') return category === 'delays';
+  if (category === 'delays') return false;
+  if (category === 'errors') return isServerError(outcome);
+  if (isServerError(outcome)) return false;
   return outcome !== 'ok' && (path === ALL_PATHS || !outcome.startsWith('3'));
 };
 
-/** The share of bad requests that is unusual for the series. */
-const thresholdOf = ({ category, usual }: Series): number =>
+/** The share of bad requests that begins a run: clearly above the usual one, or halfway from that to 100 %. */
+const unusualShareOf = ({ category, usual }: Series): number =>
   Math.max(MIN_BAD_SHARE[category], Math.min(CLEAR_FACTOR * badShare(usual), (1 + badShare(usual)) / 2));
 
 /** How unlikely the run is at the usual share of bad requests: the logarithm of the ratio of the two likelihoods. */
@@ -146,22 +149,23 @@ const commonestOutcome = ({ outcomes }: FailureRun): string =>
 const isLargeEnough = (series: Series, run: FailureRun): boolean => {
   // The part that is read of a very busy log covers only a moment.
   const isBrief =
-    run.badIntervals < CONFIRMED.intervals &&
+    run.badIntervals < MIN_RUN_SIZE.intervals &&
     (run.goodRateBefore !== undefined || run.bad < FAILURES_WITHOUT_PAST);
   const { statuses, confirmed } = CONTENT_REJECTED;
-  const minFailures = statuses.includes(commonestOutcome(run)) ? confirmed : CONFIRMED.bad;
-  return run.bad >= minFailures && !isBrief && badShare(run) >= thresholdOf(series);
+  const minFailures = statuses.includes(commonestOutcome(run)) ? confirmed : MIN_RUN_SIZE.bad;
+  return run.bad >= minFailures && !isBrief && badShare(run) >= unusualShareOf(series);
 };
 
 /** Whether the failures come on top of the usual successes, as those of a scanner do, instead of replacing them. */
 const isExtraTraffic = ({ category, recent }: Series, run: FailureRun): boolean => {
+  // Without an earlier rate to compare, rejections and delays are an outage only if they are many and nothing succeeds.
   if (run.goodRateBefore === undefined)
     return category !== 'errors' && (run.good !== 0 || run.bad < FAILURES_WITHOUT_PAST);
   const durationMs = (recent.at(-1)?.atMs ?? 0) - run.sinceMs + INTERVAL_MS;
   const expectedGood = run.goodRateBefore * durationMs;
   if (category !== 'errors')
     return expectedGood - run.good < Math.max(EXPECTED_FAILURES, expectedGood * MIN_BAD_SHARE[category]);
-  const keepsSucceeding = run.good >= CONFIRMED.bad && run.good > UNDIMINISHED_SHARE.run * expectedGood;
+  const keepsSucceeding = run.good >= MIN_RUN_SIZE.bad && run.good > UNDIMINISHED_SHARE.run * expectedGood;
   return badShare(run) >= MAJORITY && keepsSucceeding;
 };
 
@@ -172,26 +176,26 @@ const isExtraTraffic = ({ category, recent }: Series, run: FailureRun): boolean 
 const classifyRun = (series: Series, run: FailureRun, firstMs = 0): RequestFailure['novelty'] => {
   if (!isLargeEnough(series, run)) return 'suspected';
   const chanceOfEarlierSuccesses = ((run.good + 1) / (total(run) + 1)) ** series.usual.good;
-  if (chanceOfEarlierSuccesses >= COINCIDENCE || badShare(series.usual) >= MAJORITY)
+  if (chanceOfEarlierSuccesses >= MAX_COINCIDENCE || badShare(series.usual) >= MAJORITY)
     return run.sinceMs - firstMs < RATE_WINDOW_MS ? 'always' : 'untried';
   if (surpriseOf(series, run) < SURPRISE.confirmed) return 'suspected';
   return isExtraTraffic(series, run) ? 'extra' : 'new';
 };
 
-/** Whether the newest requests succeed, and are enough to prove it. */
+/** Whether the newest intervals, at least two, have enough requests to prove a recovery, and few of those are bad. */
 const hasRecovered = (series: Series, run: FailureRun): boolean => {
   const neededRequests = Math.min(MAX_REQUESTS_TO_RECOVER, EXPECTED_FAILURES / badShare(run));
   const firstIndex = series.recent.findLastIndex(
     (_, at) => at < series.recent.length - 1 && total(sumCounts(series.recent.slice(at))) >= neededRequests,
   );
-  const limit = Math.min(thresholdOf(series), badShare(run) / CLEAR_FACTOR);
+  const limit = Math.min(unusualShareOf(series), badShare(run) / CLEAR_FACTOR);
   return firstIndex >= 0 && badShare(sumCounts(series.recent.slice(firstIndex))) < limit;
 };
 
 /** Whether the last failure is so long ago that the run is over: see `EXPIRY_MS`. */
 const hasExpired = ({ sinceMs, lastBadMs, bad, good }: FailureRun, nowMs: number): boolean => {
   // The first failures of a quiet site do not show yet how far apart its requests are.
-  const gapMs = good === 0 && bad < CONFIRMED.bad ? Infinity : (lastBadMs - sinceMs + INTERVAL_MS) / bad;
+  const gapMs = good === 0 && bad < MIN_RUN_SIZE.bad ? Infinity : (lastBadMs - sinceMs + INTERVAL_MS) / bad;
   return nowMs - lastBadMs > Math.min(EXPIRY_MS.most, Math.max(EXPIRY_MS.least, 8 * gapMs));
 };
 
@@ -254,7 +258,7 @@ const addToSeries = (
   if (total(interval) === 0) return;
   if (series.run && hasExpired(series.run, atMs - delayMs)) endRun(series, series.run);
   const recentIntervals = series.recent.filter((one) => atMs - one.atMs <= EXPIRY_MS.most);
-  if (interval.bad > 0 && badShare(interval) >= thresholdOf(series)) {
+  if (interval.bad > 0 && badShare(interval) >= unusualShareOf(series)) {
     const goodRateBefore = goodRateOf(series, atMs);
     const emptyCounts = { good: 0, bad: 0, badIntervals: 0, outcomes: new Map() };
     series.run ??= { ...emptyCounts, sinceMs: atMs, lastBadMs: atMs, goodRateBefore };
@@ -267,7 +271,7 @@ const addToSeries = (
   }
   extendRun(run, interval, failures);
   // A low, lasting share of failures must become the path's usual one, or a later outage would not count as new.
-  const isLong = total(run) >= BACKGROUND.requests && run.badIntervals >= CONFIRMED.intervals;
+  const isLong = total(run) >= BACKGROUND.requests && run.badIntervals >= MIN_RUN_SIZE.intervals;
   const isBackgroundNoise = isLong && badShare(run) < BACKGROUND.share && classifyRun(series, run) !== 'new';
   if (isBackgroundNoise || hasRecovered(series, run)) endRun(series, run);
 };
@@ -302,6 +306,7 @@ const concernsSingleClient = (
   allRequests: readonly RequestCount[],
 ): boolean => {
   const { path, outcome, othersServed } = request;
+  // `othersServed` is set only if one client has nearly all failures, and says where the other clients succeeded.
   if (othersServed === undefined) return false;
   if (outcome.startsWith('4') || !hasEverWorked(history, path)) return true;
   // nginx answers with 503 when a client exceeds its limit.
@@ -361,28 +366,24 @@ const failuresOf = (history: RequestHistory, nowMs: number): readonly RequestFai
     .flatMap((series): RequestFailure | [] => {
       const { path, run, category } = series;
       if (run === undefined || hasExpired(run, nowMs - history.delayMs)) return [];
-      const status = classifyRun(series, run, history.firstMs);
+      const novelty = classifyRun(series, run, history.firstMs);
+      // Clients cause rejections and delays all the time, so a large run of those matters only as a new outage.
       const isWorthReporting =
-        status === 'suspected'
+        novelty === 'suspected'
           ? surpriseOf(series, run) >= SURPRISE.suspected
-          : status === 'new' || category === 'errors';
-      const times = {
+          : novelty === 'new' || category === 'errors';
+      if (!isWorthReporting) return [];
+      return {
+        path,
+        outcome: commonestOutcome(run),
+        count: Math.round(run.bad),
         sinceMs: run.sinceMs,
         lastMs: run.lastBadMs,
         mayBeOlder: run.sinceMs <= (history.firstMs ?? 0),
+        novelty,
+        isSurprising: run.bad >= MIN_RUN_SIZE.bad && surpriseOf(series, run) >= SURPRISE.confirmed,
+        ...(path !== ALL_PATHS && !hasEverWorked(history, path) && { hasNeverWorked: true }),
       };
-      const isSurprising = run.bad >= CONFIRMED.bad && surpriseOf(series, run) >= SURPRISE.confirmed;
-      return isWorthReporting
-        ? {
-            path,
-            outcome: commonestOutcome(run),
-            count: Math.round(run.bad),
-            ...times,
-            novelty: status,
-            isSurprising,
-            ...(path !== ALL_PATHS && !hasEverWorked(history, path) && { hasNeverWorked: true }),
-          }
-        : [];
     })
     .toSorted((one, other) => other.count - one.count)
     .slice(0, PATHS_REPORTED);
@@ -406,7 +407,7 @@ const silenceOf = ({ recent, series }: RequestHistory, nowMs: number): UnitTraff
 const shareOf = (requests: readonly RequestCount[], test: (request: RequestCount) => boolean): number =>
   Number((countOf(requests.filter(test)) / (countOf(requests) || 1)).toPrecision(2));
 
-/** The requests from which rates are computed, and those from which shares and durations are. */
+/** `inWindow` ends now, and gives the rates. `latest` ends at the newest request, and gives shares and durations. */
 type Windows = {
   readonly inWindow: readonly RequestCount[];
   readonly windowMs: number;

@@ -123,9 +123,9 @@ export type InstanceState = {
   readonly reason: Reason | undefined;
   readonly blockedBy?: Blocker;
   /** Set only while the instance is down because it stopped with a dependency, and was not started again. */
-  readonly left?: StoppedWithDependency;
+  readonly stoppedWith?: StoppedWithDependency;
   /** The first-boot step that the instance lacks; set only while it is degraded because of that step. */
-  readonly unmet?: UnitName;
+  readonly missingStep?: UnitName;
   /** Set if the instance is degraded only because the members of its group contradict each other. */
   readonly split?: SplitKind;
   /**

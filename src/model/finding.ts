@@ -6,6 +6,7 @@
 import type { ActionTarget } from './action.ts';
 import { targetName, targetShortName } from './actions/action-name.ts';
 import type { Verdict } from './cluster-schema.ts';
+import type { FindingKind } from './finding-kind.ts';
 import type { InstanceId, NodeName } from './inventory.ts';
 import type { Reason } from './reason.ts';
 import type { ServiceName } from './topology.ts';
@@ -161,7 +162,7 @@ export type Finding = {
   /** Stays the same as long as the kind and the first subject do. */
   readonly id: FindingId;
   /** The kind of its detector, in `diagnose/detectors/`. */
-  readonly kind: string;
+  readonly kind: FindingKind;
   /** Distinguishes problems of one kind, such as a killed unit from one that exited. */
   readonly variant?: string;
   readonly role: FindingRole;

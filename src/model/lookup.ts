@@ -76,8 +76,8 @@ export const isSymptomStep = (
   { service = '', unit }: StepState,
 ): boolean => {
   // A step without a service looks up the empty name, which finds no instance.
-  const { verdict, unmet } = instanceAt(cluster, { service, node }) ?? {};
-  if (unmet !== undefined || (verdict !== 'down' && verdict !== 'blocked')) return false;
+  const { verdict, missingStep } = instanceAt(cluster, { service, node }) ?? {};
+  if (missingStep !== undefined || (verdict !== 'down' && verdict !== 'blocked')) return false;
   // A step that runs before its service cannot fail for want of it.
   const step = stepByName(cluster.topology, unit);
   const preparedService = serviceByName(cluster.topology, service);

@@ -1,6 +1,10 @@
 /**
  * Handles the open confirmation dialog: the input that it needs, changes of its plan, and the effect of confirming. A
  * dialog accepts a yes only after it was on screen while no key was pressed, so that typing ahead confirms nothing.
+ *
+ * A yes needs, in this order: a reason if one is required (`why`), a plan without refusals, the acknowledgement of a
+ * changed plan, the typed name if the plan has a `confirmationText`, all warnings on the screen (else `ui.unreadable`
+ * says what is hidden), and that quiet moment, which arms the dialog.
  */
 
 import { coversPlan } from '../act/plan/consent.ts';
@@ -71,6 +75,9 @@ const needsSameConfirmation = (oldPlan: RolloutPlan, newPlan: RolloutPlan): bool
 /**
  * Replaces the plan in the dialog by its new version. If that goes beyond the plan that the operator has read, no yes
  * counts until the change is acknowledged. A delay would not do, because the operator may have looked away.
+ *
+ * The dialog keeps three versions: `plan` is the newest and would run, `reviewedPlan` is the one that the operator has
+ * read, and `promptedPlan` began this confirmation. Replacing `promptedPlan` disarms the dialog.
  */
 export const dialogWithNewPlan = (
   state: AppState,
@@ -82,8 +89,8 @@ export const dialogWithNewPlan = (
   const isAllowed = plan.refusals.length === 0;
   const reviewedPlan = dialog.reviewedPlan ?? (!wasRefused && hasOperatorRead(dialog) ? oldPlan : undefined);
   const needsReview = isAllowed && reviewedPlan !== undefined && !coversPlan(reviewedPlan, plan);
-  const neededReview = dialog.update === 'changed';
-  if (needsReview === neededReview && needsSameConfirmation(oldPlan, plan))
+  const wasAwaitingReview = dialog.update === 'changed';
+  if (needsReview === wasAwaitingReview && needsSameConfirmation(oldPlan, plan))
     return { ...dialog, plan, reviewedPlan, promptedPlan: dialog.promptedPlan ?? oldPlan };
 
   // A new confirmation begins. Only the typed reason is kept.
@@ -184,7 +191,7 @@ export const confirm = (state: AppState): StateChange => {
   const closedState = withUi(state, { dialog: undefined });
   if (dialog.kind === 'shell')
     return withTerminalHandover(closedState, { kind: 'shell', node: dialog.node, ...reasonOf(dialog) });
-  if (dialog.kind === 'steer') {
+  if (dialog.kind === 'control-rollout') {
     const how = dialog.operation === 'resume' ? 'resume' : 'abort';
     return withEffect(closedState, { kind: 'control-rollout', id: dialog.id, how });
   }
@@ -215,7 +222,7 @@ export const pendingQuietWait = ({ ui: { dialog, ignored, isMoving } }: AppState
   if (dialog !== undefined && canBeArmed(dialog) && !isArmed(dialog)) {
     return { of: confirmationIdentity(dialog), ms: QUIET_MS };
   }
-  if (ignored) return { of: ignored, ms: ignored === 'answers' ? REPEATED_NO_MS : QUIET_MS };
+  if (ignored) return { of: ignored, ms: ignored === 'cancel-keys' ? REPEATED_NO_MS : QUIET_MS };
   return isMoving ? { of: 'cursor', ms: CURSOR_REST_MS } : undefined;
 };
 

@@ -90,7 +90,7 @@ const isNodeBootPending = (
 /** When the boot of the whole cluster began; undefined if there is none, or it has ended. */
 const clusterBootStartMs = (state: AppState): number | undefined => {
   const { cluster, nowMs } = state;
-  // In the past, time may run backwards.
+  // A recording can be rewound to before the remembered start, which then does not count.
   const bootSinceMs = (state.bootSinceMs ?? 0) <= nowMs ? state.bootSinceMs : undefined;
   const sinceMs = bootSinceMs ?? nowMs;
   if (bootSinceMs === undefined && !isWholeClusterBooting(state)) return undefined;
@@ -133,13 +133,17 @@ const hasWorked = (cluster: Cluster, { subjects }: Finding): boolean =>
 const isExpectedDuringBoot = (state: AppState, cause: Finding, bootSinceMs: number): boolean => {
   const { cluster, nowMs } = displayedData(state);
   const { phase, nodes } = bootOf(state);
+  // `isStarting`: a unit or node is starting. `hidesInstances`: instances are not observed, as on an unreachable node.
   const { hidesInstances, isStarting, isTransient } = detectorOf(cause);
-  if (hidesInstances || isStarting) {
+  const mayStillPowerOn = nowMs - bootSinceMs < POWER_ON_MS;
+  if (isStarting) return mayStillPowerOn;
+  if (hidesInstances) {
+    // A node that was absent from the beginning may still be off. A node that disappears during its boot has a fault.
     const wasSeenBooting = nodes.some(
       ({ node, hasSnapshot, isBootFinished }) => cause.nodes.includes(node) && hasSnapshot && !isBootFinished,
     );
-    const wasPoweredOff = isStarting || (!wasSeenBooting && cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS);
-    return wasPoweredOff && nowMs - bootSinceMs < POWER_ON_MS;
+    const wasAbsentFromStart = !wasSeenBooting && cause.sinceMs <= bootSinceMs + 2 * SETTLE_MS;
+    return wasAbsentFromStart && mayStillPowerOn;
   }
   // A service may be late. A late boot step may hang, so the header shows its log instead of the progress.
   if (cause.verdict === 'late' && cause.subjects.every(({ kind }) => kind !== 'step')) return true;
@@ -173,7 +177,8 @@ const touches = (plan: Plan, cluster: Cluster, subject: Subject): boolean =>
 const isSideEffectOf = (plans: readonly Plan[], cause: Finding, cluster: Cluster): boolean => {
   const { topology } = cluster;
   const services = plans.flatMap(touchedUnits).map((unit) => serviceByUnit(topology, unit)?.name);
-  // Another member that goes down during the restart is a real fault.
+  // Another member that goes down during the restart is a real fault, unless it is still recovering from the
+  // loss of a dependency (`recoveringAfter`).
   const hasDownInstance = instancesAmong(cluster, cause.subjects).some(({ verdict }) => verdict === 'down');
   return (
     detectorOf(cause).isTransient === true &&
@@ -197,8 +202,9 @@ const showsRolloutProgress = (rollout: Rollout, cluster: Cluster): boolean => {
   const { plan, startedAtMs } = rollout;
   const isOnHold = rollout.state === 'paused' || singleActionOf(rollout)?.phase === 'waiting';
   const isFix = plan.verb === 'fix';
-  if (isOnHold || (plan.verb !== 'fix' && (!verbs[plan.verb].needsHealth || plan.customCommand)))
-    return false;
+  const endsWhenHealthy = plan.verb === 'fix' || (verbs[plan.verb].needsHealth && !plan.customCommand);
+  if (isOnHold || !endsWhenHealthy) return false;
+  // A fix accounts for the faults that its later steps will repair. Other rollouts explain only what they have begun.
   const steps = rollout.steps.filter(({ state }) => isFix || state !== 'waiting');
   const plans = steps.map((step) => step.plan);
   // A unit that fails after its step has ended is unexpected. Older faults were listed in the fix's confirmation.

@@ -153,9 +153,9 @@ const resolveRestart = (state: AppState, ref: ResourceRef): ResolvedTarget => {
   if (ref.kind === 'node') {
     const worst = worstInstances([...cluster.instances.values()].filter(({ node }) => node === ref.node));
     if (worst.targets.length <= 1) return worst;
-    // While a node boots, a restart of all its services is not offered.
-    const isBooting = topFrame(state.ui).view === 'first-boot';
-    return isBooting
+    // The first-boot view does not offer a restart of all services of a node.
+    const isBootView = topFrame(state.ui).view === 'first-boot';
+    return isBootView
       ? noTarget('this node has several services; choose one in the tree')
       : { targets: [ref] };
   }
@@ -231,6 +231,7 @@ export const resolveTarget = (state: AppState, verb: Verb): ResolvedTarget => {
   if (ref === undefined) return noTarget();
   const { requiredState } = verbs[verb];
   if (requiredState !== undefined) return resolveByCondition(state, ref, verb, requiredState);
+  // A triggered one-shot unit, such as a timer's job, can be rerun without having failed, so it resolves as a restart.
   return verb === 'rerun' && !allTargetUnitsMatch(state, isTriggeredOneshot)
     ? resolveRerun(state, ref)
     : resolveRestart(state, ref);
@@ -258,7 +259,16 @@ export const resolveShellNode = (state: AppState): { readonly node: NodeName } |
   return targets.length > 1 ? `${note}; choose one` : 'choose a node, or what is on it';
 };
 
-/** Returns the verb that the selected row needs. Marked rows may need different verbs, and a restart suits them all. */
+/**
+ * Returns the verb that the selected row needs. The first rule that applies wins:
+ * 1. Marked rows: restart, which suits them all.
+ * 2. An unwatched unit: start if it is inactive, else restart.
+ * 3. A step or a triggered one-shot unit: rerun.
+ * 4. A node: the verb of its next repair if that is for the node or a step, else restart.
+ * 5. Frozen units: thaw.
+ * 6. Units that are not all cleanly stopped: restart.
+ * 7. Stopped units: bring-up if that is the next repair of their node and starts them all, else start.
+ */
 export const rowVerb = (state: AppState): Verb => {
   if (markedTargets(state).length > 0) return 'restart';
   const ref = parseResourceRef(selectedSubject(state));
@@ -274,8 +284,11 @@ export const rowVerb = (state: AppState): Verb => {
   if (ref.kind === 'node')
     return nextRepair && nextRepair.target.kind !== 'instance' ? nextRepair.verb : 'restart';
   if (allTargetUnitsMatch(state, (unit) => isOffered('thaw', unit))) return 'thaw';
-  if (!allTargetUnitsMatch(state, (unit) => isOffered('start', unit) && !isFailing(unit))) return 'restart';
-  // The units are stopped. A bring-up of their node is preferred if it is the next repair step and starts them all.
+  const areCleanlyStopped = allTargetUnitsMatch(
+    state,
+    (unit) => isOffered('start', unit) && !isFailing(unit),
+  );
+  if (!areCleanlyStopped) return 'restart';
   if (nextRepair?.verb !== 'bring-up' || resolveTarget(state, 'bring-up').targets.length === 0)
     return 'start';
   const { starts } = runGuard(state.cluster, nextRepair).affected;

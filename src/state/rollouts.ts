@@ -96,11 +96,11 @@ export const cancelDialog = (state: AppState): RolloutControlDialog | string => 
   if (action?.from !== undefined) return 'another console sent this action';
   const operation =
     action === undefined ? 'abort' : action.phase === 'waiting' ? 'cancel-waiting' : 'unwatch';
-  return { kind: 'steer', operation, id: rollout.id, name: rolloutName(rollout.plan) };
+  return { kind: 'control-rollout', operation, id: rollout.id, name: rolloutName(rollout.plan) };
 };
 
 /** Pauses a rollout before its next batch. If it is paused, asks first, because resuming sends commands. */
 export const toggleRolloutPause = (state: AppState, { id, plan, pendingRequest }: Rollout): StateChange =>
   pendingRequest === 'pause'
-    ? withUi(state, { dialog: { kind: 'steer', operation: 'resume', id, name: rolloutName(plan) } })
+    ? withUi(state, { dialog: { kind: 'control-rollout', operation: 'resume', id, name: rolloutName(plan) } })
     : withEffect(state, { kind: 'control-rollout', id, how: 'pause' });

@@ -134,7 +134,7 @@ type ShellDialog = Confirmation & { readonly kind: 'shell'; readonly node: NodeN
 
 /** Asks before a rollout is resumed or ended, a waiting action is taken back, or an action is no longer watched. */
 export type RolloutControlDialog = Confirmation & {
-  readonly kind: 'steer';
+  readonly kind: 'control-rollout';
   readonly operation: 'resume' | 'abort' | 'cancel-waiting' | 'unwatch';
   readonly id: string;
   readonly name: string;
@@ -148,9 +148,9 @@ export type Dialog = ActionDialog | ShellDialog | RolloutControlDialog | Mainten
 
 /**
  * Keys that are ignored until the keyboard is quiet. `all`: every key, because it was typed for another program.
- * `text`: characters that continue a text which closed a confirmation. `answers`: a second no after the confirmation.
+ * `text`: characters that continue a text which closed a confirmation. `cancel-keys`: a repeated no.
  */
-export type IgnoredKeys = 'all' | 'text' | 'answers';
+export type IgnoredKeys = 'all' | 'text' | 'cancel-keys';
 
 type Palette = {
   readonly text: string;
@@ -260,10 +260,10 @@ export type ConfigStatus =
   | { readonly kind: 'waiting'; readonly until: string };
 
 /**
- * The result of reading the configuration again. `holds`: the new one is in effect. `waits`: it takes effect when the
- * running action has ended. `bad`: it is invalid, and the old one stays.
+ * The result of reading the configuration again. `applied`: the new one is in effect. `deferred`: it takes effect when
+ * the running action has ended. `bad`: it is invalid, and the old one stays.
  */
-export type ReloadResult = 'holds' | 'waits' | 'unchanged' | 'bad';
+export type ReloadResult = 'applied' | 'deferred' | 'unchanged' | 'bad';
 
 /** The configuration as it would be if `unit` were watched on `nodes`, and what was read to plan an action on it. */
 export type UnitPreview = {

@@ -21,9 +21,11 @@ import { targetOf, unitSubject } from './subjects.ts';
 import { filterOf } from './tree/filter.ts';
 
 /** The fields of a unit that belongs to an instance. `label` is its short status, such as "exit 1" or "leader". */
-type InstanceStatus = Partial<
-  Pick<InstanceState, 'verdict' | 'label'> & Record<'isCause' | 'isSystem', boolean>
->;
+type InstanceStatus = Partial<Pick<InstanceState, 'verdict' | 'label'>> & {
+  readonly isCause?: boolean;
+  /** The unit belongs to a watched service that is not part of the operating system. */
+  readonly isApplication?: boolean;
+};
 type UnitOnNode = { readonly node: NodeName; readonly listed: ListedUnit & InstanceStatus };
 
 /** One unit in one state. As in the tree, its memory and CPU are the sums over its nodes. */
@@ -43,14 +45,23 @@ export const unitVerdict = (listed: UnitOnNode['listed']): Verdict | undefined =
 };
 
 /** The order of the rows when they are sorted by state. The cause is first, because the cursor starts there. */
-const RANK = { cause: 0, failed: 1, unhealthy: 2, service: 3, daemon: 4, timer: 5, other: 6, inactive: 7 };
+const RANK = {
+  cause: 0,
+  failed: 1,
+  unhealthy: 2,
+  application: 3,
+  daemon: 4,
+  timer: 5,
+  other: 6,
+  inactive: 7,
+};
 
 const rankOf = (listed: UnitOnNode['listed']): number => {
   const verdict = unitVerdict(listed);
   if (verdict === undefined) return RANK.inactive;
   if (verdict !== 'ok' && listed.isCause) return RANK.cause;
   if (verdict !== 'ok') return verdict === 'down' ? RANK.failed : RANK.unhealthy;
-  if (listed.isSystem === false) return RANK.service;
+  if (listed.isApplication) return RANK.application;
   if (listed.unit.endsWith('.timer')) return RANK.timer;
   return hasProcesses(listed) && listed.unit.endsWith('.service') ? RANK.daemon : RANK.other;
 };
@@ -81,7 +92,7 @@ const watchedUnitsOf = oncePer(displayedCluster, (state) => {
       const shortStatus = instance?.verdict === 'ok' ? roleText(state.topology, instance) : instance?.label;
       const usage = cluster.facts.units.get(node)?.usage?.find((one) => one.unit === unit);
       const isCause = cause?.services.includes(service) && cause.nodes.includes(node);
-      const isSystem = verdict && serviceByName(state.topology, service)?.system === true;
+      const isApplication = verdict && serviceByName(state.topology, service)?.system !== true;
       return {
         unit,
         id,
@@ -90,7 +101,7 @@ const watchedUnitsOf = oncePer(displayedCluster, (state) => {
         verdict,
         label: shortStatus,
         isCause,
-        isSystem,
+        isApplication,
         usage,
         isWatchable: true,
       };
@@ -130,6 +141,7 @@ const filteredUnits = (state: AppState): readonly UnitOnNode[] => {
   return watchedUnitsOf(state).nodes.flatMap(({ node, tags, watched = [] }) => {
     const units = new Map(state.unitLists.get(node)?.units.map((listed) => [listed.unit, listed]));
     for (const { usage, ...watchedUnit } of watched) {
+      // The list has real names (`id`), while the topology may use an alias (`unit`).
       const listed = units.get(watchedUnit.id);
       // If the unit's state has changed since the list was read, the list's figures are outdated.
       const isListCurrent = listed?.sub === watchedUnit.sub;

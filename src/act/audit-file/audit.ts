@@ -211,16 +211,16 @@ export const openAudit = (
     /** Resolves when the line is on the disk, or with the reason why it is not. Never rejects. */
     write: (record: AuditRecord) => enqueue(() => append(record)),
     /**
-     * Takes a lock that is shared with other processes, and writes the record if `isStillDue` then resolves with true.
-     * Resolves with `done-already` if it does not, and with `busy` if the lock is not free. Never rejects.
+     * Takes a lock that is shared with other processes, and writes the record if `condition` then resolves with true.
+     * Resolves with `condition-not-met` if it does not, and with `busy` if the lock is not free. Never rejects.
      */
-    writeOnce: (record: AuditRecord, isStillDue: () => Promise<boolean>) =>
-      enqueue(async (): Promise<AuditResult | 'done-already' | 'busy'> => {
+    writeIf: (record: AuditRecord, condition: () => Promise<boolean>) =>
+      enqueue(async (): Promise<AuditResult | 'condition-not-met' | 'busy'> => {
         try {
           // Rotation needs the lock that is already held here, so it is switched off.
           const withoutRotation = { ...location, maxSize: Number.POSITIVE_INFINITY };
           return await withLock(lockPathOf(location.file), location.clock, LOCK_WAIT_MS, async () =>
-            (await isStillDue()) ? append(record, withoutRotation) : 'done-already',
+            (await condition()) ? append(record, withoutRotation) : 'condition-not-met',
           );
         } catch (error) {
           return writeFailure(location.file, error);

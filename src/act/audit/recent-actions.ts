@@ -85,8 +85,8 @@ export type SentCommands = {
  * How far the sudo entry on the node may lie from the console's record of the same action: a later command waits for
  * those before it, and clocks differ.
  */
-const SENT_BEFORE_MS = 5000;
-const SENT_AFTER_MS = 30_000;
+const MAX_ENTRY_LEAD_MS = 5000;
+const MAX_ENTRY_DELAY_MS = 30_000;
 /** An entry may lie this far in the future: the node's clock may run ahead. */
 const MAX_CLOCK_LEAD_MS = 60_000;
 
@@ -100,15 +100,19 @@ const wasSentByConsole = (sudoCommand: LoggedSudoCommand, sentActions: readonly 
   sentActions.some(
     ({ node, atMs, commands }) =>
       node === sudoCommand.node &&
-      sudoCommand.atMs >= atMs - SENT_BEFORE_MS &&
-      sudoCommand.atMs <= atMs + SENT_AFTER_MS &&
+      sudoCommand.atMs >= atMs - MAX_ENTRY_LEAD_MS &&
+      sudoCommand.atMs <= atMs + MAX_ENTRY_DELAY_MS &&
       commands.some((argv) => withoutSudo(argv).join(' ') === sudoCommand.argv.join(' ')),
   );
 
+const MAX_RESET_TO_START_MS = 5000;
 const STARTING_VERBS: readonly string[] = ['start', 'restart'];
 
 /** Whether the command only cleared the start limit just before a start by the same account, as consoles do. */
-const isPreparation = (sudoCommand: LoggedSudoCommand, sudoCommands: readonly LoggedSudoCommand[]): boolean =>
+const isResetBeforeStart = (
+  sudoCommand: LoggedSudoCommand,
+  sudoCommands: readonly LoggedSudoCommand[],
+): boolean =>
   sudoCommand.verb === 'reset-failed' &&
   sudoCommands.some(
     ({ node, user, verb, atMs }) =>
@@ -116,7 +120,7 @@ const isPreparation = (sudoCommand: LoggedSudoCommand, sudoCommands: readonly Lo
       user === sudoCommand.user &&
       STARTING_VERBS.includes(verb) &&
       atMs >= sudoCommand.atMs &&
-      atMs <= sudoCommand.atMs + SENT_BEFORE_MS,
+      atMs <= sudoCommand.atMs + MAX_RESET_TO_START_MS,
   );
 
 /** Returns the command's units that the plan also affects; empty for a whole node, undefined if there are none. */
@@ -142,7 +146,8 @@ export const manualSudoCommands = (
   sentActions: readonly SentCommands[],
 ): readonly LoggedSudoCommand[] =>
   sudoCommands.filter(
-    (sudoCommand) => !wasSentByConsole(sudoCommand, sentActions) && !isPreparation(sudoCommand, sudoCommands),
+    (sudoCommand) =>
+      !wasSentByConsole(sudoCommand, sentActions) && !isResetBeforeStart(sudoCommand, sudoCommands),
   );
 
 /** "alice restarted chainfire@node02 40 s ago, with sudo on the node", newest first. */

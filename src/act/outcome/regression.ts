@@ -68,12 +68,12 @@ const newErrors = (before: readonly LogLine[], after: readonly LogLine[]): reado
   );
 };
 
-/** `isSettled` is true if no further inspection is needed to confirm the regression. */
-type Regression = { readonly message: string; readonly isSettled: boolean };
+/** `isConfirmed` is true if no further inspection is needed to confirm the regression. */
+type Regression = { readonly message: string; readonly isConfirmed: boolean };
 
 /**
  * Describes what has become worse between the inspections `before` and `current`; undefined if nothing has. A new error
- * is settled, which means that it needs no further inspection, once it was logged again after the `previous`
+ * is confirmed, which means that it needs no further inspection, once it was logged again after the `previous`
  * inspection. Pure.
  */
 export const regressionOf = (
@@ -86,21 +86,21 @@ export const regressionOf = (
   const closedSockets = lostSockets(units, before.sockets ?? [], current.sockets ?? before.sockets ?? []);
   if (closedSockets.length > 0) {
     const ports = sentenceList([...new Set(closedSockets.map(socketText))].slice(0, 3));
-    return { message: `it no longer listens on ${ports}`, isSettled: false };
+    return { message: `it no longer listens on ${ports}`, isConfirmed: false };
   }
   const errors = newErrors(before.lines ?? current.lines ?? [], current.lines ?? []);
   // An error counts if this is the first inspection after the command, or if it has recurred since the previous one.
   const earlierTemplates = templatesOf(previous?.lines);
   const earlierAtMs = previous?.lines?.[0]?.atMs ?? 0;
-  const repeatedErrors = errors.filter(
+  const ongoingErrors = errors.filter(
     ({ text, atMs }) => atMs > earlierAtMs && (!previous || earlierTemplates.has(templateOf(text))),
   );
-  const line = bestErrorMessage(repeatedErrors);
+  const line = bestErrorMessage(ongoingErrors);
   return line === undefined
     ? undefined
     : {
         message: `it keeps logging a new error: ${sanitiseLine(line, QUOTE_CHARS)}`,
-        isSettled: previous !== undefined,
+        isConfirmed: previous !== undefined,
       };
 };
 
@@ -124,8 +124,9 @@ const reloadEvidence = (mainPid: number, before: Inspection, current: Inspection
   const workers = workersOf(mainPid, current);
   const newCommandLines = workers.flatMap(([pid, args]) => (oldWorkers.has(pid) ? [] : args));
   const newArguments = new Set(newCommandLines.join(' ').split(' '));
-  const isReplaced = workers.every(([pid]) => !oldWorkers.has(pid) || newArguments.has(`${pid}`));
-  if (oldWorkers.size > 0 && newCommandLines.length > 0 && isReplaced)
+  const remainingOldWorkers = workers.filter(([pid]) => oldWorkers.has(pid));
+  const areOldWorkersReplaced = remainingOldWorkers.every(([pid]) => newArguments.has(`${pid}`));
+  if (oldWorkers.size > 0 && newCommandLines.length > 0 && areOldWorkersReplaced)
     return { outcome: 'succeeded', message: 'reloaded: it has new workers, and is healthy' };
   const errors = newErrors(before.lines ?? current.lines ?? [], current.lines ?? []);
   const message = bestErrorMessage(
@@ -205,11 +206,11 @@ const compareWithBaseline = async (
     if (end.outcome === 'failed') return end;
 
     const hasTimedOut = options.clock.activeMs() >= deadlineMs;
-    // A large configuration takes a while to load.
+    // A reload is `unverified` until new workers prove it, and with a large configuration they take a while to appear.
     const awaitsWorkers = end.outcome === 'unverified' && workersOf(mainPid, baseline.inspection).length > 0;
     if (regression === undefined && (!awaitsWorkers || hasTimedOut))
       return withCaveats(end, before, current, awaitsWorkers);
-    if (regression !== undefined && (regression.isSettled || hasTimedOut))
+    if (regression !== undefined && (regression.isConfirmed || hasTimedOut))
       return { outcome: 'not-healthy', message: `${verbs[plan.verb].pastTense}, but ${regression.message}` };
 
     onProgress(`healthy, comparing its ${regression ? 'ports and its log' : 'workers'} with those before`);

@@ -1,6 +1,10 @@
 /**
  * The end conditions of the actions that start, restart or reload units. A service must be running and pass its health
  * checks for a while; a one-shot unit must finish a new run.
+ *
+ * A status has an `outcome` and the flag `isFinal`. `REACHED` and `failed(…)` are final. `pending(outcome, …)` keeps
+ * waiting, and its outcome applies only if the time runs out. `NO_DATA` is pending with the outcome `unknown`.
+ * `hasJob` refers to systemd's job queue, whereas `plan.isJob` and `service.job` mark a unit that runs and then ends.
  */
 
 import { recordToShow } from '../../logs/deciding-line.ts';
@@ -96,6 +100,7 @@ export const healthGoal = (action: SentAction, units: readonly UnitName[], succe
     const health = service && healthStatus(cluster, service.name, plan.target.node, sinceMs);
     const unit = readableUnitIn(snapshot, name);
     if (unit !== undefined) return startedUnitStatus(action, unit, health);
+    // Without new data from systemd, the health checks can always show a problem, but not always prove a success.
     if (health === undefined) return NO_DATA;
     const needsSnapshot = units.length > 1 || awaitsSnapshot(action, cluster, name);
     return needsSnapshot && health.outcome === 'succeeded' ? NO_DATA : health;
@@ -128,7 +133,7 @@ const statusWithoutNewRun = (action: SentAction, unit: UnitFacts): UnitStatus =>
 };
 
 /** Requires a new run of the plan's only unit. If the unit is a long-running service, it must then stay healthy. */
-const runGoal = (action: SentAction): Goal => {
+const newRunGoal = (action: SentAction): Goal => {
   const { options, plan, snapshotBefore } = action;
   const { node } = plan.target;
   const previous = readableUnitIn(snapshotBefore, plan.unit);
@@ -142,8 +147,8 @@ const runGoal = (action: SentAction): Goal => {
     const record = recordToShow(unit, runLog(facts, node, new Map([[unit.unit, unit.invocation ?? '']])));
     if (record !== undefined) return failed(`${failure.detail}; last log: ${messageOf(record.text)}`);
     failedAtMs ??= options.clock.monotonic();
-    const isLogDue = options.clock.monotonic() - failedAtMs < LOG_DELAY_MS;
-    return isLogDue && isJournalLive(facts, node) ? pending('failed', failure.detail) : failure;
+    const mayLogStillArrive = options.clock.monotonic() - failedAtMs < LOG_DELAY_MS;
+    return mayLogStillArrive && isJournalLive(facts, node) ? pending('failed', failure.detail) : failure;
   };
 
   const statusOf = (name: UnitName, { cluster, snapshot }: GoalEvidence): UnitStatus => {
@@ -188,7 +193,7 @@ export const startGoal = (action: SentAction): Goal => {
   }
   const unit = readableUnitIn(snapshotBefore, plan.unit);
   const isJob = unit !== undefined && (isTriggeredOneshot(unit) || serviceOf(action, plan.unit)?.job);
-  if (verb === 'rerun' || target.kind === 'step' || isJob) return runGoal(action);
+  if (verb === 'rerun' || target.kind === 'step' || isJob) return newRunGoal(action);
   return healthGoal(action, units, isStart ? 'up' : 'recovered');
 };
 
@@ -235,9 +240,12 @@ export const customCommandGoal = (action: SentAction): Goal => {
     units: [node, ...units],
     statusOf: (name, observed) => {
       const { snapshot } = observed;
-      if (reboots && (snapshot?.bootId === undefined || !isNewBoot(snapshot, snapshotBefore)))
-        return name === node ? pending('timeout', 'not back with a new boot') : REACHED;
-      const status = name === node ? REACHED : health.statusOf(name, observed);
+      const awaitsBoot = reboots && (snapshot?.bootId === undefined || !isNewBoot(snapshot, snapshotBefore));
+      if (name === node) return awaitsBoot ? pending('timeout', 'not back with a new boot') : REACHED;
+      // Until the node is back, it alone is reported as pending.
+      if (awaitsBoot) return REACHED;
+      const status = health.statusOf(name, observed);
+      // No failure is final, because the service may still recover before the timeout.
       return status.outcome === 'succeeded' ? status : { ...status, outcome: 'not-healthy', isFinal: false };
     },
     timeoutMs,

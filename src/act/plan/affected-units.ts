@@ -2,6 +2,10 @@
  * Works out which systemd units an action affects on its node: the units that its command names, and those that systemd
  * stops or starts with them because of their dependencies. The dependencies come from the topology, which is
  * plasmatop's description of the services and first-boot steps of the cluster. Pure.
+ *
+ * The flags of the verb select the rules. With `propagatesTo`, the dependants go down with the named units. With
+ * `pullsIn`, their stopped dependencies start too. `needsHealth` marks every verb that starts units, and `leavesDown`
+ * a verb after which they stay down.
  */
 
 import { fileObstacle, predictBringUp } from '../../diagnose/health/units-to-start.ts';
@@ -243,23 +247,22 @@ const pendingJobsOf = (snapshot: NodeUnits | undefined, units: readonly UnitName
 
 /** Returns the units that a bring-up (a start of the node's boot target) starts, and those that it leaves down. */
 const bringUpUnits = (
-  { cluster: { facts }, topology, verb, clusterNode, snapshot }: ActionContext,
+  { cluster: { facts }, topology, clusterNode, snapshot }: ActionContext,
   factsOf: FactsOf,
-  { leftDown }: CommandUnits,
-): Pick<AffectedUnits, 'starts' | 'leftDown'> => {
-  if (verb !== 'bring-up' || clusterNode === undefined) return { starts: [], leftDown };
-  // While systemd does not answer, the snapshot does not say what is down.
+): Pick<AffectedUnits, 'starts' | 'leftDown'> | undefined => {
+  if (clusterNode === undefined) return undefined;
   if (!isSystemdSilent(facts.connections.get(clusterNode.name)))
-    return snapshot === undefined
-      ? { starts: [], leftDown }
-      : predictBringUp(topology, clusterNode, snapshot, facts.conditions.get(clusterNode.name));
+    return (
+      snapshot && predictBringUp(topology, clusterNode, snapshot, facts.conditions.get(clusterNode.name))
+    );
+  // While systemd does not answer, the snapshot does not say what is down, so every unit that can start is listed.
   const starts = watchedUnits(topology, clusterNode, snapshot).filter((unit) => {
     // The result could not be verified for user units and for name patterns.
     if (isUserUnit(unit) || isUnitGlob(unit)) return false;
     const unitFacts = factsOf(unit);
     return unitFacts === undefined || startObstacle(unitFacts) === undefined;
   });
-  return { starts, leftDown };
+  return { starts, leftDown: [] };
 };
 
 /** Returns the affected units by the newest snapshot of the node. Without a snapshot, every unit counts as running. */
@@ -269,18 +272,18 @@ export const affectedUnitsOf = (input: ActionContext): AffectedUnits => {
   const factsOf: FactsOf = (name) => unitIn(snapshot, name);
   const commandUnits = commandUnitsOf(input, factsOf);
   const dependantUnits = spec.propagatesTo || spec.pullsIn ? dependantsOf(input, commandUnits.units) : [];
-  const leavesStopped = dependantUnits.filter((unit) => isStopped(factsOf(unit)));
+  const stoppedDependants = dependantUnits.filter((unit) => isStopped(factsOf(unit)));
   const isActive = (unit: UnitName): boolean =>
-    !leavesStopped.includes(unit) && !awaitsTrigger(factsOf(unit));
+    !stoppedDependants.includes(unit) && !awaitsTrigger(factsOf(unit));
   const propagatesTo = spec.propagatesTo ? dependantUnits.filter(isActive) : [];
-  const bringUp = bringUpUnits(input, factsOf, commandUnits);
-  const starts = spec.pullsIn ? pulledInUnits(input, commandUnits.units, factsOf) : bringUp.starts;
+  const bringUp = verb === 'bring-up' ? bringUpUnits(input, factsOf) : undefined;
+  const starts = spec.pullsIn ? pulledInUnits(input, commandUnits.units, factsOf) : (bringUp?.starts ?? []);
   return {
     units: commandUnits.units,
     propagatesTo,
-    leavesStopped: spec.leavesDown ? [] : leavesStopped,
+    leavesStopped: spec.leavesDown ? [] : stoppedDependants,
     starts,
-    leftDown: bringUp.leftDown,
+    leftDown: bringUp?.leftDown ?? commandUnits.leftDown,
     pending: pendingJobsOf(snapshot, [...commandUnits.units, ...propagatesTo, ...starts]),
   };
 };

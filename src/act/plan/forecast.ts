@@ -2,10 +2,12 @@
  * Forecasts the cost of an action: how many votes each quorum group has while the action's units are down, what users
  * lose, and whether that is a risk which the operator must confirm by typing a name. The forecast diagnoses a copy of
  * the cluster in which those units are down. Pure.
+ *
+ * `forecastChanges` merges two forecasts: one for the units that start or restart, and one for those that stay down.
+ * Each has three parts: the votes (`quorumForecast`), the user impact (`userImpactOf`) and the risk (`riskOf`).
  */
 
 import { isRefusing } from '../../diagnose/health/check-verdict.ts';
-import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
 import { canTakeOver } from '../../diagnose/health/serving.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { evaluateEffects, isWorseCapabilityStatus } from '../../diagnose/impact/capabilities.ts';
@@ -20,16 +22,9 @@ import type { CapabilityChange, Consequences } from '../../diagnose/what-if/fore
 import { isWorsened, newEffects, unknownImpactText } from '../../diagnose/what-if/sentence.ts';
 import { forecastStop, isEndedByStop, type StoppedUnitsByNode } from '../../diagnose/what-if/what-if.ts';
 import type { Action, Plan, QuorumForecast, Risk } from '../../model/action.ts';
-import { fieldsOf } from '../../model/checks/kinds.ts';
-import type {
-  CapabilityState,
-  Cluster,
-  ClusterHealth,
-  InstanceState,
-  QuorumState,
-} from '../../model/cluster.ts';
+import type { CapabilityState, Cluster, InstanceState } from '../../model/cluster.ts';
 import { type InstanceId, instanceId, type NodeName } from '../../model/inventory.ts';
-import { hasUnseenPeers, membersOf, unreadNodes } from '../../model/lookup.ts';
+import { hasUnseenPeers, membersOf } from '../../model/lookup.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import {
   changedUnits,
@@ -38,7 +33,6 @@ import {
   type PlannedChange,
   type UnitChange,
 } from '../../model/planned-change.ts';
-import { nodesPhrase } from '../../model/text/name-lists.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { requiredBy, serviceByName } from '../../model/topology/graph.ts';
 import {
@@ -53,16 +47,10 @@ import {
   serviceAt,
   topologyAt,
 } from '../../model/topology/shared-unit-names.ts';
-import type { CheckSpec, Service, ServiceName, UnitName } from '../../model/topology.ts';
-import {
-  isActivating,
-  isOutOfService,
-  isRunning,
-  isStopping,
-  snapshotIfFresh,
-  unitIn,
-} from '../../model/unit-state.ts';
-import { isVoter, isVoting, leadsOrFollows } from '../../model/votes.ts';
+import type { Service, ServiceName, UnitName } from '../../model/topology.ts';
+import { isActivating, isOutOfService, isStopping, snapshotIfFresh, unitIn } from '../../model/unit-state.ts';
+import { isVoter, isVoting } from '../../model/votes.ts';
+import { currentVoters, holdsVote, membersWithRoles, quorumUncertainty } from './member-votes.ts';
 import { highestOfRisks } from './risk.ts';
 
 /** The situation in which an action on `node` is forecast. */
@@ -87,7 +75,7 @@ const actionsElsewhere = ({ running, node }: ForecastScope): readonly Action[] =
   running.filter(({ phase, plan }) => phase !== 'done' && plan.target.node !== node);
 
 /** Whether the unit is stopping or starting. Its last good poll, and the vote in it, are from before that. */
-const isChanging = (unit: UnitFacts): boolean => isStopping(unit) || isActivating(unit);
+const isStartingOrStopping = (unit: UnitFacts): boolean => isStopping(unit) || isActivating(unit);
 
 /**
  * Whether the unit `name` on another node belongs to the same service as one of `units` on this node. The units of a
@@ -117,7 +105,7 @@ const unitsDownElsewhere = (scope: ForecastScope, units: readonly UnitName[]): S
     add(action.plan.target.node, interruptedUnits(action.plan.changes));
   for (const [node, snapshot] of scope.cluster.facts.units) {
     const freshSnapshot = node === scope.node ? undefined : snapshotIfFresh(snapshot, scope.cluster.atMs);
-    const changingUnits = (freshSnapshot?.units ?? []).filter(isChanging).map(({ unit }) => unit);
+    const changingUnits = (freshSnapshot?.units ?? []).filter(isStartingOrStopping).map(({ unit }) => unit);
     const peerUnits = changingUnits.filter((unit) => isSameServiceAs(scope, units, unit, node));
     add(node, peerUnits);
   }
@@ -135,92 +123,6 @@ export const createDownPredicate = (scope: ForecastScope, units: readonly UnitNa
   const unitsByNode = unitsDownDuring(scope, units);
   return (service: Service, node: NodeName): boolean =>
     isEndedByStop(scope.cluster, service, node, unitsByNode.get(node) ?? []);
-};
-
-const membersWithRoles = (cluster: ClusterHealth, service: Service): readonly InstanceState[] =>
-  withRoles(service, membersOf(cluster, service.name));
-
-/** Returns the members whose votes count: those that lead or follow. While there are none, candidates count instead. */
-const currentVoters = (cluster: Cluster, service: Service): readonly InstanceState[] => {
-  const members = membersWithRoles(cluster, service);
-  return members.filter(members.some(leadsOrFollows) ? leadsOrFollows : isVoting);
-};
-
-/** Whether the group has the vote of this node's member now; undefined without data. */
-export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean | undefined => {
-  const members = membersWithRoles(cluster, service);
-  const targetMember = members.find((member) => member.node === node);
-  const quorum = cluster.services.get(service.name)?.quorum;
-  if (targetMember === undefined || quorum === undefined) return undefined;
-  // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be
-  // the rest.
-  const mayVote = (member: InstanceState): boolean =>
-    leadsOrFollows(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
-  const activeVoters = members.filter(leadsOrFollows).length;
-  const mayBeHidden =
-    activeVoters > 0 && activeVoters < quorum.needed && members.filter(mayVote).length >= quorum.needed;
-  if (mayBeHidden && mayVote(targetMember)) return undefined;
-  // If the role is only assumed from the member's health, it is no vote while the group has lost its quorum.
-  const isAssumed = cluster.instances.get(targetMember.id)?.raft === undefined;
-  if (leadsOrFollows(targetMember)) return !isAssumed || quorum.status !== 'lost';
-  // A candidate's vote counts while an election that can succeed is under way.
-  if (isVoting(targetMember)) return quorum.status === 'held' && activeVoters < quorum.needed;
-  return isVoter(targetMember) && targetMember.verdict === 'unknown' ? undefined : false;
-};
-
-/** Whether a check can distinguish a working member from a leaderless one. An open port or a member list cannot. */
-const reportsHealth = (check: CheckSpec): boolean => {
-  const fields = fieldsOf(check);
-  return check.kind !== 'tcp' && (fields.length === 0 || fields.some(({ role }) => role !== 'cluster-size'));
-};
-
-/** Whether the member calls itself a follower, but also reports that it is stopped or recovering. */
-const isUnhealthyFollower = (service: Service, { raft, checks }: InstanceState): boolean =>
-  raft === 'follower' &&
-  checks.some(
-    ({ name, reason }) =>
-      reason?.kind === 'response' &&
-      reason.defects.some(({ kind }) => kind === 'status') &&
-      service.checks.some((spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'raft')),
-  );
-
-/** Whether one of the member's checks gets no response. That may be the port on which it votes. */
-export const hasSilentPort = ({ checks }: InstanceState): boolean =>
-  checks.some(({ verdict }) => verdict === 'failing');
-
-/**
- * Returns why the `remainingVoters` members may be too few although they seem to be enough, for example because an
- * unreachable node may be a member too. Undefined if they are enough even in the worst case.
- */
-export const quorumUncertainty = (
-  cluster: Cluster,
-  service: Service,
-  { expected, needed, members }: QuorumState,
-  remainingVoters: readonly InstanceState[],
-): string | undefined => {
-  const needsMajority = service.quorum?.votes === undefined;
-  if (needsMajority && !service.checks.some(reportsHealth)) return 'no check reports the voting members';
-  const unhealthyNodes = remainingVoters
-    .filter((member) => isUnhealthyFollower(service, member) || hasSilentPort(member))
-    .map(({ node }) => node);
-  const certainVotes = remainingVoters.length - unhealthyNodes.length;
-  if (unhealthyNodes.length > 0 && certainVotes < needed)
-    return `${nodesPhrase(unhealthyNodes, 0)} may not vote while unhealthy`;
-  const allMembers = membersOf(cluster, service.name);
-  // A member goes on calling itself a follower for a while after it was cut off.
-  const isolatedNodes = allMembers.flatMap(({ node, reason }) =>
-    reason?.kind === 'unreachable-from-peers' && reason.from.some((from) => members.includes(from))
-      ? [node]
-      : [],
-  );
-  if (isolatedNodes.length > 0) return `${nodesPhrase(isolatedNodes, 0)} cannot be reached by all members`;
-  if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
-  if (allMembers.filter(({ raft }) => raft === 'follower').length === members.length)
-    return 'its leader is not watched, so its size is not known';
-  const silentNodes = unreadNodes(cluster);
-  return silentNodes.length > 0 && certainVotes < votesNeeded(expected + silentNodes.length)
-    ? `it may have members on ${nodesPhrase(silentNodes, 0)}, which gave no answer`
-    : undefined;
 };
 
 /** Whether the member on the action's node adds a vote to those that the group has during the action. */
@@ -291,7 +193,7 @@ const quorumForecast = (
 export type ActionCosts = Pick<Plan, 'quorum' | 'users' | 'risk'>;
 
 /** Whether a capability (something that users can do) is worse than now, even if only its redundancy is lost. */
-const isReduced = ({ before, during }: CapabilityChange): boolean =>
+const losesFunctionOrRedundancy = ({ before, during }: CapabilityChange): boolean =>
   during !== 'unknown' &&
   during !== 'starting' &&
   isWorseCapabilityStatus(during, before === 'unknown' ? 'works' : before);
@@ -303,7 +205,7 @@ const newlyWorse = (
   during: readonly CapabilityState[],
 ): readonly CapabilityState[] => {
   // After a restart the redundancy returns; after a stop it does not, so only then does its loss count.
-  const isWorsening = leavesDown(transition) ? isReduced : isWorsened;
+  const isWorsening = leavesDown(transition) ? losesFunctionOrRedundancy : isWorsened;
   const worsenedIds = new Set(changes.filter(isWorsening).map(({ id }) => id));
   return during.map((state) =>
     worsenedIds.has(state.id) ? state : { ...state, state: 'works', because: [], causes: [] },
@@ -316,21 +218,22 @@ const userImpactOf = (transition: Transition, consequences: Consequences): reado
   const { topology } = during;
   const capabilities = newlyWorse(transition, consequences.capabilities, during.capabilities);
   const effects = newlyWorse(transition, consequences.effects, evaluateEffects(during));
-  const sentences = newEffects(consequences);
-  const affectsUsers = sentences.length > 0 || consequences.capabilities.some(isWorsened);
+  const effectSentences = newEffects(consequences);
+  const worsensCapability = consequences.capabilities.some(isWorsened);
+  if (!worsensCapability && effectSentences.length > 0) return effectSentences;
+
   // While users lose something, it does not matter what one more failure would do.
-  const states = affectsUsers ? capabilities : [...capabilities, ...effects];
-  const summary =
-    affectsUsers && !consequences.capabilities.some(isWorsened)
-      ? undefined
-      : capabilitiesText(topology, states, unreachable.length === 0, topologyLossText(during, capabilities));
+  const states = worsensCapability ? capabilities : [...capabilities, ...effects];
+  const isAllReachable = unreachable.length === 0;
+  const summary = capabilitiesText(topology, states, isAllReachable, topologyLossText(during, capabilities));
   const unknownImpact = unknownImpactText(topology, consequences);
-  // The confirmation takes an empty list for "no new user impact".
-  if (summary === undefined)
-    return sentences.length > 0 || unknownImpact === undefined
-      ? sentences
-      : [asSentence(`${unknownImpact}.`)];
-  return [affectsUsers || unknownImpact !== undefined ? summary : noImpactYetText(summary), ...sentences];
+  if (summary !== undefined) {
+    const mayAffectUsers = worsensCapability || unknownImpact !== undefined;
+    return [mayAffectUsers ? summary : noImpactYetText(summary), ...effectSentences];
+  }
+  if (effectSentences.length > 0) return effectSentences;
+  // The confirmation takes an empty list for "no new user impact", so an unknown impact needs a sentence.
+  return unknownImpact === undefined ? [] : [asSentence(`${unknownImpact}.`)];
 };
 
 const isNewlyLost = ({ before, during }: CapabilityChange): boolean =>
@@ -362,7 +265,10 @@ const isLiveSystemUnit = ({ cluster, node }: ForecastScope, unit: UnitName): boo
   return system && !unit.endsWith('.timer') && (facts === undefined || !isOutOfService(facts));
 };
 
-/** Returns the highest risk that the forecast shows; undefined if it shows none. */
+/**
+ * Returns the first risk that applies; undefined if none does. The order is: a split brain, a broken quorum, uncertain
+ * votes, a lost capability, a system unit, a last instance and, only for units that stay down, lost redundancy.
+ */
 const riskOf = (
   scope: ForecastScope,
   transition: Transition,
@@ -395,7 +301,8 @@ const riskOf = (
   if (!leavesDown(transition)) return undefined;
   const losingVotes = quorum.filter(({ now, during }) => during < now);
   if (losingVotes.some(({ breaks }) => breaks)) return { kind: 'quorum' };
-  const reducesRedundancy = losingVotes.length > 0 || [...capabilities, ...effects].some(isReduced);
+  const reducesRedundancy =
+    losingVotes.length > 0 || [...capabilities, ...effects].some(losesFunctionOrRedundancy);
   if (!reducesRedundancy) return undefined;
   return { kind: transition === 'kill' ? 'may-stay-down' : 'stays-down' };
 };

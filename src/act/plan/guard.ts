@@ -139,7 +139,7 @@ const unknownTargetRefusal = (
 };
 
 /** Refuses a verb that does not apply to this kind of target, and names the one that does. */
-const kindRefusal = ({ verb, target }: GuardInput): string[] => {
+const targetKindRefusal = ({ verb, target }: GuardInput): string[] => {
   const { targets } = verbs[verb];
   const reasonByKind = {
     step: `is a first-boot step${verb === 'restart' ? ': rerun it instead' : ` and runs once: ${verb} does not apply`}`,
@@ -150,7 +150,7 @@ const kindRefusal = ({ verb, target }: GuardInput): string[] => {
 };
 
 /** Refuses units that systemctl cannot act on: missing, masked, or known only by a name pattern. */
-const unitRefusal = (input: GuardInput): string[] =>
+const unusableUnitRefusals = (input: GuardInput): string[] =>
   input.units.flatMap((unit) => {
     const { node } = input.target;
     const facts = newestUnitFacts(input, unit);
@@ -195,15 +195,17 @@ const transactionRefusal = (input: GuardInput): string[] => {
 };
 
 /** Refuses an action that conflicts with a systemd job that is already queued or running for a unit it names. */
-const pendingRefusal = (input: GuardInput): string[] => {
+const pendingJobRefusals = (input: GuardInput): string[] => {
   const { pending, units, verb, target } = input;
   const jobsOfNamedUnits = pending.filter(({ unit }) => units.includes(unit));
   return jobsOfNamedUnits.flatMap((job) => {
     const facts = newestUnitFacts(input, job.unit);
     // Jobs of automatic restarts do not count: they come and go, and the operator must be able to end the loop.
     const isAutomaticRestart = facts !== undefined && isFailing(facts);
+    // If only the job's id is known, it counts as a start, which is still waiting if its unit is inactive.
     const isWaiting = (job.state ?? (isInactive(facts) ? 'waiting' : 'running')) === 'waiting';
     const isStart = (job.type ?? 'start') === 'start';
+    // A restart may replace only a start that is under way, and a stop may cancel any start.
     const blocksRestart = verb === 'restart' && (isWaiting || !isStart);
     const blocksStop = verb === 'stop' && !isStart;
     const collides = !isAutomaticRestart && (blocksRestart || blocksStop);
@@ -219,7 +221,10 @@ export const refusalsFor = (input: GuardInput): string[] => {
   const { topology, clusterNode, cluster, target, running } = input;
   const { node } = target;
   if (clusterNode === undefined) return [`there is no node ${node}`];
-  const targetRefusals = [...unknownTargetRefusal(topology, target, clusterNode), ...kindRefusal(input)];
+  const targetRefusals = [
+    ...unknownTargetRefusal(topology, target, clusterNode),
+    ...targetKindRefusal(input),
+  ];
   if (targetRefusals.length > 0) return targetRefusals;
   if (clusterNode.ssh === undefined) return [`ssh to ${node} is not configured`];
 
@@ -235,9 +240,9 @@ export const refusalsFor = (input: GuardInput): string[] => {
       action.from === undefined &&
       !isIdleAction(action),
   );
-  // systemd is not asked to run a custom command, which may be the remedy for such a unit.
+  // A missing, masked or unloadable unit does not refuse a custom command, which may be its remedy.
   const namesUnits = !input.customCommand && !verbs[input.verb].takesNoUnits;
-  const unitRefusals = namesUnits ? [...unitRefusal(input), ...transactionRefusal(input)] : [];
+  const unitRefusals = namesUnits ? [...unusableUnitRefusals(input), ...transactionRefusal(input)] : [];
   const sshRefusals = sshRefusal(input, node, sshState);
   return [
     ...(isUnreachable ? [`${node} is unreachable`] : []),
@@ -246,7 +251,7 @@ export const refusalsFor = (input: GuardInput): string[] => {
     // While ssh is down, conclusions from the old snapshot would only repeat that the node is out of reach.
     ...(unitRefusals.length + sshRefusals.length > 0
       ? []
-      : [...verbRefusals(input), ...pendingRefusal(input)]),
+      : [...verbRefusals(input), ...pendingJobRefusals(input)]),
     ...(sshRefusals.length > 0 ? [] : rightsRefusals(node, input.rights, input.commands)),
     ...(sendingAction === undefined ? [] : [`${actionName(sendingAction.plan)} is still running`]),
   ];

@@ -43,33 +43,43 @@ const interruptedServices = ({ topology, changes }: ChangeSet): readonly Service
 
 const mayRun = ({ unit }: InstanceState): boolean => unit === undefined || !isDownForGood(unit);
 
-/** Warns of each primary that the action may interrupt, unless all its replicas are proved to be current. */
-const failoverHazards = (input: HazardInput): readonly string[] => {
-  const { cluster, changes } = input;
-  const services = interruptedServices(input).filter(replicatesAsynchronously);
-  return services.flatMap((service) => {
-    const { name, quorum } = service;
-    const members = membersOf(cluster, name).filter(mayRun);
-    const targetMember = members.find(({ node }) => node === input.node);
-    if (targetMember?.raft === 'candidate' && quorum === undefined)
-      return `${name} on ${input.node} has lost its primary, and may hold the only copy of the data`;
-    const hasOtherLeader = quorum !== undefined && members.some(({ raft }) => raft === 'leader');
-    const mayLead =
-      targetMember?.raft === 'leader' ||
-      (targetMember !== undefined && targetMember.raft === undefined && !hasOtherLeader);
-    const replicas = members.filter((member) => member !== targetMember && member.raft !== 'leader');
-    const isDown = targetMember?.unit !== undefined && !isUp(targetMember.unit);
-    if (!mayLead || isDown || replicas.length === 0) return [];
-    const lossWarning = `writes that only ${input.node} has may be lost`;
-    if (targetMember.raft !== 'leader') return `${name} on ${input.node} may be the primary: ${lossWarning}`;
-    if (replicas.some(({ replica }) => replica?.status !== 'current'))
-      return `a replica of ${name} is not known to be up to date: ${lossWarning}`;
-    // Only an orderly stop sends the last writes to the replicas.
-    return interrupts(changesOfKind(changes, 'kill'), service)
-      ? `the primary of ${name} has no time to update its replicas: ${lossWarning}`
-      : [];
-  });
+/**
+ * Warns if the service's member on this node may have writes that no replica has. `raft` is a member's role: a `leader`
+ * is the primary. The service has a `quorum` if its members elect their primary.
+ */
+const failoverHazard = ({ cluster, changes, node }: HazardInput, service: Service): string | undefined => {
+  const { name } = service;
+  const electsPrimary = service.quorum !== undefined;
+  const members = membersOf(cluster, name).filter(mayRun);
+  const targetMember = members.find((member) => member.node === node);
+  if (targetMember === undefined) return undefined;
+  const role = targetMember.raft;
+  if (role === 'candidate' && !electsPrimary)
+    return `${name} on ${node} has lost its primary, and may hold the only copy of the data`;
+
+  const replicas = members.filter((member) => member !== targetMember && member.raft !== 'leader');
+  const isDown = targetMember.unit !== undefined && !isUp(targetMember.unit);
+  if (isDown || replicas.length === 0) return undefined;
+
+  const lossWarning = `writes that only ${node} has may be lost`;
+  if (role === undefined) {
+    const isAnotherElected = electsPrimary && members.some(({ raft }) => raft === 'leader');
+    return isAnotherElected ? undefined : `${name} on ${node} may be the primary: ${lossWarning}`;
+  }
+  if (role !== 'leader') return undefined;
+  if (replicas.some(({ replica }) => replica?.status !== 'current'))
+    return `a replica of ${name} is not known to be up to date: ${lossWarning}`;
+  // Only an orderly stop sends the last writes to the replicas.
+  return interrupts(changesOfKind(changes, 'kill'), service)
+    ? `the primary of ${name} has no time to update its replicas: ${lossWarning}`
+    : undefined;
 };
+
+/** Warns of each primary that the action may interrupt, unless all its replicas are proved to be current. */
+const failoverHazards = (input: HazardInput): readonly string[] =>
+  interruptedServices(input)
+    .filter(replicatesAsynchronously)
+    .flatMap((service) => failoverHazard(input, service) ?? []);
 
 /** Warns of each member of a replicated group that the action starts, unless that start is proved to lose no data. */
 export const promotionHazards = ({ cluster, node, changes }: ChangeSet): readonly string[] => [
@@ -108,9 +118,10 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
     const healthyPeerCount = members.filter(
       (member) => member !== targetMember && canTakeOver(member) && !isInterrupted(member),
     ).length;
-    const isDispensable =
-      2 * healthyPeerCount > members.length || targetMember.verdict === 'down' || members.length === 1;
-    if (healthyPeerCount === members.length - 1 && isDispensable) return [];
+    const areAllPeersHealthy = healthyPeerCount === members.length - 1;
+    const keepsMajority = 2 * healthyPeerCount > members.length;
+    const isDispensable = keepsMajority || targetMember.verdict === 'down' || members.length === 1;
+    if (areAllPeersHealthy && isDispensable) return [];
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
   });
 };

@@ -36,13 +36,8 @@ import {
 } from '../../model/unit-state.ts';
 import { isVoting } from '../../model/votes.ts';
 import type { ChangeSet } from './changes.ts';
-import {
-  createDownPredicate,
-  type ForecastScope,
-  forecastChanges,
-  hasSilentPort,
-  holdsVote,
-} from './forecast.ts';
+import { createDownPredicate, type ForecastScope, forecastChanges } from './forecast.ts';
+import { hasSilentPort, holdsVote } from './member-votes.ts';
 import { isPassive } from './unit-names.ts';
 
 /** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */

@@ -87,7 +87,7 @@ const nodeActionRule =
  * that is sure to start, a target and systemd's own services are hazards, because they may shut down the node.
  */
 const handlerRule =
-  (setting: 'OnFailure' | 'OnSuccess', when: string, triggeringJobTypes: readonly JobType[]): Rule =>
+  (setting: 'OnFailure' | 'OnSuccess', when: string, certainAtJobTypes: readonly JobType[]): Rule =>
   (units, { input, name, job, settings }) => {
     const [mode = 'replace'] = settingValues(settings, `${setting}JobMode`);
     if (mode !== 'replace' && mode !== 'fail')
@@ -99,7 +99,7 @@ const handlerRule =
     const isWatched = mainServices(input.topology).some((service) =>
       units.some((unit) => hasUnit(service, unit)),
     );
-    return areOrdinaryServices && !isWatched && !triggeringJobTypes.includes(job.kind)
+    return areOrdinaryServices && !isWatched && !certainAtJobTypes.includes(job.kind)
       ? [['effect', `${unitList(units)} will start if ${name} ${when} (${setting}=)`]]
       : [unpredictableHazard(name, `${setting}=${units.slice(0, MAX_LISTED_UNITS).join(' ')}`)];
   };
@@ -158,26 +158,26 @@ const sharedDirectoryRule: Rule = (_, context) => {
 };
 
 const STARTS = ['start', 'restart'] as const;
-const ENDS = ['stop', 'kill'] as const;
+const STOPS = ['stop', 'kill'] as const;
 
 /** The settings that propagate no job: the job types at which each one matters, and its rule. */
 const RULES: readonly (readonly [setting: SettingName, jobTypes: readonly JobType[], rule: Rule])[] = [
-  ['FailureAction', [...STARTS, ...ENDS, 'reload'], nodeActionRule('FailureAction', 'fails')],
-  ['SuccessAction', [...STARTS, ...ENDS], nodeActionRule('SuccessAction', 'ends')],
+  ['FailureAction', [...STARTS, ...STOPS, 'reload'], nodeActionRule('FailureAction', 'fails')],
+  ['SuccessAction', [...STARTS, ...STOPS], nodeActionRule('SuccessAction', 'ends')],
   ['StartLimitAction', [...STARTS, 'kill'], nodeActionRule('StartLimitAction', 'starts too often')],
   ['JobTimeoutAction', [...STARTS, 'stop', 'reload'], nodeActionRule('JobTimeoutAction', 'takes too long')],
-  ['OnFailure', [...STARTS, ...ENDS, 'reload'], handlerRule('OnFailure', 'fails', ['kill'])],
-  ['OnSuccess', [...STARTS, ...ENDS], handlerRule('OnSuccess', 'ends', ['stop', 'restart'])],
+  ['OnFailure', [...STARTS, ...STOPS, 'reload'], handlerRule('OnFailure', 'fails', ['kill'])],
+  ['OnSuccess', [...STARTS, ...STOPS], handlerRule('OnSuccess', 'ends', ['stop', 'restart'])],
   ['RefuseManualStart', STARTS, manualRefusalRule('RefuseManualStart')],
   ['RefuseManualStop', ['stop', 'restart'], manualRefusalRule('RefuseManualStop')],
   ['Requisite', STARTS, requisiteRule],
-  ['UpheldBy', ENDS, reactivationRule('hazard', 'at once (Upholds=)')],
-  ['TriggeredBy', ENDS, reactivationRule('effect', 'when it is triggered')],
-  ['Requires', ENDS, stopWhenUnneededRule],
-  ['Requisite', ENDS, stopWhenUnneededRule],
-  ['BindsTo', ENDS, stopWhenUnneededRule],
-  ['Wants', ENDS, stopWhenUnneededRule],
-  ['Upholds', ENDS, stopWhenUnneededRule],
+  ['UpheldBy', STOPS, reactivationRule('hazard', 'at once (Upholds=)')],
+  ['TriggeredBy', STOPS, reactivationRule('effect', 'when it is triggered')],
+  ['Requires', STOPS, stopWhenUnneededRule],
+  ['Requisite', STOPS, stopWhenUnneededRule],
+  ['BindsTo', STOPS, stopWhenUnneededRule],
+  ['Wants', STOPS, stopWhenUnneededRule],
+  ['Upholds', STOPS, stopWhenUnneededRule],
   [
     'StopWhenUnneeded',
     ['start'],
@@ -186,7 +186,7 @@ const RULES: readonly (readonly [setting: SettingName, jobTypes: readonly JobTyp
         ? []
         : [['effect', `${name} stops again, unless another unit needs it (StopWhenUnneeded=)`]],
   ],
-  ['RuntimeDirectory', ['restart', ...ENDS], sharedDirectoryRule],
+  ['RuntimeDirectory', ['restart', ...STOPS], sharedDirectoryRule],
 ];
 
 /** Describes a job that only the units' settings reveal. */
@@ -196,12 +196,17 @@ const propagatedJobEffects = ({ input, job, jobs, name, settings }: Context): re
   if (from === undefined || changedUnits(namedJobs).includes(unit)) return [];
   const originNote = `(${from.setting}=, through ${unitLabel(from.unit)})`;
   const isWatched = unitIn(input.snapshot, unit) !== undefined;
-  if (kind === 'stop' && changesOfKind(namedJobs, ...ENDS).length === 0)
-    return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${originNote}`]];
+  if (kind === 'stop') {
+    // A passive unit runs no process, so its stop is never a hazard.
+    const isStopRequested = changesOfKind(namedJobs, ...STOPS).length > 0;
+    if (!isStopRequested)
+      return [[isPassive(unit) ? 'effect' : 'hazard', `${name} stops, and stays stopped ${originNote}`]];
+    if (!isWatched && !isPassive(unit))
+      return [['hazard', `${name} stops too, and is not watched ${originNote}`]];
+  }
+  // A target does nothing itself, and `allSideEffects` lists the unwatched one-shot units in one sentence.
   if (kind === 'start' && !isWatched && (unit.endsWith('.target') || isOneshot(settings))) return [];
-  return kind === 'stop' && !isWatched && !isPassive(unit)
-    ? [['hazard', `${name} stops too, and is not watched ${originNote}`]]
-    : [['effect', `${name} ${kind}s too ${originNote}`]];
+  return [['effect', `${name} ${kind}s too ${originNote}`]];
 };
 
 /**

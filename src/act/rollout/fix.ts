@@ -28,7 +28,7 @@ import {
 } from '../plan/steps.ts';
 import { withRestoredVotes, worstQuorumForecasts } from './forecast.ts';
 import { type Baseline, baselineOf } from './health-gate.ts';
-import { isHarmless, roleOf, stagesOf } from './order.ts';
+import { roleOf, stagesOf, stopsNoRunningUnit } from './order.ts';
 import { conflictingRollout, type Planning, planRollout, TARGETS_MAX, totalsOf } from './plan.ts';
 
 /** Returns the actions that the diagnosis recommends now, in order. */
@@ -66,24 +66,33 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
   );
   const plans = new Map<string, Plan>();
   const leftOut = new Map<string, RolloutPlan['leftOut'][number]>();
-  for (const action of [...actions, ...followUpBringUps]) {
-    const { node } = action.target;
-    const name = targetName(action.target);
-    // False for the follow-up bring-ups, which are added only after a planned rerun on their node.
-    const isRecommended = actions.includes(action);
-    if (plans.has(name) || leftOut.has(name)) continue;
-    if (plans.size === TARGETS_MAX) {
-      if (isRecommended) leftOut.set(name, { target: action.target, why: `${TARGETS_MAX} steps at most` });
-      continue;
-    }
-    const earlierPlans = [...plans.values()];
-    const followsRerun = earlierPlans.some(({ verb, target }) => verb === 'rerun' && target.node === node);
-    if (!isRecommended && !followsRerun) continue;
-    const plan = planAfter(input, action, earlierPlans);
-    if (!isRecommended && plan.refusals.length > 0) continue;
+  const isDecided = ({ target }: ActionRequest): boolean => {
+    const name = targetName(target);
+    return plans.has(name) || leftOut.has(name);
+  };
+  const leaveOut = ({ target }: ActionRequest, why: string) =>
+    leftOut.set(targetName(target), { target, why });
+  const addIfSafe = (plan: Plan): void => {
     const reason = reasonToSkip(input.cluster, plan);
-    if (reason === undefined) plans.set(name, plan);
-    else leftOut.set(name, { target: action.target, why: reason });
+    if (reason === undefined) plans.set(targetName(plan.target), plan);
+    else leaveOut(plan, reason);
+  };
+
+  for (const action of actions) {
+    if (isDecided(action)) continue;
+    if (plans.size === TARGETS_MAX) leaveOut(action, `${TARGETS_MAX} steps at most`);
+    else addIfSafe(planAfter(input, action, [...plans.values()]));
+  }
+  // The diagnosis has not recommended these, so one that is refused or over the limit is dropped without a note.
+  for (const bringUp of followUpBringUps) {
+    if (isDecided(bringUp) || plans.size === TARGETS_MAX) continue;
+    const earlierPlans = [...plans.values()];
+    const followsRerun = earlierPlans.some(
+      ({ verb, target }) => verb === 'rerun' && target.node === bringUp.target.node,
+    );
+    if (!followsRerun) continue;
+    const plan = planAfter(input, bringUp, earlierPlans);
+    if (plan.refusals.length === 0) addIfSafe(plan);
   }
   const unconsideredTargets = stepsOmittedFromFix(input.cluster).filter(
     ({ target }) => !plans.has(targetName(target)),
@@ -109,6 +118,8 @@ const planFix = (input: Planning): RolloutPlan => {
   const totals = totalsOf(stages);
   const plans = totals.steps.map(({ plan }) => plan);
   const targets = plans.map(({ target }) => target);
+  // Each quorum is evaluated at the worst step instead of at the end.
+  const mayInterrupt = true;
   const noStepsReason = leftOut.length > 0 ? 'no step is proved safe' : 'no automatic fix is available';
   return {
     ...totals,
@@ -119,8 +130,7 @@ const planFix = (input: Planning): RolloutPlan => {
     gated: true,
     why: '',
     leftOut,
-    // A fix may interrupt units, so `true` evaluates each quorum at the worst step instead of at the end.
-    quorum: worstQuorumForecasts(plans, plans, true),
+    quorum: worstQuorumForecasts(plans, plans, mayInterrupt),
     refusals: [...(plans.length === 0 ? [noStepsReason] : []), ...conflictingRollout(targets, rollouts)],
   };
 };
@@ -187,8 +197,8 @@ export const fixStepObstacle = (cluster: Cluster, confirmed: Plan): string | und
 };
 
 /**
- * Returns the first of the waiting `steps` that is still needed and safe. While others are `running`, only a harmless
- * step of their stage on another node may begin.
+ * Returns the first of the waiting `steps` that is still needed and safe. While others are `running`, a step may
+ * begin only if it is of their stage, is on another node, and stops no running unit.
  */
 export const dueFixStep = (
   cluster: Cluster,
@@ -201,7 +211,7 @@ export const dueFixStep = (
       (step) => step.stage === stage && step.plan.target.node !== confirmed.target.node,
     );
     const plan = mayRunInParallel ? refreshPlan(cluster, confirmed, recommendedActions) : undefined;
-    if (typeof plan === 'object' && (running.length === 0 || isHarmless(cluster, plan))) return plan;
+    if (typeof plan === 'object' && (running.length === 0 || stopsNoRunningUnit(cluster, plan))) return plan;
   }
   return undefined;
 };

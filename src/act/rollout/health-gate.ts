@@ -36,13 +36,13 @@ export type Baseline = {
   /** The ids of the warnings, and the names of the failing subjects, that existed before the rollout. */
   readonly knownProblems: ReadonlySet<string>;
   /** The real requests that failed before the rollout. */
-  readonly failedShares: RequestFailuresByService;
+  readonly requestFailures: RequestFailuresByService;
   /** The instances that passed their checks. Findings, such as failing requests, are compared separately. */
   readonly healthy: ReadonlySet<InstanceId>;
   /** The replicas that were seen to be current. */
   readonly upToDateReplicas: ReadonlySet<InstanceId>;
-  /** The last primaries that the rollout has started. Their replicas may start only once they lead again. */
-  readonly primaries: readonly InstanceState[];
+  /** The former primaries that the rollout has started. Their replicas may start only once they lead again. */
+  readonly awaitedPrimaries: readonly InstanceState[];
 };
 
 /** Lists the present problems. Unfinished first-boot steps count, so that they are not taken for new problems later. */
@@ -88,7 +88,7 @@ export const baselineOf = (
       (target) => target.node === node && (target.kind !== 'instance' || target.service === service),
     );
   // A restarted replica must catch up too, unless the checks never show any replica of its group as current.
-  const isProvable = ({ service }: InstanceState): boolean =>
+  const hasSeenCurrentReplica = ({ service }: InstanceState): boolean =>
     membersOf(cluster, service).some(
       (instance) => isUpToDate(instance) || previous?.upToDateReplicas.has(instance.id),
     );
@@ -96,17 +96,17 @@ export const baselineOf = (
     .filter(
       (instance) =>
         isUpToDate(instance) ||
-        (instance.replica !== undefined && isRepaired(instance) && isProvable(instance)),
+        (instance.replica !== undefined && isRepaired(instance) && hasSeenCurrentReplica(instance)),
     )
     .map(({ id }) => id);
   return {
     upToDateReplicas: new Set([...(previous?.upToDateReplicas ?? []), ...upToDateIds]),
-    primaries: [...cluster.instances.values()].filter(
+    awaitedPrimaries: [...cluster.instances.values()].filter(
       (instance) => isRepaired(instance) && isAwaitedLeader(cluster, instance),
     ),
     quorums: new Map(quorums),
     knownProblems: previous?.knownProblems ?? new Set(problemsOf(cluster)),
-    failedShares: previous?.failedShares ?? requestFailuresByService(cluster),
+    requestFailures: previous?.requestFailures ?? requestFailuresByService(cluster),
     healthy: new Set([...(previous?.healthy ?? []), ...healthyIds]),
   };
 };
@@ -218,7 +218,7 @@ const healthObjection = (
 
 /** A former primary that was started must lead again, unless it needs the votes of other members for that. */
 const promotionObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
-  const primary = baseline.primaries.find(
+  const primary = baseline.awaitedPrimaries.find(
     (instance) =>
       isAwaitedLeader(cluster, instance) &&
       (cluster.services.get(instance.service)?.quorum?.needed ?? 1) === 1,
@@ -239,7 +239,7 @@ const replicationObjection = (baseline: Baseline, cluster: Cluster): string | un
 };
 
 const requestsObjection = (baseline: Baseline, cluster: Cluster): string | undefined => {
-  const failures = worsenedRequestsText(cluster, baseline.failedShares);
+  const failures = worsenedRequestsText(cluster, baseline.requestFailures);
   return failures === undefined ? undefined : `waiting for requests to succeed: ${failures}`;
 };
 

@@ -102,7 +102,7 @@ export const orderSummary = (roles: readonly StepRole[]): string => {
 };
 
 /** Whether the plan stops no running unit, and so has nothing to lose. */
-export const isHarmless = (cluster: Cluster, { target, changes }: Plan): boolean =>
+export const stopsNoRunningUnit = (cluster: Cluster, { target, changes }: Plan): boolean =>
   !interruptedUnits(changes).some((unit) => isUp(unitOn(cluster, target.node, unit)));
 
 /** Returns the known or probable groups of which the plan starts a member, and whose members may start together. */
@@ -121,7 +121,7 @@ const groupsOf = (cluster: Cluster, { target, units, starts }: Plan): readonly S
  */
 export const stagesOf = (cluster: Cluster, plans: readonly Plan[]): readonly (readonly Plan[])[] => {
   const groups = new Map(
-    plans.map((plan) => [plan, isHarmless(cluster, plan) ? groupsOf(cluster, plan) : []]),
+    plans.map((plan) => [plan, stopsNoRunningUnit(cluster, plan) ? groupsOf(cluster, plan) : []]),
   );
   let stages: Plan[][] = [];
   for (const plan of plans) {
@@ -130,7 +130,7 @@ export const stagesOf = (cluster: Cluster, plans: readonly Plan[]): readonly (re
       !isOnSameNode(other) && groups.get(other)?.some((name) => groups.get(plan)?.includes(name)) === true;
     const peerStage = stages.findIndex((stage) => stage.some(isPeer));
     const plansToMove = stages.slice(peerStage + 1).flatMap((stage) => stage.filter(isOnSameNode));
-    if (peerStage < 0 || !plansToMove.every((other) => isHarmless(cluster, other))) {
+    if (peerStage < 0 || !plansToMove.every((other) => stopsNoRunningUnit(cluster, other))) {
       stages.push([plan]);
       continue;
     }

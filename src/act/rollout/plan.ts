@@ -182,7 +182,7 @@ const planBatches = (
 /**
  * Plans several targets. If `gated`, each batch waits until the previous one is healthy; otherwise all start at once.
  */
-const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
+const planSteps = (input: RolloutInput, { gated }: Pick<RolloutPlan, 'gated'>): RolloutPlan => {
   const { verb, name, cluster, rollouts = [] } = input;
   const { interrupts = false } = verbs[verb];
   const batch = Math.max(1, Math.floor(input.batch));
@@ -233,6 +233,8 @@ const planSteps = (input: RolloutInput, gated: boolean): RolloutPlan => {
   };
 };
 
+const needsTypedConfirmation = (plan: RolloutPlan): boolean => plan.confirmationText !== undefined;
+
 /**
  * Plans the steps, one for each target, in the order in which they would run now. This function also decides whether
  * the rollout is gated, which means that each batch waits until the cluster is healthy after the previous one.
@@ -243,22 +245,16 @@ export const planRollout = (input: RolloutInput): RolloutPlan => {
     return rolloutOfOne(planAction({ ...input, target }));
   const isGatedVerb = canRoll(input.verb) && !isAdHoc(input.customCommand);
   const mayStart = isGatedVerb || verbs[input.verb].needsHealth;
-  if (
-    !mayStart ||
-    input.customCommand ||
-    !input.targets.every((target) => isTargetDown(input.cluster, target))
-  ) {
-    return planSteps(input, isGatedVerb);
-  }
+  const startsOnlyDownTargets =
+    mayStart && !input.customCommand && input.targets.every((target) => isTargetDown(input.cluster, target));
+  if (!startsOnlyDownTargets) return planSteps(input, { gated: isGatedVerb });
+
   // Targets that are all down have nothing to lose, and may have to start together: etcd is ready only once it has its
   // quorum. They take turns only if that avoids a risk, such as a replica that starts before its primary.
-  const parallelPlan = planSteps(input, false);
-  if (
-    parallelPlan.confirmationText === undefined ||
-    !input.targets.every((target) => restoresQuorumAlone(input.cluster, target))
-  ) {
-    return parallelPlan;
-  }
-  const sequentialPlan = planSteps(input, true);
-  return sequentialPlan.confirmationText === undefined ? sequentialPlan : parallelPlan;
+  const parallelPlan = planSteps(input, { gated: false });
+  if (!needsTypedConfirmation(parallelPlan)) return parallelPlan;
+  const canTakeTurns = input.targets.every((target) => restoresQuorumAlone(input.cluster, target));
+  if (!canTakeTurns) return parallelPlan;
+  const sequentialPlan = planSteps(input, { gated: true });
+  return needsTypedConfirmation(sequentialPlan) ? parallelPlan : sequentialPlan;
 };

@@ -19,7 +19,7 @@ import type { ExecuteOptions, Runner } from '../run/run.ts';
 import type { RunnerOptions } from '../run/runner-options.ts';
 import { dueFixStep, fixBaseline, hasOutageEnded, isRecovering } from './fix.ts';
 import { type Baseline, baselineOf, unrepairedObjection, whyGateIsClosed } from './health-gate.ts';
-import { inRolloutOrder, isHarmless, roleOf } from './order.ts';
+import { inRolloutOrder, roleOf, stopsNoRunningUnit } from './order.ts';
 import { doneSummary, notFixedText, skippedStepsText, stoppedSummary } from './summary.ts';
 
 /** After its last step, a fix waits this long for the health checks to follow, unless it sees something recover. */
@@ -39,6 +39,7 @@ type Decision = Plan | Ending | typeof IDLE | undefined;
 /** The times from which the timeouts of one wait count, on the clock that pauses while this process is suspended. */
 type WaitTimes = { readonly startedAtMs: number; lastRecoveryAtMs: number; gateClosedAtMs?: number };
 
+const isEnding = (decision: Plan | Ending): decision is Ending => 'state' in decision;
 const isWaiting = ({ state }: RolloutStep): boolean => state === 'waiting';
 const isRunning = ({ state }: RolloutStep): boolean => state === 'running';
 const isStepOf = (step: { readonly plan: Plan }, { target }: Plan): boolean =>
@@ -52,7 +53,8 @@ const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly Roll
   const waiting = steps.filter(isWaiting);
   if (plan.verb === 'fix')
     return plan.steps.flatMap((plannedStep) => waiting.filter((step) => isStepOf(step, plannedStep.plan)));
-  if (steps.some(isRunning) || (steps.length - waiting.length) % plan.batch !== 0) return waiting;
+  const isWithinBatch = steps.some(isRunning) || (steps.length - waiting.length) % plan.batch !== 0;
+  if (isWithinBatch) return waiting;
   const withRoles = waiting.map((step) => ({ ...step, role: roleOf(cluster, step.plan) }));
   return plan.gated ? inRolloutOrder(cluster, withRoles, (step) => step.plan) : withRoles;
 };
@@ -149,7 +151,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   /** Runs one step, records what its result means for the rollout, and makes the scheduler decide again. */
   const runStep = async (step: Plan): Promise<void> => {
     const cluster = options.cluster();
-    const isHarmlessFixStep = isFix && isHarmless(cluster, step);
+    const isNonDisruptiveFix = isFix && stopsNoRunningUnit(cluster, step);
     const stepNumber = markRunning(step, cluster);
     const part = { rollout: rollout.id, step: stepNumber, of: rollout.steps.length };
     const awaitsJobEnd = step.isJob && plan.gated && !isFix ? jobWatch.signal : undefined;
@@ -162,8 +164,12 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       // Without gates, the steps on other nodes do not depend on this one.
       hasFailedNode = true;
       skipStepsOn(step.target.node);
-    } else if (!awaitsJobEnd?.aborted)
-      hasFatalFailure ||= !isHarmlessFixStep || action.outcome === 'cancelled';
+    } else {
+      // An abort ends the wait for a timer's job, which is no failure of that job.
+      const wasJobWaitAborted = awaitsJobEnd?.aborted;
+      const mayFixContinue = isNonDisruptiveFix && action.outcome !== 'cancelled';
+      if (!wasJobWaitAborted && !mayFixContinue) hasFatalFailure = true;
+    }
     interruption.abort();
     updateStep(step, { state: 'ended', action });
   };
@@ -179,14 +185,14 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   ): string | undefined => {
     if (!plan.gated || lastEndMs === undefined) return undefined;
     // A step of a fix that stops nothing does not wait for votes, because it may be the one that brings them back.
-    const isHarmlessFixStep = isFix && duePlans.every((step) => isHarmless(cluster, step));
-    const requiredState: Baseline = isHarmlessFixStep
-      ? { ...baseline, quorums: new Map(), healthy: new Set(), primaries: [] }
+    const isNonDisruptiveFix = isFix && duePlans.every((step) => stopsNoRunningUnit(cluster, step));
+    const requiredState: Baseline = isNonDisruptiveFix
+      ? { ...baseline, quorums: new Map(), healthy: new Set(), awaitedPrimaries: [] }
       : baseline;
     const nextNodes = duePlans.map(({ target }) => target.node);
     return (
       whyGateIsClosed(requiredState, cluster, sinceMs, touchedNodes(), nextNodes) ??
-      (isHarmlessFixStep ? undefined : unrepairedObjection(cluster, succeededTargets, duePlans))
+      (isNonDisruptiveFix ? undefined : unrepairedObjection(cluster, succeededTargets, duePlans))
     );
   };
 
@@ -236,6 +242,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const isPaused = mustPause(rollout);
     const mustStop = rollout.pendingRequest === 'abort' || hasFatalFailure;
     const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout);
+    // A step that joins running ones needs no gate, and a stop or a pause waits until they have ended.
     if (rollout.steps.some(isRunning)) return duePlans[0] ?? IDLE;
     if (mustStop) return earlyEnding();
     if (isPaused) {
@@ -283,11 +290,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
         interruption = new AbortController();
         const decision = await awaitDecision();
         if (decision === 'cancelled' || interruption.signal.aborted) continue;
-        // A decision with a `state` is an `Ending`; any other is the plan of the next step.
         const hasPassedGate =
-          !rollout.steps.some(isRunning) && !('state' in decision && decision.state === 'stopped');
+          !rollout.steps.some(isRunning) && !(isEnding(decision) && decision.state === 'stopped');
         if (hasPassedGate) succeededTargets = [];
-        if ('state' in decision) return close(decision);
+        if (isEnding(decision)) return close(decision);
         void runStep(decision);
       }
     },

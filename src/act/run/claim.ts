@@ -52,7 +52,7 @@ export const claimAction = async (
   /** Removes the note of an action that will not be sent. */
   const withdrawNote = () => lease?.end(false);
   // 'busy' also stands for "not written yet": in both cases the record is written without the lock below.
-  let auditResult: AuditResult | 'done-already' | 'busy' = 'busy';
+  let auditResult: AuditResult | 'condition-not-met' | 'busy' = 'busy';
   // An action that interrupts nothing cannot conflict with another one. An ad hoc command has no units to announce.
   if (otherConsoles !== undefined && verbs[plan.verb].interrupts && !isAdHoc(plan.customCommand)) {
     lease = await otherConsoles.take(
@@ -67,13 +67,13 @@ export const claimAction = async (
       if (objections.length === 0) lease = await otherConsoles.take(intent.id, plan, mayRun);
     }
     if (lease === undefined) return { ok: false, objections };
-    auditResult = await audit.writeOnce(intent, async () => {
+    auditResult = await audit.writeIf(intent, async () => {
       await otherConsoles.readAudit();
       return mayRun();
     });
   }
-  // `writeOnce` reports this if `mayRun` has found an objection while the audit log was locked.
-  if (auditResult === 'done-already') {
+  // `writeIf` reports this if `mayRun` has found an objection while the audit log was locked.
+  if (auditResult === 'condition-not-met') {
     await withdrawNote();
     return { ok: false, objections };
   }

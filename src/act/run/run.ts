@@ -120,18 +120,19 @@ export const createRunner = (options: RunnerOptions) => {
   const replan = (plan: Plan, request: ExecuteOptions, id = '', cluster = options.cluster()) => {
     const policyRefusals = policyObjections(options, request.reason);
     if (policyRefusals.length > 0) return { objections: policyRefusals, waitsFor: [] };
+    const includesNodeNotes = !request.hasTypedName;
     const current = planAction({
       ...pick(plan, 'verb', 'target', 'customCommand'),
       cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
-      running: [...earlierThan(id), ...(options.otherConsoles?.open(!request.hasTypedName) ?? [])],
+      running: [...earlierThan(id), ...(options.otherConsoles?.open(includesNodeNotes) ?? [])],
     });
     const objections = [...current.refusals, ...objectionsSinceConfirmation(plan, current, clock.now())];
     return { objections, waitsFor: current.precedingActions ?? [] };
   };
 
   /** Like `replan`, but stale responses refuse nothing, because the cluster is polled again before the command. */
-  const replanEarly = (plan: Plan, request: ExecuteOptions, id?: string) => {
+  const replanToleratingStaleData = (plan: Plan, request: ExecuteOptions, id?: string) => {
     const result = replan(plan, request, id);
     const hasStaleResults = [...options.cluster().instances.values()].some(({ stale }) => stale);
     return hasStaleResults ? { ...result, objections: policyObjections(options, request.reason) } : result;
@@ -141,11 +142,11 @@ export const createRunner = (options: RunnerOptions) => {
   const awaitTurn = async (execution: Execution): Promise<readonly string[]> => {
     const { request, abort } = execution;
     const { id, plan } = execution.action;
-    let check = replanEarly(plan, request);
+    let check = replanToleratingStaleData(plan, request);
     if (check.objections.length > 0) {
       // The objection may stem from another console's action, which can have ended or be announced by now.
       if (policyObjections(options, request.reason).length === 0) await options.otherConsoles?.refresh();
-      check = replanEarly(plan, request);
+      check = replanToleratingStaleData(plan, request);
     }
     if (check.objections.length === 0) activeExecutions.set(id, execution);
     // When several actions have waited for the same one, each lets the others finish sending instead of being refused.
@@ -165,7 +166,7 @@ export const createRunner = (options: RunnerOptions) => {
           execution.wake = resolve;
         });
       }
-      check = replanEarly(plan, request, id);
+      check = replanToleratingStaleData(plan, request, id);
     }
     // The phase changes before anything is awaited, so that the next waiting action finds the node busy.
     if (check.objections.length === 0 && !abort.signal.aborted)
@@ -335,7 +336,7 @@ export const createRunner = (options: RunnerOptions) => {
   return {
     /** Returns the reasons why the plan would be refused now; empty if it would run. */
     objections: (plan: Plan, request: ExecuteOptions): readonly string[] =>
-      replanEarly(plan, request).objections,
+      replanToleratingStaleData(plan, request).objections,
     /** Runs the plan, and resolves with the ended action. Never rejects. */
     execute: (plan: Plan, request: ExecuteOptions = {}): Promise<Action> => {
       const completion = execute(plan, request).finally(() => pendingRuns.delete(completion));

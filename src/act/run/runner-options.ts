@@ -15,7 +15,7 @@ export type RunnerOptions = {
   readonly topology: Topology;
   readonly inventory: Inventory;
   readonly connections: { readonly connection: (node: NodeName) => SshConnection | undefined };
-  readonly audit: Pick<Audit, 'write' | 'writeOnce'>;
+  readonly audit: Pick<Audit, 'write' | 'writeIf'>;
   /** The actions of other consoles. If absent, only this console's actions are considered. */
   readonly otherConsoles?: OtherConsoles;
   /** Reads the start conditions, settings and files of the plan's units from the node into the facts. Never rejects. */

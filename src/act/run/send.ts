@@ -24,12 +24,10 @@ import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
  */
 type SentCommand = { readonly lost?: LostResult; readonly lastLine?: string };
 
-/**
- * Errors of systemctl after which the command may still take effect: systemd has signalled some of the processes, or
- * has lost systemctl (daemon-reexec) and continues with the job.
- */
-const MAY_HAVE_WORKED =
-  /^(?:Failed to kill unit \S+ (?!Access denied|Interactive|Unit )|Failed to wait for response)/mu;
+/** A kill has failed, but not for lack of rights or of the unit, so some processes may have got the signal. */
+const PARTIAL_KILL = /^Failed to kill unit \S+ (?!Access denied|Interactive|Unit )/mu;
+/** systemd has lost its connection to systemctl, as in a daemon-reexec, and continues with the job. */
+const LOST_RESPONSE = /^Failed to wait for response/mu;
 
 const verbOf = (command: readonly string[]): string => command[command.indexOf('systemctl') + 1] ?? '';
 
@@ -114,7 +112,8 @@ const systemctlErrorResult = (
   const rights = options.cluster().facts.rights.get(node);
   const systemctlPath = rights?.by === 'sudo' ? rights.systemctl : undefined;
   const message = failureSummary(plan, command, exitCode, stderr, systemctlPath);
-  return MAY_HAVE_WORKED.test(stderr)
+  const mayHaveWorked = PARTIAL_KILL.test(stderr) || LOST_RESPONSE.test(stderr);
+  return mayHaveWorked
     ? { lost: { why: message, timedOut: false, exitCode } }
     : { outcome: 'failed', message, exitCode };
 };

@@ -1,7 +1,10 @@
 /**
  * Decides when an operator who is not looking at the screen gets an alert. `nextAlert` is called after each evaluation
  * of the cluster. It alerts when the grade (healthy, degraded or down) has changed or a new cause has appeared, once
- * the fault has lasted long enough. Pure.
+ * the fault has lasted long enough. Pure. The rules apply in this order:
+ * 1. `nextAlert` handles a cluster whose only faults are in maintenance.
+ * 2. `alertFor` waits until the grade is certain, and a fault of that grade is due: it has lasted for `alertDelayMs`.
+ * 3. `alertForGrade` reports a changed grade, or else `alertForNewCause` a further cause. Both suppress repeats.
  */
 
 import { detectorOf } from '../../diagnose/detectors/list.ts';
@@ -28,12 +31,12 @@ export type AlertState = {
   /** When each cause was reported: all since the cluster was last healthy, and in the minute before that. */
   readonly reportedAtMs: ReadonlyMap<string, number>;
   /** By subject: how long it has been faulty, and when last. Cause ids do not work: restarts change them. */
-  readonly faults?: ReadonlyMap<string, { readonly forMs: number; readonly lastMs: number }>;
+  readonly faults?: ReadonlyMap<string, { readonly durationMs: number; readonly lastSeenMs: number }>;
   /** By node: when it was last seen shutting down cleanly, or still unreachable after that. */
   readonly reboots?: ReadonlyMap<string, number>;
   readonly evaluatedAtMs?: number;
   /** When the cluster was last seen to be down. */
-  readonly downMs?: number;
+  readonly lastDownAtMs?: number;
   /** The cluster has recovered, and no alert has said so yet. */
   readonly hasUnreportedRecovery?: true;
 };
@@ -78,23 +81,29 @@ const trackFaultsAndReboots = (
   { atMs, nodes, facts }: Cluster,
   keys: string[],
 ): AlertState => {
-  const faults = new Map([...(state.faults ?? [])].filter(([, { lastMs }]) => atMs - lastMs < REPEAT_MS));
+  const faults = new Map(
+    [...(state.faults ?? [])].filter(([, { lastSeenMs }]) => atMs - lastSeenMs < REPEAT_MS),
+  );
   for (const key of keys) {
-    const { forMs = 0, lastMs = atMs } = state.faults?.get(key) ?? {};
+    const { durationMs = 0, lastSeenMs = atMs } = state.faults?.get(key) ?? {};
     // Time counts only if the fault was also present at the previous evaluation.
-    const elapsedMs = lastMs === state.evaluatedAtMs ? Math.max(0, atMs - lastMs) : 0;
-    faults.set(key, { forMs: forMs + elapsedMs, lastMs: atMs });
+    const elapsedMs = lastSeenMs === state.evaluatedAtMs ? Math.max(0, atMs - lastSeenMs) : 0;
+    faults.set(key, { durationMs: durationMs + elapsedMs, lastSeenMs: atMs });
   }
-  const reboots = new Map([...(state.reboots ?? [])].filter(([, lastMs]) => atMs - lastMs < REPEAT_MS));
+  const reboots = new Map(
+    [...(state.reboots ?? [])].filter(([, lastSeenMs]) => atMs - lastSeenMs < REPEAT_MS),
+  );
   for (const { name, connection, power, reachable, sinceMs } of nodes.values()) {
+    // A node that stays away for this long no longer counts as rebooting.
     if (!reachable && atMs - sinceMs >= REBOOT_GRACE.degradedMs) continue;
     // A clean shutdown closes the ssh connection. After a loss of power or network, the connection only times out.
     const isJustDisconnected =
       connection.state !== 'none' && atMs - (connection.disconnectedAtMs ?? 0) < DEFAULT_DELAY_MS;
     const hasClosed =
       isJustDisconnected && /closed|refused|no-systemd/u.test(sshFailureOf(connection)?.kind ?? '');
-    const isStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});
-    if (hasClosed || isStopping || (!reachable && reboots.has(name))) reboots.set(name, atMs);
+    // `power` is set while a node boots or shuts down.
+    const isBootingOrStopping = power !== undefined || isSystemStopping(facts.units.get(name) ?? {});
+    if (hasClosed || isBootingOrStopping || (!reachable && reboots.has(name))) reboots.set(name, atMs);
   }
   return { ...state, faults, reboots, evaluatedAtMs: atMs };
 };
@@ -121,8 +130,9 @@ const alertDelayMs = (cause: Fault, cluster: Cluster, { reboots }: AlertState): 
   const detectorDelayMs = cause && !isOnRebootingNodes ? detectorOf(cause).notifyAfterMs : undefined;
   const deliberateStops = cluster.causes.filter((finding) => detectorOf(finding).isDeliberate);
   const grace = plannedWorkGrace(cluster, deliberateStops, reboots);
-  if (grace === undefined || recurrence || detectorDelayMs !== undefined)
-    return isOutage ? 0 : (detectorDelayMs ?? DEFAULT_DELAY_MS);
+  // Planned work does not excuse a recurring fault, nor one whose detector sets a delay of its own.
+  const isExcused = grace !== undefined && !recurrence && detectorDelayMs === undefined;
+  if (!isExcused) return isOutage ? 0 : (detectorDelayMs ?? DEFAULT_DELAY_MS);
   if (!isOutage) return grace.degradedMs;
   // Planned work affects one node at a time, so several unavailable nodes are a real outage.
   const unreachableNodes = [...cluster.nodes.values()].flatMap(({ name, reachable }) =>
@@ -157,7 +167,8 @@ const retainedReportTimes = (
 /** The alert for the present state, if there is one, and the state after it. */
 export const nextAlert = (state: AlertState, cluster: Cluster): AlertDecision => {
   const { headline, causes } = cluster;
-  if (headline.verdictWithoutMaintenance === undefined) return alertFor(state, cluster);
+  const hasOnlyMaintenance = headline.verdictWithoutMaintenance !== undefined;
+  if (!hasOnlyMaintenance) return alertFor(state, cluster);
   // A fault that went into maintenance is not over, so no recovery is reported. It alerts again after the maintenance.
   if (state.grade === 'healthy' || causes.some(({ id }) => id === state.topic)) return { state: NO_ALERTS };
   if (headline.verdictWithoutMaintenance === 'unknown') return { state };
@@ -185,7 +196,7 @@ const activeFaults = ({ causes }: Cluster, grade: Grade | undefined): readonly F
 };
 
 const hasLastedLongEnough = (fault: Fault, cluster: Cluster, state: AlertState): boolean => {
-  const durationsMs = faultKeys(fault).map((key) => state.faults?.get(key)?.forMs ?? 0);
+  const durationsMs = faultKeys(fault).map((key) => state.faults?.get(key)?.durationMs ?? 0);
   return Math.max(...durationsMs) >= alertDelayMs(fault, cluster, state);
 };
 
@@ -242,13 +253,15 @@ const alertForGrade = (
 const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
   const grade = currentGrade(cluster);
   const faults = activeFaults(cluster, grade);
-  const downMs = grade === 'down' ? cluster.atMs : previous.downMs;
-  const state = trackFaultsAndReboots({ ...previous, downMs }, cluster, faults.flatMap(faultKeys));
+  const lastDownAtMs = grade === 'down' ? cluster.atMs : previous.lastDownAtMs;
+  const state = trackFaultsAndReboots({ ...previous, lastDownAtMs }, cluster, faults.flatMap(faultKeys));
   const isDue = (fault: Fault): boolean => hasLastedLongEnough(fault, cluster, state);
 
   // After an outage, services recover one by one. That is reported as "degraded" only if it lasts.
   const isRecovering =
-    grade === 'degraded' && state.grade === 'down' && cluster.atMs - (downMs ?? 0) < RESTART_GRACE.degradedMs;
+    grade === 'degraded' &&
+    state.grade === 'down' &&
+    cluster.atMs - (lastDownAtMs ?? 0) < RESTART_GRACE.degradedMs;
   if (grade === undefined || isRecovering) return { state };
 
   if (grade !== 'healthy') {

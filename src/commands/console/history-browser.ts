@@ -97,7 +97,7 @@ export const createHistoryBrowser = (
     const slowNoticeTimer = setTimeout(() => {
       store.dispatch({ kind: 'notice', text: 'searching the recording', tone: 'info' });
     }, SLOW_SEARCH_MS);
-    const isFound = (await player.travel(destination)) === 'there';
+    const isFound = (await player.travel(destination)) === 'displayed';
     clearTimeout(slowNoticeTimer);
     // Reading the journals of many nodes is slow too, so it starts only after the moment was found.
     void journals.read();

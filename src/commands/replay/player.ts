@@ -35,10 +35,10 @@ export type PlayerOptions = {
 };
 
 /**
- * The result of a jump. `there`: the moment is displayed. After `missing` and `failed`, a notice says why. `busy`:
+ * The result of a jump. After `missing` and `failed`, a notice says why. `busy`:
  * another jump is still running.
  */
-type JumpResult = 'there' | 'missing' | 'failed' | 'busy';
+type JumpResult = 'displayed' | 'missing' | 'failed' | 'busy';
 
 /** The events after a moment are listed for this time, and up to this number. */
 const UPCOMING_WINDOW_MS = 600_000;
@@ -237,7 +237,7 @@ export const createPlayer = ({ open, store, clock, speed, returnToLive }: Player
     playFrom(recording, moment, { startsPaused: true });
     if (to === 'incident-start') showNotice(firstFailureText(moment));
     warnOfGap(moment, atMs);
-    return 'there';
+    return 'displayed';
   };
 
   /** Only one jump runs at a time, because a key that is held down would otherwise start many. */

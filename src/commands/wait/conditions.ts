@@ -1,6 +1,7 @@
 /**
  * Splits the goal of `plasmatop wait` into conditions, and reads their states from the evaluated cluster. The goal is
- * reached when all conditions are met. docs/scripts.md lists the states, which are part of the JSON output. Pure.
+ * reached when all conditions are met. docs/scripts.md lists the states, which are part of the JSON output. A
+ * goal's `only` limits it to one service or step. Pure.
  */
 
 import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
@@ -92,12 +93,12 @@ const bootConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly C
   const isAwaited = ({ unit }: BootEntry): boolean =>
     only ? unit === only.unit : unit === readyUnit || !unit.endsWith('.target');
   // A step may be absent on some nodes. If it is absent on all, it can never run.
-  const isMet = boots.some(({ entries }) => entries.some(isAwaited));
+  const existsOnSomeNode = boots.some(({ entries }) => entries.some(isAwaited));
   const absentCondition = {
     type: 'unit',
-    state: isMet ? 'absent' : 'failed',
+    state: existsOnSomeNode ? 'absent' : 'failed',
     message: 'no such unit',
-    isMet,
+    isMet: existsOnSomeNode,
   } as const;
   return boots.flatMap((boot) => {
     const systemd = systemdCondition(cluster, boot);

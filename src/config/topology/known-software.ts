@@ -124,7 +124,7 @@ export type KnownSoftware = KnownFile & {
   /** The software's file does not say how to check its ports. */
   readonly hasNoChecks?: true;
   /** Only an operator's file describes the software. Anything that it omits is discovered as for unknown software. */
-  readonly isNew?: true;
+  readonly isOperatorDefined?: true;
   /** The shipped file was never run against the program. An operator vouches for a file of their own. */
   readonly isUntested?: true;
 };
@@ -189,7 +189,7 @@ export const shippedSoftware = (): readonly KnownSoftware[] => {
 };
 
 let customSoftware: readonly KnownSoftware[] = [];
-/** For software that `isNew`: its file merged over each shipped description, in case the unit runs that program. */
+/** For operator-defined software: its file merged over each shipped description, in case the unit runs that program. */
 const mergedVariants = new WeakMap<KnownSoftware, ReadonlyMap<KnownSoftware, KnownSoftware>>();
 
 /** Builds the description from an operator's file, merged over the shipped description with the same unit, if any. */
@@ -200,7 +200,7 @@ const customDescription = (file: KnownFile): KnownSoftware => {
   const needsPortProbing = standalone.checks.length === 0 && file.checks?.length !== 0;
   const software: KnownSoftware = {
     ...standalone,
-    isNew: true,
+    isOperatorDefined: true,
     ...(needsPortProbing && { hasNoChecks: true }),
   };
   const mergeOver = (description: KnownSoftware) =>
@@ -262,6 +262,6 @@ export const knownSoftware = (unit: string, program = ''): KnownSoftware | undef
     customSoftware.length === 0 ? shippedSoftware() : [...customSoftware, ...shippedSoftware()];
   const hasProgram = ({ programs }: KnownSoftware) => programs?.includes(program);
   const match = descriptions.find(({ units }) => units.includes(name)) ?? descriptions.find(hasProgram);
-  const base = match?.isNew && shippedSoftware().find(hasProgram);
+  const base = match?.isOperatorDefined && shippedSoftware().find(hasProgram);
   return base ? mergedVariants.get(match)?.get(base) : match;
 };

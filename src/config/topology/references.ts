@@ -86,10 +86,22 @@ const checkNames = (topology: Topology, report: Report): void => {
   checkUniqueKey('level', levels, 'number', ['levels'], report);
   checkUniqueKey('capability', capabilities, 'id', ['capabilities'], report);
   checkUniqueKey('boot target', bootTargets, 'unit', ['bootTargets'], report);
-  const units = unitsIn(topology);
-  const names = units.map(({ unit }) => unit.name);
-  checkUnique('name', names, (index) => [...(units[index]?.at ?? []), 'name'], report);
+  const owners = ownersIn(topology);
+  const names = owners.map(({ owner }) => owner.name);
+  checkUnique('name', names, (index) => [...(owners[index]?.at ?? []), 'name'], report);
   checkOwners(topology, report);
+};
+
+/** The name or pattern of a unit, and the service or step that lists it. */
+type UnitClaim = { readonly name: UnitName; readonly owner: UnitOwner };
+
+const areInConflict = (one: UnitClaim, other: UnitClaim): boolean => {
+  const isSharedByTwoServices =
+    one.name === other.name && one.owner !== other.owner && !isStep(one.owner) && !isStep(other.owner);
+  return (
+    !isSharedByTwoServices &&
+    (matchesUnitPattern(one.name, other.name) || matchesUnitPattern(other.name, one.name))
+  );
 };
 
 /**
@@ -97,26 +109,21 @@ const checkNames = (topology: Topology, report: Report): void => {
  * several services that run on different nodes. A service may list it only once.
  */
 const checkOwners = (topology: Topology, report: Report): void => {
-  const claims: { readonly name: UnitName; readonly owner: Unit }[] = [];
-  for (const { unit, at } of unitsIn(topology)) {
-    const isShared = (claimedName: UnitName, other: UnitName, owner: Unit): boolean =>
-      claimedName === other && owner !== unit && !isStep(owner) && !isStep(unit);
-    for (const name of unitNames(unit)) {
+  const claims: UnitClaim[] = [];
+  for (const { owner, at } of ownersIn(topology)) {
+    for (const name of unitNames(owner)) {
       if (isUserUnit(name) && isUnitGlob(name))
         report(
           [...at, 'unit'],
           `${systemdName(name)} is a pattern`,
           'name each unit: only those of the node itself are found by a pattern',
         );
-      const other = claims.find(
-        (claim) =>
-          !isShared(claim.name, name, claim.owner) &&
-          (matchesUnitPattern(claim.name, name) || matchesUnitPattern(name, claim.name)),
-      )?.name;
+      const claim = { name, owner };
+      const other = claims.find((earlier) => areInConflict(earlier, claim))?.name;
       const problem = other === name ? 'is listed twice' : `fits ${other}, too`;
       if (other !== undefined)
         report([...at, 'unit'], `unit ${name} ${problem}`, 'remove or rename one of them');
-      claims.push({ name, owner: unit });
+      claims.push(claim);
     }
   }
 };
@@ -240,18 +247,18 @@ const missingKeyOf = ({ role, equals, oneOf, service }: BodyField): string | und
   return service === undefined ? 'service' : undefined;
 };
 
-type Unit = Service | Step;
+type UnitOwner = Service | Step;
 
 const RELATIONS = ['after', 'requires', 'wants', 'before'] as const;
 
-const unitsIn = (topology: Topology): { readonly unit: Unit; readonly at: Path }[] => [
-  ...topology.services.map((unit, index) => ({ unit, at: ['services', index] })),
-  ...topology.firstBoot.steps.map((unit, index) => ({ unit, at: ['firstBoot', 'steps', index] })),
+const ownersIn = (topology: Topology): { readonly owner: UnitOwner; readonly at: Path }[] => [
+  ...topology.services.map((owner, index) => ({ owner, at: ['services', index] })),
+  ...topology.firstBoot.steps.map((owner, index) => ({ owner, at: ['firstBoot', 'steps', index] })),
 ];
 
-const relatedUnits = (unit: Unit, relation: (typeof RELATIONS)[number]): readonly UnitName[] => {
-  if (relation !== 'before') return unit[relation];
-  return 'before' in unit ? unit.before : [];
+const relatedUnits = (owner: UnitOwner, relation: (typeof RELATIONS)[number]): readonly UnitName[] => {
+  if (relation !== 'before') return owner[relation];
+  return 'before' in owner ? owner.before : [];
 };
 
 const checkUnits = (topology: Topology, report: Report): void => {
@@ -269,9 +276,9 @@ const checkUnits = (topology: Topology, report: Report): void => {
     if (nearest !== undefined)
       report(path, `there is no unit ${systemdName(unit)}`, `did you mean ${nearest}?`);
   };
-  for (const { unit, at } of unitsIn(topology))
+  for (const { owner, at } of ownersIn(topology))
     for (const relation of RELATIONS)
-      for (const [index, name] of relatedUnits(unit, relation).entries())
+      for (const [index, name] of relatedUnits(owner, relation).entries())
         check(name, [...at, relation, index]);
   for (const [index, { after }] of topology.bootTargets.entries())
     if (after !== undefined) check(after, ['bootTargets', index, 'after']);
@@ -282,28 +289,30 @@ const checkUnits = (topology: Topology, report: Report): void => {
 
 /** Reports each cycle of dependencies once, at the unit where it was found. */
 const checkCycles = (topology: Topology, report: Report): void => {
-  const units = unitsIn(topology);
-  const pathOf = new Map(units.map(({ unit, at }) => [unit.unit, at]));
-  const ownerOf = (name: UnitName): UnitName =>
-    units.find(({ unit }) => hasUnit(unit, name))?.unit.unit ?? name;
+  const owners = ownersIn(topology);
+  const pathOf = new Map(owners.map(({ owner, at }) => [owner.unit, at]));
+  const mainUnitOf = (name: UnitName): UnitName =>
+    owners.find(({ owner }) => hasUnit(owner, name))?.owner.unit ?? name;
   // Requires= and Wants= can form a cycle of needs. After=, and Before= reversed, can form a cycle of waiting, which
   // systemd breaks by dropping a job.
-  const dependencyOwners = (dependant: Unit, names: readonly UnitName[]): UnitName[] =>
+  const dependencyOwners = (dependant: UnitOwner, names: readonly UnitName[]): UnitName[] =>
     // The units of one service may need each other.
-    names.filter((name) => !hasSeveralUnits(dependant) || !hasUnit(dependant, name)).map(ownerOf);
-  const buildGraph = (dependenciesOf: (unit: Unit) => readonly UnitName[]): Map<UnitName, UnitName[]> => {
+    names.filter((name) => !hasSeveralUnits(dependant) || !hasUnit(dependant, name)).map(mainUnitOf);
+  const buildGraph = (
+    dependenciesOf: (owner: UnitOwner) => readonly UnitName[],
+  ): Map<UnitName, UnitName[]> => {
     const graph = new Map<UnitName, UnitName[]>();
-    for (const { unit } of units)
-      graph.set(unit.unit, [
-        ...(graph.get(unit.unit) ?? []),
-        ...dependencyOwners(unit, dependenciesOf(unit)),
+    for (const { owner } of owners)
+      graph.set(owner.unit, [
+        ...(graph.get(owner.unit) ?? []),
+        ...dependencyOwners(owner, dependenciesOf(owner)),
       ]);
     return graph;
   };
-  const needs = buildGraph((unit) => [...unit.requires, ...unit.wants]);
-  const ordering = buildGraph((unit) => unit.after);
-  for (const { unit } of units) {
-    for (const later of relatedUnits(unit, 'before')) ordering.get(ownerOf(later))?.push(unit.unit);
+  const needs = buildGraph((owner) => [...owner.requires, ...owner.wants]);
+  const ordering = buildGraph((owner) => owner.after);
+  for (const { owner } of owners) {
+    for (const later of relatedUnits(owner, 'before')) ordering.get(mainUnitOf(later))?.push(owner.unit);
   }
   const reportedCycles = new Set<string>();
   for (const [relation, graph] of Object.entries({ needs, 'starts after': ordering })) {

@@ -59,6 +59,9 @@ const UPTIME_MS = (3 * 24 + 4) * 3_600_000;
 const REBOOT_MS = 3000;
 const FIRST_NODE_BOOTS_AT_MS = 300;
 
+/** These faults stay until `#heal` or `clearFaults` ends them. The others take effect once. */
+const LASTING_FAULT_KINDS: readonly Fault['kind'][] = ['exits', 'split', 'slow', 'slow-start', 'bad-gateway'];
+
 const FIXED_BOOT_DELAYS_MS = [0, 1000, 4000];
 
 /** How long after the first node a node boots: the second 1 s, the third 4 s, others 1 to 4 s. */
@@ -362,8 +365,7 @@ export class World {
   }
 
   #applyFault(fault: Fault): void {
-    if (['exits', 'split', 'slow', 'slow-start', 'bad-gateway'].includes(fault.kind))
-      this.#faults = [...this.#faults, fault];
+    if (LASTING_FAULT_KINDS.includes(fault.kind)) this.#faults = [...this.#faults, fault];
     switch (fault.kind) {
       case 'exits':
         if (fault.kills) this.#managerOf(fault.node)?.crash(fault.unit, fault.code, fault.line);
@@ -409,9 +411,10 @@ export class World {
         fault.node === node &&
         units.includes(fault.unit)
       ) {
-        const times = fault.heals.by === 'restart' ? fault.heals.times - 1 : 0;
-        return times > 0 ? { ...fault, heals: { by: 'restart', times } } : [];
+        const restartsLeft = fault.heals.by === 'restart' ? fault.heals.times - 1 : 0;
+        return restartsLeft > 0 ? { ...fault, heals: { by: 'restart', times: restartsLeft } } : [];
       }
+      // The other faults end only with a restart: of the faulty gateway, or of an isolated member.
       if (by !== 'restart') return fault;
       if (fault.kind === 'bad-gateway' && fault.node === node && units.includes(fault.unit)) return [];
       if (fault.kind !== 'split') return fault;

@@ -105,8 +105,11 @@ const healthyPeersChanges = (cause: Finding, cluster: Cluster): readonly (readon
     .filter(({ node, verdict }) => verdict === 'ok' && !cause.nodes.includes(node))
     .filter(({ node }) => (cluster.facts.changes.get(node)?.atMs ?? 0) >= cause.changeInterval.fromMs)
     .map(({ node }) => {
-      const bootedMs = firstStartMs(cluster, node);
-      return changesOn(cluster.facts, node).filter(({ atMs }) => bootedMs === Infinity || atMs > bootedMs);
+      // Changes before the node's first unit started belong to its setup. Infinity means that this time is unknown.
+      const setupEndMs = firstStartMs(cluster, node);
+      return changesOn(cluster.facts, node).filter(
+        ({ atMs }) => setupEndMs === Infinity || atMs > setupEndMs,
+      );
     });
 
 /** Compares the failing nodes with the healthy ones, and returns which of them have the change (see `SPREADS`). */
@@ -129,7 +132,8 @@ const spreadOf = (change: Change, cause: Finding, cluster: Cluster): (typeof SPR
 
 /** Files that changed just before an unexplained fault and belong to no unit, such as an application's settings. */
 const unownedChanges = (cause: Finding, cluster: Cluster, target: NodeWithUnits): readonly Change[] => {
-  if (!detectorOf(cause).isTransient && !cause.isUnexplained) return [];
+  const mayBeEffect = detectorOf(cause).isTransient || cause.isUnexplained;
+  if (!mayBeEffect) return [];
   const relatedServices = withDependencies(cause, cluster);
   const isUnrelated = mentionsAnyUnit(
     cluster.topology.services.flatMap(({ name, unit }) => (relatedServices.includes(name) ? [] : unit)),
@@ -137,9 +141,12 @@ const unownedChanges = (cause: Finding, cluster: Cluster, target: NodeWithUnits)
   return changesOn(cluster.facts, target.node)
     .filter((change) => {
       const ageMs = faultOnsetMs(cause) - change.atMs;
-      const isSetting = change.kind === 'file' && /^\/etc\/(?!systemd\/)/u.test(change.path);
+      const isApplicationSetting = change.kind === 'file' && /^\/etc\/(?!systemd\/)/u.test(change.path);
       return (
-        isSetting && ageMs > -CLOCK_UNCERTAINTY_MS && ageMs < IMMEDIATE_CHANGE_MS && !isUnrelated(change)
+        isApplicationSetting &&
+        ageMs > -CLOCK_UNCERTAINTY_MS &&
+        ageMs < IMMEDIATE_CHANGE_MS &&
+        !isUnrelated(change)
       );
     })
     .filter(({ atMs }) => workedBefore(cause, cluster, target, atMs))
@@ -237,17 +244,15 @@ const changesBeforeStart = (cause: Finding, cluster: Cluster, target: NodeWithUn
       ({ kind }) => kind === 'activation',
     );
   const [startMs] = unitTimesMs(cluster, target, 'inactiveExitMs');
-  const wasHealthy = cause.services.some((service) => {
+  const wasThisRunHealthy = cause.services.some((service) => {
     const { unit, healthyRunStartMs } = instanceAt(cluster, { service, node }) ?? {};
     return isUp(unit) && healthyRunStartMs !== undefined && healthyRunStartMs === unit?.activeEnterMs;
   });
-  // The unit has worked with the change, or may have.
-  if (
-    startMs === undefined ||
-    (wasHealthy && !cause.recurrence) ||
-    faultOnsetMs(cause) - startMs > IMMEDIATE_CHANGE_MS
-  )
-    return [];
+  if (startMs === undefined) return [];
+  // A healthy period clears the changes that the start has read, unless the fault comes and goes.
+  const hasWorkedWithChanges = wasThisRunHealthy && !cause.recurrence;
+  const failedLongAfterStart = faultOnsetMs(cause) - startMs > IMMEDIATE_CHANGE_MS;
+  if (hasWorkedWithChanges || failedLongAfterStart) return [];
   return relatedChanges(cause, cluster, target, Math.min(startMs, faultOnsetMs(cause)));
 };
 
@@ -286,16 +291,17 @@ const relevanceTo = (cause: Finding, cluster: Cluster): ((text: string) => numbe
   const stemsOf = (text: string): readonly string[] => text.split(/[^a-z]+/iu);
   return (text) => {
     const isNamed = (service: string): boolean => stemsOf(text).includes(stemsOf(service)[0] || service);
-    return closeServices.some(isNamed) ? 1 : -Number(unrelatedServices.some(isNamed));
+    if (closeServices.some(isNamed)) return 1;
+    return unrelatedServices.some(isNamed) ? -1 : 0;
   };
 };
 
 /** The changes, starts and reloads on all nodes. `subject` is the path, package, command or unit concerned. */
 const nodeEvents = (cluster: Cluster) =>
   [...cluster.facts.changes].flatMap(([node, { changes, starts = [] }]) => {
-    const bootedMs = firstStartMs(cluster, node);
+    const setupEndMs = firstStartMs(cluster, node);
     const isRelevant = (change: Change): boolean =>
-      change.atMs > bootedMs && !['daemon-reload', 'boot'].includes(change.kind) && !hasNoEffect(change);
+      change.atMs > setupEndMs && !['daemon-reload', 'boot'].includes(change.kind) && !hasNoEffect(change);
     return [
       ...changes.filter(isRelevant).map((change) => ({
         node,

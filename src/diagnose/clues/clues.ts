@@ -85,15 +85,18 @@ const statusTextOf = (cause: Finding, cluster: Cluster): string | undefined => {
 /** A repeating line is a clue only if it began at most this long before the fault, ms. An error may lead up to it. */
 const LEAD_MS = { ordinary: 30_000, error: 300_000 };
 
-/** Whether the line is recent enough to be about the fault. If the fault's age is unknown, only an error may be. */
+/**
+ * Whether the line is recent enough to be about the fault. `isNew` marks an error that the service does not usually
+ * log, and `isOrdinary` a line that is no error. If the fault's age is unknown, only a new error counts.
+ */
 const isAboutFault = (
   { isNew, isOrdinary, sinceMs }: NodeError,
   cause: Finding,
   { facts }: Cluster,
 ): boolean => {
   if (isAgeUnknown(cause, facts)) return isNew;
-  const earlierMs = cause.changeInterval.fromMs - sinceMs;
-  return isNew ? earlierMs < LEAD_MS.error : isOrdinary === true && earlierMs < LEAD_MS.ordinary;
+  const leadMs = cause.changeInterval.fromMs - sinceMs;
+  return isNew ? leadMs < LEAD_MS.error : isOrdinary === true && leadMs < LEAD_MS.ordinary;
 };
 
 /** Whether the finding is a cause that already quotes this error, apart from its numbers and ids. */
@@ -104,6 +107,10 @@ const isQuotedBy = ({ log, role }: Finding, { text }: NodeError): boolean =>
 const mayBeEffect = (cause: Finding): boolean =>
   detectorOf(cause).isTransient === true || cause.isUnexplained === true;
 
+/** A log is recognised by the first word of the service's name: redis.log belongs to redis-server. */
+const isLogFileOf = (service: string, fileName: string): boolean =>
+  fileName.includes('.log') && fileName.startsWith(service.split('-')[0] ?? service);
+
 /** Names a log that cannot be read, of a failing service or of its nearest dependency, while no reason is known. */
 const unreadableLogText = (finding: Finding, cluster: Cluster): string | undefined => {
   if (!finding.isUnexplained || finding.hasLoggedReason || !isFault(finding)) return undefined;
@@ -112,9 +119,7 @@ const unreadableLogText = (finding: Finding, cluster: Cluster): string | undefin
     .flatMap((name) => membersOf(cluster, name).slice(0, SAMPLE_NODES))
     .flatMap(({ service, node }) =>
       (cluster.facts.blindSpots.get(node) ?? [])
-        .filter(
-          ({ subject }) => subject.includes('.log') && subject.startsWith(service.split('-')[0] ?? service),
-        )
+        .filter(({ subject }) => isLogFileOf(service, subject))
         .map(({ subject }) => `the reason may be in ${subject} on ${node}, which plasmatop cannot read`),
     )[0];
 };
@@ -156,10 +161,12 @@ export const headlineClues = (cluster: Cluster): readonly Clue[] => {
     ...(slowness ? [{ label: 'warning', grade: CLUE_GRADES.warning, text: slowness.summary } as const] : []),
     ...(finding === undefined ? [] : cluesOf(finding, cluster)),
   ];
-  const isRecent = (error: NodeError): boolean =>
+  const isTimelyAndUnquoted = (error: NodeError): boolean =>
     finding === undefined || (isAboutFault(error, finding, cluster) && !isQuotedBy(finding, error));
+  const isOwnErrorOfRunningUnit = (error: NodeError): boolean =>
+    (!error.instance || isUp(error.instance.unit)) && !blamesPeer(error);
   const otherErrors = logErrorsOf(cluster).filter(
-    (one) => one.isNew && isRecent(one) && (!one.instance || isUp(one.instance.unit)) && !blamesPeer(one),
+    (error) => error.isNew && isTimelyAndUnquoted(error) && isOwnErrorOfRunningUnit(error),
   );
   const [text] = clues.some(({ label }) => label === 'log') ? [] : errorTexts(otherErrors, cluster);
   return text === undefined ? clues : [...clues, { label: 'log', grade: CLUE_GRADES.log, text }];
@@ -172,10 +179,12 @@ export const blamesChange = (cluster: Cluster, clues: readonly Clue[]): boolean 
   return isCauseUncertain && clues.some(({ label, grade }) => label === 'change' && grade === 'inferred');
 };
 
+const CLUES_IN_HEADER = 2;
+
 /** Says why no step is known, in agreement with the header; undefined if a definite cause was found. */
 export const noKnownStepText = (cluster: Cluster): string | undefined => {
   if (!cluster.headline.isUnexplained) return undefined;
-  return blamesChange(cluster, headlineClues(cluster).slice(0, 2))
+  return blamesChange(cluster, headlineClues(cluster).slice(0, CLUES_IN_HEADER))
     ? 'The likely cause is a recent change, which plasmatop cannot undo.'
     : 'No cause was found, so no step is known. Read the logs.';
 };

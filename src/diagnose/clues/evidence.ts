@@ -108,9 +108,10 @@ const pathFrom = (subject: Subject, { edges = [] }: Finding): readonly CausalEdg
 const edgeEvidence = (cluster: Cluster, { effect, basis, evidence }: CausalEdge): Evidence => {
   const [instance] = instancesAmong(cluster, [effect]);
   const step = subjectStep(cluster, effect);
+  const failingInstance = instance?.verdict === 'ok' ? undefined : instance;
   const state = step
     ? stepEvidence(cluster, step, subjectNode(effect) ?? '').message
-    : instance?.verdict !== 'ok' && instance && symptomText(instance);
+    : failingInstance && symptomText(failingInstance);
   return {
     subject: effect,
     message: [state, evidence].filter(Boolean).join('; ') || 'its requests wait',
@@ -118,7 +119,10 @@ const edgeEvidence = (cluster: Cluster, { effect, basis, evidence }: CausalEdge)
   };
 };
 
-/** The entries for the edges of a path, followed by the one for its cause. */
+/**
+ * The entries for the edges of a path, followed by the one for its cause. The chain ends early at a whole service,
+ * which lists its own causes, or at a subject of the cause. A node that is the cause is preceded by its observations.
+ */
 const pathEvidence = (
   cluster: Cluster,
   [edge, ...laterEdges]: readonly CausalEdge[],
@@ -145,13 +149,13 @@ const pathEvidence = (
  * that subject. Empty if the cause explains nothing else.
  */
 export const evidenceChainOf = (cluster: Cluster, cause: Finding, through?: Subject): readonly Evidence[] => {
-  const symptomFinding = cluster.findings.find(
+  const userSymptom = cluster.findings.find(
     (one) => detectorOf(one).measuresUsers && one.causedBy.some(({ id }) => id === cause.id),
   );
   const waitingSubjects =
     cause.edges?.flatMap(({ effect, basis }) => (basis === 'observed-wait' ? effect : [])) ?? [];
-  const effects = symptomFinding?.subjects.length
-    ? symptomFinding.subjects
+  const effects = userSymptom?.subjects.length
+    ? userSymptom.subjects
     : [...explainedBy(cause, cluster).map(instanceSubject), ...waitingSubjects];
   const passesSubject = (path: readonly CausalEdge[]): boolean =>
     !through || hasSubject(cause, through) || path.some(({ effect }) => isSameSubject(effect, through));
@@ -161,14 +165,17 @@ export const evidenceChainOf = (cluster: Cluster, cause: Finding, through?: Subj
     .filter(passesSubject)
     .map((path) => pathEvidence(cluster, path, cause))
     .reduce((best, one) => (one.length > best.length ? one : best), []);
-  if (symptomFinding === undefined || (through && longestChain.length === 0)) return longestChain;
+  if (userSymptom === undefined || (through && longestChain.length === 0)) return longestChain;
   const userEvidence: Evidence = {
     subject: { kind: 'cause', where: 'users' },
-    message: symptomFinding.summary.replace(/\.$/u, ''),
+    message: userSymptom.summary.replace(/\.$/u, ''),
     basis: 'dependency',
   };
   return [userEvidence, ...(longestChain.length > 0 ? longestChain : [causeEvidence(cluster, cause)])];
 };
+
+/** The entries for the users and for a cause share one kind of subject, but only a cause has a finding's id. */
+const isUserEvidence = ({ subject, cause }: Evidence): boolean => subject.kind === 'cause' && !cause;
 
 /**
  * The chain for the page of an instance. It reaches back to the users if their requests suffer through the instance.
@@ -178,8 +185,6 @@ export const evidenceChainThrough = (cluster: Cluster, instance: InstanceState):
   const cause = causeOf(cluster, instance) ?? cluster.causes.find((one) => pathFrom(subject, one).length > 0);
   if (cause === undefined) return [];
   const fullChain = evidenceChainOf(cluster, cause, subject);
-  const isMeasured = fullChain.some(
-    (entry) => entry.basis === 'observed-wait' || (entry.subject.kind === 'cause' && !entry.cause),
-  );
+  const isMeasured = fullChain.some((entry) => entry.basis === 'observed-wait' || isUserEvidence(entry));
   return isMeasured ? fullChain : pathEvidence(cluster, pathFrom(subject, cause), cause);
 };

@@ -64,6 +64,7 @@ export const hasNoEffect = (change: Change): boolean => WITHOUT_EFFECT.test(chan
 export const faultOnsetMs = ({ changeInterval, predatesConsole }: Finding): number =>
   changeInterval.toMs - (predatesConsole ? CLOCK_UNCERTAINTY_MS : 0);
 
+/** A node and its failing units. `units` is empty if the fault concerns the node as a whole. */
 export type NodeWithUnits = { readonly node: NodeName; readonly units: readonly UnitName[] };
 
 /** The nodes of the cause that have reported their changes, each with its units. */
@@ -80,7 +81,7 @@ export const nodesWithChanges = (
     }));
 };
 
-/** One of systemd's timestamps for each of the units, converted to our clock. */
+/** One of systemd's timestamps for each of the units, on our clock: when its last start began, or succeeded. */
 export const unitTimesMs = (
   cluster: Cluster,
   { node, units }: NodeWithUnits,
@@ -123,6 +124,7 @@ export const concernsUnits = (facts: ClusterFacts, node: NodeName, units: readon
   return (change: Change): boolean => {
     if (isNamed(change)) return true;
     if (change.kind === 'package') return manifest.some((unit) => unit.package?.name === change.name);
+    // An activation whose units are unknown may have changed any of them.
     if (change.kind === 'activation') return change.units === undefined;
     // A program that was moved away is often found under a longer name.
     return paths.some((path) => changeSubject(change).includes(path));
@@ -188,7 +190,13 @@ const mayActIndirectly = (
   );
 };
 
-/** Whether the change is near enough to the fault, in time and in subject, to be a suspect. */
+/**
+ * Whether the change is a suspect. The first rule that applies decides:
+ * 1. A change after the fault, or one without an effect, is none.
+ * 2. A file or package from before the unit first worked is part of its setup, unless the error names the file.
+ * 3. A change that concerns neither the error nor a failing unit must pass `mayActIndirectly`.
+ * 4. Any other change must be recent, or have been read for the first time by the last start.
+ */
 const isRelated = (change: Change, search: ChangeSearch): boolean => {
   const { cause, cluster, target, untilMs, nodeChanges, concernsFailingUnit } = search;
   const ageMs = untilMs - change.atMs;

@@ -63,13 +63,16 @@ const failedServers = (
   backendServices: readonly Service[],
   { services }: Topology,
 ): readonly UnusableServer[] => {
-  const otherwiseUnusable = unusable.length - down.length;
-  const missingCount = usual - usable - otherwiseUnusable;
-  if (backendServices.length > 0 && !backendServices.some(hasMemberRoles)) return down;
-  // Without roles in the cluster, only a server that answers may be a replica of a database elsewhere.
-  return down.filter(
-    ({ declines }, index) => index < missingCount || !(declines || services.some(hasMemberRoles)),
-  );
+  const isKnownToHaveNoRoles = backendServices.length > 0 && !backendServices.some(hasMemberRoles);
+  if (isKnownToHaveNoRoles) return down;
+  // Servers in maintenance, and those that have only just gone down, explain a part of the shortfall.
+  const excusedCount = unusable.length - down.length;
+  const missingCount = usual - usable - excusedCount;
+  // If no service in the cluster has roles, a server that declines may still be a replica of an outside database.
+  const mayBeDownByDesign = (server: UnusableServer): boolean =>
+    server.declines || services.some(hasMemberRoles);
+  // As many servers as are missing count as failed in any case.
+  return down.filter((server, index) => index < missingCount || !mayBeDownByDesign(server));
 };
 
 /** Describes what is wrong with one backend. Returns `[]`, for `flatMap`, if there is nothing to report. */
@@ -99,6 +102,7 @@ const shortageOf = (backend: Backend, balancer: Service, cluster: ClusterHealth)
     return describe('warning', lostServers, `has lost ${namesText(backend, lostServers)}`);
   if (maintenance.length > 0)
     return describe('notice', maintenance, `has ${namesText(backend, maintenance)} in maintenance`);
+  // The remaining servers may be down by design. They get a notice only if no service has roles that explain it.
   if (down.length === 0 || topology.services.some(hasMemberRoles)) return [];
   return describe('notice', down, `does not use ${namesText(backend, down)}`);
 };

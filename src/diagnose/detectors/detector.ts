@@ -9,6 +9,7 @@ import type { Cluster, ClusterHealth, InstanceState } from '../../model/cluster.
 import type { FaultSeries } from '../../model/fault-series.ts';
 import type { Finding, FindingRole, Subject } from '../../model/finding.ts';
 import { instanceSubject } from '../../model/finding.ts';
+import type { FindingKind } from '../../model/finding-kind.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { suspectInstances } from '../../model/lookup.ts';
 import { steadyReason } from '../reasons/text.ts';
@@ -85,7 +86,7 @@ export type Detection = Partial<Pick<Finding, OptionalField>> & {
   /** For a cause: the fault may affect only this host, so an outage that has no other cause is doubtful. */
   readonly mayBeLocal?: boolean;
   /** For a recurring fault: the kind of cause that each episode has. */
-  readonly episodeKind?: string;
+  readonly episodeKind?: FindingKind;
   /** The title of the entry point that the detection is about. */
   readonly entryPoint?: string;
   /** For a symptom: the instances that should serve what fails. The graph looks for its causes from there. */
@@ -139,7 +140,7 @@ type DetectorFlags = {
 /** The public description of a kind of finding, from which docs/findings.md is generated. */
 export type DetectorDescription = {
   /** Appears in `status --json` and in the labels of metrics. */
-  readonly kind: string;
+  readonly kind: FindingKind;
   readonly title: string;
   /** When the finding is reported, in one or two sentences. */
   readonly condition: string;

@@ -3,7 +3,7 @@
  * that joins a cluster, may have failed or may hang. Or units were "left behind": systemd stopped them together with a
  * unit that they require, and did not start them again when that unit came back. "Step" means such a boot step, except
  * in a detector's `steps`, which proposes repairs. A step's `by` is the unit that holds it or left it behind. An
- * instance has `left` if it was left behind, and `unmet` names the step that it lacks.
+ * instance has `stoppedWith` if it was left behind, and `missingStep` names the step that it lacks.
  */
 
 import { templateOf } from '../../logs/new-lines.ts';
@@ -56,7 +56,7 @@ const describeFailure = (failures: Group<StepOnNode>, cluster: ClusterHealth): D
     ),
   };
   const isNeeded = failures.some(
-    (one) => instanceAt(cluster, { service: service?.name ?? '', node: one.node })?.unmet === step.unit,
+    (one) => instanceAt(cluster, { service: service?.name ?? '', node: one.node })?.missingStep === step.unit,
   );
   if (service !== undefined && isNeeded) {
     const consequence = `${service.title} has not ${service.quorum ? 'joined' : 'been set up'}`;
@@ -132,7 +132,9 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
   const unitOf = (service = ''): UnitName => serviceByName(cluster.topology, service)?.unit ?? '';
   const directlyStopped = [
     ...steps.flatMap(({ state, unit, by }) => (state === 'not-started' ? { unit, after: by } : [])),
-    ...instances.flatMap(({ service, left }) => (left ? { unit: unitOf(service), after: left.after } : [])),
+    ...instances.flatMap(({ service, stoppedWith }) =>
+      stoppedWith ? { unit: unitOf(service), after: stoppedWith.after } : [],
+    ),
   ];
   // Add the steps and instances that wait for those units, directly or indirectly.
   const units = transitiveClosure(
@@ -150,7 +152,9 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
     /** The required units that were restarted without their dependents. */
     after: directlyStopped.flatMap(({ after }) => after ?? []),
     /** Only steps were left behind, and no instance needs them. */
-    isHarmless: instances.every(({ left, unmet = '' }) => left === undefined && !units.includes(unmet)),
+    isHarmless: instances.every(
+      ({ stoppedWith, missingStep = '' }) => stoppedWith === undefined && !units.includes(missingStep),
+    ),
   };
 };
 
@@ -165,7 +169,7 @@ export const stoppedWithDependency: Detector = {
   aftermath: 'stopped with another service, and not started again',
   detect: (cluster) => {
     const nodesWithStoppedInstances = new Set(
-      suspectInstances(cluster).flatMap(({ left, node }) => (left ? node : [])),
+      suspectInstances(cluster).flatMap(({ stoppedWith, node }) => (stoppedWith ? node : [])),
     );
     const stoppedPerNode = [...cluster.nodes.values()]
       .filter(

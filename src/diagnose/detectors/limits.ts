@@ -47,12 +47,14 @@ const slowdownOf = (
   changeInterval: { fromMs: sinceMs - ONSET_UNCERTAINTY_MS, toMs: sinceMs },
 });
 
+/** A limit's `owner` is the unit, slice or container that has the limit, holds the lock or is suspended. */
 const ownerText = ({ owner }: UnitLimit): string =>
   owner?.replace(/^docker-(\w{12})\w*\.scope$/u, 'container $1') ?? 'another process';
 
 const ownerSuffix = (limit: UnitLimit): string =>
   limit.owner === limit.unit ? '' : ` of ${ownerText(limit)}`;
 
+/** For a lock or a suspended process, `value` is a process id. */
 const pidText = ({ value }: UnitLimit): string => (value === undefined ? '' : ` (process ${value})`);
 
 type LimitDescription = DetectorDescription & {
@@ -126,6 +128,7 @@ const limitDetector = (
 ): Detector => ({
   ...description,
   ...SLOWDOWN_FLAGS,
+  // A refused task can make a service fail. The other limits only slow it down.
   ...(limitKind !== 'tasks' && { onlyDelays: true }),
   detect: (cluster) => {
     const limits = unitLimits(cluster).filter(({ kind }) => kind === limitKind);
@@ -212,8 +215,18 @@ const slowPaths = (cluster: ClusterHealth): readonly Detection[] => {
   return groupsOf(flows, (flow) => (flow.peer ? 'within the cluster' : peerText(flow))).map(describePath);
 };
 
-const CONNECTION_LIMIT =
-  /too many (?:\w+ )?(?:connections|clients|open files)|max[\w ]{0,16}(?:conn|clients)|connection (?:slots|limit)|connections are not enough/iu;
+/** Matches the log messages of servers that have run out of connections. */
+const CONNECTION_LIMIT = new RegExp(
+  [
+    /too many (?:\w+ )?(?:connections|clients|open files)/u,
+    /max[\w ]{0,16}(?:conn|clients)/u,
+    /connection (?:slots|limit)/u,
+    /connections are not enough/u,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'iu',
+);
 
 /** The server fails its checks, or keeps its clients waiting. */
 const isStruggling = (server: InstanceState, cluster: ClusterHealth): boolean =>
@@ -231,19 +244,19 @@ type MainClient = NonNullable<NodeWaits['mainClients']>[number] & { readonly ins
 /**
  * The unit behind a main client's connections; undefined if they belong to several, or to a host that is not watched.
  */
-const poolOf = ({ instance, host, port, count }: MainClient, cluster: ClusterHealth) => {
+const clientUnitOf = ({ instance, host, port, count }: MainClient, cluster: ClusterHealth) => {
   const node = nodeAtAddress(cluster, host, instance.node) ?? '';
   const { pools = [], waits = [] } = cluster.facts.waits.get(node) ?? {};
   const isToServer = (flow: Flow): boolean =>
     flow.port === port && nodeAtAddress(cluster, flow.host, node) === instance.node;
   const pool = pools.find((one) => isToServer(one) && one.count > count / 2);
   const waitingCount = waits.find((one) => isToServer(one) && one.unit === pool?.unit)?.count ?? 0;
-  return pool && { ...pool, node, isWaiting: waitingCount > pool.count / 3 };
+  return pool && { ...pool, node, awaitsAnswers: waitingCount > pool.count / 3 };
 };
 
 /** Names a main client. A proxy that has a main client itself only passes that one's connections on. */
 const clientText = (client: MainClient, cluster: ClusterHealth, { followsProxy = true } = {}): string => {
-  const pool = poolOf(client, cluster);
+  const pool = clientUnitOf(client, cluster);
   if (pool === undefined) return 'one host outside the cluster';
   const name = `${unitLabel(pool.unit)} on ${pool.node}`;
   const origin =
@@ -261,8 +274,9 @@ const clientText = (client: MainClient, cluster: ClusterHealth, { followsProxy =
  */
 const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean => {
   const { instance, host } = client;
-  const pool = poolOf(client, cluster);
-  if (pool?.isWaiting) return false;
+  const pool = clientUnitOf(client, cluster);
+  // A client that waits for answers is a victim of the server.
+  if (pool?.awaitsAnswers) return false;
   // On a watched node, only a single unit can be blamed.
   if (pool === undefined && nodeAtAddress(cluster, host, instance.node)) return false;
   const reportsLimit = ({ name, text, isNew }: NodeError): boolean =>
@@ -270,9 +284,10 @@ const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean =>
     CONNECTION_LIMIT.test(text) &&
     (name === instance.service || dependencyPaths(cluster, name).has(instance.service));
   if (logErrorsOf(cluster).some(reportsLimit)) return true;
-  // A load balancer outside the cluster always has most connections.
+  // A load balancer outside the cluster always has most connections, so others must be seen in the accept queue.
   if (pool === undefined)
     return delaysOf(cluster).some((delay) => delay.instance === instance && delay.source === 'queue');
+  // A watched service may always hold this many, so it is blamed only once the node's usual numbers are known.
   const isUnwatchedUnit = instanceOfUnit(cluster, pool.node, pool.unit) === undefined;
   return isStruggling(instance, cluster) && (hasBaseline(cluster, instance) || isUnwatchedUnit);
 };
@@ -280,7 +295,7 @@ const crowdsOutOthers = (client: MainClient, cluster: ClusterHealth): boolean =>
 const describeMainClient = (client: MainClient, cluster: ClusterHealth): Detection => {
   const { instance, port, count, total, sinceMs } = client;
   const clientName = clientText(client, cluster);
-  const holdingText = `${clientName} holds ${Math.min(poolOf(client, cluster)?.count ?? count, count)} of the ${total} connections`;
+  const holdingText = `${clientName} holds ${Math.min(clientUnitOf(client, cluster)?.count ?? count, count)} of the ${total} connections`;
   return {
     ...slowdownOf([instance], `${holdingText} to port ${port}`, 'connections', sinceMs),
     summary: `${client.host === '' ? asSentence(holdingText) : holdingText} to ${serviceTitle(cluster.topology, instance.service)} on ${instance.node}.`,

@@ -1,7 +1,8 @@
 /**
  * Detects the causes that concern whole nodes: a node is unreachable, it refuses every connection while it boots or
  * shuts down, or it answers ssh but none of its health checks. All nodes with the same problem form one cause. A node's
- * `power` is set in the second case, and its `overdue` in the third.
+ * `power` is set in the second case, and its `overdue` in the third. `overridesMatrix` hides the impact that the
+ * topology predicts, where that would be a guess.
  */
 
 import { checkKindOf } from '../../model/checks/kinds.ts';
@@ -73,7 +74,7 @@ const unreachableNodes = (cluster: ClusterHealth): readonly Detection[] => {
 };
 
 /** Reports the nodes that boot or shut down. No repair is proposed: they come back, or turn out to be unreachable. */
-const bootingNodes = (cluster: ClusterHealth): readonly Detection[] => {
+const bootingOrStoppingNodes = (cluster: ClusterHealth): readonly Detection[] => {
   const nodes = [...cluster.nodes.values()].filter(({ reachable, power }) => !reachable && power);
   if (nodes.length === 0) return [];
   const isWholeCluster = nodes.length === cluster.nodes.size;
@@ -94,7 +95,10 @@ const bootingNodes = (cluster: ClusterHealth): readonly Detection[] => {
   ];
 };
 
-/** The resource that all of these nodes lack, if any. A shortage explains late answers as well as a slow link. */
+/**
+ * Returns `memory` if all nodes lack memory, and `cpu` if all those that do not are overloaded. A shortage explains
+ * late answers as well as a slow link does.
+ */
 const commonShortage = (
   nodes: readonly NodeState[],
   { facts, atMs }: ClusterHealth,
@@ -228,7 +232,7 @@ export const NODE_DETECTORS: readonly Detector[] = [
     condition: 'A node refuses all connections, including ssh.',
     isStarting: true,
     isInferred: true,
-    detect: bootingNodes,
+    detect: bootingOrStoppingNodes,
   },
   {
     kind: 'checks-timing-out',

@@ -109,7 +109,7 @@ const restartSeries = (cluster: ClusterHealth): readonly FaultSeries[] =>
         key === BOOT_SERIES_KEY ? MAX_EPISODE_GAP_MS : 0,
       );
       if (count < EPISODES_TO_RECUR || cluster.atMs - lastMs >= quietMs) return [];
-      const series = { count, firstMs, lastMs, kind: 'recurring', nodes: [node] };
+      const series = { count, firstMs, lastMs, kind: 'recurring' as const, nodes: [node] };
       if (key === BOOT_SERIES_KEY)
         return { ...series, subjects: [nodeSubject(node)], services: [], why: 'it reboots' };
       const service = serviceByUnit(cluster.topology, key);

@@ -119,6 +119,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       const { reason } = instance;
       // A timer's job that runs again counts as failed until it succeeds.
       const innerReason = reason?.kind === 'units' ? reason.first.because : reason;
+      // SIGTERM is a request to stop, so the detector `stopped` reports that exit.
       if (unit === undefined || exitedOnSignal('SIGTERM', unit)) return false;
       if (!isFailing(unit) && innerReason?.kind !== 'failed') return false;
       return wasKilled(unit) ? { variant: 'killed' } : true;
@@ -153,8 +154,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
       if (reason?.kind !== 'stopping' && !isStopped) return false;
       // `dropped`: nobody stopped the unit. It exited by itself, or was not started because a requirement failed.
       const obstacle = isInactive(unit) ? obstacleOn(facts, node, unit.unit)?.why : undefined;
-      // The instance matches in either case. An obstacle only adds fields to the detection.
-      return obstacle === undefined || { variant: 'dropped', obstacle };
+      return obstacle === undefined ? true : { variant: 'dropped', obstacle };
     },
     start: startSingleUnit,
   }),

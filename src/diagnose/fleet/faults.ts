@@ -2,6 +2,11 @@
  * Turns Prometheus's answers about a fleet (a cluster too large to poll over ssh) into faults of nodes and of services.
  * Unit states come from node_exporter, and probe results from a blackbox exporter. A fault's `FaultLocation` is one
  * named node or, if there are too many to list (`isCounted`), a number of nodes in a group such as a rack. Pure.
+ *
+ * A node is `silent` if neither its exporter nor its probes answer; its services are then down (`no-node`). Its other
+ * faults are a dead `exporter`, `lost` (no longer scraped) and `stale`; its missing units are then unknown (`no-data`).
+ * A service's faults are added in order of precedence: stale units, inactive units, missing units, and then probes
+ * that fail (`no-answer`) or have no result (`unprobed`).
  */
 
 import type { NodeName } from '../../model/inventory.ts';

@@ -82,7 +82,7 @@ export const withLostBackends = (
     lost: { backends: lost.map(({ name }) => name), sinceMs },
   };
   const check: EvaluatedCheck = {
-    status: 'answering',
+    status: 'degraded',
     mayBeSymptom: true,
     disconnectedServices: [],
     ...replacedCheck,
@@ -108,15 +108,16 @@ export const withoutWorkingBackends = (
 ): DependencyOrder => {
   const { backendNeeds, logsBackends } = order.service;
   if (backendNeeds === undefined) return order;
+  // With `logsBackends`, this service is the balancer and needs its servers. Otherwise it is a client of the balancer.
   const unaffected = backendNeeds.flatMap(({ service, backends }) => {
-    const failingMembers = (logsBackends ? members : membersOf(service)).filter(
+    const failingBalancers = (logsBackends ? members : membersOf(service)).filter(
       ({ verdict }) => verdict !== 'ok',
     );
     // A failure that names no backend, such as a stopped unit, may concern all of them.
     const lostOnlyOtherBackends = (member: Member) =>
       lostBackendsOf(member).length > 0 && !lostBackendsOf(member).some((name) => backends.includes(name));
     // A balancer that works still needs its servers, whose loss it may not have noticed yet.
-    return failingMembers.every(lostOnlyOtherBackends) && (failingMembers.length > 0 || !logsBackends)
+    return failingBalancers.every(lostOnlyOtherBackends) && (failingBalancers.length > 0 || !logsBackends)
       ? service
       : [];
   });

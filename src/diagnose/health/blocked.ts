@@ -74,7 +74,7 @@ const cannotServe = (service: ServiceState, instance: EvaluatedInstance): boolea
   isUnavailable(service) || (!instance.hasTimeToStart && isElecting(service));
 
 /** The blocker, if the dependency blocks the instance. Its instance on the same node decides, if it has one. */
-const blockerIn = (
+const localOrServiceBlocker = (
   instance: EvaluatedInstance,
   dependency: ServiceName,
   verdicts: VerdictsSoFar,
@@ -85,12 +85,13 @@ const blockerIn = (
   const { quorum } = service;
   if (quorum?.status === 'lost') return { service: dependency };
   const localInstance = verdicts.onSameNode(dependency);
-  if (localInstance !== undefined && isUnrelatedTimeout(localInstance, instance)) return undefined;
-  if (localInstance !== undefined && blocks(localInstance, instance)) {
-    return { service: dependency, node: instance.node };
+  if (localInstance !== undefined) {
+    if (isUnrelatedTimeout(localInstance, instance)) return undefined;
+    if (blocks(localInstance, instance)) return { service: dependency, node: instance.node };
+    // The local member is not at fault, but cannot serve until its group has formed.
+    const lacksQuorum = quorum?.status === 'forming' && !instance.hasTimeToStart;
+    if (!lacksQuorum) return undefined;
   }
-  if (localInstance !== undefined && (quorum?.status !== 'forming' || instance.hasTimeToStart))
-    return undefined;
   return cannotServe(service, instance) ? { service: dependency } : undefined;
 };
 
@@ -121,11 +122,13 @@ const suspectedDependencies = (
   if (unit === undefined) return dependencies;
   // A missing dependency does not make systemd stop or kill a unit, so somebody else did.
   if (wasKilled(unit) || (verdict === 'down' && isIdle(unit))) return [];
-  return isStopping(unit) || (isFailing(unit) && !hasFailedToStart(unit)) ? needs : dependencies;
+  // A guess may explain a failed start or failing checks, but is too weak to explain why a running unit ended.
+  const endsAfterRunning = isStopping(unit) || (isFailing(unit) && !hasFailedToStart(unit));
+  return endsAfterRunning ? needs : dependencies;
 };
 
-/** Like `blockerIn` for a dependency that must run on the same node, where a degraded instance can block, too. */
-const localBlocker = (
+/** The blocker for a dependency that must run on the same node, where a degraded instance can block, too. */
+const sameNodeBlocker = (
   instance: EvaluatedInstance,
   name: ServiceName,
   verdicts: VerdictsSoFar,
@@ -136,7 +139,7 @@ const localBlocker = (
     localInstance.mayBeSymptom && localInstance.checks.every(({ verdict }) => verdict !== 'ok');
   const isBroken =
     localInstance.verdict === 'degraded' && (failsAllChecks || showsDirectFault(localInstance));
-  return isBroken ? { service: name, node: instance.node } : blockerIn(instance, name, verdicts);
+  return isBroken ? { service: name, node: instance.node } : localOrServiceBlocker(instance, name, verdicts);
 };
 
 /** The blocker for a unit in Requires=. Some of these count only where they run on the instance's node. */
@@ -148,7 +151,7 @@ const requiredBlocker = (
 ): Blocker | undefined => {
   if (dependencyOrder.nodeSpecificRequires.has(name) && verdicts.onSameNode(name) === undefined)
     return undefined;
-  return blockerIn(instance, name, verdicts);
+  return localOrServiceBlocker(instance, name, verdicts);
 };
 
 /** The blocker for a dependency that may run on any node. */
@@ -185,7 +188,7 @@ const disconnectedBlocker = (
   name: ServiceName,
   verdicts: VerdictsSoFar,
 ): Blocker | undefined => {
-  const blocker = blockerIn(instance, name, verdicts);
+  const blocker = localOrServiceBlocker(instance, name, verdicts);
   if (blocker !== undefined) return blocker;
   const service = verdicts.service(name);
   return service !== undefined && cannotServe(service, instance) ? { service: name } : undefined;
@@ -221,7 +224,7 @@ export const blockerOf = (
     firstBlocker(dependencyOrder.requires, (name) =>
       requiredBlocker(instance, name, dependencyOrder, verdicts),
     ) ??
-    firstBlocker(suspectedOnSameNode, (name) => localBlocker(instance, name, verdicts)) ??
+    firstBlocker(suspectedOnSameNode, (name) => sameNodeBlocker(instance, name, verdicts)) ??
     firstBlocker(suspected, (name) => neededBlocker(instance, name, verdicts)) ??
     firstBlocker(dependencyOrder.optionalNeeds, (name) => optionalBlocker(instance, name, verdicts)) ??
     firstBlocker(instance.disconnectedServices, (name) => disconnectedBlocker(instance, name, verdicts))

@@ -27,12 +27,12 @@ import { scheduleOf } from '../../model/topology/check-schedule.ts';
 
 /**
  * - `passing`: the answer is as expected.
- * - `answering`: the answer is wrong or too slow.
+ * - `degraded`: the answer is wrong or too slow.
  * - `silent`: there was no answer `fall` times in a row.
  * - `pending`: the check fails, but not often enough to decide.
  * - `unseen`, `stale`: the check was never polled, or not for too long.
  */
-export type CheckStatus = 'passing' | 'answering' | 'silent' | 'pending' | 'unseen' | 'stale';
+export type CheckStatus = 'passing' | 'degraded' | 'silent' | 'pending' | 'unseen' | 'stale';
 
 export type EvaluatedCheck = Omit<ResponseVerdict, 'reason'> & {
   readonly status: CheckStatus;
@@ -127,17 +127,17 @@ const evaluatePassing = (
   const { reason, disconnectedServices, raft, clusterSize } = interpretResponse(facts.target.spec, result);
   const fromResponse = { disconnectedServices, raft, clusterSize, readAtMs: result.atMs };
   if (reason?.kind === 'response') {
-    return { ...fromResponse, status: 'answering', verdict: 'degraded', reason, mayBeSymptom: true };
+    return { ...fromResponse, status: 'degraded', verdict: 'degraded', reason, mayBeSymptom: true };
   }
   const slowMs = slowLatencyMs(facts, schedule.fall);
   if (slowMs !== undefined) {
     const slow = { kind: 'slow', ms: displayedLatencyMs(slowMs) } as const;
-    return { ...fromResponse, status: 'answering', verdict: 'degraded', reason: slow, mayBeSymptom: false };
+    return { ...fromResponse, status: 'degraded', verdict: 'degraded', reason: slow, mayBeSymptom: false };
   }
   return { ...fromResponse, status: 'passing', verdict: 'ok', reason, mayBeSymptom: false };
 };
 
-const isLastRefusal = ({ target, lastResponse }: CheckFacts): boolean =>
+const wasLastResponseRefusal = ({ target, lastResponse }: CheckFacts): boolean =>
   lastResponse !== undefined && isRefusal(interpretResponse(target.spec, lastResponse).reason);
 
 /** Evaluates a check whose last poll has failed. Its history decides whether the failure counts yet. */
@@ -157,9 +157,9 @@ const evaluateFailed = (facts: CheckFacts, last: ProbeResult, schedule: CheckSch
         : lastGood;
     }
     case 'wrong': {
-      const degraded = { status: 'answering', verdict: 'degraded', mayBeSymptom } as const;
+      const degraded = { status: 'degraded', verdict: 'degraded', mayBeSymptom } as const;
       if (hasResponse) return { ...fromResponse, ...degraded, readAtMs: last.atMs, reason };
-      const after = isLastRefusal(facts) ? 'refusal' : 'wrong-answer';
+      const after = wasLastResponseRefusal(facts) ? 'refusal' : 'wrong-answer';
       return { ...NO_EVIDENCE, ...degraded, reason: { ...unconfirmedFailure, after } };
     }
     case 'silent':
@@ -211,12 +211,13 @@ const userFacingFailureOf = (
 ): CheckState['clientFailure'] => {
   if (isFrontPage(spec))
     return isRefusal(reason) || isLostPage(reason) || reason?.kind === 'no-answer' ? 'page' : undefined;
-  const hasTable =
+  const hasBackendTable =
     isHttp(spec) && spec.samples?.servers && responseValues(last?.response)?.[spec.samples.name];
-  if (!hasTable || reason?.kind !== 'response') return undefined;
+  if (!hasBackendTable || reason?.kind !== 'response') return undefined;
   // If the backend was never seen to serve and its servers are in maintenance, it was drained on purpose.
   const { detail = '' } = reason;
-  return !lastOk && /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail) ? 'drained' : 'no-server';
+  const isOnlyInMaintenance = /MAINT|DRAIN/u.test(detail) && !/ DOWN/u.test(detail);
+  return !lastOk && isOnlyInMaintenance ? 'drained' : 'no-server';
 };
 
 /** Evaluates one check at `nowMs`, by its own schedule or else by `defaults`. `facts` is undefined if never polled. */
@@ -273,7 +274,7 @@ export const isNotServing = (instance: ServingFacts): boolean =>
 
 /**
  * True if only standbys serve, and none of them takes over automatically. Either the primary is known to be down, or no
- * standby receives data from a primary.
+ * standby receives data from a primary, which gives a standby the role `candidate`.
  */
 export const isPrimaryLost = (members: readonly ServingFacts[]): boolean => {
   const { serving = [], lost = [] } = Object.groupBy(members, (member) =>

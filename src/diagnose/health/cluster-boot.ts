@@ -2,7 +2,7 @@
  * Keeps the boot of a cluster from raising an alarm. Its nodes boot side by side, so a running service fails its checks
  * until those that it calls have started, as a load balancer does without its backends. Such an instance is waiting. No
  * dependency has to be known for this, because none can be observed before the first connection. A step is a one-shot
- * unit that sets a service up, and an instance's `unmet` names the step that it lacks. Pure.
+ * unit that sets a service up, and an instance's `missingStep` names the step that it lacks. Pure.
  */
 
 import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
@@ -39,7 +39,9 @@ const bootingUnits = (
   input: EvaluationInput,
   instances: readonly EvaluatedInstance[],
 ): readonly UnitFacts[] => [
-  ...instances.flatMap(({ unmet, unit }) => (unmet !== undefined && unit && !isUp(unit) ? unit : [])),
+  ...instances.flatMap(({ missingStep, unit }) =>
+    missingStep !== undefined && unit && !isUp(unit) ? unit : [],
+  ),
   ...[...input.facts.units.values()].flatMap((snapshot) =>
     (snapshotIfFresh(snapshot, input.nowMs)?.units ?? []).filter(
       (unit) =>
@@ -50,7 +52,7 @@ const bootingUnits = (
 
 /** The unit has recently started for the first time since its node booted, and only its checks fail. */
 const failsOnlyChecks = (instance: EvaluatedInstance): boolean => {
-  const { verdict, unit, upMs = Infinity, unmet, checks } = instance;
+  const { verdict, unit, upMs = Infinity, missingStep, checks } = instance;
   return (
     (verdict === 'degraded' || verdict === 'down') &&
     unit !== undefined &&
@@ -58,7 +60,7 @@ const failsOnlyChecks = (instance: EvaluatedInstance): boolean => {
     !unit.activeExitMs &&
     !isInRestartLoop(unit) &&
     upMs < BOOT_MAX_MS &&
-    unmet === undefined &&
+    missingStep === undefined &&
     !showsDirectFault(instance) &&
     checks.every(({ reason }) => reason?.kind !== 'certificate')
   );

@@ -232,8 +232,9 @@ export const unreachablePartnersOf = (
     const respondsToConsole =
       isUp(to.unit) && !showsDirectFault(to) && ['ok', 'degraded'].includes(to.verdict);
     const isFiltered = diagnosedFaultOf(to, cluster)?.kind === 'port-filtered';
-    if (!attempt || gotThrough(attempt) || !respondsToConsole || isFiltered || reachedNodes.includes(to.node))
-      return [];
+    if (!attempt || gotThrough(attempt)) return [];
+    // The path is not to blame if the partner has a fault itself, or if another service on its node can be reached.
+    if (!respondsToConsole || isFiltered || reachedNodes.includes(to.node)) return [];
     return shouldConnect(instance.node, to.node, attempt.port, cluster) ? { to, port: attempt.port } : [];
   });
 };
@@ -241,5 +242,6 @@ export const unreachablePartnersOf = (
 /** The host name by which other nodes would address a node. */
 export const hostNameOf = ({ inventory }: Pick<ClusterHealth, 'inventory'>, node: string): string => {
   const { address = '' } = nodeByName(inventory, node) ?? {};
-  return /[a-z]/iu.test(address) && !address.includes(':') && address !== 'localhost' ? address : node;
+  const isHostName = /[a-z]/iu.test(address) && !address.includes(':');
+  return isHostName && address !== 'localhost' ? address : node;
 };

@@ -1,12 +1,16 @@
 /**
  * Evaluates one instance (one service on one node) from its own facts, before its peers and dependencies are
- * considered. Its health checks decide first. When they get no answer, the snapshot of the node's systemd units says
- * why. A missing first-boot step, a full disk or a stuck process then replaces the reason where it explains more. Pure.
+ * considered. The verdict is reached in three stages, each of which lists its rules in order:
+ * 1. `evaluateChecksAndUnit`: the health checks decide. If they get no answer, systemd's state of the unit says why.
+ * 2. `verdictFromAllFacts`: other evidence, such as a full disk, replaces that verdict where it explains more.
+ * 3. `evaluateSingleUnit`: a healthy verdict becomes unknown if the answers are outdated, and may else get a warning.
+ *
+ * A check is `passing`, `degraded` (its answer is wrong or slow), `silent` (repeatedly no answer), `pending` (too few
+ * failures to decide), `unseen` (never polled) or `stale` (not polled for too long). Pure.
  */
 
-import { interpretResponse } from '../../facts/health-response.ts';
 import { nodeTimeAt } from '../../facts/node-clock.ts';
-import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
+import type { CheckFacts, InstanceState } from '../../model/cluster.ts';
 import { unitNotes } from '../../model/load-faults.ts';
 import type { UnitFacts } from '../../model/observation.ts';
 import { note, type Reason } from '../../model/reason.ts';
@@ -33,13 +37,13 @@ import {
   unitIn,
   withoutUnloadedUnits,
 } from '../../model/unit-state.ts';
-import { isVotelessRole } from '../../model/votes.ts';
 import { reasonCell, reasonText } from '../reasons/text.ts';
 import { withLostBackends } from './backends.ts';
 import { type EvaluatedCheck, evaluateCheck } from './check-verdict.ts';
 import { type InstanceInput, type InstanceVerdict, joinChecks, plainVerdict } from './evaluation-input.ts';
 import { faultyStep } from './failed-steps.ts';
 import { innerReadingOf, withInnerFault } from './internal-faults.ts';
+import { isConnectionRefused, type Membership, membershipOf } from './membership.ts';
 import { outdatedResponseAgeMs } from './outdated-responses.ts';
 import { evaluateProcess, withProcessStats } from './process-stats.ts';
 import { isUnreachable } from './reachability.ts';
@@ -70,11 +74,13 @@ const withoutStalePass = (input: InstanceInput, check: EvaluatedCheck): Evaluate
       ? check
       : asSilenced(check);
   if (status !== 'passing' && status !== 'pending') return check;
-  const pushedMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
-  const onNodeMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
+  // The stop is dated by the arrival of systemd's signal on our clock, and by systemd itself on the node's clock.
+  const stopSignalMs = input.snapshot?.pushedMs?.get(unit.unit) ?? Number.NEGATIVE_INFINITY;
+  const readOnNodeClockMs = readAtMs === undefined ? undefined : nodeTimeAt(input.clock, readAtMs);
   const isPassOutdated =
     readAtMs !== undefined &&
-    (readAtMs < pushedMs || (onNodeMs ?? Number.POSITIVE_INFINITY) < (unit.inactiveEnterMs ?? 0));
+    (readAtMs < stopSignalMs ||
+      (readOnNodeClockMs ?? Number.POSITIVE_INFINITY) < (unit.inactiveEnterMs ?? 0));
   const last = input.checks.get(state.id)?.last;
   // A snapshot much older than a single failure does not confirm it.
   const isSilent = last?.ok === false && snapshotIfFresh(input.snapshot, last.atMs) !== undefined;
@@ -83,12 +89,9 @@ const withoutStalePass = (input: InstanceInput, check: EvaluatedCheck): Evaluate
 
 /** An instance's state with the extra fields that later stages of the evaluation need. */
 export type EvaluatedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
-  Pick<InstanceVerdict, 'mayBeSymptom' | 'hasTimeToStart'> & {
+  Pick<InstanceVerdict, 'mayBeSymptom' | 'hasTimeToStart'> &
+  Pick<Membership, 'raftSeenMs' | 'mayBeSteppingDown'> & {
     readonly disconnectedServices: readonly ServiceName[];
-    /** The time of the latest poll that reported the Raft role, ms. */
-    readonly raftSeenMs?: number;
-    /** The member reports that it leads, but also that it is unhealthy, so it may be giving way to another leader. */
-    readonly mayBeSteppingDown?: true;
     /** How long its unit has been active, ms; undefined when systemd did not report it. */
     readonly upMs?: number;
     /** The instance's node is unreachable: its verdict is unknown, and its vote does not count. */
@@ -97,6 +100,7 @@ export type EvaluatedInstance = Omit<InstanceState, 'sinceMs' | 'downSinceMs'> &
     readonly overdue: boolean;
   };
 
+/** The verdict that systemd's state of the unit implies; undefined if that state is unknown or shows no problem. */
 const unitVerdictOf = (input: InstanceInput, unit: UnitFacts | undefined): InstanceVerdict | undefined =>
   unit === undefined || input.snapshot === undefined
     ? undefined
@@ -127,7 +131,7 @@ const verdictIfEnding = (
   { service, snapshot, nowMs }: InstanceInput,
   results: readonly EvaluatedCheck[],
 ): InstanceVerdict | undefined => {
-  const responding = results.filter(({ status }) => status === 'passing' || status === 'answering');
+  const responding = results.filter(({ status }) => status === 'passing' || status === 'degraded');
   const respondedMs = Math.max(...responding.map(({ readAtMs = 0 }) => readAtMs));
   // Only a newer answer outdates the snapshot: time alone does not make the instance healthy.
   const validSnapshot = responding.length === 0 ? undefined : snapshotIfFresh(snapshot, respondedMs);
@@ -176,9 +180,13 @@ const evaluateWithoutResponses = (
 };
 
 /**
- * Combines the checks into one verdict: `ok` if all pass, and `degraded` if some answer while others fail or answer
- * wrongly. If none passes, systemd's state of the unit decides, and the instance is `down` if systemd sees nothing
- * wrong.
+ * Combines the checks and the unit's state into one verdict. The first rule that applies decides:
+ * 1. There are no checks, or their answers prove nothing: the unit alone decides.
+ * 2. The unit keeps crashing or is slow to stop, although it answers.
+ * 3. All checks pass: `ok`.
+ * 4. The instance may still be starting.
+ * 5. An answer is wrong or slow, or some checks pass while others are silent: `degraded`.
+ * 6. Otherwise the unit's state explains the silence. If it does not, the instance is `down` once that is confirmed.
  */
 const evaluateChecksAndUnit = (
   input: InstanceInput,
@@ -187,11 +195,12 @@ const evaluateChecksAndUnit = (
 ): InstanceVerdict => {
   // The kernel accepts connections for a frozen unit, so that a check of its port passes.
   if (results.length === 0 || unit?.isFrozen) return evaluateWithoutChecks(input, unit);
-  if (unit && isFailing(unit) && input.nodeContext.displaced.includes(input.service.name))
+  // If another unit holds the port, the answers come from that unit.
+  if (unit && isFailing(unit) && input.nodeContext.servicesWithTakenPort.includes(input.service.name))
     return evaluateWithoutChecks(input, unit);
   const endingVerdict = verdictIfEnding(input, results);
   if (endingVerdict !== undefined) return endingVerdict;
-  const failing = results.filter((check) => check.status === 'answering' || check.status === 'silent');
+  const failing = results.filter((check) => check.status === 'degraded' || check.status === 'silent');
   const silent = results.filter((check) => check.status === 'silent');
   const passing = results.filter((check) => check.status === 'passing');
 
@@ -208,7 +217,8 @@ const evaluateChecksAndUnit = (
     const reason = joinChecks(failing, results.length);
     // A failing dependency can make a request hang, but cannot close the service's port.
     const mayBeSymptom =
-      (hasWrongResponse || !failing.some(isRefused)) && failing.every((check) => check.mayBeSymptom);
+      (hasWrongResponse || !failing.some(isConnectionRefused)) &&
+      failing.every((check) => check.mayBeSymptom);
     return { verdict: 'degraded', reason, mayBeSymptom, hasTimeToStart: false };
   }
   return evaluateWithoutResponses(input, results, unit);
@@ -279,78 +289,12 @@ const warningOf = (
   return unitNote && { kind: 'unit-note', how: unitNote.how };
 };
 
-/** The Raft role in the newest answer, good or bad, of a member that is silent now. */
-export const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
-  facts
-    .flatMap(({ target, last, lastOk, lastFailure }) =>
-      [last, lastOk, lastFailure].flatMap((result) =>
-        result?.response === undefined
-          ? []
-          : [{ atMs: result.atMs, raft: interpretResponse(target.spec, result).raft }],
-      ),
-    )
-    .filter(({ raft }) => raft !== undefined)
-    .toSorted((a, b) => b.atMs - a.atMs)[0]?.raft;
-
-/**
- * When the current Raft role and cluster size were first seen, ms. The result is never later than the latest poll;
- * otherwise the group would count as unsettled for a long time after the clock was set back.
- */
-const raftSince = (
-  { raft, clusterSize, raftSeenMs }: Pick<EvaluatedInstance, 'raft' | 'clusterSize' | 'raftSeenMs'>,
-  previous: InstanceState | undefined,
-): number | undefined => {
-  const isSame = previous?.raft === raft && previous?.clusterSize === clusterSize;
-  if (!isSame || previous?.raftSinceMs === undefined) return raftSeenMs;
-  return Math.min(previous.raftSinceMs, raftSeenMs ?? Infinity);
-};
-
-const isRefused = ({ status, state: { reason } }: EvaluatedCheck): boolean =>
-  status === 'silent' && reason?.kind === 'no-answer' && reason.failure === 'refused';
-
-/**
- * The member reports the leader's role in an unhealthy answer. That happens where an external tool chooses the leader,
- * such as Patroni during a handover or a pause. If another port of the member refuses connections, its role is ignored.
- */
-const isUnhealthyLeader = ({ quorum }: Service, { status, state, raft }: EvaluatedCheck): boolean =>
-  quorum?.votes !== undefined &&
-  status === 'answering' &&
-  state.reason?.kind === 'response' &&
-  raft === 'leader';
-
-/** The instance's Raft role and group size, from those of its checks that report them. */
-const membershipOf = (
-  { service, nodeContext, previous }: InstanceInput,
-  verdict: InstanceVerdict['verdict'],
-  facts: readonly CheckFacts[],
-  results: readonly EvaluatedCheck[],
-): Pick<
-  EvaluatedInstance,
-  'raft' | 'clusterSize' | 'raftSeenMs' | 'raftSinceMs' | 'mayBeSteppingDown' | 'nonVoting'
-> => {
-  // A member that keeps crashing has no vote to count on, even while it answers.
-  const checksWithRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
-    (check) => check.raft !== undefined && !(isUnhealthyLeader(service, check) && results.some(isRefused)),
-  );
-  const { raft, readAtMs: raftSeenMs } = checksWithRole.at(-1) ?? {};
-  const clusterSize = results.findLast((check) => check.clusterSize !== undefined)?.clusterSize;
-  const role = service.quorum && (raft ?? lastRole(facts));
-  return {
-    raft,
-    clusterSize,
-    raftSeenMs,
-    raftSinceMs: raft && raftSince({ raft, clusterSize, raftSeenMs }, previous),
-    mayBeSteppingDown: checksWithRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
-    nonVoting: (role !== undefined && isVotelessRole(role)) || undefined,
-  };
-};
-
 /** The check's last poll brought back a problem: a wrong answer, or a refusal. */
 const respondsUnhealthy = ({ checks }: InstanceInput, { status, state }: EvaluatedCheck): boolean => {
   const last = checks.get(state.id)?.last;
   if (last === undefined) return false;
   // A first pass after silence is not a problem.
-  return last.ok ? status === 'answering' : status !== 'passing' && !isUnreachable(last.failure.kind);
+  return last.ok ? status === 'degraded' : status !== 'passing' && !isUnreachable(last.failure.kind);
 };
 
 /** True if the unit is disabled, and has been so since it was first seen running. */
@@ -360,27 +304,30 @@ const wasNeverEnabled = (
 ): boolean | undefined =>
   unit === undefined ? previousValue : isDisabled(unit) && (previousValue ?? isUp(unit));
 
-/** The verdict from the checks and systemd, refined by boot steps, faults inside the unit, disks and processes. */
+/** The checks are merely unanswered: neither an answer nor systemd's state of the unit shows a problem. */
+const isOnlySilent = (
+  input: InstanceInput,
+  results: readonly EvaluatedCheck[],
+  unit: UnitFacts | undefined,
+): boolean => !results.some((check) => respondsUnhealthy(input, check)) && !unitVerdictOf(input, unit);
+
+/** Refines the verdict from the checks. Each rule receives the verdict of the one before, and may replace it. */
 const verdictFromAllFacts = (
   input: InstanceInput,
   results: readonly EvaluatedCheck[],
   unit: UnitFacts | undefined,
   innerFault: InternalFault | undefined,
 ): InstanceVerdict => {
-  const { nodeContext } = input;
-  const fromChecks = nodeContext.reachable
-    ? withStepFault(input, evaluateChecksAndUnit(input, results, unit), unit)
-    : plainVerdict('unknown', {
-        kind: 'node-unreachable',
-        ...(nodeContext.power && { power: nodeContext.power }),
-      });
-  // While the cause of the silence is undecided, neither the silence nor an older answer counts.
-  const isUndecided = nodeContext.reachable && nodeContext.isUndecided && fromChecks.verdict !== 'ok';
-  // The checks are merely unanswered if neither an answer nor systemd's state of the unit shows a problem.
-  const isOnlySilent =
-    isUndecided && !results.some((check) => respondsUnhealthy(input, check)) && !unitVerdictOf(input, unit);
-  if (isOnlySilent) return plainVerdict('unknown', { kind: 'rechecking' });
-  return withProcessStats(input, withDiskFault(input, withInnerFault(fromChecks, innerFault), unit), unit);
+  const { reachable, power, isUndecided } = input.nodeContext;
+  if (!reachable) return plainVerdict('unknown', { kind: 'node-unreachable', ...(power && { power }) });
+  const fromChecks = evaluateChecksAndUnit(input, results, unit);
+  const afterBootSteps = withStepFault(input, fromChecks, unit);
+  // `isUndecided`: the node's silence may still turn out to be a fault of the console's own network.
+  if (isUndecided && afterBootSteps.verdict !== 'ok' && isOnlySilent(input, results, unit))
+    return plainVerdict('unknown', { kind: 'rechecking' });
+  const afterInnerFault = withInnerFault(afterBootSteps, innerFault);
+  const afterDiskFault = withDiskFault(input, afterInnerFault, unit);
+  return withProcessStats(input, afterDiskFault, unit);
 };
 
 const earliestCertificateExpiryMs = (facts: readonly CheckFacts[]): number | undefined => {
@@ -403,12 +350,12 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
   });
   const unit = unitIn(snapshotIfFresh(input.snapshot, nowMs), service.unit);
   const results = withLostBackends(input, unit, probeResults);
-  const { role, fault } = innerReadingOf(input, unit);
-  const latestVerdict = verdictFromAllFacts(input, results, unit, fault);
-  const outdatedAgeMs = latestVerdict.verdict === 'ok' ? outdatedResponseAgeMs(input) : undefined;
+  const { role: titleRole, fault } = innerReadingOf(input, unit);
+  const verdictIgnoringAge = verdictFromAllFacts(input, results, unit, fault);
+  const outdatedAgeMs = verdictIgnoringAge.verdict === 'ok' ? outdatedResponseAgeMs(input) : undefined;
   const result =
     outdatedAgeMs === undefined
-      ? latestVerdict
+      ? verdictIgnoringAge
       : plainVerdict('unknown', { kind: 'stale', ageMs: displayedAgeMs(outdatedAgeMs) });
   const isOk = result.verdict === 'ok';
   const latencyMs = highest(facts.flatMap(({ last }) => (last?.ok ? Math.round(last.phases.totalMs) : [])));
@@ -417,6 +364,7 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
 
   const newestPollMs = highest(facts.flatMap(({ last }) => last?.atMs ?? []));
   const intervalMs = fastestCheckIntervalMs(service, options);
+  const membership = membershipOf(input, result.verdict, facts, results);
   return {
     id,
     service: service.name,
@@ -437,17 +385,18 @@ const evaluateSingleUnit = (input: InstanceInput): EvaluatedInstance => {
     latencyMs,
     certificateNotAfterMs: notAfterMs,
     unit,
-    left: result.left,
-    unmet: result.unmet,
+    stoppedWith: result.stoppedWith,
+    missingStep: result.missingStep,
     ageMs:
       outdatedAgeMs ??
       (newestPollMs && Math.floor(Math.max(0, nowMs - newestPollMs) / intervalMs) * intervalMs),
     wasNeverEnabled: wasNeverEnabled(unit, input.previous?.wasNeverEnabled),
-    healthyRunStartMs: unit && healthyRunStartMs(input, unit, latestVerdict.verdict === 'ok'),
+    healthyRunStartMs: unit && healthyRunStartMs(input, unit, verdictIgnoringAge.verdict === 'ok'),
     upMs: unit && input.snapshot && elapsedOnNode(input.snapshot, unit.activeEnterMs, nowMs),
-    ...membershipOf(input, result.verdict, facts, results),
-    ...(role && result.verdict !== 'down' && { raft: role }),
-    fixedRole: role ? FIXED_ROLES[role] : input.previous?.fixedRole,
+    ...membership,
+    // A role in the process titles takes precedence over one that a check reports.
+    raft: titleRole && result.verdict !== 'down' ? titleRole : membership.raft,
+    fixedRole: titleRole ? FIXED_ROLES[titleRole] : input.previous?.fixedRole,
   };
 };
 

@@ -44,8 +44,8 @@ export type FailedUnits = {
 /** The state that all instances of a node share. */
 export type NodeContext = {
   readonly reachable: boolean;
-  /** At least one check gets a response. If none does, only a recent snapshot can prove the node reachable. */
-  readonly responds: boolean;
+  /** No check gets a response, so only a recent snapshot can prove the node reachable. */
+  readonly areAllChecksSilent: boolean;
   /** The node is reachable, and each of its checks times out. */
   readonly allTimedOut: boolean;
   /** The node's first systemd snapshot, or the first since it was unreachable, is still expected. */
@@ -65,7 +65,7 @@ export type NodeContext = {
   /** The load balancers' backends that have no server, and when plasmatop started, ms. */
   readonly lostBackends: { readonly readings: readonly BalancerReading[]; readonly startedAtMs: number };
   /** The services whose port is held by another unit, so that an answer on that port is not theirs. */
-  readonly displaced: readonly ServiceName[];
+  readonly servicesWithTakenPort: readonly ServiceName[];
   /** The services whose `port` does not answer the connection attempts of the nodes in `from`. */
   readonly unanswered: readonly {
     readonly service: ServiceName;
@@ -109,9 +109,9 @@ export type InstanceVerdict = {
   /** The instance is starting and has time left, so a dependency that is also starting does not block it. */
   readonly hasTimeToStart: boolean;
   /** Set if the unit stopped together with a unit that it requires, and was not started again with that one. */
-  readonly left?: StoppedWithDependency;
+  readonly stoppedWith?: StoppedWithDependency;
   /** The first-boot step that the instance lacks. */
-  readonly unmet?: UnitName;
+  readonly missingStep?: UnitName;
 };
 
 /** A verdict that no dependency can explain. */

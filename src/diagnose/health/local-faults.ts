@@ -64,7 +64,7 @@ const failingInstancesOf = ({ facts, places, instances }: Input): readonly Faili
     return isUnitFine(instance) ? [{ place, instance, failure: commonFailureOf(instance, facts) }] : [];
   });
 
-const TLS_FAULTS: Readonly<Partial<Record<ProbeFailureKind, LocalFaultKind>>> = {
+const TLS_FAULTS: Readonly<Partial<Record<ProbeFailureKind | 'slow', LocalFaultKind>>> = {
   'no-tls': 'no-tls',
   'tls-untrusted': 'authority',
   'tls-name': 'server-name',
@@ -113,7 +113,7 @@ const isSilentEverywhere = ({ places, contexts }: Input): boolean => {
   return (
     checkedNodeIndexes.size > 1 &&
     [...checkedNodeIndexes].every(
-      (at) => contexts[at]?.reachable === true && contexts[at]?.responds === false,
+      (at) => contexts[at]?.reachable === true && contexts[at]?.areAllChecksSilent === true,
     )
   );
 };
@@ -188,12 +188,32 @@ const unsentRequestFault = (
   const nodeContext = contexts[place.nodeIndex];
   // The node answers over ssh. If another check got through, there is a route, and a firewall on the node rejects this
   // one.
-  return failure === 'unreachable' && nodeContext?.reachable === true && !nodeContext.responds
+  return failure === 'unreachable' && nodeContext?.reachable === true && nodeContext.areAllChecksSilent
     ? 'route'
     : undefined;
 };
 
-/** The fault on our side for each affected instance, by its placement index; usually empty. The first match wins. */
+/** Failures that a wrong port or TLS setting on our side does not explain. */
+const SERVER_SIDE_FAILURES: readonly FailingInstance['failure'][] = [
+  'slow',
+  'hung',
+  'tls-expired',
+  'too-large',
+];
+
+/** The setting of ours that would explain why a service's members all fail alike; undefined if there is none. */
+const suspectedSettingOf = (members: Group<FailingInstance>): LocalFaultKind | undefined => {
+  const [{ failure }] = members;
+  if (!failure || members.some((member) => member.failure !== failure)) return undefined;
+  return SERVER_SIDE_FAILURES.includes(failure) ? undefined : (TLS_FAULTS[failure] ?? 'port');
+};
+
+/**
+ * The fault on our side for each affected instance, by its placement index; usually empty. The first match wins:
+ * 1. One instance: its request never reached the node.
+ * 2. The whole cluster: the checks time out, fail in TLS, are refused (a wrong `port`) or are slow everywhere.
+ * 3. One service: all its instances fail alike, but its dependents are healthy.
+ */
 export const localFaultsByPlacement = (input: Input): ReadonlyMap<number, LocalFaultKind> => {
   const failing = failingInstancesOf(input);
   const faultByIndex = new Map<number, LocalFaultKind>();
@@ -217,12 +237,8 @@ export const localFaultsByPlacement = (input: Input): ReadonlyMap<number, LocalF
   if (isSlowEverywhere(input, failing))
     assignFaults(failing, ({ failure }) => (failure === 'slow' ? 'slow' : undefined));
   for (const members of groupsOf(failing, ({ place }) => place.service)) {
-    const [first] = members;
-    const { failure } = first;
-    if (!failure || members.some((candidate) => candidate.failure !== failure)) continue;
-    if (failure === 'slow' || failure === 'hung' || faultByIndex.has(first.place.index)) continue;
-    const fault =
-      TLS_FAULTS[failure] ?? (failure === 'tls-expired' || failure === 'too-large' ? undefined : 'port');
+    if (faultByIndex.has(members[0].place.index)) continue;
+    const fault = suspectedSettingOf(members);
     if (fault !== undefined && isContradictedByDependents(input, members)) assignFaults(members, () => fault);
   }
   return faultByIndex;

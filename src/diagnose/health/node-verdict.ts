@@ -24,8 +24,8 @@ import { innerReadingsOn } from './internal-faults.ts';
 import { awaitsFirstPoll, hasServiceResponse, isSnapshotDue, powerOf } from './power.ts';
 import { slowLinks, unansweredByNode, unansweredServices } from './process-stats.ts';
 import {
+  hasSignOfLife,
   hasSilence,
-  isReachable,
   isResponding,
   isSshSilent,
   isUndecided,
@@ -37,7 +37,8 @@ import { countVerdicts, isWorse, SEVERITY, worst } from './rollup.ts';
 
 /** The evidence from other nodes about the console's own network. */
 type NetworkEvidence = {
-  readonly hasReachedAnyNode: boolean;
+  /** A silent ssh counts as evidence against a node that has no usable checks. */
+  readonly trustsSshSilence: boolean;
   /** Whether this node's silence may still be a fault of that network. It is lazy, because it reads all nodes. */
   readonly isSilenceUndecided: () => boolean;
 };
@@ -62,16 +63,23 @@ const wakingSinceMs = (
   return isWaking ? wokeMs : undefined;
 };
 
-/** The part of a node's context that says whether the node is reachable, booting or shutting down. */
+/**
+ * Decides whether the node counts as `reachable`. The first rule that applies decides:
+ * 1. A node that boots or shuts down (`power`) is unreachable.
+ * 2. A node with a sign of life is reachable: a check is not silent, or ssh has delivered a snapshot since.
+ * 3. While the console's own network may explain the silence (`isUndecided`), the node keeps its previous state, so
+ *    that its votes are not counted as missing too early.
+ * 4. Any other node is unreachable.
+ */
 const reachabilityOf = (
   input: EvaluationInput,
   name: NodeName,
   checks: readonly CheckFacts[],
-  { hasReachedAnyNode, isSilenceUndecided }: NetworkEvidence,
+  { trustsSshSilence, isSilenceUndecided }: NetworkEvidence,
 ): Pick<
   NodeContext,
   | 'reachable'
-  | 'responds'
+  | 'areAllChecksSilent'
   | 'allTimedOut'
   | 'awaitsFirstPoll'
   | 'wokeMs'
@@ -85,24 +93,23 @@ const reachabilityOf = (
   const previousState = previous?.nodes.get(name);
   const wasUnreachable = previousState?.reachable === false;
   const checkResponses = responsivenessOf(checks, options);
+  const areAllChecksSilent = !checkResponses.responds;
   const { power, refusingSinceMs } = powerOf(checks, snapshot, connection, options, nowMs, previousState);
 
   // Discovery may replace the checks of a lost node. The new ones have not failed yet, but that is no sign of life.
   const isStillLost = wasUnreachable && !checks.some(isResponding);
-  const isSilentOverSsh =
-    (checks.length === 0 || isStillLost) && hasReachedAnyNode && isSshSilent(connection);
-  const responds = !isSilentOverSsh && isReachable(checkResponses, snapshot, options, nowMs);
-  const missesResponses = checkResponses.responds ? hasSilence(checks) : !responds;
+  const isSilentOverSsh = (checks.length === 0 || isStillLost) && trustsSshSilence && isSshSilent(connection);
+  const isAlive = !isSilentOverSsh && hasSignOfLife(checkResponses, snapshot, options, nowMs);
+  // Some checks may have begun to go silent. If all are silent, a newer snapshot has already ruled out our network.
+  const hasUnexplainedSilence = areAllChecksSilent ? !isAlive : hasSilence(checks);
   const isCauseUnknown =
-    isHypothetical !== true && power === undefined && missesResponses && isSilenceUndecided();
-  // An unreachable node stays unreachable until it answers. While its silence is undecided, its votes do not count as
-  // missing.
-  const reachable = power === undefined && (responds || (isCauseUnknown && !wasUnreachable));
+    isHypothetical !== true && power === undefined && hasUnexplainedSilence && isSilenceUndecided();
+  const reachable = power === undefined && (isAlive || (isCauseUnknown && !wasUnreachable));
   const wokeMs = reachable ? wakingSinceMs(input, name, checks) : undefined;
   return {
     reachable,
-    responds: checkResponses.responds,
-    allTimedOut: reachable && !isCauseUnknown && !checkResponses.responds && checkResponses.allTimedOut,
+    areAllChecksSilent,
+    allTimedOut: reachable && !isCauseUnknown && areAllChecksSilent && checkResponses.allTimedOut,
     awaitsFirstPoll: wokeMs !== undefined || awaitsFirstPoll(name, checks, facts, options, nowMs),
     wokeMs,
     refusingSinceMs,
@@ -135,8 +142,8 @@ export const nodeContextEvaluator = (
   const clockMs = commonClockMs(facts.hosts.values(), nowMs);
   const unanswered = unansweredByNode(facts.processStats);
   const slowLinkByNode = slowLinks(facts.processStats);
-  // Until some node has answered, a silent ssh more likely means a fault of the console's own network.
-  const hasReachedAnyNode =
+  // While no service is known and no ssh connection is up, a silent ssh more likely means a fault of our own network.
+  const trustsSshSilence =
     topology.services.length > 0 || [...facts.connections.values()].some(({ state }) => state === 'up');
   function* otherNodesResponses(nodeIndex: number): Generator<Responses> {
     for (const other of byNode.keys()) if (other !== nodeIndex) yield responsesAt(other);
@@ -152,7 +159,7 @@ export const nodeContextEvaluator = (
       connection !== undefined && connection.state !== 'none' && (connection.state !== 'up' || !snapshot);
     const isUnread = awaitsSsh || topology.unreadNodes?.includes(name) === true;
     const reachability = reachabilityOf(input, name, checks, {
-      hasReachedAnyNode,
+      trustsSshSilence,
       isSilenceUndecided: () => isUndecided(responsesAt(nodeIndex), () => otherNodesResponses(nodeIndex)),
     });
     const services = (byNode[nodeIndex] ?? []).map(({ service }) => service);
@@ -162,7 +169,7 @@ export const nodeContextEvaluator = (
       processes: facts.processStats.get(name)?.processes ?? [],
       innerReadings: innerReadingsOn(facts, name),
       lostBackends: lostBackendsOn(facts, name),
-      displaced: (facts.diagnostics.get(name)?.instances ?? []).flatMap((diagnostics) =>
+      servicesWithTakenPort: (facts.diagnostics.get(name)?.instances ?? []).flatMap((diagnostics) =>
         portConflictOf(diagnostics, name, { topology, facts }) ? diagnostics.service : [],
       ),
       unanswered: unansweredServices(node, services, unanswered.get(name)),
@@ -208,8 +215,8 @@ const isOverdue = ({ verdict, checks, unit, reason }: InstanceState): boolean =>
 const overdueOf = (instances: readonly InstanceState[]): OverdueChecks | undefined => {
   const overdue = instances.filter(isOverdue).map(({ id }) => id);
   // A check with a longer interval may have passed before the others went silent.
-  const silent = instances.filter(({ verdict }) => verdict !== 'ok');
-  const checks = silent.reduce((sum, instance) => sum + instance.checks.length, 0);
+  const unhealthy = instances.filter(({ verdict }) => verdict !== 'ok');
+  const checks = unhealthy.reduce((sum, instance) => sum + instance.checks.length, 0);
   return overdue.length < MIN_OVERDUE_INSTANCES ? undefined : { checks, instances: overdue };
 };
 
@@ -263,11 +270,14 @@ export const evaluateNode = (
     return { verdict: 'unknown', reachable, reason, steps: [], hostFaults: [] };
   }
   const steps = allSteps.filter(isStepCause);
+  // A mount that is read-only on purpose is no fault of the node.
   const hostFaults = allFaults.filter((fault) => !('isDeliberate' in fault));
   const worstOfInstances =
     instances.length === 0 ? 'ok' : worst(instances.map((instance) => instance.verdict));
   // An instance that a step holds back already names the step in its own reason.
-  const unreportedSteps = steps.filter((step) => !instances.some((instance) => instance.unmet === step.unit));
+  const unreportedSteps = steps.filter(
+    (step) => !instances.some((instance) => instance.missingStep === step.unit),
+  );
   const overdue = allTimedOut ? overdueOf(instances) : undefined;
   const remainingInstances =
     overdue === undefined ? instances : instances.filter(({ id }) => !overdue.instances.includes(id));
@@ -294,6 +304,7 @@ export const evaluateNode = (
     reason: problems === '' ? idleReason : note(problems),
     steps: allSteps,
     hostFaults,
+    // An empty list means that a unit may have failed whose name is not known yet.
     ...((failedUnits.length > 0 || failedUnitNames.unwatched === undefined) && { failedUnits }),
     overdue,
   };

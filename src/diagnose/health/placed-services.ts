@@ -2,6 +2,9 @@
  * Decides when a stopped instance (one service on one node) is no fault. A placed service is not started at boot,
  * because a cluster manager such as Pacemaker or an operator chooses its node; its other instances are standbys. It has
  * a fault if it runs nowhere, or on too many nodes. A retired instance was removed or disabled on purpose. Pure.
+ *
+ * `placedOf` first learns from the running copies where the service belongs. `withPlacement` then evaluates the
+ * instances against that, and `withRetired` comes last.
  */
 
 import { localTimeAt } from '../../facts/node-clock.ts';
@@ -76,7 +79,7 @@ const isControlled = (facts: ClusterFacts, { node, unit: { manager } }: Copy): b
 /**
  * The nodes that ran the service side by side before it was first evaluated as placed, unless a manager chooses them.
  */
-const earlierCopies = (
+const earlierNodesOf = (
   input: EvaluationInput,
   service: Service,
   instances: readonly EvaluatedInstance[],
@@ -150,6 +153,7 @@ const updatePlacement = (
     };
   }
   if (running.length === previousNodes.length) return { ...placement, nodes };
+  // More copies run than before. That is a move in progress, a forbidden duplicate, or an added copy.
   if (!runConcurrently(facts, running)) return placement;
   const hasUnmanagedCopy = manager !== undefined && !running.every((copy) => isControlled(facts, copy));
   return isSingle || hasUnmanagedCopy ? { ...placement, copies: nodes } : { ...placement, nodes };
@@ -179,7 +183,7 @@ export const placedOf = (
   const isRetiring = instances.some(({ id }) => previous?.instances.get(id)?.reason?.kind === 'retired');
   if (manager === undefined && (!isNeverStartedAtBoot || isRetiring)) return undefined;
 
-  const { nodes: previousNodes = earlierCopies(input, service, instances), isSingle = false } =
+  const { nodes: previousNodes = earlierNodesOf(input, service, instances), isSingle = false } =
     previousPlacement ?? {};
   const placement: ManagedPlacement = {
     manager: manager ?? previousPlacement?.manager,
@@ -201,6 +205,20 @@ const withVerdict = (
   mayBeSymptom: false,
 });
 
+/** The instances to blame if too few copies run: the first of four lists that is not empty. */
+const expectedToRun = (
+  instances: readonly EvaluatedInstance[],
+  placedNodes: readonly NodeName[],
+  runningCount: number,
+): readonly EvaluatedInstance[] => {
+  const failed = runningCount === 0 ? instances.filter(({ unit }) => hasFailed(unit)) : [];
+  const lastRunning = instances.filter(({ node }) => placedNodes.includes(node));
+  // The service may run on a node that has not been polled, so the stopped instances remain standbys.
+  const unpolled = instances.filter(({ unit }) => unit === undefined);
+  const installed = instances.filter(({ unit }) => !isMissing(unit));
+  return [failed, lastRunning, unpolled, installed].find(({ length }) => length > 0) ?? instances;
+};
+
 /** Marks the stopped instances of a placed service as standbys or as down, and surplus copies as duplicates. */
 export const withPlacement = (
   facts: ClusterFacts,
@@ -212,21 +230,13 @@ export const withPlacement = (
   const runningCount = instances.filter(
     (instance) => instance.unit !== undefined && !instance.unreachable && !isDown(instance),
   ).length;
-  const failed = instances.filter(({ unit }) => hasFailed(unit));
-  // If the service runs nowhere, blame the nodes where it has failed, else those where it ran last. It may run on a
-  // node not yet polled.
-  const [blamed = instances] = [
-    runningCount === 0 ? failed : [],
-    instances.filter(({ node }) => nodes.includes(node)),
-    instances.filter(({ unit }) => unit === undefined),
-    instances.filter(({ unit }) => !isMissing(unit)),
-  ].filter(({ length }) => length > 0);
-  const isComplete = runningCount >= Math.max(1, nodes.length);
+  const blamed = expectedToRun(instances, nodes, runningCount);
+  const hasEnoughCopies = runningCount >= Math.max(1, nodes.length);
   return instances.map((instance) => {
     if (copies.includes(instance.node))
       return withVerdict(instance, 'degraded', { kind: 'duplicate', nodes: copies });
     if (!isDown(instance)) return instance;
-    if (isComplete || !blamed.includes(instance))
+    if (hasEnoughCopies || !blamed.includes(instance))
       return { ...withVerdict(instance, 'ok', { kind: 'standby' }), checks: [], stale: false };
     if (runningCount > 0 || instance.reason?.kind !== 'stopped') return instance;
     const placingManager = manager ?? managerOn(facts.units.get(instance.node));
@@ -254,6 +264,7 @@ export const withRetired = (
     const unit = verdict === 'ok' ? undefined : unitOn({ facts }, node, service.unit);
     if (unit === undefined || !isDownForGood(unit)) return undefined;
     if (isMissing(unit)) return 'removed';
+    // Being disabled shows no intent if a reboot stopped the unit, or if it was already disabled while it served.
     if (ranUntilShutdown(input, service, node)) return undefined;
     if (wasNeverEnabled && service.checks.length > 0) return undefined;
     const isManaged = placed !== undefined && managerOn(facts.units.get(node)) !== undefined;
@@ -264,19 +275,17 @@ export const withRetired = (
   const remaining = members.filter((one) => retirementOf(one) === undefined);
   if (remaining.length === members.length) return members;
   // A retired member still counts towards the quorum until the others report that their group has shrunk.
-  const isVoting = service.quorum !== undefined && service.quorum.votes === undefined;
-  if (isVoting && remaining.some(({ clusterSize }) => clusterSize !== remaining.length)) return members;
+  const needsMajority = service.quorum !== undefined && service.quorum.votes === undefined;
+  if (needsMajority && remaining.some(({ clusterSize }) => clusterSize !== remaining.length)) return members;
   const callers = dependentsOf(topology, service.name).map((one) => one.service);
   const failingCallers = allInstances.filter(
     (instance) => callers.includes(instance.service) && isUp(instance.unit) && isNotServing(instance),
   );
   return members.map((member) => {
     const retirement = retirementOf(member);
-    if (
-      retirement === undefined ||
-      failingCallers.some(({ node }) => remaining.length === 0 || node === member.node)
-    )
-      return member;
+    if (retirement === undefined) return member;
+    const isStillNeeded = failingCallers.some(({ node }) => remaining.length === 0 || node === member.node);
+    if (isStillNeeded) return member;
     return { ...withVerdict(member, 'ok', { kind: 'retired', how: retirement }), checks: [], stale: false };
   });
 };

@@ -2,6 +2,10 @@
  * Detects a node that is shutting down or booting, so that its services are not reported as failed. Such a node refuses
  * the connections of both ssh and the health checks, whereas a node without power is silent. This file
  * also decides whether the node's first snapshot, the state of its systemd units, is still to be expected. Pure.
+ *
+ * - `stopping`: ssh is up, a recent snapshot reports a shutdown, and no service answers any more.
+ * - `booting`: ssh is down in a way that fits a boot, no service has answered since, and a check is refused. This lasts
+ *   for at most `BOOT_MS`. `refusingSinceMs` outlives it, so that the same refusals are not taken for another boot.
  */
 
 import { isWrongResponse } from '../../facts/health-response.ts';

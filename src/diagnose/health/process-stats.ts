@@ -71,7 +71,23 @@ export const evaluateProcess = ({ processes }: NodeContext, unit: UnitFacts): In
   return plainVerdict('down', { kind: 'process', fault, ...(limit !== undefined && { limit }) });
 };
 
-/** Replaces the verdict from the checks where the kernel's statistics show a fault of a running unit. */
+/** Whether the unit still does a part of its work, although its main process has the fault in `processVerdict`. */
+const worksInPart = (
+  service: Service,
+  unit: UnitFacts,
+  processVerdict: InstanceVerdict,
+  verdictFromChecks: InstanceVerdict['verdict'],
+): boolean => {
+  const { reason } = processVerdict;
+  const isOutOfFiles = reason?.kind === 'process' && reason.fault === 'no-files';
+  // The kernel alone can pass a TCP check.
+  const isResponding = verdictFromChecks === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
+  // A process without free file descriptors still serves its existing connections, and may still lead its group.
+  if (isOutOfFiles && isResponding) return true;
+  return hasLostMainProcess(unit) && hasProcesses(unit) && verdictFromChecks !== 'down';
+};
+
+/** Replaces the verdict of a running unit if its main process has a fault, or else if other nodes cannot connect. */
 export const withProcessStats = (
   { nodeContext, service }: InstanceInput,
   baseVerdict: InstanceVerdict,
@@ -80,24 +96,12 @@ export const withProcessStats = (
   if (unit === undefined || !isUp(unit) || !nodeContext.reachable) return baseVerdict;
   const processVerdict = evaluateProcess(nodeContext, unit);
   const { verdict } = baseVerdict;
-  // A process without free file descriptors still serves its existing connections, and may still lead its group.
-  const isResponding = verdict === 'ok' && service.checks.some(({ kind }) => kind !== 'tcp');
-  if (
-    processVerdict?.reason?.kind === 'process' &&
-    processVerdict.reason.fault === 'no-files' &&
-    isResponding
-  )
-    return { ...processVerdict, verdict: 'degraded' };
-  // The unit's remaining processes may still do a part of its work.
-  if (processVerdict && hasLostMainProcess(unit) && hasProcesses(unit) && verdict !== 'down')
-    return { ...processVerdict, verdict: 'degraded' };
+  if (processVerdict !== undefined)
+    return worksInPart(service, unit, processVerdict, verdict)
+      ? { ...processVerdict, verdict: 'degraded' }
+      : processVerdict;
   const unanswered = nodeContext.unanswered.find((one) => one.service === service.name);
-  if (
-    processVerdict !== undefined ||
-    unanswered === undefined ||
-    !['ok', 'degraded', 'down'].includes(verdict)
-  )
-    return processVerdict ?? baseVerdict;
+  if (unanswered === undefined || !['ok', 'degraded', 'down'].includes(verdict)) return baseVerdict;
   const { from, port } = unanswered;
   return plainVerdict(verdict === 'ok' ? 'degraded' : verdict, {
     kind: 'unreachable-from-peers',

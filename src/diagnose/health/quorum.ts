@@ -3,6 +3,15 @@
  * the members contradict each other. The status is `held`, `lost`, `forming` (never held yet) or `unknown`. A Raft
  * group needs a majority. A single-writer group, whose leader an external tool chooses, sets `quorum.votes` instead and
  * needs a leader. The inventory is the list of watched nodes, which may lack some members. Pure.
+ *
+ * `evaluateQuorum` finds the status in this order:
+ * 1. `statusByVotes` counts the votes. For a single-writer group without a leader, `leaderlessStatus` decides instead.
+ * 2. `withPowerOnGrace` withholds a counted `lost` while the nodes are being powered on.
+ * 3. `lost` becomes `unknown` if the leader is outside the inventory, because the group's size is then not known.
+ *
+ * `isVoter` means that a member has a vote, and `isVoting` that it takes part now, if only as a candidate. Only a
+ * member that `leadsOrFollows` is a confirmed vote. `raftSinceMs` and `raftSeenMs` are the first and the latest poll
+ * that showed its present role.
  */
 
 import { isCausedByPeer, statusFaultOf } from '../../facts/health-response.ts';
@@ -39,7 +48,7 @@ export const votesNeeded = (expected: number): number => Math.floor(expected / 2
  * True if the member may be voting although we cannot observe it: it has no recent poll, or rejects new connections
  * from this host. A member on an unreachable node does not count.
  */
-const mayVote = (member: Member): boolean =>
+const mayVoteUnobserved = (member: Member): boolean =>
   !isVoting(member) &&
   (member.verdict === 'unknown' ||
     member.checks?.some(({ reason }) => reason?.kind === 'connections-rejected') === true) &&
@@ -67,12 +76,12 @@ const isSizeDispute = (a: Member, b: Member): boolean =>
   isConfirmedPair(a, b);
 
 /** How long no role has changed, up to the oldest of the members' latest polls; negative while that is not known. */
-const settledForMs = (voters: readonly Member[]): number =>
-  Math.min(...voters.map((member) => member.raftSeenMs ?? 0)) -
-  Math.max(...voters.map((member) => member.raftSinceMs ?? Infinity));
+const settledForMs = (votingMembers: readonly Member[]): number =>
+  Math.min(...votingMembers.map((member) => member.raftSeenMs ?? 0)) -
+  Math.max(...votingMembers.map((member) => member.raftSinceMs ?? Infinity));
 
 /** Whether every voter was polled again after the last change of a role. */
-const isSettled = (voters: readonly Member[]): boolean => settledForMs(voters) > 0;
+const isSettled = (votingMembers: readonly Member[]): boolean => settledForMs(votingMembers) > 0;
 
 /** `outside`: how many members are not in the inventory; each of them may vote. */
 type GroupSize = { readonly expected: number; readonly needed: number; readonly outside: number };
@@ -92,7 +101,7 @@ type Group = GroupSize &
     readonly service: Service;
     readonly members: readonly Member[];
     /** The members that vote now. */
-    readonly voters: readonly Member[];
+    readonly votingMembers: readonly Member[];
     readonly previous: QuorumState | undefined;
     readonly watchedMs: number;
   };
@@ -132,7 +141,7 @@ const ELECTION_MS = 10_000;
  * All members keep following, so their leader is not in the inventory. This is concluded only while no member reports a
  * cluster size; once found, it stays true until one does.
  */
-const isLedFromElsewhere = ({ service, members, previous }: Group): boolean => {
+const hasLeaderOutsideInventory = ({ service, members, previous }: Group): boolean => {
   if (
     service.quorum?.votes !== undefined ||
     members.length === 0 ||
@@ -179,30 +188,32 @@ export const replicatesAsynchronously = (service: Service): boolean => {
 /** How long a single-writer group may be without a leader during a handover, ms. */
 const HANDOVER_MS = 10_000;
 
-const latestPollMs = (voters: readonly Member[]): number =>
-  Math.max(0, ...voters.map(({ raftSeenMs }) => raftSeenMs ?? 0));
+const latestPollMs = (votingMembers: readonly Member[]): number =>
+  Math.max(0, ...votingMembers.map(({ raftSeenMs }) => raftSeenMs ?? 0));
 
 /** When a single-writer group was first seen without a leader; undefined if it has one. */
-const leaderlessSince = ({ service, voters, outside, previous }: Group): number | undefined => {
-  if (!isSingleWriter(service) || outside > 0 || voters.length === 0) return undefined;
-  if (voters.some(({ raft }) => raft === 'leader')) return undefined;
+const leaderlessSince = ({ service, votingMembers, outside, previous }: Group): number | undefined => {
+  if (!isSingleWriter(service) || outside > 0 || votingMembers.length === 0) return undefined;
+  if (votingMembers.some(({ raft }) => raft === 'leader')) return undefined;
   // The clock may have been set back.
-  return Math.min(previous?.unledSinceMs ?? Infinity, latestPollMs(voters));
+  return Math.min(previous?.unledSinceMs ?? Infinity, latestPollMs(votingMembers));
 };
 
 /** The status of a single-writer group without a visible leader. Once lost, it stays lost until a leader is seen. */
 const leaderlessStatus = (
-  { service, members, voters, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
+  { service, members, votingMembers, previous, watchedMs, hasUnreadNodes, needsLostQuorum }: Group,
   sinceMs: number,
 ): QuorumState['status'] => {
   if (previous?.status === 'lost') return 'lost';
   const needsOperator = members.some(({ reason }) => statusFaultOf(reason)?.remedy !== undefined);
-  const isHandingOver = !needsLostQuorum && !needsOperator && latestPollMs(voters) - sinceMs < HANDOVER_MS;
+  const isHandingOver =
+    !needsLostQuorum && !needsOperator && latestPollMs(votingMembers) - sinceMs < HANDOVER_MS;
   // Until discovery has found the check that reports roles, the group counts as held without having a leader.
   const hadLeader = previous?.status === 'held' && (previous.leader ?? previous.unledSinceMs) !== undefined;
   if (isHandingOver && hadLeader) return 'held';
   // The leader may be on a node that cannot be observed.
-  if (hasUnreadNodes || members.some((member) => member.unreachable || mayVote(member))) return 'unknown';
+  if (hasUnreadNodes || members.some((member) => member.unreachable || mayVoteUnobserved(member)))
+    return 'unknown';
   const isStarting = members.some((member) => isComingUp(member, service, watchedMs));
   return isHandingOver || (isStarting && previous?.everHeld !== true) ? 'forming' : 'lost';
 };
@@ -212,7 +223,7 @@ const leaderlessStatus = (
  * without data may be the leader, so the absence of a leader is otherwise certain only if all members answer.
  */
 const isLeaderless = (
-  { service, members, voters, needed, outside }: Group,
+  { service, members, votingMembers, needed, outside }: Group,
   status: QuorumState['status'],
 ): boolean => {
   if (status !== 'held') return status === 'lost';
@@ -222,21 +233,23 @@ const isLeaderless = (
   // If no size is reported, the members may follow a leader outside the inventory, too.
   return (
     service.quorum?.votes === undefined &&
-    voters.length === members.length &&
-    voters.some(({ clusterSize }) => clusterSize !== undefined) &&
-    voters.every(({ raft }) => raft !== 'leader') &&
-    isSettled(voters)
+    votingMembers.length === members.length &&
+    votingMembers.some(({ clusterSize }) => clusterSize !== undefined) &&
+    votingMembers.every(({ raft }) => raft !== 'leader') &&
+    isSettled(votingMembers)
   );
 };
 
 /** Lists the group's faults: no leader or several, different sizes, and members outside the inventory. */
 const faultsOf = (
-  { members, voters, expected, outside }: Group,
+  { members, votingMembers, expected, outside }: Group,
   leaderless: boolean,
   isLeaderOutside: boolean,
 ): QuorumFault[] => {
   const faults: QuorumFault[] = [];
-  const leaders = voters.filter(({ raft, mayBeSteppingDown }) => raft === 'leader' && !mayBeSteppingDown);
+  const leaders = votingMembers.filter(
+    ({ raft, mayBeSteppingDown }) => raft === 'leader' && !mayBeSteppingDown,
+  );
   const concurrentLeaders = leaders.filter((member) =>
     leaders.some((other) => other !== member && isConfirmedPair(member, other)),
   );
@@ -244,11 +257,16 @@ const faultsOf = (
     faults.push({ kind: 'two-leaders', nodes: concurrentLeaders.map((member) => member.node) });
   if (leaderless) faults.push({ kind: 'no-leader' });
   const sizes = new Map(
-    voters.flatMap(({ node, clusterSize }) => (clusterSize === undefined ? [] : [[node, clusterSize]])),
+    votingMembers.flatMap(({ node, clusterSize }) =>
+      clusterSize === undefined ? [] : [[node, clusterSize]],
+    ),
   );
   // Members are compared in pairs only if the sizes differ: in a large group that agrees, this would be slow.
   const isDisputed = new Set(sizes.values()).size > 1;
-  if (isDisputed && voters.some((member) => voters.some((other) => isSizeDispute(member, other)))) {
+  if (
+    isDisputed &&
+    votingMembers.some((member) => votingMembers.some((other) => isSizeDispute(member, other)))
+  ) {
     faults.push({ kind: 'size-disagreement', sizes });
   }
   if (outside > 0) faults.push({ kind: 'beyond-inventory', size: expected, watched: members.length });
@@ -269,7 +287,7 @@ const startingMembers = ({ service, members, previous, watchedMs }: Group): read
 
 /** The status that follows from the certain votes, the possible ones, and those of starting members. */
 const statusByVotes = (group: Group): QuorumState['status'] => {
-  const { members, voters, needed, outside, previous } = group;
+  const { members, votingMembers, needed, outside, previous } = group;
   const confirmedVotes = members.filter(leadsOrFollows).length;
   if (confirmedVotes >= needed) return 'held';
   // The inventory has too few members for a majority. If all of them lead or follow, there is one.
@@ -282,8 +300,9 @@ const statusByVotes = (group: Group): QuorumState['status'] => {
     return 'held';
   // An election between two polls is not a loss. The quorum is lost only if too few members lead or follow after all of
   // them were polled again.
-  if (voters.length >= needed && previous?.status === 'held' && !isSettled(voters)) return 'held';
-  const possibleVotes = members.filter(mayVote).length + outside;
+  if (votingMembers.length >= needed && previous?.status === 'held' && !isSettled(votingMembers))
+    return 'held';
+  const possibleVotes = members.filter(mayVoteUnobserved).length + outside;
   if (confirmedVotes + possibleVotes >= needed) return 'unknown';
   const starting = startingMembers(group).length;
   return previous?.everHeld !== true && confirmedVotes + possibleVotes + starting >= needed
@@ -306,7 +325,9 @@ const withPowerOnGrace = (
   if (status === 'held' || previous?.everHeld === true || responding.length === 0) return { status };
   const isPoweringOn =
     status === 'lost' &&
-    responding.every((member) => mayVote(member) || (starting.includes(member) && member.verdict !== 'late'));
+    responding.every(
+      (member) => mayVoteUnobserved(member) || (starting.includes(member) && member.verdict !== 'late'),
+    );
   const previousMs = previous?.begunAfterMs;
   if (!isPoweringOn) return { status, ...(previousMs !== undefined && { begunAfterMs: previousMs }) };
   // The clock may have been set back.
@@ -367,8 +388,8 @@ export const evaluateQuorum = (
   const members = instances.filter(isVoter);
   const nonVoting = instances.filter((member) => !isVoter(member));
   const size = sizeOf(service, members, nonVoting, previous);
-  const voters = members.filter(isVoting);
-  const group = { service, members, voters, previous, watchedMs, ...context, ...size };
+  const votingMembers = members.filter(isVoting);
+  const group = { service, members, votingMembers, previous, watchedMs, ...context, ...size };
   const { expected, needed } = group;
   const unledSinceMs = leaderlessSince(group);
   const countedStatus =
@@ -377,10 +398,10 @@ export const evaluateQuorum = (
     hasGrace && unledSinceMs === undefined
       ? withPowerOnGrace(group, countedStatus)
       : { status: countedStatus };
-  const isLeaderOutside = isLedFromElsewhere(group);
+  const isLeaderOutside = hasLeaderOutsideInventory(group);
   const status = statusWithGrace === 'lost' && isLeaderOutside ? 'unknown' : statusWithGrace;
   const leaderless = isLeaderless(group, status);
-  const leader = leaderless ? undefined : newestLeader(voters);
+  const leader = leaderless ? undefined : newestLeader(votingMembers);
   return {
     service: service.name,
     members: members.map((member) => member.node),

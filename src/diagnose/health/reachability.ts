@@ -89,7 +89,7 @@ export const responsivenessOf = (checks: Iterable<CheckFacts>, defaults: CheckSc
  * A silent node is still reachable when a snapshot over ssh was taken after it went silent: then something drops the
  * checks, but the node runs.
  */
-export const isReachable = (
+export const hasSignOfLife = (
   node: Responsiveness,
   snapshot: NodeUnits | undefined,
   { lag }: Pick<EvaluationOptions, 'lag'>,

@@ -19,7 +19,7 @@ type FailingCheck = EvaluatedCheck & { readonly last: ProbeResult };
 const failingChecks = (input: InstanceInput, results: readonly EvaluatedCheck[]): readonly FailingCheck[] =>
   results.flatMap((check) => {
     const { status } = check;
-    if (status !== 'answering' && status !== 'silent' && status !== 'pending') return [];
+    if (status !== 'degraded' && status !== 'silent' && status !== 'pending') return [];
     const last = input.checks.get(check.state.id)?.last;
     return last === undefined ? [] : [{ ...check, last }];
   });
@@ -35,7 +35,7 @@ const mayEndWithStart = ({ last }: FailingCheck): boolean =>
   last.failure.kind === 'protocol';
 
 const respondingChecks = (failing: readonly FailingCheck[]): readonly EvaluatedCheck[] =>
-  failing.filter((check) => check.status === 'answering');
+  failing.filter((check) => check.status === 'degraded');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
 const startingWithResponse = (responding: readonly EvaluatedCheck[], total: number): InstanceVerdict => ({

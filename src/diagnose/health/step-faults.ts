@@ -11,7 +11,7 @@ import { hasFailedToStart, isIdle, isInRestartLoop, isUp, unitIn } from '../../m
 import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
 import { blockingStep, faultyStep, heldStep } from './failed-steps.ts';
 
-/** Keeps the verdict, but gives the missing step as its reason and records that step's unit in `unmet`. */
+/** Keeps the verdict, but gives the missing step as its reason and records that step's unit in `missingStep`. */
 const withUnmetStep = (
   { service, nodeContext }: InstanceInput,
   baseVerdict: InstanceVerdict,
@@ -26,7 +26,7 @@ const withUnmetStep = (
   return {
     ...baseVerdict,
     reason: { kind: 'unmet-step', missingStep: missingWork, step: { name: step.name, because } },
-    unmet: step.unit,
+    missingStep: step.unit,
   };
 };
 

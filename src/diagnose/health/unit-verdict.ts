@@ -220,7 +220,7 @@ const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): I
   }
   return {
     ...plainVerdict('down', { kind: 'stopped-with-dependency', of: 'service' }),
-    left: { after: inactiveReason.after },
+    stoppedWith: { after: inactiveReason.after },
   };
 };
 

@@ -84,9 +84,9 @@ const entries = new WeakMap<ClusterHealth, CacheEntry>();
 
 /** True when the context stays the same until its node has new facts, whatever the time. */
 const isIndependentOfTime = (context: NodeContext): boolean => {
-  const { responds, awaitsFirstPoll, power, isUndecided, steps, joining, hasRunningStep } = context;
+  const { areAllChecksSilent, awaitsFirstPoll, power, isUndecided, steps, joining, hasRunningStep } = context;
   const hasNoSteps = !hasRunningStep && steps.length + joining.length === 0;
-  return responds && !awaitsFirstPoll && !power && !isUndecided && hasNoSteps;
+  return !areAllChecksSilent && !awaitsFirstPoll && !power && !isUndecided && hasNoSteps;
 };
 
 /**

@@ -9,7 +9,7 @@ import { detectorOf } from '../detectors/list.ts';
 import { buildFinding } from './build-finding.ts';
 
 /** Whether the present cause is an episode of a recurring fault. */
-const isEpisodeOf = (recurring: Finding, episodeKind: string, cause: Finding): boolean =>
+const isEpisodeOf = (recurring: Finding, episodeKind: Finding['kind'], cause: Finding): boolean =>
   isSignOf(cause, { ...recurring, kind: episodeKind }) ||
   (cause.kind === episodeKind && recurring.subjects.some((subject) => hasSubject(cause, subject)));
 

@@ -115,12 +115,12 @@ const vertexOfUnit = (unit: UnitName, node: NodeName, { cluster, steps }: Contex
   steps.find((one) => one.node === node && one.step.unit === unit) ?? instanceOfUnit(cluster, node, unit);
 
 /** The dependency that blocks the instance, or the boot step that it still needs. Both come with its verdict. */
-const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, unmet, node }, context) => {
+const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, missingStep, node }, context) => {
   const { cluster } = context;
   if (blockedBy?.node)
     return leadsTo(instanceAt(cluster, { service: blockedBy.service, node: blockedBy.node }));
   if (blockedBy) return leadsTo(cluster.services.get(blockedBy.service));
-  return unmet === undefined ? [] : leadsTo(vertexOfUnit(unmet, node, context));
+  return missingStep === undefined ? [] : leadsTo(vertexOfUnit(missingStep, node, context));
 };
 
 /** Another member of the service, if the instance only reports that a peer fails. */

@@ -2,6 +2,9 @@
  * Finds "obstacles": reasons why restarting a failed unit will not help, such as a full disk, a memory limit or a bad
  * configuration. They are read from the unit's exit status and its last log lines. Each obstacle becomes a manual step
  * before the restart. Pure.
+ *
+ * The first obstacle found counts: a disk fault (`diskObstacle`); a lack of memory, a known error or failing starts
+ * (`obstacleOf`); a required unit that did not start (`failedRequirementObstacle`); a crash loop (`blockedRerun`).
  */
 
 import { blamesPeer } from '../../logs/error-line.ts';
@@ -116,6 +119,19 @@ const failsAtOnce = (unit: UnitFacts, lines: readonly LogLine[]): boolean =>
   // An error that blames another service does not count, because that service may be back by now.
   !finalRecordsOf(unit, lines).some(blamesPeer);
 
+/** The obstacle of a unit whose starts fail repeatedly or at once, for no known reason. */
+const failedStartObstacle = (unit: UnitFacts, lines: readonly LogLine[]): Obstacle | undefined => {
+  const { restarts = 0 } = unit;
+  if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
+    return failsAtOnce(unit, lines) ? { why: 'its start fails at once', remedy: READ_LOG } : undefined;
+  }
+  const endText = hitStartLimit(unit) ? '' : resultText(unit);
+  return {
+    why: `${restarts + 1} start attempts have failed${endText === '' ? '' : `, ${endText}`}`,
+    remedy: READ_LOG,
+  };
+};
+
 /** The obstacle that keeps a unit down; undefined when another start may help. */
 export const obstacleOf = (
   unit: UnitFacts,
@@ -133,19 +149,12 @@ export const obstacleOf = (
     hasFailed(unit) &&
     workedMs(unit) >= STARTUP_MS &&
     knownError(finalRecordsOf(unit, lines))?.confirmWith !== 'disks';
-  // `hasFailed` is only systemd's state. `endedByItself` means that the program ended by itself and was not killed from
-  // outside, so its log explains the failure.
-  if (diagnosis !== undefined && !restartMayHelp && (endedByItself(unit, lines) || hasTimedOut(unit)))
-    return 'maybe' in diagnosis ? { why: 'it has logged an error', remedy: READ_LOG } : diagnosis;
-  const { restarts = 0 } = unit;
-  if (restarts < DEFAULT_START_LIMIT || hasWorked(unit)) {
-    return failsAtOnce(unit, lines) ? { why: 'its start fails at once', remedy: READ_LOG } : undefined;
+  // The log does not explain the end of a program that was killed from outside.
+  if (diagnosis !== undefined && !restartMayHelp && (endedByItself(unit, lines) || hasTimedOut(unit))) {
+    const isGuess = 'maybe' in diagnosis;
+    return isGuess ? { why: 'it has logged an error', remedy: READ_LOG } : diagnosis;
   }
-  const endText = hitStartLimit(unit) ? '' : resultText(unit);
-  return {
-    why: `${restarts + 1} start attempts have failed${endText === '' ? '' : `, ${endText}`}`,
-    remedy: READ_LOG,
-  };
+  return failedStartObstacle(unit, lines);
 };
 
 /** A disk on which a service cannot write; undefined if the reason is another one. */

@@ -23,17 +23,15 @@ const RECENT_START_MS = 300_000;
 const SIMULTANEOUS_MS = 5000;
 
 /** The last start of the step's unit that did not help, whoever tried it; undefined if there was none. */
-const lastFailedStart = (
-  cluster: Cluster,
-  { action, manualTarget = action?.target }: Proposal,
-): FailedStart | undefined => {
-  const unit = manualTarget && subjectUnit(cluster, manualTarget);
-  const snapshot = manualTarget && cluster.facts.units.get(manualTarget.node);
-  if (manualTarget === undefined || unit === undefined || snapshot === undefined) return undefined;
+const lastFailedStart = (cluster: Cluster, { action, manualTarget }: Proposal): FailedStart | undefined => {
+  const target = manualTarget ?? action?.target;
+  const unit = target && subjectUnit(cluster, target);
+  const snapshot = target && cluster.facts.units.get(target.node);
+  if (target === undefined || unit === undefined || snapshot === undefined) return undefined;
   const { restarts = 0 } = unit;
   const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, cluster.atMs) ?? Infinity;
   if (isUp(unit) && !hasFailedToStart(unit)) return agoMs < RECENT_START_MS ? { agoMs, restarts } : undefined;
-  if (!hasFailedToStart(unit) && obstacleOn(cluster.facts, manualTarget.node, unit.unit) === undefined)
+  if (!hasFailedToStart(unit) && obstacleOn(cluster.facts, target.node, unit.unit) === undefined)
     return undefined;
   return { agoMs: hasFailed(unit) ? agoMs : 0, restarts };
 };

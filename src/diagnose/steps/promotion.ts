@@ -4,6 +4,10 @@
  * holds its role in any kind of group: `leader` is a primary, `follower` a replica, and `candidate` a replica without a
  * primary. It is undefined while the member reports no role. `fixedRole` is set where no standby takes over by itself.
  * `safe` and `unproved` build the two kinds of result, each with its reason. Pure.
+ *
+ * `startSafety` uses `joinSafety` where that gives a result, and otherwise `replicationSafety`. After its special
+ * cases, that function distinguishes a group with only standbys, with a primary, and without one. A start that is safe
+ * for its own group is finally tested for its effect on dependent groups (`electionHazard`).
  */
 
 import { localTimeAt } from '../../facts/node-clock.ts';
@@ -14,7 +18,7 @@ import { sentenceList } from '../../model/text/phrases.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { ServiceName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
-import { lastRole } from '../health/evaluate-instance.ts';
+import { lastRole } from '../health/membership.ts';
 import { replicatesAsynchronously } from '../health/quorum.ts';
 import { joinSafety } from './bootstrap.ts';
 
@@ -141,8 +145,9 @@ const safetyWithoutPrimary = ({
   const { service, node } = member;
   const { lastLeader, quorum } = cluster.services.get(service) ?? {};
   // The last primary cannot lead without the votes of others, but it takes part in their election.
-  const isCandidate = others.some((one) => one.node === lastLeader && one.raft !== undefined);
-  if (isCandidate && (quorum?.needed ?? 1) > 1) return safe('the last primary takes part in the election');
+  const lastPrimaryResponds = others.some((one) => one.node === lastLeader && one.raft !== undefined);
+  if (lastPrimaryResponds && (quorum?.needed ?? 1) > 1)
+    return safe('the last primary takes part in the election');
   if (lastLeader !== undefined && lastLeader !== node)
     return unproved(
       `${lastLeader} was the last primary of ${service}: if ${node} takes over, the writes that only ${lastLeader} has are lost`,

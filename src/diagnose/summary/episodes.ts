@@ -66,8 +66,8 @@ const isHealthyAgain = ({ services, nodes }: FaultSeries, cluster: ClusterHealth
 const withEpisode = (series: FaultSeries | undefined, cause: Finding, nowMs: number): FaultSeries => {
   const { count = 0, firstMs = nowMs, lastMs = nowMs, endedMs } = series ?? {};
   if (series !== undefined && endedMs === undefined) return series;
-  const isNew = endedMs === undefined || nowMs - endedMs >= MIN_PAUSE_MS;
-  const recurrence = isNew ? { count: count + 1, firstMs, lastMs: nowMs } : { count, firstMs, lastMs };
+  const isNewEpisode = endedMs === undefined || nowMs - endedMs >= MIN_PAUSE_MS;
+  const recurrence = isNewEpisode ? { count: count + 1, firstMs, lastMs: nowMs } : { count, firstMs, lastMs };
   return { ...pick(cause, 'kind', 'subjects', 'nodes', 'services', 'why'), ...recurrence };
 };
 
@@ -95,7 +95,8 @@ export const nextSeries = (
   const seriesById = new Map(
     previousSeries.filter((one) => !hasSeriesEnded(one, atMs)).map((one) => [causeId(one), one]),
   );
-  // A series whose cause is gone is kept, unless a restart or a definite fault accounts for it.
+  // A series whose cause is gone is kept, unless a restart or a definite fault accounts for it. `isSignOf(a, b)` means
+  // that `a` is transient, such as a failing check, and `b` is a definite fault of the same service and node.
   const seriesWithoutCause = [...seriesById].flatMap(([id, series]) => {
     if (causes.some((cause) => causeId(cause) === id) || wasRestartedSince(series, cluster)) return [];
     if (series.endedMs !== undefined) return series;

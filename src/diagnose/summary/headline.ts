@@ -161,6 +161,20 @@ const localProblemText = ({ options, nodes, instances }: ClusterHealth): string 
   return lagText(options.lag, nodes.size) ?? (slowInstances.length > 0 ? slowText : undefined);
 };
 
+/** The second line for a finding that is linked to no cause. An unexplained fault shows an unrelated cause there. */
+const lineWithoutLinkedCause = (
+  top: Finding,
+  nextFinding: Finding | undefined,
+  causes: readonly Finding[],
+): Pick<HeadlineTexts, 'cause' | 'causeLabel'> => {
+  const unrelatedCause =
+    isFault(top) && top.isUnexplained ? causes.find(({ inMaintenance }) => !inMaintenance) : undefined;
+  const isSymptomWithDetail = top.role === 'symptom' && Boolean(top.detail);
+  if (unrelatedCause !== undefined) return { cause: unrelatedCause.summary, causeLabel: 'also' };
+  if (isSymptomWithDetail) return { cause: top.detail, causeLabel: 'cause' };
+  return { cause: top.role === 'warning' ? nextFinding?.summary : top.detail };
+};
+
 /** The texts of the headline. `findings` are ranked, and `causes` have the most likely root first. */
 export const headlineTexts = (
   findings: readonly Finding[],
@@ -179,14 +193,10 @@ export const headlineTexts = (
   );
   if (top.role === 'anomaly')
     return { ...commonTexts, sentence: top.summary, cause: top.detail ?? nextFinding?.summary };
-  const unrelatedCause =
-    isFault(top) && top.isUnexplained ? causes.find(({ inMaintenance }) => !inMaintenance) : undefined;
   return {
     ...commonTexts,
     sentence: top.summary,
-    cause: top.role === 'warning' ? nextFinding?.summary : top.detail,
-    ...(unrelatedCause && { cause: unrelatedCause.summary, causeLabel: 'also' }),
-    ...(top.role === 'symptom' && top.detail && { causeLabel: 'cause' }),
+    ...lineWithoutLinkedCause(top, nextFinding, causes),
     isUnexplained: (top.isUnexplained && top.priority !== 'log-errors') || undefined,
     remedy: top.advice?.text,
   };

@@ -85,6 +85,11 @@ const onlyFaultySurvivors = ({
     .map((members) => members.filter(({ degradedBy }) => degradedBy === 'fault'))
     .filter((faulty) => faulty.length > 0);
 
+/**
+ * Rates a stop. If no unit would stop, it is `nothing`, or `unseen` on an unreachable node. Otherwise it is `harm` if
+ * users lose something, a quorum breaks or only faulty instances remain. It is `risk` if a service is lost without a
+ * known effect on users, or if a quorum is in doubt or already lost.
+ */
 export const severityOf = (forecast: StopEffects): StopSeverity => {
   const { stop, cascades, unreachable } = forecast;
   if (cascades.length === 0) {
@@ -164,8 +169,9 @@ const harmText = (topology: Topology, forecast: StopEffects): string => {
     const nodes = sentenceList(faulty.map(({ node }) => node));
     return `${serviceTitle(topology, faulty[0].service)} would be left only on ${nodes}, where it fails. ${userImpact}`;
   }
-  const isHeld = forecast.quorums.length > 0 && forecast.quorums.every(({ becomes }) => becomes === 'held');
-  const votes = isHeld ? ` ${asSentence(remainingText(topology, forecast))}.` : '';
+  const allQuorumsHold =
+    forecast.quorums.length > 0 && forecast.quorums.every(({ becomes }) => becomes === 'held');
+  const votes = allQuorumsHold ? ` ${asSentence(remainingText(topology, forecast))}.` : '';
   const lostServices =
     forecast.lostServiceNames.length === 0 ? '' : `${lostServicesText(topology, forecast)} `;
   return `${lostServices}${userImpact}${votes}`;

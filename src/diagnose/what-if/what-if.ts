@@ -115,7 +115,7 @@ const failsWithout = (
  * The instances that fail without the service. If the same unit runs as another service on some nodes, dependents on
  * those nodes require that one instead.
  */
-const failingWithout = (
+const instancesFailingWithout = (
   lostService: ServiceName,
   during: ClusterHealth,
   lost: ReadonlySet<ServiceName>,
@@ -151,7 +151,7 @@ const healthAfterStop = (cluster: Cluster, stopped: Stopped): ClusterHealth => {
     const [nextLost] = [...lost].filter((name) => !propagated.has(name));
     if (nextLost === undefined) return withFindings(during, cluster.findings);
     propagated.add(nextLost);
-    const facts = withServiceLost(during, nextLost, failingWithout(nextLost, during, lost));
+    const facts = withServiceLost(during, nextLost, instancesFailingWithout(nextLost, during, lost));
     if (facts !== during.facts) during = assessHealth({ ...input, facts });
   }
 };
@@ -194,13 +194,10 @@ const lossesOf = (before: Cluster, during: ClusterHealth, { instances }: Stopped
     const previousVerdict = previousState && verdictIgnoringSplit(previousState);
     const verdict = verdictIgnoringSplit(instance);
     const { id, service, node, blockedBy } = instance;
-    if (
-      instances.has(id) ||
-      verdict === previousVerdict ||
-      (previousVerdict !== 'ok' && previousVerdict !== 'degraded')
-    )
-      return [];
-    if (verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate')) return [];
+    const workedBefore = previousVerdict === 'ok' || previousVerdict === 'degraded';
+    // A candidate is only degraded, but can do no work without a leader.
+    const stillWorks = verdict === 'ok' || (verdict === 'degraded' && instance.raft !== 'candidate');
+    if (instances.has(id) || verdict === previousVerdict || !workedBefore || stillWorks) return [];
     return [{ instance: id, service, node, lostDependency: blockedBy?.service ?? service }];
   });
 
@@ -267,7 +264,10 @@ const stateFromFacts = (unit: UnitFacts): StateBeforeStop | undefined => {
   return isActivating(unit) ? 'coming' : 'runs';
 };
 
-/** The unit's state before the stop; undefined when it is already down or does not exist. */
+/**
+ * The unit's state before the stop: `runs`, `coming` (starting or queued) or `unseen` (not observed). Undefined when it
+ * is already down or does not exist.
+ */
 const stateBeforeStop = (cluster: Cluster, node: NodeName, unit: UnitName): StateBeforeStop | undefined => {
   const observed = unitOn(cluster, node, unit);
   const [instance] = instancesWithUnits(cluster, node, [unit]);
@@ -298,8 +298,8 @@ const cascadeOn = (cluster: Cluster, node: ClusterNode, stop: Stop): Cascade | u
   const snapshot = cluster.facts.units.get(node.name);
   const watched = watchedUnits(topology, node, snapshot);
   const isWatched = (unit: UnitName): boolean => watched.some((one) => matchesUnitPattern(unit, one));
-  const required = targets.flatMap((target) => requiredBy(topology, target, isWatched));
-  const closure = new Set([...targets, ...expandUnitPatterns(required, snapshot)]);
+  const requiringUnits = targets.flatMap((target) => requiredBy(topology, target, isWatched));
+  const closure = new Set([...targets, ...expandUnitPatterns(requiringUnits, snapshot)]);
   const statesBefore = new Map(
     watched.map((unit) => [unit, stateBeforeStop(cluster, node.name, unit)] as const),
   );

@@ -159,6 +159,7 @@ const hasSimilarLatency = (before: ProbeResult, result: ProbeResult, { spec }: C
 
 /** The results are equal, apart from their time, their latency and their response. */
 const hasSameOutcome = (before: ProbeResult, result: ProbeResult): boolean =>
+  // Two passes are the usual case, and need no deep comparison.
   (before.ok &&
     result.ok &&
     before.certificate === result.certificate &&
@@ -183,6 +184,7 @@ const driftIfRepeated = (before: NodeUnits, snapshot: NodeUnits): number | undef
   if (before.monotonicMs === undefined || monotonicMs === undefined) return undefined;
   const previousTimes = { atMs: before.atMs, monotonicMs: before.monotonicMs };
   const driftUs = Math.round((monotonicMs - expectedMonotonicMs(previousTimes, atMs, 0)) * 1000);
+  // The decoder must be able to restore the exact time from the rounded drift.
   if (expectedMonotonicMs(previousTimes, atMs, driftUs) !== monotonicMs) return undefined;
   // Equal units are found faster as a whole than field by field.
   const units = reuseIfEqual(before.units, snapshot.units);
@@ -204,11 +206,13 @@ const hasActionChanged = (action: Action, stored: Action | undefined): boolean =
       action.phase !== stored.phase ||
       action.outcome !== stored.outcome));
 
+const progressOf = (rollout: Rollout) => toStoredRollout(rollout, { isPlanStored: true });
+
 /** True if a rollout of several steps has changed in more than its actions, which are written separately. */
 const hasProgressed = (rollout: Rollout, stored: Rollout | undefined): boolean =>
   rollout !== stored &&
   !singlePlanOf(rollout.plan) &&
-  !isDeepStrictEqual(toStoredRollout(rollout, true), stored && toStoredRollout(stored, true));
+  !isDeepStrictEqual(progressOf(rollout), stored && progressOf(stored));
 
 /** True if the clock was set back: the order of all observations then matters. */
 const wasSetBack = ({ checks, units }: ClusterFacts, observations: readonly Observation[]): boolean =>
@@ -342,7 +346,7 @@ export const beginFile = (state: RecordedConsoleState) => {
     actions: actions
       .filter(({ part }, index) => index < ACTIONS_KEPT || storedRollouts.has(part?.rollout ?? ''))
       .map(withoutOutput),
-    rollouts: rollouts.map((rollout) => toStoredRollout(rollout, false)),
+    rollouts: rollouts.map((rollout) => toStoredRollout(rollout, { isPlanStored: false })),
   };
   return {
     lines: `${toJson({ ...header, ...encodeTimeZone(timeZone, nowMs) })}\n${toJson(initialState)}\n`,
@@ -364,7 +368,7 @@ export const beginFile = (state: RecordedConsoleState) => {
           hasProgressed(rollout, storedRollouts.get(rollout.id)),
         );
         const progress = changedRollouts.map((rollout) =>
-          toStoredRollout(rollout, storedRollouts.has(rollout.id)),
+          toStoredRollout(rollout, { isPlanStored: storedRollouts.has(rollout.id) }),
         );
         for (const rollout of changedRollouts) storedRollouts.set(rollout.id, rollout);
         const hasLagChanged = after.options.lag !== lag;

@@ -76,7 +76,10 @@ export const expectedMonotonicMs = (
 ): number => Math.round((before.monotonicMs + atMs - before.atMs) * 1000 + driftUs) / 1000;
 
 /** Converts a rollout to its stored form. With `isPlanStored`, the plan is omitted because it was written before. */
-export const toStoredRollout = (rollout: Rollout, isPlanStored: boolean): StoredRollout => {
+export const toStoredRollout = (
+  rollout: Rollout,
+  { isPlanStored }: { readonly isPlanStored: boolean },
+): StoredRollout => {
   const { plan, steps, ...fields } = rollout;
   const stepIndexes = new Map(plan.steps.map((step, index) => [targetName(step.plan.target), index]));
   return {

@@ -1,4 +1,10 @@
-/** Decides from cached rights which systemctl commands the account may run on a node, and explains refusals. Pure. */
+/**
+ * Decides from cached rights which systemctl commands the account may run on a node, and explains refusals. Pure.
+ * `rights.by` says how the account acts:
+ * - `sudo`: `may` holds sudo's answer for each command that was checked.
+ * - `account`: without sudo, so its `privilege` decides. `untold` means that polkit does not reveal what it allows.
+ * - `unknown`: the check gave no usable answer, so commands are simply tried.
+ */
 
 import type { NodeName } from '../inventory.ts';
 import type { NodeRights, Privilege } from '../observation.ts';
@@ -40,7 +46,7 @@ export const isRoot = (rights: NodeRights | undefined): boolean =>
 type SudoRights = Extract<NodeRights, { readonly by: 'sudo' }>;
 
 /** Whether sudo allows `argv` (without `sudo -n`). Undefined if the command was not checked, so it has to be tried. */
-const mayRun = (rights: SudoRights, argv: readonly string[]): boolean | undefined => {
+const mayRunCommand = (rights: SudoRights, argv: readonly string[]): boolean | undefined => {
   const checkedResult = rights.may.get(rightsKey(argv));
   if (checkedResult !== undefined) return checkedResult;
   const anyUnitArgv = [...argv.slice(0, argv.indexOf('--') + 1), ANY_UNIT];
@@ -58,7 +64,7 @@ export const resettableUnitGroups = (
 ): readonly (readonly UnitName[])[] => {
   if (units.length === 0) return [];
   const mayReset = (unit: UnitName): boolean | undefined =>
-    rights?.by === 'sudo' ? mayRun(rights, rightsCommand('reset-failed', unit)) : undefined;
+    rights?.by === 'sudo' ? mayRunCommand(rights, rightsCommand('reset-failed', unit)) : undefined;
   // Unknown rights count as allowed: the command is simply tried.
   if (mayReset(ANY_UNIT) !== false) return [units];
   return units.filter((unit) => mayReset(unit) === true).map((unit) => [unit]);
@@ -66,7 +72,7 @@ export const resettableUnitGroups = (
 
 /** Whether sudo may allow the verb only on certain units. Its rules may then not match a command that names several. */
 export const isLimitedToNamedUnits = (rights: NodeRights | undefined, verb: Verb): boolean =>
-  rights?.by === 'sudo' && mayRun(rights, rightsCommand(verb, ANY_UNIT)) !== true;
+  rights?.by === 'sudo' && mayRunCommand(rights, rightsCommand(verb, ANY_UNIT)) !== true;
 
 /** Returns the advice that would let the account act with sudo. */
 export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
@@ -80,9 +86,10 @@ export const sudoRemedy = (node: NodeName, rights: SudoRights): string => {
   return `allow it in ${sudoRulesLocation(node, rights.systemctl)}${sudoRsHint}${passwordHint}, see docs/rights.md`;
 };
 
+/** Rights that were checked with sudo say nothing about a command without `sudo -n`, and the other way round. */
 const isRefused = (rights: NodeRights, [program, _sudoFlag, ...argv]: readonly string[]): boolean =>
   rights.by === 'sudo'
-    ? program === 'sudo' && mayRun(rights, argv) === false
+    ? program === 'sudo' && mayRunCommand(rights, argv) === false
     : program !== 'sudo' && hasNoRights(rights);
 
 /**
@@ -110,8 +117,8 @@ export const polkitWarning = (node: NodeName, rights: NodeRights | undefined): s
     : undefined;
 
 /** Whether the verb is allowed on `unit` or, without one, on at least one unit. Undefined if that was not checked. */
-const mayUse = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
-  if (unit !== undefined) return mayRun(rights, rightsCommand(verb, unit));
+const mayUseVerb = (rights: SudoRights, verb: Verb, unit?: UnitName): boolean | undefined => {
+  if (unit !== undefined) return mayRunCommand(rights, rightsCommand(verb, unit));
   const prefix = keyPrefixOf(verb);
   const permissions = [...rights.may].flatMap(([key, allowed]) => (key.startsWith(prefix) ? [allowed] : []));
   return permissions.length === 0 ? undefined : permissions.some(Boolean);
@@ -124,13 +131,14 @@ export const verbDenialReason = (
   verb: Verb,
   unit?: UnitName,
 ): string | undefined => {
+  // The account controls the units of its own systemd without any rights.
   if (unit !== undefined && isUserUnit(unit)) return undefined;
   const systemctl = `systemctl ${verbs[verb].systemctl.join(' ')}`;
   if (rights?.by !== 'sudo')
     return rights && hasNoRights(rights)
       ? `only root may run ${systemctl} on ${node}, there is no polkit: see docs/rights.md`
       : undefined;
-  if (mayUse(rights, verb, unit) !== false) return undefined;
+  if (mayUseVerb(rights, verb, unit) !== false) return undefined;
   const deniedCommand = hasNoRights(rights) ? 'anything with sudo' : `sudo ${systemctl}`;
   return `this account may not run ${deniedCommand} on ${node}: see docs/rights.md`;
 };
@@ -160,10 +168,10 @@ const permissionsPerUnit = (rights: SudoRights, verb: Verb): readonly boolean[] 
 
 /** The units on which sudo allows a restart, a start and a stop; empty if its rules are not limited to some units. */
 export const sudoPermittedUnits = (rights: NodeRights): readonly UnitName[] => {
-  if (rights.by !== 'sudo' || mayUse(rights, 'restart', ANY_UNIT)) return [];
+  if (rights.by !== 'sudo' || mayUseVerb(rights, 'restart', ANY_UNIT)) return [];
   const units = new Set([...rights.may.keys()].map((key) => key.slice(key.lastIndexOf(' ') + 1)));
   const mainVerbs = ['restart', 'start', 'stop'] as const;
-  return [...units].filter((unit) => mainVerbs.every((verb) => mayUse(rights, verb, unit)));
+  return [...units].filter((unit) => mainVerbs.every((verb) => mayUseVerb(rights, verb, unit)));
 };
 
 const sudoText = (rights: SudoRights): string => {

@@ -93,6 +93,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
   /**
    * By default each handshake generates a post-quantum key, which doubles its cost. A check without credentials skips
    * that once its server has negotiated X25519. After an unfinished handshake, the check keeps the default for good.
+   * A check thus goes from no entry to `X25519`, and from there possibly to `auto`.
    */
   const curveByCheck = new Map<CheckId, keyof typeof contextsByCurve>();
   /**
@@ -103,6 +104,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
     service !== ENTRY_POINT_SERVICE &&
     !credentials?.has(service) &&
     !tls.cert &&
+    // A query string may hold a token.
     !('path' in spec && spec.path.includes('?'));
   /** Returns the cached TLS context for the check's certificates and curves. Throws if they cannot be used. */
   const secureContext = ({ id, service }: CheckTarget): SecureContext => {
@@ -172,13 +174,15 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         },
       });
       trackSocket(socket);
-      const curve = curveByCheck.get(target.id);
+      const previousCurve = curveByCheck.get(target.id);
+      const offersOnlyX25519 = previousCurve === 'X25519';
+      const mustKeepDefaultCurves = previousCurve === 'auto';
       // Reset to the default in advance. Only a finished handshake selects X25519 again.
-      if (curve !== undefined) curveByCheck.set(target.id, 'auto');
+      if (previousCurve !== undefined) curveByCheck.set(target.id, 'auto');
 
       const endHandshake = (error?: Error): void => {
         socket.off('error', endHandshake);
-        if (curve === 'X25519' && connection.stage === 'tls') {
+        if (offersOnlyX25519 && connection.stage === 'tls') {
           // The server may no longer accept X25519. That is not a fault, so reconnect with the default curves.
           context = secureContext(target);
           Object.assign(connection, { stage: 'connect', socket: undefined, error: undefined });
@@ -189,7 +193,7 @@ export const createDialler = ({ tls, credentials, clock, routeTo }: DiallerOptio
         connection.laps.tlsMs = lap();
         peer ??= socket.getPeerCertificate();
         connection.certificate = readCertificate(peer);
-        if (curve !== 'auto' && mayUseX25519(target) && hasNegotiatedX25519(socket))
+        if (!mustKeepDefaultCurves && mayUseX25519(target) && hasNegotiatedX25519(socket))
           curveByCheck.set(target.id, 'X25519');
         connection.stage = 'response';
         const error = insecure ? undefined : certificateError(socket, peer, target, clock.now());

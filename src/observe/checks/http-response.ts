@@ -1,6 +1,9 @@
 /**
  * Compares an HTTP reply with the rules of a health check, and selects the part of the body to keep. A body may be
  * JSON, plain text, Prometheus metrics, or the CSV table of a load balancer. Pure.
+ *
+ * `readReply` is the entry point. The first failure wins: `replyFailure` tests the status and the transfer, and then
+ * `bodyFailure` tests the rules `json`, `matches`, `text` and `samples`. Of `fields`, the values are only extracted.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -178,13 +181,13 @@ const jsonValues = ({ fields }: BodyRules, document: unknown): HttpCheckResponse
   return { ...topLevelValues, ...Object.fromEntries(pathValues) };
 };
 
-/** Extracts the check's fields from `value` (the parsed JSON), or else from `text`. Undefined if there are none. */
+/** Extracts the check's fields from `document` (parsed JSON), or else from `text`. Undefined if there are none. */
 export const extractFieldValues = (
   rules: BodyRules,
   text: string,
-  value: unknown,
+  document: unknown,
 ): Readonly<Record<string, JsonScalar>> | undefined => {
-  if (value !== undefined) return jsonValues(rules, value);
+  if (document !== undefined) return jsonValues(rules, document);
   const names = rules.fields.map(({ name }) => name);
   if (rules.matches !== undefined && names.length > 0) return lineValues(text, names);
   if (!readsMetrics(rules)) return undefined;
@@ -226,7 +229,10 @@ const MAX_NAMED_LABELS = 3;
 
 const SERVERS_KEPT = 100;
 
-/** The servers in the table or in the metrics of a load balancer. */
+/**
+ * The servers of a load balancer. In its table, a row has one server's name (`svname`) and its state as the value, and
+ * the rows FRONTEND and BACKEND are totals. In its metrics, the value counts the servers in the labelled `state`.
+ */
 const serversIn = (text: string, { by, servers }: SamplesRule): readonly BackendServer[] =>
   [...(servers === undefined ? [] : samplesOf(text, servers))].flatMap(({ labels, value }) => {
     const name = labels.get('svname');
@@ -273,23 +279,23 @@ const samplesFailure = (text: string, rule: SamplesRule): ProbeFailure | undefin
 export const bodyFailure = (
   rules: BodyRules,
   text: string | undefined,
-  value: unknown,
+  document: unknown,
   values: HttpCheckResponse['json'],
 ): ProbeFailure | undefined => {
   if (text === undefined) return probeFailure('body', 'not valid UTF-8');
   if (text.trim() === '') return probeFailure('body', 'empty body');
   const { json, matches, samples, fields } = rules;
-  const jsonProblem = value === undefined ? 'not JSON' : 'JSON, but not an object';
-  if (json && !isJsonObject(value)) return probeFailure('body', `${jsonProblem}: ${excerpt(text)}`);
+  const jsonProblem = document === undefined ? 'not JSON' : 'JSON, but not an object';
+  if (json && !isJsonObject(document)) return probeFailure('body', `${jsonProblem}: ${excerpt(text)}`);
   // The body comes from the node: a pattern that is slow on long texts must not stop the console.
   if (matches !== undefined && !new RegExp(matches, 'u').test(text.slice(0, BODY_KEPT_CHARS)))
     return probeFailure('body', `no match of /${matches}/ in "${excerpt(text)}"`);
   if (rules.text !== undefined && text.trim() !== rules.text)
     return probeFailure('body', `expected "${rules.text}", got "${excerpt(text)}"`);
   if (samples !== undefined) return samplesFailure(text, samples);
+  if (expectsJsonOrText(rules)) return undefined;
   // Without another rule, the fields show that this is the right answer.
-  return expectsJsonOrText(rules) ||
-    fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
+  return fields.some(({ name }) => values !== undefined && Object.hasOwn(values, name))
     ? undefined
     : probeFailure('body', `no ${fields.map(({ name }) => name).join(', ')} in "${excerpt(text)}"`);
 };

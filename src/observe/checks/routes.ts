@@ -1,6 +1,10 @@
 /**
  * Chooses the route of each check: directly from this host, or from the node itself through its ssh connection. If the
- * configuration names no route, the route is detected.
+ * configuration names no route, the route is detected:
+ * 1. A node that is known to need ssh is checked over ssh. Any other is tried directly, and an accepted connection
+ *    marks its route as direct.
+ * 2. Without a jump host, the route never changes. A repeated timeout is only explained, by `diagnoseTimeout`.
+ * 3. Behind a jump host or a ProxyCommand (`isIndirect`), `retryBehindJumpHost` may use ssh instead.
  */
 import { isIP } from 'node:net';
 import { isUnreachable } from '../../diagnose/health/reachability.ts';
@@ -29,14 +33,14 @@ const SOCKETS_MS = 3000;
  * which another node would answer the check.
  */
 const socketsOnPrimaryAddresses = async (
-  route: NonNullable<ReturnType<ConnectionLookup>>,
+  ssh: NonNullable<ReturnType<ConnectionLookup>>,
 ): Promise<readonly ListeningSocket[]> => {
   const options = { timeoutMs: SOCKETS_MS, isShared: true };
-  const result = await route.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
+  const result = await ssh.run(['ip', '-o', 'addr', 'show', 'scope', 'global'], options);
   const rows = [...(result.ok ? result.stdout : '').matchAll(/^(\d{1,9}: \S+ +inet6?) ([\da-f.:]+)/gmu)];
   const rowsByInterface = Map.groupBy(rows, ([, interfaceAndFamily]) => interfaceAndFamily);
   const primaryAddresses = [...rowsByInterface.values()].map(([firstRow]) => firstRow?.[2]);
-  const sockets = (await listSockets(route, options)) ?? [];
+  const sockets = (await listSockets(ssh, options)) ?? [];
   return sockets.filter(
     ({ protocol, address }) => protocol === 'tcp' && address && primaryAddresses.includes(address),
   );
@@ -57,20 +61,19 @@ const withDetail = (result: ProbeResult, extraDetail: string, kind?: ProbeFailur
 };
 
 /** Marks a port that answers only on its node: a firewall or the listen address keeps other clients out. */
-const asLocalOnlyFailure = (direct: ProbeResult, { node }: CheckTarget): ProbeResult =>
+const asLocalOnlyFailure = (directResult: ProbeResult, { node }: CheckTarget): ProbeResult =>
   withDetail(
-    direct,
+    directResult,
     `it answers on ${node} itself`,
-    direct.ok || direct.failure.kind === 'dns' ? undefined : 'remote-connections-fail',
+    directResult.ok || directResult.failure.kind === 'dns' ? undefined : 'remote-connections-fail',
   );
 
 /**
- * The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too. `route` is
- * the ssh connection of the check's node, as everywhere in this file.
+ * The last direct attempt of a check. `failsOnNode` is true if the check has since failed on the node, too.
  */
-type Attempt = {
+type DirectAttempt = {
   readonly target: CheckTarget;
-  readonly route: SshForwarder;
+  readonly ssh: SshForwarder;
   readonly isAccepted: boolean;
   failsOnNode?: boolean;
 };
@@ -79,16 +82,16 @@ type Attempt = {
 export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionLookup, clock: Clock) => {
   /** The address on the node at which each port last accepted a connection. */
   const acceptingAddresses = new Map<string, string>();
-  const attempts = new Map<CheckId, Attempt>();
+  const attempts = new Map<CheckId, DirectAttempt>();
   const socketCache = new Map<NodeName, { atMs: number; sockets: Promise<readonly ListeningSocket[]> }>();
 
   /**
    * Whether a port behind a jump host accepted a connection from this host when it was last tried, however long ago:
    * some are checked less often than others.
    */
-  const isNetworkOpen = async (): Promise<boolean> => {
+  const reachesPortBehindJumpHost = async (): Promise<boolean> => {
     for (const attempt of attempts.values())
-      if (attempt.isAccepted && (await attempt.route.isIndirect())) return true;
+      if (attempt.isAccepted && (await attempt.ssh.isIndirect())) return true;
     return false;
   };
 
@@ -99,7 +102,7 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
    */
   const isOnlyBlockedPort = async (
     { node, port, service }: CheckTarget,
-    route: SshForwarder,
+    ssh: SshForwarder,
   ): Promise<boolean> => {
     const lastAttempts = [...attempts.values()];
     const otherPorts = lastAttempts.filter(({ target }) => target.node === node && target.port !== port);
@@ -107,17 +110,17 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
     for (const peer of lastAttempts.filter(
       (attempt) => attempt.isAccepted && attempt.target.service === service,
     ))
-      if (peer.target.node !== node && (await peer.route.isIndirect()) === (await route.isIndirect()))
+      if (peer.target.node !== node && (await peer.ssh.isIndirect()) === (await ssh.isIndirect()))
         return true;
     return false;
   };
 
   /** Finds the address that the port listens on. The node's name is no substitute: Debian resolves it to 127.0.1.1. */
   const listeningAddress = async ({ node, port }: CheckTarget): Promise<string | undefined> => {
-    const route = connectionTo(node);
+    const ssh = connectionTo(node);
     const atMs = clock.monotonic();
-    if (route && atMs - (socketCache.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
-      socketCache.set(node, { atMs, sockets: socketsOnPrimaryAddresses(route) });
+    if (ssh && atMs - (socketCache.get(node)?.atMs ?? -Infinity) > SOCKETS_MS)
+      socketCache.set(node, { atMs, sockets: socketsOnPrimaryAddresses(ssh) });
     return (await socketCache.get(node)?.sockets)?.find((socket) => socket.port === port)?.address;
   };
 
@@ -149,25 +152,25 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
    * failure on the node it is not repeated again, because sshd may log each failed forward.
    */
   const diagnoseTimeout = async (
-    direct: ProbeResult,
-    attempt: Attempt,
+    directResult: ProbeResult,
+    attempt: DirectAttempt,
     probe: Probe,
   ): Promise<ProbeResult> => {
-    const { target, route, failsOnNode } = attempt;
-    const isDropped = !direct.ok && direct.failure.kind === 'timeout';
+    const { target, ssh, failsOnNode } = attempt;
+    const isDropped = !directResult.ok && directResult.failure.kind === 'timeout';
     // The login to a lost node never ends, and waiting for it would delay the verdict by another timeout.
-    if (route.state().state === 'connecting') return direct;
-    if (!isDropped || failsOnNode || !(await isOnlyBlockedPort(target, route))) return direct;
+    if (ssh.state().state === 'connecting') return directResult;
+    if (!isDropped || failsOnNode || !(await isOnlyBlockedPort(target, ssh))) return directResult;
     attempt.failsOnNode = !(await probeOverSsh(target, probe)).ok;
-    return attempt.failsOnNode ? direct : asLocalOnlyFailure(direct, target);
+    return attempt.failsOnNode ? directResult : asLocalOnlyFailure(directResult, target);
   };
 
   /**
    * Returns the known route to the target's address, if any. Read this again after each `await`, because another check
    * of the node may have detected the route meanwhile.
    */
-  const detectedRoute = ({ host }: CheckTarget, route: SshForwarder): 'direct' | 'ssh' | undefined => {
-    const entry = knownRoutes.get(route);
+  const detectedRoute = ({ host }: CheckTarget, ssh: SshForwarder): 'direct' | 'ssh' | undefined => {
+    const entry = knownRoutes.get(ssh);
     return entry?.address === host ? entry.via : undefined;
   };
 
@@ -178,57 +181,59 @@ export const createRoutes = (knownRoutes: KnownRoutes, connectionTo: ConnectionL
    * reported as a fault, because its clients may be affected too.
    */
   const retryBehindJumpHost = async (
-    direct: ProbeResult,
-    { target, route }: Attempt,
+    directResult: ProbeResult,
+    { target, ssh }: DirectAttempt,
     probe: Probe,
   ): Promise<ProbeResult> => {
-    const forwarded = await probeOverSsh(target, probe);
-    const isNameKnown = direct.ok || direct.failure.kind !== 'dns';
+    const sshResult = await probeOverSsh(target, probe);
+    const isNameKnown = directResult.ok || directResult.failure.kind !== 'dns';
     const shouldBeReachable =
-      detectedRoute(target, route) === 'direct'
-        ? await isNetworkOpen()
-        : isNameKnown && (await isOnlyBlockedPort(target, route));
-    if (shouldBeReachable) return forwarded.ok ? asLocalOnlyFailure(direct, target) : direct;
-    const via = detectedRoute(target, route);
-    if (isAccepted(forwarded) && via === undefined)
-      knownRoutes.set(route, { address: target.host, via: 'ssh' });
-    if (isAccepted(forwarded) || via === 'ssh') return forwarded;
+      detectedRoute(target, ssh) === 'direct'
+        ? await reachesPortBehindJumpHost()
+        : isNameKnown && (await isOnlyBlockedPort(target, ssh));
+    if (shouldBeReachable) return sshResult.ok ? asLocalOnlyFailure(directResult, target) : directResult;
+    const via = detectedRoute(target, ssh);
+    if (isAccepted(sshResult) && via === undefined)
+      knownRoutes.set(ssh, { address: target.host, via: 'ssh' });
+    if (isAccepted(sshResult) || via === 'ssh') return sshResult;
     // The forward itself may have failed, for example because sshd forbids it.
-    const hasForwardFailed =
-      route.state().state === 'up' && !forwarded.ok && forwarded.failure.kind === 'ssh';
-    return hasForwardFailed ? withDetail(direct, `over ssh: ${forwarded.failure.detail}`) : direct;
+    const hasForwardFailed = ssh.state().state === 'up' && !sshResult.ok && sshResult.failure.kind === 'ssh';
+    return hasForwardFailed
+      ? withDetail(directResult, `over ssh: ${sshResult.failure.detail}`)
+      : directResult;
   };
 
   /** Runs a check that has no configured route. It is tried directly first, unless its node is known to need ssh. */
   const probeByDetectedRoute = async (
     target: CheckTarget,
-    route: SshForwarder,
+    ssh: SshForwarder,
     probe: Probe,
     signal: AbortSignal,
   ): Promise<ProbeResult> => {
     const { host: address, id } = target;
-    if (detectedRoute(target, route) === 'ssh') return probeOverSsh(target, probe);
-    const direct = await probe(target);
-    if (signal.aborted) return direct;
+    if (detectedRoute(target, ssh) === 'ssh') return probeOverSsh(target, probe);
+    const directResult = await probe(target);
+    if (signal.aborted) return directResult;
     const previousAttempt = attempts.get(id);
-    const attempt: Attempt = { target, route, isAccepted: isAccepted(direct) };
+    const attempt: DirectAttempt = { target, ssh, isAccepted: isAccepted(directResult) };
     attempts.set(id, attempt);
-    if (isAccepted(direct)) {
-      knownRoutes.set(route, { address, via: 'direct' });
-      return direct;
+    if (isAccepted(directResult)) {
+      knownRoutes.set(ssh, { address, via: 'direct' });
+      return directResult;
     }
-    if (route.state().state === 'failed') return direct;
+    if (ssh.state().state === 'failed') return directResult;
     // A single failure may be a lost packet or a restart.
     const isFirstFailure = previousAttempt === undefined || previousAttempt.isAccepted;
     attempt.failsOnNode = previousAttempt?.failsOnNode;
-    if (!(await route.isIndirect())) return isFirstFailure ? direct : diagnoseTimeout(direct, attempt, probe);
-    if (detectedRoute(target, route) === 'direct' && isFirstFailure) return direct;
-    return retryBehindJumpHost(direct, attempt, probe);
+    if (!(await ssh.isIndirect()))
+      return isFirstFailure ? directResult : diagnoseTimeout(directResult, attempt, probe);
+    if (detectedRoute(target, ssh) === 'direct' && isFirstFailure) return directResult;
+    return retryBehindJumpHost(directResult, attempt, probe);
   };
 
   return (target: CheckTarget, probe: Probe, signal: AbortSignal): Promise<ProbeResult> => {
     if (target.via === 'ssh') return probeOverSsh(target, probe);
-    const route = target.via === undefined ? connectionTo(target.node) : undefined;
-    return route === undefined ? probe(target) : probeByDetectedRoute(target, route, probe, signal);
+    const ssh = target.via === undefined ? connectionTo(target.node) : undefined;
+    return ssh === undefined ? probe(target) : probeByDetectedRoute(target, ssh, probe, signal);
   };
 };

@@ -71,11 +71,12 @@ export const holdsOnlyErrors = (
   quality: LogQuality | undefined,
   server: { readonly settings: readonly AccessLogSetting[]; readonly qualities: readonly LogQuality[] },
 ): boolean => {
-  const isDivided = ({ site }: AccessLogSetting): boolean =>
+  const areSuccessesInOtherLog = ({ site }: AccessLogSetting): boolean =>
     server.settings.every((other) => other.site !== site || other.isConditional) &&
     server.qualities.some(({ hasSuccesses }) => hasSuccesses);
   const omitsSuccesses = (setting: AccessLogSetting) =>
-    setting.hasOnlyErrors || (setting.isConditional && !quality?.hasSuccesses && !isDivided(setting));
+    setting.hasOnlyErrors ||
+    (setting.isConditional && !quality?.hasSuccesses && !areSuccessesInOtherLog(setting));
   return settings.length > 0 && settings.every(omitsSuccesses);
 };
 
@@ -204,7 +205,7 @@ const partlyReadLogs = ({ qualities }: Coverage): readonly LogBlindSpot[] =>
   });
 
 /** Why the requests to which a setting applies are not counted, as far as the setting itself shows that. */
-const whyNotLogged = (
+const whyNotCounted = (
   setting: AccessLogSetting,
   server: RunningServer,
   file: LogFile | undefined,
@@ -232,7 +233,7 @@ const requestLogsOf = ({ accessLogs, listeners = [] }: ServerConfiguration): rea
   accessLogs.filter(({ site }) => !listeners.some(({ name, mode }) => name === site && mode === 'tcp'));
 
 /** The blind spots of a server's sites for which no configured access log is usable. */
-const settingProblems = (
+const siteBlindSpots = (
   server: RunningServer,
   { foundLogs, qualities }: Coverage,
 ): readonly LogBlindSpot[] => {
@@ -252,7 +253,7 @@ const settingProblems = (
       remedy: 'log all requests',
     };
     const why =
-      whyNotLogged(setting, server, file, foundLogs.nowMs) ?? (hasOnlyErrors ? onlyErrors : undefined);
+      whyNotCounted(setting, server, file, foundLogs.nowMs) ?? (hasOnlyErrors ? onlyErrors : undefined);
     return why ? { site, ...why } : [];
   });
   // A second log, such as a copy on another host, hides nothing if the same site also has a good one.
@@ -295,10 +296,10 @@ const isAccountedFor = (
 };
 
 /** The blind spots of one server. A missing access log is reported only if no other blind spot explains it. */
-const serverProblems = (server: RunningServer, coverage: Coverage, logSpots: readonly LogBlindSpot[]) => {
+const serverBlindSpots = (server: RunningServer, coverage: Coverage, logSpots: readonly LogBlindSpot[]) => {
   const { unit, title, serverInfo, configuration } = server;
   const files = (configuration?.problems ?? []).map(({ path, ...why }) => ({ subject: path, ...why }));
-  const settings = settingProblems(server, coverage);
+  const settings = siteBlindSpots(server, coverage);
   const isExplained = [...logSpots, ...settings].some((spot) => spot.unit === unit);
   if (isExplained || isAccountedFor(server, coverage)) return [...files, ...settings];
   const remedy = `${serverInfo.remedy}; if it has a log, name that under logs: in the topology`;
@@ -310,7 +311,7 @@ const serverProblems = (server: RunningServer, coverage: Coverage, logSpots: rea
 export const logBlindSpots = (coverage: Coverage): readonly LogBlindSpot[] => {
   const { foundLogs, servers } = coverage;
   const logSpots = [...missingFiles(foundLogs), ...partlyReadLogs(coverage)];
-  const serverSpots = servers.flatMap((server) => serverProblems(server, coverage, logSpots));
+  const serverSpots = servers.flatMap((server) => serverBlindSpots(server, coverage, logSpots));
   const blindSpots = [...serverSpots, ...logSpots, ...unreadableFiles(foundLogs), ...skippedFiles(foundLogs)];
   return [...new Map(blindSpots.map((spot) => [spot.subject, spot])).values()];
 };

@@ -62,11 +62,19 @@ export const logOwners = (topology: Topology, watchedUnits: readonly UnitName[])
 /** The settings with which units and programs name their log files, where the configuration is not parsed. */
 const LOG_SETTINGS =
   'StandardOutput|StandardError|error_log|ErrorLog|logfile|stdout_logfile|accesslog|logto|logger|output|filePath';
-/** Matches a line of grep: the file, then an account, the value of a setting, or the paths that logrotate rotates. */
+/** `User=app` or `user app;`. Captures the account. */
+const ACCOUNT_SETTING = String.raw`\s*user[\s=]+([\w-]+)`;
+/** The name of a log setting, also in PHP's `php_admin_value[error_log]` and uWSGI's `req-logger`. */
+const LOG_SETTING_NAME = String.raw`\s*(?:php_\w+\[|req-)?(?:${LOG_SETTINGS})\b`;
+/** The start of a line that lists paths in a file of logrotate. */
+const BEFORE_ROTATED_PATHS = String.raw`(?<=logrotate\.d/.+)(?="?/)`;
+/** Matches a line of grep. Captures the file, and then either an account or a text with paths. */
 const HINT = new RegExp(
-  String.raw`^([^:]+):(?:\s*user[\s=]+([\w-]+)|(?:\s*(?:php_\w+\[|req-)?(?:${LOG_SETTINGS})\b|(?<=logrotate\.d/.+)(?="?/))(.*))`,
+  `^([^:]+):(?:${ACCOUNT_SETTING}|(?:${LOG_SETTING_NAME}|${BEFORE_ROTATED_PATHS})(.*))`,
   'iu',
 );
+/** An absolute path at the start of a word, or after a quote, `=` or `:`. */
+const PATH_IN_SETTING = /(?<![^\s"'=:])\/[^\s"';{]+/gu;
 /** An option in a command line that names a log file, such as `--access-logfile /srv/app/access.log`. */
 const LOG_OPTION = /--[\w.-]{0,20}(?:logfile|logto|filepath)[ =](\/[^\s"]+)/giu;
 /** Paths that are not read: devices, and the files of rsyslog, which repeat the journal. */
@@ -101,7 +109,7 @@ export const hintCommands = (folders: readonly string[]) => [
 
 const hintsIn = (line: string, units: readonly UnitName[]): readonly Hint[] => {
   const [, , account, value = ''] = HINT.exec(line) ?? [];
-  const paths = value.match(/(?<![^\s"'=:])\/[^\s"';{]+/gu) ?? [];
+  const paths = value.match(PATH_IN_SETTING) ?? [];
   const options = [...line.matchAll(LOG_OPTION)].map(([, path = '']) => path);
   const unit = ownerByName(line.slice(0, line.indexOf(':')), units);
   return (account ? [account] : [...paths, ...options]).map((value) => ({ unit, value }));
@@ -183,7 +191,8 @@ const commandsFor = (paths: readonly string[], patterns: readonly string[]): rea
   const starts = [
     ...paths.filter((path) => !path.includes('*')).map((start) => ({ start, depth: 0 })),
     ...patterns.map((pattern) => {
-      const start = pattern.slice(0, pattern.lastIndexOf('/', `${pattern}*`.indexOf('*')) + 1);
+      const [fixedPrefix = ''] = pattern.split('*', 1);
+      const start = fixedPrefix.slice(0, fixedPrefix.lastIndexOf('/') + 1);
       // A date in a name may also be a folder for each year and month.
       return { start, depth: Math.min(4, pattern.slice(start.length).split('/').length) };
     }),
@@ -279,8 +288,8 @@ const asLogFile = (file: ListedFile, unit: UnitName, mentions: readonly NamedLog
 };
 
 /**
- * Assigns the listed files to their units. A file that is reached by several paths is kept once. `listed` also has the
- * files beyond `FILES_MAX`, and `isCut` means that a recent one is among those.
+ * Assigns the listed files to their units. A file that is reached by several paths is kept once. `ownedFiles` also has
+ * the files beyond `FILES_MAX`.
  */
 const assignToUnits = (
   listings: readonly Listing[],
@@ -296,22 +305,22 @@ const assignToUnits = (
       filesById.set(file.id, asLogFile(file, unit, mentions));
     else if (!unit && isSafePath(file.path)) unowned.push(file);
   }
-  const { plain = [], odd = [] } = Object.groupBy(filesById.values(), ({ path }) =>
-    isSafePath(path) ? 'plain' : 'odd',
+  const { safe = [], unsafe = [] } = Object.groupBy(filesById.values(), ({ path }) =>
+    isSafePath(path) ? 'safe' : 'unsafe',
   );
-  const newestFirst = plain.toSorted((a, b) => b.writtenMs - a.writtenMs);
+  const newestFirst = safe.toSorted((a, b) => b.writtenMs - a.writtenMs);
   const files = newestFirst.filter(({ isInTopology }, index) => isInTopology || index < FILES_MAX);
   const isRecent = ({ writtenMs }: LogFile): boolean =>
     (listings[0]?.nowMs ?? 0) - writtenMs < RECENT_DAYS * 86_400_000;
   return {
     files,
-    listed: newestFirst,
-    unsafePaths: odd.map(({ path }) => path).toSorted(),
+    ownedFiles: newestFirst,
+    unsafePaths: unsafe.map(({ path }) => path).toSorted(),
     unowned,
     unownedAccessLog: unowned
       .flatMap(({ path, bytes }) => (isNamedLikeAccessLog(path) && bytes > 0 ? path : []))
       .toSorted()[0],
-    isCut: newestFirst.some((file) => !files.includes(file) && isRecent(file)),
+    omitsRecentFile: newestFirst.some((file) => !files.includes(file) && isRecent(file)),
   };
 };
 
@@ -361,7 +370,7 @@ export const listLogFiles = async (
   const commands = commandsOutsideVarLog(paths, hints);
   const listings = commands.length > 0 ? [varLogListing, await runListing(shell, commands)] : [varLogListing];
   if (!listings.every((listing) => listing !== undefined)) return undefined;
-  const { listed, isCut, ...assignment } = assignToUnits(
+  const { ownedFiles, omitsRecentFile, ...assignment } = assignToUnits(
     listings,
     [...expectedLogs, ...logsFoundByContent(cache)],
     guessUnit,
@@ -372,10 +381,10 @@ export const listLogFiles = async (
     expectedLogs: expectedLogs.filter(
       ({ path }) =>
         assignment.files.some((file) => isNamedBy(path, file.path)) ||
-        !listed.some((file) => isNamedBy(path, file.path)),
+        !ownedFiles.some((file) => isNamedBy(path, file.path)),
     ),
     errors: new Map(listings.flatMap(({ errors }) => [...errors])),
-    isTruncated: isCut || listings.some(({ isIncomplete }) => isIncomplete),
+    isTruncated: omitsRecentFile || listings.some(({ isIncomplete }) => isIncomplete),
     nowMs: varLogListing.nowMs,
   };
 };

@@ -85,6 +85,10 @@ type State = LogFinderCache & {
   idle?: { readonly units: string; readonly atMs: number };
 };
 
+/**
+ * A part of a file or, without `file`, of a journal. Its `age` is `new` (written since the last reading), `latest` (the
+ * end of the log at its first reading) or `past` (an older sample). `skipped` counts the unread bytes before it.
+ */
 type UnitRange = Range &
   Pick<FileRange, 'age' | 'skipped'> & {
     readonly unit: UnitName;
@@ -126,6 +130,7 @@ const isCoveredByFiles = (
 ): boolean =>
   files.some((file) => {
     const hasRequests = (state.qualities.get(unrotatedPath(file.path))?.understood ?? 0) > 0;
+    // A server that is configured with both an access log and the journal may send different requests to each.
     return file.unit === unit && (isDedicatedAccessLog(file) ? !logsToJournal : hasRequests);
   });
 
@@ -144,7 +149,8 @@ const journalLogging = (unit: UnitName, { servers }: State) => {
 /** The range of a unit's journal that is due. Undefined if it is read only now and then, or if files cover it. */
 const journalRange = (unit: UnitName, { files, nowMs }: FoundLogs, state: State): UnitRange | undefined => {
   const { settings, formats } = journalLogging(unit, state);
-  if (!/^\w[\w.@-]*$/u.test(unit) || isCoveredByFiles(unit, files, state, settings.length > 0)) {
+  const isShellSafeName = /^\w[\w.@-]*$/u.test(unit);
+  if (!isShellSafeName || isCoveredByFiles(unit, files, state, settings.length > 0)) {
     state.qualities.delete(unit);
     return undefined;
   }
@@ -178,9 +184,9 @@ const journalUnits = (
   run: CollectorRun,
   state: State,
 ) => {
-  const hasPort = (unit: UnitName): boolean => (serviceByUnit(run.topology, unit)?.checks.length ?? 0) > 0;
+  const hasChecks = (unit: UnitName): boolean => (serviceByUnit(run.topology, unit)?.checks.length ?? 0) > 0;
   const applications = [...(state.servers ?? [])].flatMap(([unit, { program }]) =>
-    runsApplications(program) && hasPort(unit) ? unit : [],
+    runsApplications(program) && hasChecks(unit) ? unit : [],
   );
   return [...new Set([...proxies, ...servers.flatMap(({ writers }) => writers), ...applications])];
 };
@@ -238,10 +244,10 @@ const addToHistory = (
 const mayHoldOnlyErrors = ({ qualities, servers }: State, { range, content }: RangeResult): boolean => {
   const serverSettings = servers?.get(range.unit)?.configuration?.accessLogs ?? [];
   const quality = qualities.get(logKeyOf(range));
-  const isUnproven =
+  const formatMayOmitSuccesses =
     !quality?.hasSuccesses && content.requests.every(({ mayOmitSuccesses }) => mayOmitSuccesses);
   return (
-    isUnproven ||
+    formatMayOmitSuccesses ||
     holdsOnlyErrors(range.settings, quality, {
       settings: serverSettings,
       qualities: qualitiesOf(range.unit, qualities),
@@ -326,8 +332,8 @@ const readLogs = async (
   for (const result of fileResults) updateQuality(state, result);
   // The range at which the node ran out of time is skipped, so that it cannot block the others again.
   const timedOutRange = fileRanges.find((range) => !fileResults.some((result) => result.range === range));
-  const attemptedRanges = fileRanges.filter(({ file }) => file !== timedOutRange?.file);
-  state.offsets = offsetsAfter(foundLogs.files, attemptedRanges, fileResults, state.offsets);
+  const rangesOfOtherFiles = fileRanges.filter(({ file }) => file !== timedOutRange?.file);
+  state.offsets = offsetsAfter(foundLogs.files, rangesOfOtherFiles, fileResults, state.offsets);
   countTextLines(run, foundLogs, fileResults);
   forgetInactiveLogs(state, foundLogs, journals);
 
@@ -376,15 +382,15 @@ const listAndRead = async (run: CollectorRun, state: State, owners: LogOwners) =
   const foundLogs = await listLogFiles(shell, owners, state);
   // The node's time is 0 if it has refused the listing.
   if (!foundLogs?.nowMs) return foundLogs && { foundLogs, reading: undefined };
-  const aheadMs = foundLogs.nowMs - clock.now();
+  const nodeClockAheadMs = foundLogs.nowMs - clock.now();
   const servers = runningServers(run, state);
   const units = journalUnits(owners, servers, run, state);
   const reading = await readLogs(run, state, foundLogs, units);
-  return reading && { foundLogs, reading: { ...reading, aheadMs, servers, units } };
+  return reading && { foundLogs, reading: { ...reading, nodeClockAheadMs, servers, units } };
 };
 
 /** Like `listAndRead`. Now and then it also searches for missing access logs, and reads those that it finds at once. */
-const readAll = async (run: CollectorRun, state: State, owners: LogOwners) => {
+const readAndSearch = async (run: CollectorRun, state: State, owners: LogOwners) => {
   const firstPass = await listAndRead(run, state, owners);
   const isDue = run.clock.monotonic() - (state.searchedAtMs ?? -Infinity) >= IDLE_MS;
   if (firstPass?.reading === undefined || !isDue) return firstPass;
@@ -409,8 +415,8 @@ const readAll = async (run: CollectorRun, state: State, owners: LogOwners) => {
  * Lets `listLogFiles` read the servers again after a start or stop, and regularly, because a reload changes no state.
  */
 const expireServers = ({ clock }: CollectorRun, state: State, runningUnits: string): void => {
-  const isConfigured = [...(state.servers?.values() ?? [])].some(({ configuration }) => configuration);
-  const isOld = isConfigured && clock.monotonic() - (state.serversRead?.atMs ?? 0) >= IDLE_MS;
+  const hasConfiguration = [...(state.servers?.values() ?? [])].some(({ configuration }) => configuration);
+  const isOld = hasConfiguration && clock.monotonic() - (state.serversRead?.atMs ?? 0) >= IDLE_MS;
   if (state.serversRead?.running === runningUnits && !isOld) return;
   state.servers = undefined;
   state.serversRead = { running: runningUnits, atMs: clock.monotonic() };
@@ -442,14 +448,14 @@ export const logFilesCollector = defineCollector({
     if (state.idle?.units === unitList && clock.monotonic() - state.idle.atMs < IDLE_MS) return [];
 
     expireServers(run, state, runningUnits);
-    const logs = await readAll(run, state, owners);
+    const logs = await readAndSearch(run, state, owners);
     if (logs === undefined) return undefined;
     if (logs.reading === undefined) return [];
     const { foundLogs, reading } = logs;
     const { servers } = reading;
     const nowMs = clock.now();
     const previousMs = nowMs - (clock.monotonic() - (state.readAtMs ?? clock.monotonic()));
-    countRequests(state, reading.results, { nodeNowMs: nowMs + reading.aheadMs, nowMs, previousMs });
+    countRequests(state, reading.results, { nodeNowMs: nowMs + reading.nodeClockAheadMs, nowMs, previousMs });
     state.readAtMs = clock.monotonic();
 
     const blindSpots = [

@@ -176,12 +176,15 @@ export const mountsToQuery = (lines: readonly string[]): readonly string[] => {
   return [...new Set(mountPoints)].slice(0, MAX_MOUNTS);
 };
 
-/**
- * Matches a line of `df` about a local disk, with the columns of `--output` or with those of POSIX. Remote file
- * systems, such as `nas:/srv` and `//nas/srv`, are taken from the list of mounts instead.
- */
-const DISK =
-  /^(?!\S*:|\/\/)\S+ +(?<size>\d+) +(?:(?<posixUsed>\d+) +(?<posixAvail>\d+) +\d+%|(?<avail>\d+) +(?<gnuInodes>\d+|-) +(?<gnuFreeInodes>\d+|-)(?: +(?<used>\d+))?) +(?<target>\/.*)$/u;
+/** Excludes `nas:/srv` and `//nas/srv`. Remote file systems are taken from the list of mounts instead. */
+const LOCAL_SOURCE = String.raw`(?!\S*:|\/\/)\S+`;
+const POSIX_COLUMNS = String.raw`(?<posixUsed>\d+) +(?<posixAvail>\d+) +\d+%`;
+/** The columns of `df --output`. A file system without inode counts has dashes. */
+const GNU_COLUMNS = String.raw`(?<avail>\d+) +(?<gnuInodes>\d+|-) +(?<gnuFreeInodes>\d+|-)(?: +(?<used>\d+))?`;
+const DF_LINE = new RegExp(
+  String.raw`^${LOCAL_SOURCE} +(?<size>\d+) +(?:${POSIX_COLUMNS}|${GNU_COLUMNS}) +(?<target>\/.*)$`,
+  'u',
+);
 
 /**
  * Parses the output of `df`. `df` lists most file systems once, so their other mount points come from `mounts`. Only
@@ -196,12 +199,12 @@ const fileSystemsIn = (
   const seenDevices = new Set<string>();
   const inodesAt = new Map(
     inodeLines.flatMap((line) => {
-      const { size: total, posixAvail: free, target } = DISK.exec(line)?.groups ?? {};
+      const { size: total, posixAvail: free, target } = DF_LINE.exec(line)?.groups ?? {};
       return target === undefined ? [] : [[target, { total, free }] as const];
     }),
   );
   return lines.flatMap((line): FileSystem[] => {
-    const { posixUsed, posixAvail, ...columns } = DISK.exec(line)?.groups ?? {};
+    const { posixUsed, posixAvail, ...columns } = DF_LINE.exec(line)?.groups ?? {};
     const { size, avail = posixAvail, used = posixUsed, gnuInodes, gnuFreeInodes, target } = columns;
     if (target === undefined || Number(size) === 0) return [];
     const { total: inodes = gnuInodes, free: freeInodes = gnuFreeInodes } = inodesAt.get(target) ?? {};
@@ -227,10 +230,10 @@ const fileSystemsIn = (
   });
 };
 
-const FOLDER = /^(\/.*?)(?<! ) +(\/.*)$/su;
-const ON_DEVICE = /^(\d{1,10}),(\/.*)$/u;
+const FOLDER_AND_MOUNT = /^(\/.*?)(?<! ) +(\/.*)$/su;
+const DEVICE_AND_FOLDER = /^(\d{1,10}),(\/.*)$/u;
 
-/** Formats a device number as in the list of mounts: "254:17". */
+/** Formats a device number as in the list of mounts: "254:17". Bits 8 to 19 are the major, the rest the minor. */
 const deviceText = (device: number): string =>
   `${Math.floor(device / 2 ** 8) % 2 ** 12}:${(device % 2 ** 8) + Math.floor(device / 2 ** 20) * 2 ** 8}`;
 
@@ -245,19 +248,22 @@ const linkedFoldersIn = (
   host: Pick<HostFacts, 'fileSystems' | 'remoteMounts'>,
 ): NonNullable<HostFacts['linkedFolders']> => {
   const byDevice = fromStat.map((line) => {
-    const [, device, folder = ''] = ON_DEVICE.exec(line) ?? [];
+    const [, device, folder = ''] = DEVICE_AND_FOLDER.exec(line) ?? [];
     const targets = mounts.flatMap((mount) =>
       mount.device === deviceText(Number(device)) ? mount.target : [],
     );
     return [folder, targets.find((target) => target === mountAbove(folder, host)) ?? targets[0]];
   });
-  return [...fromDf.map((line) => FOLDER.exec(line)?.slice(1) ?? []), ...byDevice].flatMap((paths) => {
-    const [folder, mount] = paths.map((path) => path && sanitiseLine(path, PATH_CHARS));
-    return folder && mount && mount !== mountAbove(folder, host) ? { folder, mount } : [];
-  });
+  return [...fromDf.map((line) => FOLDER_AND_MOUNT.exec(line)?.slice(1) ?? []), ...byDevice].flatMap(
+    (paths) => {
+      const [folder, mount] = paths.map((path) => path && sanitiseLine(path, PATH_CHARS));
+      return folder && mount && mount !== mountAbove(folder, host) ? { folder, mount } : [];
+    },
+  );
 };
 
-const UNIT = /^(?:\S+ )?([\w:.\\@-]+\.[a-z]+) /u;
+/** Captures the unit in a line of `systemctl list-units`, which may begin with a status symbol. */
+const FAILED_UNIT_LINE = /^(?:\S+ )?([\w:.\\@-]+\.[a-z]+) /u;
 
 const UNIT_FILE = /^\/(?:etc|run|usr\/lib)\/systemd\/system\/([\w:.\\@-]{1,255})(\/[^/]{1,255})?$/u;
 const MAX_CHANGED_UNITS = 200;
@@ -380,7 +386,7 @@ export const parseHost = (stdout: string, atMs: number, receivedMs: number): Hos
     return sections.length === 0 ? undefined : sections.flatMap(({ lines }) => lines);
   };
   const head = linesOfPart('begin') ?? [];
-  const failedUnits = linesOfPart('failed')?.flatMap((line) => UNIT.exec(line)?.[1] ?? []);
+  const failedUnits = linesOfPart('failed')?.flatMap((line) => FAILED_UNIT_LINE.exec(line)?.[1] ?? []);
   const changedUnits = changedUnitsIn(linesOfPart('files') ?? []);
   // Of several mounts at one place, the last one counts.
   const unitsMount = linesOfPart('files')?.findLast((line) => /^r[ow]\b/u.test(line));

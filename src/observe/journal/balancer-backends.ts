@@ -47,7 +47,13 @@ type FeedPosition = { readonly atMs: number; readonly dropped: number };
 /** The journal is queried at least this often, whatever the feed shows, ms. */
 const MAX_PAUSE_MS = 30_000;
 
-/** True if the journal feed has delivered every line of the unit since the last call, and all of them are requests. */
+/** The counterpart of `STARTS_WITH_WORD` for the feed. A request begins with the address of its client instead. */
+const mayReportState = ({ text }: { readonly text: string }): boolean => /^\[?\w+\]? /u.test(text);
+
+/**
+ * True if the journal feed has delivered every line of the unit since the last call, and all of them are requests.
+ * Advances `reader.feed`, so it must be called in every run of the collector.
+ */
 const hasOnlyNewRequests = ({ cluster, node }: CollectorRun, unit: UnitName, reader: Reader): boolean => {
   const { feeds, logs, logsDropped: dropped } = cluster?.facts.pushed.get(node.name) ?? NOTHING_PUSHED;
   const lines = logs.get(unit) ?? [];
@@ -55,7 +61,9 @@ const hasOnlyNewRequests = ({ cluster, node }: CollectorRun, unit: UnitName, rea
   reader.feed = feeds.journal?.state === 'live' ? { atMs: lines.at(-1)?.atMs ?? 0, dropped } : undefined;
   if (previous === undefined || previous.dropped !== reader.feed?.dropped) return false;
   const newLines = lines.filter(({ atMs }) => atMs > previous.atMs);
-  return newLines.length < lines.length && !newLines.some(({ text }) => /^\[?\w+\]? /u.test(text));
+  // Only the last lines of the feed are kept. If an old one is still among them, no new one was displaced.
+  const hasAllNewLines = newLines.length < lines.length;
+  return hasAllNewLines && !newLines.some(mayReportState);
 };
 
 /**
@@ -99,11 +107,12 @@ const readNewEntries = async (run: CollectorRun, invocation: string, reader: Rea
   // A search that has run out of time is not repeated. Its records are the newest, so they are still true.
   if (problem !== undefined && problem.detail !== SEARCH_TIMED_OUT.detail) return problem;
   const cursorIndex = records.findIndex(({ fields }) => fields.__CURSOR === reader.cursor);
-  // After a gap, any server may have come back unnoticed.
-  if (cursorIndex < 0 && (problem !== undefined || records.length > MAX_ENTRIES))
-    Object.assign(reader.log, newBalancerLog(), { current: undefined, loading: undefined });
-  for (const record of records.slice(0, cursorIndex < 0 ? undefined : cursorIndex).toReversed())
-    addRecord(run, reader.log, record);
+  const isTruncated = problem !== undefined || records.length > MAX_ENTRIES;
+  const hasGap = isTruncated && cursorIndex < 0;
+  // After a gap, any server may have come back unnoticed, so everything known so far is forgotten.
+  if (hasGap) Object.assign(reader.log, newBalancerLog(), { current: undefined, loading: undefined });
+  const newRecords = records.slice(0, cursorIndex < 0 ? undefined : cursorIndex);
+  for (const record of newRecords.toReversed()) addRecord(run, reader.log, record);
   reader.queriedMs = queriedMs;
   reader.cursor = records[0]?.fields.__CURSOR ?? reader.cursor;
   return undefined;
@@ -125,25 +134,27 @@ export const backendsCollector = defineCollector({
       const service = serviceByUnit(topology, unit);
       if (!service?.logsBackends || !/^[0-9a-f]{32}$/u.test(invocation)) return [];
       const reader = state.readers.get(invocation) ?? { log: newBalancerLog() };
-      return { unit, invocation, reader, hasTable: service.checks.some(isBackendTable) };
+      return { unit, invocation, reader, hasBackendCheck: service.checks.some(isBackendTable) };
     });
+    // Clears the blind spots of the last run. The loop reports those that still apply.
     if (state.readers.size > 0) shell.reportBlindSpot(undefined);
     state.readers = new Map(balancers.map(({ invocation, reader }) => [invocation, reader]));
-    // `hasTable`: a check reads the backends from the balancer itself, so an unread journal is no blind spot.
+    // `hasBackendCheck`: a check reads the backends from the balancer itself, so an unread journal is no blind spot.
     const readings = [];
-    for (const { unit, invocation, reader, hasTable } of balancers) {
+    for (const { unit, invocation, reader, hasBackendCheck } of balancers) {
       // Each query starts a journalctl on the node, so it is skipped while it could find nothing.
-      const isCurrent =
+      const canSkipQuery =
         hasOnlyNewRequests(run, unit, reader) &&
         clock.monotonic() - (reader.queriedMs ?? -Infinity) < MAX_PAUSE_MS;
-      const problem = isCurrent ? undefined : await readNewEntries(run, invocation, reader);
+      const problem = canSkipQuery ? undefined : await readNewEntries(run, invocation, reader);
       if (problem !== undefined) {
         reader.feed = undefined;
         // The earlier state is not reported, because the line that ends it may have been missed.
-        if (!hasTable) shell.reportBlindSpot({ why: problem.detail, remedy: problem.remedy });
+        if (!hasBackendCheck) shell.reportBlindSpot({ why: problem.detail, remedy: problem.remedy });
         continue;
       }
-      if (reader.log.current === undefined && !hasTable) shell.reportBlindSpot(INCOMPLETE_HISTORY);
+      const knowsCurrentWorker = reader.log.current !== undefined;
+      if (!knowsCurrentWorker && !hasBackendCheck) shell.reportBlindSpot(INCOMPLETE_HISTORY);
       readings.push({ unit, invocation, backends: backendsAt(reader.log, clock.now()) });
     }
     return readings;

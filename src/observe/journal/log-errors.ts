@@ -17,7 +17,7 @@ import {
 } from '../../logs/error-tally.ts';
 import type { ErrorPattern } from '../../model/log.ts';
 import type { LogLine, LogObservation, NodeUnits, WallReading } from '../../model/observation.ts';
-import { otherAccountUnits as foreignUnits, serviceByUnit } from '../../model/topology/graph.ts';
+import { otherAccountUnits, serviceByUnit } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { resolveUnitAliases, withWatchedAlias } from '../../model/unit-state.ts';
 import type { BlindSpotReason } from '../collect/blind-spots.ts';
@@ -57,14 +57,17 @@ const readHistory = async (query: Query, units: readonly UnitName[], nowMs: numb
     if (oldestMs && untilMs) unread.push({ fromMs: untilMs, toMs: oldestMs });
     const sample = entriesOf(records, new Set(units)).map(({ line }) => line);
     lines.unshift(...sample.toReversed());
-    // A sample may also be cut by its size, before it has all its lines.
-    if (sample.length < SAMPLE_LINES / 2) break;
+    // A sample may also be cut by its size in bytes, so only a much shorter one shows that no older lines exist.
+    const hasReachedStart = sample.length < SAMPLE_LINES / 2;
+    if (hasReachedStart) break;
   }
-  const { atMs = nowMs, from } = lines[0] ?? {};
-  // Without systemd's line about its start, the unit is older than its first line.
-  const isOlder = from === 'unit' && unread.length === 0;
-  const wasQuiet = isOlder && (await query({ ...ANY_SYSTEM_LINE, untilMs: atMs - QUIET_MS }))?.length;
-  return { lines, past: { fromMs: wasQuiet ? atMs - QUIET_MS : atMs, unread } };
+  const { atMs: firstLineMs = nowMs, from: firstAuthor } = lines[0] ?? {};
+  // A run begins with a line of systemd. If the log begins with the unit's own line, the unit was running before.
+  const ranBeforeFirstLine = firstAuthor === 'unit' && unread.length === 0;
+  // The unit was then either quiet, or its lines were deleted. An older line in the journal rules out the latter.
+  const quietFromMs = firstLineMs - QUIET_MS;
+  const wasQuiet = ranBeforeFirstLine && (await query({ ...ANY_SYSTEM_LINE, untilMs: quietFromMs }))?.length;
+  return { lines, past: { fromMs: wasQuiet ? quietFromMs : firstLineMs, unread } };
 };
 
 type State = {
@@ -78,7 +81,7 @@ type State = {
   skewMs: number;
   /** The last failed query, and when the feed last dropped lines; monotonic ms. */
   failure?: BlindSpotReason & { readonly atMs: number; readonly withSudo: boolean };
-  floodMs: number;
+  lastFloodAtMs: number;
   /** The patterns that were last reported, and when they were counted, monotonic ms. */
   reported?: { readonly patterns: readonly ErrorPattern[]; readonly atMs: number };
 };
@@ -142,13 +145,13 @@ const tallyKeyOf = ({ topology }: CollectorRun, unit: UnitName): UnitName =>
  */
 const unitsToCount = ({ topology, node }: CollectorRun, snapshot: NodeUnits): readonly UnitName[] => {
   const units = snapshot.units.flatMap(({ unit }) => (serviceByUnit(topology, unit)?.system ? [] : unit));
-  return [...resolveUnitAliases(snapshot, units), ...foreignUnits(topology, node.name)];
+  return [...resolveUnitAliases(snapshot, units), ...otherAccountUnits(topology, node.name)];
 };
 
 /** Returns the query of one run. After a failure, it sends nothing for `RETRY_MS`, or until sudo's use changes. */
 const prepareQuery = (run: CollectorRun, state: State): Query => {
   const { shell, node, topology, sudo, clock } = run;
-  const otherAccountUnits = foreignUnits(topology, node.name);
+  const unitsOfOtherAccounts = otherAccountUnits(topology, node.name);
   // sudo logs each try, and may send a mail about each refusal. A live feed shows that it is allowed, or not needed.
   const withSudo = sudo && journalFeedState(run)?.state === 'live';
   if (state.failure?.withSudo !== withSudo || clock.monotonic() - state.failure.atMs > RETRY_MS)
@@ -161,7 +164,7 @@ const prepareQuery = (run: CollectorRun, state: State): Query => {
     if (state.failure) return undefined;
     return queryJournal(shell, {
       ...selection,
-      units: withUserManagers(units, otherAccountUnits),
+      units: withUserManagers(units, unitsOfOtherAccounts),
       sudo: withSudo,
       onProblem,
     });
@@ -194,7 +197,7 @@ const countFeedBatch = (
   units: readonly UnitName[],
 ): void => {
   state.wallClock = batch.wall ?? state.wallClock;
-  if (batch.dropped > 0) state.floodMs = run.clock.monotonic();
+  if (batch.dropped > 0) state.lastFloodAtMs = run.clock.monotonic();
   for (const [name, lines] of Map.groupBy(state.withoutEchoes(batch.lines), ({ unit }) => unit)) {
     const [unit = name] = resolveUnitAliases(run.snapshot, [name]);
     if (!units.includes(unit)) continue;
@@ -206,10 +209,13 @@ const countFeedBatch = (
 };
 
 /** Why errors may be missed at present, if they may. */
-const currentBlindSpot = (run: CollectorRun, { failure, floodMs }: State): BlindSpotReason | undefined => {
+const currentBlindSpot = (
+  run: CollectorRun,
+  { failure, lastFloodAtMs }: State,
+): BlindSpotReason | undefined => {
   const feed = journalFeedState(run);
   if (feed?.state === 'failed') return { why: feed.detail, remedy: feed.remedy };
-  const isFlooded = run.clock.monotonic() - floodMs < RETRY_MS;
+  const isFlooded = run.clock.monotonic() - lastFloodAtMs < RETRY_MS;
   return failure ?? (isFlooded ? FLOOD : undefined);
 };
 
@@ -224,7 +230,7 @@ export const logErrorsCollector = defineCollector({
     tallies: new Map(),
     withoutEchoes: createEchoFilter(),
     skewMs: 0,
-    floodMs: -Infinity,
+    lastFloodAtMs: -Infinity,
   }),
   read: async (run, state) => {
     const { shell, node, topology, snapshot, cluster, clock, takeLogs, fileTallies } = run;

@@ -99,10 +99,14 @@ export const createNodeCollector = (
   const signalFeed = units.some(isUserUnit) ? undefined : context.signalFeed;
   let firstSnapshot: Promise<unknown> | undefined;
   let lastSnapshot: NodeUnits | undefined;
-  /** When `lastSnapshot` was taken, monotonic ms; minus infinity if it must not be reused. */
+  /** When `lastSnapshot` was taken, monotonic ms. */
   let takenMs = Number.NEGATIVE_INFINITY;
   let changedFilesAtSnapshot = '';
 
+  /** Keeps `confirm` from reusing `lastSnapshot`. */
+  const expireSnapshot = (): void => {
+    takenMs = Number.NEGATIVE_INFINITY;
+  };
   /** No signal reports an edited unit file, but the host collector does. */
   const changedFiles = (): string => `${cluster()?.facts.hosts.get(node.name)?.now.changedUnits ?? ''}`;
   const isSnapshotCurrent = (): boolean =>
@@ -115,7 +119,7 @@ export const createNodeCollector = (
     const previousUnits = lastSnapshot?.units ?? [];
     const startWallMs = clock.now();
     const startMonotonicMs = clock.monotonic();
-    takenMs = Number.NEGATIVE_INFINITY;
+    expireSnapshot();
     changedFilesAtSnapshot = changedFiles();
     const result = await takeSnapshot(connection, units, {
       ...options,
@@ -158,7 +162,8 @@ export const createNodeCollector = (
       const run = { ...sharedContext, ...request, shell, snapshot, units: presentUnits, cluster: cluster() };
       const canRun = connection.state().state === 'up' || collector.runsDisconnected;
       const result = canRun ? await read(run, state) : undefined;
-      if (result === undefined && collector.isSignOfLife) takenMs = Number.NEGATIVE_INFINITY;
+      // The node may be unable to run commands, which a ping on the bus would not show.
+      if (result === undefined && collector.isSignOfLife) expireSnapshot();
       // A run that sends no command keeps the blind spots of the run before.
       if (blindSpot && reports.length > 0) blindSpots.set(name, toBlindSpots(reports.flat(), blindSpot));
       return toCollected(name, node.name, result);

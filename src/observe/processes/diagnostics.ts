@@ -81,7 +81,7 @@ const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Clus
           // A name server needs its port for both TCP and UDP.
           protocol: spec.kind === 'dns' ? undefined : protocol,
           isChecked: true,
-          isExternalTcp: protocol === 'tcp' && spec.host !== '127.0.0.1',
+          isCheckedRemotelyByTcp: protocol === 'tcp' && spec.host !== '127.0.0.1',
         }
       : [];
   });
@@ -91,7 +91,7 @@ const portsOn = ({ service, node }: InstanceState, { topology, inventory }: Clus
       port: entry.port,
       protocol: entry.protocol,
       isChecked: false,
-      isExternalTcp: false,
+      isCheckedRemotelyByTcp: false,
     })),
   ].map((entry) => ({
     ...entry,
@@ -135,7 +135,7 @@ const endpointsOf = (instance: InstanceState, cluster: Cluster): readonly Endpoi
       path: `${host}/${port}`,
     });
     const ports = portsOn(target, cluster);
-    const checkedPort = ports.find((entry) => entry.isExternalTcp);
+    const checkedPort = ports.find((entry) => entry.isCheckedRemotelyByTcp);
     if (target === instance) return checkedPort ? [endpointAt(checkedPort.port)] : [];
     const sshd = endpointAt(SSH_PORT);
     if (checkedPort) return [endpointAt(checkedPort.port), sshd];
@@ -217,22 +217,22 @@ const instanceDiagnostics = (
 };
 
 /**
- * Queries the node once. `isSettled`: the node was asked twice about the instance's current run. Undefined if the node
- * does not answer.
+ * Queries the node once. Undefined if the node does not answer. For an instance whose run `wasQueriedTwice`, only the
+ * unreachable endpoints are tried again.
  */
 const readDiagnostics = async (
   { shell, clock }: CollectorRun,
   cluster: Cluster,
   instances: readonly InstanceState[],
-  namesToResolve: readonly NodeName[],
-  isSettled: (instance: InstanceState) => boolean,
+  nodesToResolve: readonly NodeName[],
+  wasQueriedTwice: (instance: InstanceState) => boolean,
 ): Promise<Diagnostics | undefined> => {
   const atMs = clock.now();
   const runningUnits = instances.flatMap(({ unit }) => (unit && isUp(unit) ? unit : []));
   const commands = diagnosticsParts(
     runningUnits.flatMap(({ unit }) => (isUserUnit(unit) ? [] : unit)),
     runningUnits.flatMap(({ mainPid }) => mainPid || []),
-    namesToResolve.map((node) => hostNameOf(cluster, node)),
+    nodesToResolve.map((node) => hostNameOf(cluster, node)),
   );
   // A server logs each connection that sends nothing, and MySQL blocks a host after a hundred of them.
   const endpoints = instances.flatMap((instance) =>
@@ -240,7 +240,7 @@ const readDiagnostics = async (
       // Only a new attempt can show that the connection works again.
       if (isUnreachable(previousOutcome(instance, endpoint, cluster)))
         return { ...endpoint, ifUnreachable: undefined };
-      return isSettled(instance) ? [] : endpoint;
+      return wasQueriedTwice(instance) ? [] : endpoint;
     }),
   );
   const [{ result, parts }, connectOutcomes] = await Promise.all([
@@ -258,8 +258,11 @@ const readDiagnostics = async (
     tasks: parseBlocks(TASKS, parts.tasks),
     connectOutcomes,
   };
+  const resolvesLocalhost = resolves(0);
   return {
-    names: resolves(0) ? namesToResolve.map((node, index) => ({ node, resolves: resolves(index + 1) })) : [],
+    names: resolvesLocalhost
+      ? nodesToResolve.map((node, index) => ({ node, resolves: resolves(index + 1) }))
+      : [],
     instances: instances.map((instance) => instanceDiagnostics(instance, cluster, reading)),
   };
 };
@@ -274,18 +277,18 @@ type State = {
 };
 
 /** The failing instances of a node, and the other nodes whose host names it should resolve. */
-type Targets = { readonly instances: readonly InstanceState[]; readonly namesToResolve: readonly NodeName[] };
+type Targets = { readonly instances: readonly InstanceState[]; readonly nodesToResolve: readonly NodeName[] };
 
 const queryCountOf = ({ queryCounts }: State, key: string) => queryCounts.get(key) ?? NO_QUERIES;
 
 const isUndiagnosed = (instance: InstanceState, cluster: Cluster): boolean =>
   unitDiagnosticsOf(instance, cluster) === undefined;
 
-const isFullyDiagnosed = (instance: InstanceState, cluster: Cluster, state: State): boolean =>
+const wasRunQueriedTwice = (instance: InstanceState, cluster: Cluster, state: State): boolean =>
   !isUndiagnosed(instance, cluster) && queryCountOf(state, instance.id).queriesOfLastRun >= QUERIES_PER_RUN;
 
 /** Whether earlier diagnostics have found a fault of the instance. */
-const isExplained = (instance: InstanceState | undefined, cluster: Cluster): boolean =>
+const hasDiagnosedFault = (instance: InstanceState | undefined, cluster: Cluster): boolean =>
   instance !== undefined &&
   (diagnosedFaultOf(instance, cluster) !== undefined || unreachablePartnersOf(instance, cluster).length > 0);
 
@@ -295,21 +298,24 @@ const chooseTargets = (cluster: Cluster, node: NodeName, { lastResult }: State):
     cluster.facts.units.get(node)?.units.some(isFailing) ||
     nodesToDiagnose(cluster.causes, cluster).has(node) ||
     // A diagnosis can move the node into a cause that has enough sample nodes without it.
-    lastResult?.instances.some(({ service }) => isExplained(instanceAt(cluster, { service, node }), cluster));
+    lastResult?.instances.some(({ service }) =>
+      hasDiagnosedFault(instanceAt(cluster, { service, node }), cluster),
+    );
   const failingInCluster = isNodeInvolved ? [...cluster.instances.values()].filter(needsDiagnostics) : [];
   const instances = failingInCluster.filter((instance) => instance.node === node).slice(0, MAX_INSTANCES);
+  // The partners of failing instances on other nodes count too, so that the lookups of the nodes can be compared.
   const partners = [...instances, ...failingInCluster]
     .slice(0, MAX_INSTANCES)
     .flatMap((instance) => (isUp(instance.unit) ? partnersOf(instance, cluster) : []));
-  const namesToResolve = [...new Set(partners.map((partner) => partner.node))]
+  const nodesToResolve = [...new Set(partners.map((partner) => partner.node))]
     .filter((name) => name !== node && /^[a-z\d][\w.-]*$/iu.test(hostNameOf(cluster, name)))
     .slice(0, MAX_NAMES);
-  return { instances, namesToResolve };
+  return { instances, nodesToResolve };
 };
 
 /** Whether a target is new, or must be diagnosed again: for the second time, or to notice its repair. */
 const isQueryDue = (
-  { instances, namesToResolve }: Targets,
+  { instances, nodesToResolve }: Targets,
   cluster: Cluster,
   state: State,
   nowMs: number,
@@ -317,9 +323,11 @@ const isQueryDue = (
   const hasWaited = nowMs - state.queriedMs >= REPEAT_AFTER_MS;
   const isInstanceDue = (instance: InstanceState): boolean => {
     if (isUndiagnosed(instance, cluster)) return queryCountOf(state, instance.id).runs < MAX_RUNS;
-    return hasWaited && (!isFullyDiagnosed(instance, cluster, state) || isExplained(instance, cluster));
+    return (
+      hasWaited && (!wasRunQueriedTwice(instance, cluster, state) || hasDiagnosedFault(instance, cluster))
+    );
   };
-  const hasNewName = namesToResolve.some((name) => queryCountOf(state, name).queriesOfLastRun === 0);
+  const hasNewName = nodesToResolve.some((name) => queryCountOf(state, name).queriesOfLastRun === 0);
   const mayRetry = state.failuresInRow < MAX_FAILURES_IN_ROW || hasWaited;
   return (instances.some(isInstanceDue) || hasNewName) && mayRetry;
 };
@@ -337,22 +345,22 @@ const recordResult = (state: State, result: Diagnostics, { instances }: Targets,
   }
 };
 
-const restrictTo = ({ instances, namesToResolve }: Targets, result: Diagnostics): Diagnostics => ({
+const restrictTo = ({ instances, nodesToResolve }: Targets, result: Diagnostics): Diagnostics => ({
   instances: result.instances.filter(({ service }) =>
     instances.some((instance) => instance.service === service),
   ),
-  names: result.names.filter(({ node }) => namesToResolve.includes(node)),
+  names: result.names.filter(({ node }) => nodesToResolve.includes(node)),
 });
 
 /**
  * Diagnoses each new fault, and once more a little later. After that the node is asked only while the diagnosis is the
  * reported cause, because nothing else would show the repair. Nodes without a fault are asked only whether they resolve
- * the same names. A run that sends no command returns the part of the last answer that still applies.
+ * the same names. Between queries, the collector returns the part of the last result that still applies.
  */
 export const diagnosticsCollector = defineCollector({
   name: 'diagnostics',
   blindSpot: { subject: 'ports and limits' },
-  // Each run decides whether to ask. While all is well, no command is sent.
+  // `isQueryDue` decides whether to query. While all is well, no command is sent.
   everyMs: 4000,
   maySlowDown: () => true,
   dueAt: ['fault'],
@@ -364,13 +372,14 @@ export const diagnosticsCollector = defineCollector({
     const { cluster, clock } = run;
     if (cluster === undefined) return undefined;
     const targets = chooseTargets(cluster, run.node.name, state);
-    const { instances, namesToResolve } = targets;
+    const { instances, nodesToResolve } = targets;
     // The counts of former targets are dropped, so that their next fault is diagnosed anew.
-    const keys = [...instances.map(({ id }) => id), ...namesToResolve];
+    const keys = [...instances.map(({ id }) => id), ...nodesToResolve];
     state.queryCounts = new Map(keys.map((key) => [key, queryCountOf(state, key)]));
     if (isQueryDue(targets, cluster, state, clock.monotonic())) {
-      const isSettled = (instance: InstanceState): boolean => isFullyDiagnosed(instance, cluster, state);
-      const result = await readDiagnostics(run, cluster, instances, namesToResolve, isSettled);
+      const wasQueriedTwice = (instance: InstanceState): boolean =>
+        wasRunQueriedTwice(instance, cluster, state);
+      const result = await readDiagnostics(run, cluster, instances, nodesToResolve, wasQueriedTwice);
       state.queriedMs = clock.monotonic();
       if (result === undefined) state.failuresInRow += 1;
       else recordResult(state, result, targets, cluster);

@@ -28,7 +28,7 @@ const MAX_SUSPECTS = 8;
 /** An endpoint that no program has tried to reach for this long is no longer tested: it may be out of use. */
 const SUSPECT_EXPIRY_MS = 120_000;
 /** The sockets are listed at least this often. */
-const SOCKETS_MS = 60_000;
+const LISTING_MAX_AGE_MS = 60_000;
 
 const filesOf = (pids: readonly number[], ...names: readonly string[]): readonly string[] =>
   pids.flatMap((pid) => names.map((name) => `/proc/${pid}/${name}`));
@@ -63,7 +63,7 @@ const sshClientIn = ([line = '']: Lines): string | undefined => {
 };
 
 /** The kernel's count of retransmitted SYN packets; undefined if it is not reported. */
-const retriesIn = (lines: readonly string[]): string | undefined => {
+const synRetransmitsIn = (lines: readonly string[]): string | undefined => {
   const [names, counts] = lines.filter((line) => line.includes('TcpExt: ')).map((line) => line.split(' '));
   return counts?.[names?.indexOf('TCPSynRetrans') ?? -1];
 };
@@ -138,12 +138,12 @@ const processFaults = (shell: NodeShell, lines: Lines, unitsByPid: ReadonlyMap<n
 };
 
 /** Matches the timer of a connection whose SYN was retransmitted, which happens after a second without an answer. */
-const RETRIED = /^\(on,[^,]*,[1-9]/u;
+const RETRANSMIT_TIMER = /^\(on,[^,]*,[1-9]/u;
 
 const ROUND_TRIP_STEP_MS = 500;
 
 /** The round-trip time of the fastest active ssh connection, if it is slow. Another operator may be far away. */
-const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'> => {
+const slowRoundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'> => {
   const roundTripsMs = lines.flatMap((line) => {
     const rtt = / rtt:(\d{1,7})/u.exec(line)?.[1];
     const idleMs = / lastack:(\d+)/u.exec(line)?.[1] ?? '0';
@@ -158,19 +158,19 @@ const roundTripIn = (lines: readonly string[]): Pick<ProcessStats, 'roundTripMs'
 
 type State = {
   /** The kernel has retransmitted a SYN packet since the sockets were last listed. */
-  hasRetried?: boolean;
+  hasNewSynRetransmits?: boolean;
   /** The `HOST/PORT` of the connections that were waiting in the last run. */
   waiting: Lines;
   /** The endpoints that the node tries itself, by `HOST/PORT`, and when a program last waited for each. */
   readonly suspects: Map<string, Endpoint & { readonly lastAttemptMs: number }>;
   /** For the host of each suspect, whether a connection to its sshd timed out, too. */
-  readonly silentHosts: Map<string, boolean>;
+  readonly sshdTimedOutByHost: Map<string, boolean>;
   /** The members of this node's groups whose peer port was closed in the last run. */
   closedPeers: readonly InstanceId[];
   /** The last listing of the sockets, if it showed nothing wrong. */
-  lastListing?: Pick<ProcessStats, 'addresses' | 'sshClient'> & {
+  healthyListing?: Pick<ProcessStats, 'addresses' | 'sshClient'> & {
     readonly atMs: number;
-    readonly retries: string;
+    readonly synRetransmits: string;
   };
   /** The oldest process of each unit, which stands in for a missing main process during these invocations. */
   oldestProcesses?: { readonly invocations: string; readonly pids: ReadonlyMap<string, number> };
@@ -209,7 +209,7 @@ const updateSuspects = (
   for (const [path, { lastAttemptMs }] of suspects)
     if (nowMs - lastAttemptMs > SUSPECT_EXPIRY_MS) suspects.delete(path);
   const awaitedPeers = parseSocketTable(connecting)
-    .flatMap(({ peer, detail }) => (peer && RETRIED.test(detail('timer') ?? '') ? peer : []))
+    .flatMap(({ peer, detail }) => (peer && RETRANSMIT_TIMER.test(detail('timer') ?? '') ? peer : []))
     .filter(({ host, port }) => isIP(host) !== 0 && addresses?.has(host) && ports.has(port));
   state.waiting = awaitedPeers.map(endpointPath);
   for (const peer of awaitedPeers)
@@ -222,60 +222,68 @@ const updateSuspects = (
  * be ordinary packet loss, so the node tests the endpoint in each run until it answers. If the node may not run that
  * test, an endpoint counts as unanswered when a connection to it is waiting in two runs in a row.
  */
-const findUnresponsive = async (run: CollectorRun, state: State, connecting: Lines, nowMs: number) => {
+const findUnanswered = async (run: CollectorRun, state: State, connecting: Lines, nowMs: number) => {
   const { shell } = run;
-  const { suspects, silentHosts, waiting: waitingBefore } = state;
+  const { suspects, sshdTimedOutByHost, waiting: waitingBefore } = state;
   updateSuspects(run, state, connecting, nowMs);
   const hosts = new Set([...suspects.values()].map(({ host }) => host));
-  for (const host of silentHosts.keys()) if (!hosts.has(host)) silentHosts.delete(host);
+  for (const host of sshdTimedOutByHost.keys()) if (!hosts.has(host)) sshdTimedOutByHost.delete(host);
   if (suspects.size === 0) return [];
   // The sshd of a host is tried only once, because it logs each connection.
-  const newHosts = [...hosts.difference(silentHosts)];
+  const newHosts = [...hosts.difference(sshdTimedOutByHost)];
   const sshOf = (host: string): string => endpointPath({ host, port: SSH_PORT });
   const outcomes = await tryEndpoints(shell, [...suspects.keys(), ...newHosts.map(sshOf)]);
   if (outcomes === undefined) return undefined;
-  for (const host of newHosts) silentHosts.set(host, outcomes.get(sshOf(host)) === 'silent');
-  const isSilent = (path: string): boolean =>
-    outcomes.size > 0
+  for (const host of newHosts) sshdTimedOutByHost.set(host, outcomes.get(sshOf(host)) === 'silent');
+  const wasTestAllowed = outcomes.size > 0;
+  const isUnanswered = (path: string): boolean =>
+    wasTestAllowed
       ? outcomes.get(path) === 'silent'
       : state.waiting.includes(path) && waitingBefore.includes(path);
-  for (const path of suspects.keys()) if (!isSilent(path)) suspects.delete(path);
+  for (const path of suspects.keys()) if (!isUnanswered(path)) suspects.delete(path);
   return [...suspects.values()].map(({ host, port }) => ({
     host,
     port,
-    ...(silentHosts.get(host) && port !== SSH_PORT && { isHostSilent: true as const }),
+    ...(sshdTimedOutByHost.get(host) && port !== SSH_PORT && { isHostSilent: true as const }),
   }));
 };
 
-/** Reads the processes, and also the sockets unless a recent listing was healthy. Undefined if the reading fails. */
+/**
+ * Reads the processes; undefined if that fails. The costly listing of sockets and addresses is added if:
+ * - the last listing showed a problem, or is too old;
+ * - any node has an unanswered endpoint, because that address may have moved here;
+ * - the reading of the processes was slow, or shows that the kernel has retransmitted a SYN.
+ */
 const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats | undefined> => {
   const { shell, snapshot, cluster, addresses: clusterAddresses } = run;
   if (snapshot === undefined) return undefined;
   const nowMs = run.clock.monotonic();
   const unitsByPid = await mainProcesses(shell, snapshot.units, state);
   const commands = processStatsParts([...unitsByPid.keys()]);
-  // An address from which another node gets no answer may have moved here.
-  const hasUnresponsive = [...(cluster?.facts.processStats.values() ?? [])].some(
+  const hasUnansweredAnywhere = [...(cluster?.facts.processStats.values() ?? [])].some(
     (stats) => stats.unanswered.length > 0,
   );
-  // The sockets are listed again only for a reason: the kernel has counted a retry, or the answer was slow.
-  const { lastListing } = state;
-  if (lastListing !== undefined && !hasUnresponsive && nowMs - lastListing.atMs < SOCKETS_MS) {
+  const { healthyListing } = state;
+  if (
+    healthyListing !== undefined &&
+    !hasUnansweredAnywhere &&
+    nowMs - healthyListing.atMs < LISTING_MAX_AGE_MS
+  ) {
     const { status, parts, result } = await shell.parts(
       { processes: commands.processes },
       { isShared: true },
     );
     if (status !== 'complete') return undefined;
-    state.hasRetried = retriesIn(parts.processes) !== lastListing.retries;
-    if (result.durationMs < ROUND_TRIP_STEP_MS && !state.hasRetried)
+    state.hasNewSynRetransmits = synRetransmitsIn(parts.processes) !== healthyListing.synRetransmits;
+    if (result.durationMs < ROUND_TRIP_STEP_MS && !state.hasNewSynRetransmits)
       return {
         processes: processFaults(shell, parts.processes, unitsByPid),
-        addresses: lastListing.addresses,
-        sshClient: lastListing.sshClient,
+        addresses: healthyListing.addresses,
+        sshClient: healthyListing.sshClient,
         unanswered: [],
       };
   }
-  state.lastListing = undefined;
+  state.healthyListing = undefined;
   const { status, parts } = await shell.parts(commands, { isShared: true });
   if (status !== 'complete') return undefined;
   const addresses = pairsIn(parts.addresses, /^\d+: \S+ +inet6? ([\da-f.:]+)/u)
@@ -283,15 +291,15 @@ const readStats = async (run: CollectorRun, state: State): Promise<ProcessStats 
     .map(([address]) => address);
   if (clusterAddresses && clusterAddresses.size < MAX_CLUSTER_ADDRESSES)
     for (const address of addresses) clusterAddresses.add(address);
-  const unanswered = await findUnresponsive(run, state, parts.connecting, nowMs);
+  const unanswered = await findUnanswered(run, state, parts.connecting, nowMs);
   if (unanswered === undefined) return undefined;
   const sshClient = sshClientIn(parts.client);
-  const retries = retriesIn(parts.processes);
-  const slowRoundTrip = roundTripIn(parts.logins);
+  const synRetransmits = synRetransmitsIn(parts.processes);
+  const slowRoundTrip = slowRoundTripIn(parts.logins);
   const isNetworkHealthy =
     state.waiting.length === 0 && unanswered.length === 0 && slowRoundTrip.roundTripMs === undefined;
-  if (retries !== undefined && isNetworkHealthy)
-    state.lastListing = { atMs: nowMs, retries, addresses, sshClient };
+  if (synRetransmits !== undefined && isNetworkHealthy)
+    state.healthyListing = { atMs: nowMs, synRetransmits, addresses, sshClient };
   return {
     processes: processFaults(shell, parts.processes, unitsByPid),
     addresses,
@@ -306,17 +314,24 @@ export const processStatsCollector = defineCollector({
   blindSpot: { subject: 'processes and connections', hides: 'faults' },
   // systemd does not report that a signal has stopped a process, and a program waits for a connection only for seconds.
   everyMs: 4000,
-  maySlowDown: ({ waiting, suspects, hasRetried }) => !hasRetried && waiting.length + suspects.size === 0,
+  maySlowDown: ({ waiting, suspects, hasNewSynRetransmits }) =>
+    !hasNewSynRetransmits && waiting.length + suspects.size === 0,
   isSignOfLife: true,
   dueAt: ['plan', 'send'],
   isNeededBy: ({ changes }) => interruptedUnits(changes).length > 0,
   isDue: (_, previous) => previous === undefined,
   limits: { timeoutMs: TIMEOUT_MS },
-  newState: (): State => ({ waiting: [], suspects: new Map(), silentHosts: new Map(), closedPeers: [] }),
+  newState: (): State => ({
+    waiting: [],
+    suspects: new Map(),
+    sshdTimedOutByHost: new Map(),
+    closedPeers: [],
+  }),
   read: async (run, state) => {
     const { cluster, shell, plans = [] } = run;
     const stats = await readStats(run, state);
     if (stats === undefined || cluster === undefined) return stats;
+    // The peer ports of a group are tested for a planned action. A closed one is tested in each run until it opens.
     const peers = [...state.closedPeers, ...peersOf(cluster, plans)];
     const closedPorts = await closedPeerPorts(cluster, peers, (paths) => tryEndpoints(shell, paths));
     if (closedPorts === undefined) return undefined;

@@ -2,6 +2,10 @@
  * Collects the status that programs put into their process titles, which every account may read. PostgreSQL shows its
  * role and its lock waits there. The rules come from `known/`. A title may hold a client's address, so only the results
  * of the rules leave this file.
+ *
+ * A fault rule matches if some title matches its pattern `has`, some title matches `with` (the companion), and none
+ * matches `excludes`. A rule with `blocks` also needs evidence of harm. The first rule that has matched for
+ * `LASTING_MS` gives the unit's fault.
  */
 
 import { instanceOfUnit } from '../../diagnose/signals/delays.ts';
@@ -106,7 +110,7 @@ const matchFaultRules = (
       const [match, secondMatch] = track(pattern);
       if (match === undefined) return [];
       const companion = companionPattern === undefined ? match : track(companionPattern)[0];
-      // A rule with `blocks` needs evidence that clients are held up.
+      // Slow requests always prove harm. With `blocks: 'anybody'`, so does a second matching process.
       const isHarmful =
         blocks === undefined || delaysRequests || (blocks === 'anybody' && secondMatch !== undefined);
       if (companion === undefined || !isHarmful) return [];
@@ -198,12 +202,13 @@ export const titlesCollector = defineCollector({
         cluster !== undefined && causesHarmfulDelay(assessmentOf(cluster), node.name, unit);
       return rules ? { unit, rules, delaysRequests } : [];
     });
+    // An empty result means that nothing is to be watched, which is known only with a snapshot and services.
     if (watchedUnits.length === 0) return snapshot && topology.services.length > 0 ? [] : undefined;
     const invocations = watchedUnits.map(({ unit }) => unit.invocation).join();
-    const isNewRun = invocations !== state.invocations;
-    if (!isNewRun && !plans?.length && clock.monotonic() < state.dueMs) return state.readings;
-    const isFirst = !cluster?.facts.titles.get(node.name)?.length;
-    const endMs = clock.monotonic() + LASTING_MS + MATCHED_INTERVAL_MS;
+    const hasNewInvocation = invocations !== state.invocations;
+    if (!hasNewInvocation && !plans?.length && clock.monotonic() < state.dueMs) return state.readings;
+    const isFirstReading = !cluster?.facts.titles.get(node.name)?.length;
+    const deadlineMs = clock.monotonic() + LASTING_MS + MATCHED_INTERVAL_MS;
     for (;;) {
       const result = await shell.run(titlesCommand(watchedUnits), { isShared: true });
       if (!result.ok) return undefined;
@@ -215,9 +220,10 @@ export const titlesCollector = defineCollector({
       );
       state.invocations = invocations;
       // The processes of a new run may be too young to show its role.
-      state.dueMs = isMatched || isNewRun ? 0 : clock.monotonic() + IDLE_INTERVAL_MS;
+      state.dueMs = isMatched || hasNewInvocation ? 0 : clock.monotonic() + IDLE_INTERVAL_MS;
       // A title has no timestamp, so the first reading is repeated until each match ends or has lasted long enough.
-      if (!isFirst || !isPending || clock.monotonic() > endMs || shell.signal.aborted) return state.readings;
+      if (!isFirstReading || !isPending || clock.monotonic() > deadlineMs || shell.signal.aborted)
+        return state.readings;
       await pause(MATCHED_INTERVAL_MS / 2, shell.signal);
     }
   },

@@ -1,5 +1,12 @@
 /**
  * Derives the logs, listeners and backends of HAProxy from the sections that `configuration-haproxy.awk` prints. Pure.
+ *
+ * The script drops most arguments: a server keeps only the options `backup` and `no-backup`, and a log only `sample`
+ * and its levels. The script also prints directives that HAProxy does not have in this form:
+ * - `hosts`: the host names that the section matches;
+ * - `no-log`: `no log`, which cancels the log targets before it;
+ * - `silent`: a rule with `set-log-level silent`;
+ * - `stats`: HAProxy responds by itself, because of `stats`, `use-service` or `monitor-uri`.
  */
 
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
@@ -92,7 +99,7 @@ const fromTemplate = ([prefix = '', range = '', ...serverArgs]: readonly string[
 
 const backendOf = ({ name, settings }: Proxy): Backend => {
   const servers: BackendServer[] = [];
-  let defaultOption: string | undefined;
+  let defaultBackupOption: string | undefined;
   for (const { name: keyword, args } of directivesNamed(
     settings,
     'default-server',
@@ -100,14 +107,14 @@ const backendOf = ({ name, settings }: Proxy): Backend => {
     'server-template',
   )) {
     if (keyword === 'default-server') {
-      defaultOption = args.at(-1) ?? defaultOption;
+      defaultBackupOption = args.at(-1) ?? defaultBackupOption;
       continue;
     }
     for (const [server = '', address = '', ...options] of keyword === 'server'
       ? [args]
       : fromTemplate(args)) {
       const { host, port, path } = parseAddress(address);
-      const isBackup = (options.at(-1) ?? defaultOption) === 'backup';
+      const isBackup = (options.at(-1) ?? defaultBackupOption) === 'backup';
       servers.push({ name: cleanName(server), host: path ?? host, ...(port && { port }), isBackup });
     }
   }
@@ -189,10 +196,10 @@ const logsOf = ({ settings }: Proxy, globalLogs: readonly Directive[]): readonly
     };
   });
   // A second target for the journal with a higher level adds no request to those of the first.
-  const isComplete = ({ destination, hasOnlyErrors }: AccessLogSetting) =>
+  const isFullJournalLog = ({ destination, hasOnlyErrors }: AccessLogSetting) =>
     destination.kind === 'journal' && !hasOnlyErrors;
-  return logs.some(isComplete)
-    ? logs.filter((log) => log.destination.kind !== 'journal' || isComplete(log))
+  return logs.some(isFullJournalLog)
+    ? logs.filter((log) => log.destination.kind !== 'journal' || isFullJournalLog(log))
     : logs;
 };
 
@@ -205,9 +212,12 @@ const accessLogsOf = (
   const site = listener.name;
   const logs = format === undefined ? [] : logsOf(proxy, globalLogs).map((log) => ({ ...log, format, site }));
   const isOnlyStats = hasDirective(proxy.settings, 'stats') && listener.backends.length === 0;
-  return logs.length > 0 || listener.mode === 'tcp' || isOnlyStats ? logs : [{ destination: OFF, site }];
+  // A missing log is reported as `OFF` only where there are HTTP requests of users to log.
+  const needsLog = listener.mode !== 'tcp' && !isOnlyStats;
+  return logs.length === 0 && needsLog ? [{ destination: OFF, site }] : logs;
 };
 
+/** Returns a site for each address, except those that expect the PROXY protocol and so reject ordinary clients. */
 const sitesOf = (proxy: Proxy): readonly Site[] => {
   const hosts = directivesNamed(proxy.settings, 'hosts').flatMap(({ args }) => args);
   const names = [...new Set(hosts.map((address) => parseAddress(address).host))];

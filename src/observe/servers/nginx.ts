@@ -1,6 +1,9 @@
 /**
  * Derives the logs, sites and upstreams of nginx from its directives, as `configuration-nginx.awk` prints them. `pass`
  * stands for `proxy_pass` and similar directives. Pure.
+ *
+ * The script adds `prefix`, `default_access_log` and `default_error_log` from the options with which nginx was built
+ * and started, and shortens the option `if=CONDITION` to `if`.
  */
 
 import type { AccessLogSetting, LogDestination } from '../../model/server-configuration.ts';
@@ -113,6 +116,7 @@ const namesOf = (server: readonly Directive[]): readonly string[] => [
   ),
 ];
 
+/** The logs of a server and its nested blocks. Adds `OFF` if it serves content, and neither it nor `/` has a log. */
 const logsOfServer = (server: readonly Directive[], inheritedLogs: Logs, context: Context): Logs => {
   const serverLogs = logsOf(server, inheritedLogs, context);
   const locationLogs = flattenDirectives(server).flatMap(({ children }) => logsOf(children, [], context));

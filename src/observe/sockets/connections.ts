@@ -1,6 +1,12 @@
 /**
  * Measures from the kernel's socket timers where the units of a node wait. A flow is all connections between one unit
  * and one server port. The fields are those of `ss -i`, see tcp_info in linux/tcp.h. Pure.
+ *
+ * The rules use these fields:
+ * - `lastsnd`, `lastrcv`, `lastack`: ms since data was sent, data was received, and an ACK was received;
+ * - `data_segs_out`, `data_segs_in`: the segments with data that were sent and received;
+ * - `unacked`: the segments in flight; `backoff`: how often the retransmission timeout has doubled.
+ * The entries of `RULES` are independent, so one flow may give several measurements.
  */
 
 import { isIP } from 'node:net';
@@ -85,17 +91,19 @@ export const parseConnections = (
 
 /** For how long a client's request has been open, ms; undefined if the connection is idle. */
 const openForMs = ({ info, isOutside, port }: TcpConnection): number | undefined => {
-  const sentMs = info('lastsnd');
-  const receivedMs = info('lastrcv');
+  const sentAgoMs = info('lastsnd');
+  const receivedAgoMs = info('lastrcv');
   // The times are coarse. If they are equal, an ACK just after the received data shows that a request came later.
-  const ackDelayMs = receivedMs - info('lastack');
-  const isAcknowledgedLater = receivedMs === sentMs && ackDelayMs > 0 && ackDelayMs < DELAYED_ACK_MS;
-  if (receivedMs > sentMs || isAcknowledgedLater) return sentMs;
+  const ackDelayMs = receivedAgoMs - info('lastack');
+  const isAcknowledgedLater = receivedAgoMs === sentAgoMs && ackDelayMs > 0 && ackDelayMs < DELAYED_ACK_MS;
+  const hasSentLast = receivedAgoMs > sentAgoMs || isAcknowledgedLater;
+  if (hasSentLast) return sentAgoMs;
   // A TLS 1.3 server sends its session tickets after the first request, which looks like a response.
-  const hasOnlyHandshake =
-    info('data_segs_in') <= (isOutside && HTTPS_PORTS.includes(port) ? HANDSHAKE_SEGMENTS : 0);
+  const handshakeSegments = isOutside && HTTPS_PORTS.includes(port) ? HANDSHAKE_SEGMENTS : 0;
+  const hasOnlyHandshake = info('data_segs_in') <= handshakeSegments;
+  // Such a late ACK responds to a keepalive, so the connection counts as idle.
   const hasIdled = ackDelayMs >= DELAYED_ACK_MS;
-  return hasOnlyHandshake && !hasIdled && receivedMs >= LONG_WAIT_MS ? sentMs : undefined;
+  return hasOnlyHandshake && !hasIdled && receivedAgoMs >= LONG_WAIT_MS ? sentAgoMs : undefined;
 };
 
 /** How long the response took that has just arrived, ms. A subscription receives much more often than it sends. */
@@ -154,6 +162,12 @@ const losesPackets = ({ info }: TcpConnection): boolean =>
 /** The `host` of a flow whose clients are measured together. */
 const ANY_CLIENT = '';
 
+/** The `measure` of a rule that only counts the matching connections. */
+const countIf =
+  (matches: (connection: TcpConnection) => boolean): Rule['measure'] =>
+  (connection) =>
+    matches(connection) ? 0 : undefined;
+
 type Rule = {
   readonly kind: Measurement['kind'];
   /**
@@ -179,7 +193,7 @@ const RULES: readonly Rule[] = [
   { kind: 'wait', measure: waitMs },
   {
     kind: 'connect',
-    measure: ({ state, info }) => (state === 'SYN-SENT' && info('retrans') > 0 ? 0 : undefined),
+    measure: countIf(({ state, info }) => state === 'SYN-SENT' && info('retrans') > 0),
   },
   { kind: 'abandoned', measure: abandonedAfterMs, mergesClients: ({ isIncoming }) => isIncoming },
   {
@@ -189,17 +203,17 @@ const RULES: readonly Rule[] = [
   },
   {
     kind: 'lossy-path',
-    measure: (connection) => (isActive(connection) && losesPackets(connection) ? 0 : undefined),
+    measure: countIf((connection) => isActive(connection) && losesPackets(connection)),
     ...PATH_RULE,
   },
   {
     kind: 'outgoing',
-    measure: (connection) => (isEstablishedOutgoing(connection) ? 0 : undefined),
+    measure: countIf(isEstablishedOutgoing),
     minConnections: () => MANY_CONNECTIONS,
   },
   {
     kind: 'incoming',
-    measure: ({ isIncoming, state }) => (isIncoming && state === 'ESTAB' ? 0 : undefined),
+    measure: countIf(({ isIncoming, state }) => isIncoming && state === 'ESTAB'),
     minConnections: () => MANY_CONNECTIONS,
   },
 ];

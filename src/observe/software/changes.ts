@@ -164,12 +164,16 @@ const parseManagerEvents = (records: Records): readonly Change[] => [
   ),
   ...records.flatMap(({ fields: { _PID, UNIT, JOB_TYPE, MESSAGE }, atMs }): Change | [] => {
     if (_PID !== '1') return [];
+    // The query has done the selection: its only jobs are failed reloads and the start of shutdown.target.
     if (typeof UNIT !== 'string') return typeof MESSAGE === 'string' ? { kind: 'daemon-reload', atMs } : [];
     return JOB_TYPE === 'reload'
       ? { kind: 'failed-reload', atMs, unit: sanitiseName(UNIT) }
       : { kind: 'shutdown', atMs };
   }),
 ];
+
+/** A unit with more starts and reloads than this within `STARTS_QUERY` counts as frequent. */
+const MAX_JOBS_PER_UNIT = 2;
 
 /** The starts and reloads in the answer to `STARTS_QUERY`, without frequent ones and those of a login or the boot. */
 const parseUnitStarts = (records: Records): NonNullable<Changes['starts']> => {
@@ -183,13 +187,18 @@ const parseUnitStarts = (records: Records): NonNullable<Changes['starts']> => {
   return [...Map.groupBy(serviceStarts, ({ unit }) => unit).values()].flatMap((unitStarts) => {
     // A job logs several lines. The records are newest first, so the Map keeps the oldest.
     const jobs = [...new Map(unitStarts.map(({ job, ...start }) => [job, start])).values()];
-    return jobs.length > 2 ? [] : jobs;
+    return jobs.length > MAX_JOBS_PER_UNIT ? [] : jobs;
   });
 };
 
 /** Commands that only read, as the console's own do. `list` is what `sudo -l` logs. */
-const READ_ONLY =
-  /^(?:list|validate|true|journalctl|cat|less|more|head|tail|grep|ls|stat|du|df|ps|ss|lsof|dmesg|h?top|id|systemctl (?:status|show|cat|is-\w+|list-[\w-]+))(?:[ /]|$)/u;
+const READ_ONLY_COMMANDS = [
+  'list|validate|true|id',
+  'journalctl|dmesg|cat|less|more|head|tail|grep',
+  'ls|stat|du|df|ps|ss|lsof|h?top',
+  String.raw`systemctl (?:status|show|cat|is-\w+|list-[\w-]+)`,
+];
+const READ_ONLY = new RegExp(`^(?:${READ_ONLY_COMMANDS.join('|')})(?:[ /]|$)`, 'u');
 
 const parseSudoCommands = (records: Records): readonly Change[] =>
   parseSudoCalls(records).flatMap(({ atMs, user, command }): Change[] => {
@@ -228,6 +237,7 @@ const limitChanges = (changes: readonly Change[], units: readonly UnitName[]): r
 
 /** The output of the commands and queries above. The records are undefined if the journal could not be read. */
 export type ChangeSources = {
+  /** The whole output of `CHANGES_COMMAND`, which includes dpkg's log. */
   readonly files: Lines;
   readonly rpm: Lines;
   readonly manager: Records | undefined;
@@ -246,11 +256,14 @@ export const parseNodeChanges = (
   { nowMs, aheadMs }: { readonly nowMs: number; readonly aheadMs: number },
 ): Changes => {
   const { activations = [], switches = [], linkedMs = 0 } = nixos ?? {};
+  // A NixOS activation is one change, so the writes, daemon-reloads and starts that it causes are left out.
+  const isOutsideActivation = ({ atMs }: Change): boolean =>
+    atMs > linkedMs || atMs < linkedMs - ACTIVATION_WRITE_MS;
   const isDuringSwitch = (ms: number): boolean =>
     switches.some(({ atMs, endMs }) => ms >= atMs && ms <= endMs);
   const changes = [
     activations,
-    parseFileChanges(files).filter(({ atMs }) => atMs > linkedMs || atMs < linkedMs - ACTIVATION_WRITE_MS),
+    parseFileChanges(files).filter(isOutsideActivation),
     parseDpkgLog(files),
     parseRpmList(rpm),
     parseManagerEvents(manager ?? []).filter(

@@ -2,6 +2,10 @@
  * Finds which systems a NixOS node has activated. The generations alone do not show that: `nixos-rebuild boot` makes
  * one that does not run, while `test` and a rollback activate a system and make none. Source: switch-to-configuration
  * of nixpkgs.
+ *
+ * A system is a path in the Nix store, and a generation is a numbered link to one. Earlier boots, logged switches and
+ * the two links in /run form a timeline. Each entry is an activation, unless the same system certainly ran before it.
+ * The changed units and the rollback command are given only if the previous system is certain and still exists.
  */
 
 import type { JournalRecord } from '../../logs/journal-record.ts';
@@ -42,20 +46,24 @@ const parseSymlink = (line: string): SystemLink | [] => {
   return system ? { name, generation, system, atMs: Math.floor(Number(seconds) * 1000) } : [];
 };
 
-/** Finds the switches and earlier boots in the journal. A boot logs no system, so the last saved one is assumed. */
+/** Finds the logged switches and earlier boots. A boot logs no system, so the default at that time is assumed. */
 const historyIn = (records: readonly JournalRecord[], generations: readonly SystemLink[]) => {
   const entries = records.flatMap(({ fields: { MESSAGE: text }, boot, atMs }) =>
     typeof text === 'string' ? { text, boot, atMs } : [],
   );
   const switches = entries.flatMap(({ text, atMs }, index) => {
     const system = SWITCH.exec(text)?.[1];
-    const endEntry = entries.slice(0, index).findLast((later) => system && later.text.includes(system));
-    return system
-      ? { system, atMs, endMs: endEntry && !SWITCH.test(endEntry.text) ? endEntry.atMs : atMs }
-      : [];
+    if (!system) return [];
+    // The entries are newest first. The next mention of the system ends the switch, unless it begins another one.
+    const nextMention = entries.slice(0, index).findLast((later) => later.text.includes(system));
+    const endMs = nextMention && !SWITCH.test(nextMention.text) ? nextMention.atMs : atMs;
+    return { system, atMs, endMs };
   });
-  const savedSwitches = switches.filter(({ system }) => generations.some((entry) => entry.system === system));
-  const bootDefaults = [...generations, ...savedSwitches].toSorted(byTime);
+  // A new generation becomes the default for the next boot. A switch to an existing one is assumed to do the same.
+  const switchesToGenerations = switches.filter(({ system }) =>
+    generations.some((entry) => entry.system === system),
+  );
+  const bootDefaults = [...generations, ...switchesToGenerations].toSorted(byTime);
   // The entries are newest first, so this keeps the oldest entry of each boot before the current one.
   const boots = entries
     .filter(({ boot }, index) => boot !== entries[0]?.boot && boot !== entries[index + 1]?.boot)
@@ -92,7 +100,7 @@ const compareSystems = async (shell: NodeShell, systems: Lines, watchedUnits: Li
   if (!oldLinks || !newLinks) return undefined;
   const differingUnits = unitsIn(oldLinks.symmetricDifference(newLinks));
   const remainingUnits = unitsIn(newLinks);
-  // An update changes a hundred units, of which only the first are named.
+  // An update may change a hundred units and only the first are displayed, so the watched ones come first.
   const changed = [...new Set([...watchedUnits, ...differingUnits])].filter(
     (unit) => differingUnits.has(unit) && remainingUnits.has(unit),
   );
@@ -132,11 +140,13 @@ export const readActivations = async (
   const current = symlinkNamed('current-system');
   if (current === undefined) return undefined;
   const generations = symlinks.filter((entry) => entry.generation > 0);
+  // Unlike the other links, the profile points to the name of a generation, such as `system-42-link`.
+  const defaultGenerationName = symlinkNamed('system')?.system;
   const generationOf = (system: string) =>
     symlinks.findLast((entry) => entry.system === system)?.generation ?? 0;
   const { switches, boots, oldestMs } = historyIn((await queryJournal(shell, QUERY)) ?? [], generations);
-  const runningSystems = symlinks.filter(({ name }) => name.endsWith('-system'));
-  const timeline = [...boots, ...switches, ...runningSystems].filter((entry) => SYSTEM.test(entry.system));
+  const bootedAndCurrent = symlinks.filter(({ name }) => name.endsWith('-system'));
+  const timeline = [...boots, ...switches, ...bootedAndCurrent].filter((entry) => SYSTEM.test(entry.system));
   timeline.sort(byTime);
   const activations: Activation[] = [];
   for (const [index, { system, atMs }] of timeline.entries()) {
@@ -151,10 +161,10 @@ export const readActivations = async (
     const units = isPreviousCertain && cache.get(cacheKey);
     const isStillActive = timeline.slice(index).every((later) => later.system === system);
     const undo = isStillActive
-      ? rollbackCommand(previous.system, generations, symlinkNamed('system')?.system)
+      ? rollbackCommand(previous.system, generations, defaultGenerationName)
       : undefined;
-    const origin = units && { from: generationOf(previous.system), units, undo };
-    activations.push({ kind: 'activation', atMs, to: generationOf(system), ...origin });
+    const comparison = units && { from: generationOf(previous.system), units, undo };
+    activations.push({ kind: 'activation', atMs, to: generationOf(system), ...comparison });
   }
   return { activations, switches, linkedMs: current.atMs };
 };

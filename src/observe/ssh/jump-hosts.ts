@@ -226,8 +226,7 @@ export const createJumps = ({ endpointFor, clock }: JumpsOptions) => {
   ): Promise<SshEndpoint | SshFailure> => {
     const key = JSON.stringify(hop);
     const existingLogin = jumps.get(key)?.login;
-    const retireNow = true;
-    if (existingLogin?.connection()?.needsReplacement()) existingLogin.renew(retireNow);
+    if (existingLogin?.connection()?.needsReplacement()) existingLogin.renew({ retireNow: true });
     if (existingLogin?.connection() === undefined && (await hasOperatorMaster(hop, clock, signal)))
       return { ...endpoint, proxy: { command: proxyThrough(hop) } };
     if (signal.aborted) return CLOSING;

@@ -1,4 +1,10 @@
-/** Maintains the login to one node or jump host, and reconnects unless that could lock the account. */
+/**
+ * Maintains the login to one node or jump host, and reconnects unless that could lock the account (retry.ts).
+ *
+ * The state begins as `none`. Each attempt sets `connecting`, resolves the route, starts a ControlMaster, and ends as
+ * `up` or `failed`. There are two exceptions: an attempt that waits for an approval shows as `failed` while it goes
+ * on, and an attempt that replaces a working connection leaves the state `up`.
+ */
 
 import type { Clock } from '../../lib/clock.ts';
 import type { SshFailure, SshState } from '../../model/observation.ts';
@@ -46,7 +52,7 @@ export type Login = {
    * Opens a replacement connection. The old one stays in use meanwhile, and is kept if the login fails. With
    * `retireNow`, the old one keeps its open channels but gets no new ones, and a failed login is reported as the state.
    */
-  readonly renew: (retireNow?: boolean) => void;
+  readonly renew: (options?: { readonly retireNow?: boolean }) => void;
   readonly closeReplaced: () => Promise<unknown>;
   /** Cancels the current attempt to connect; an established connection stays. */
   readonly interrupt: () => void;
@@ -75,7 +81,7 @@ export const createLogin = (deps: LoginDeps): Login => {
   const closing = new AbortController();
   let state: SshState = { state: 'none' };
   let connection: MasterConnection | undefined;
-  let connecting: Promise<SshState> | undefined;
+  let runningAttempt: Promise<SshState> | undefined;
   let retryTimer: NodeJS.Timeout | undefined;
   let interruption = new AbortController();
   let retryState: RetryState | undefined;
@@ -194,9 +200,9 @@ export const createLogin = (deps: LoginDeps): Login => {
     if (!result.ok && result.failure.kind === 'agent' && operator === undefined)
       result = await startQueued(endpoint, signal, operator, { isAlone: true });
     if (!result.ok) {
-      // A cancelled prompt restores the previous failure.
-      if (operator === undefined || result.failure.kind !== 'cancelled' || previousProblem === undefined)
-        return failAndScheduleRetry(result.failure);
+      const isPromptCancelled = operator !== undefined && result.failure.kind === 'cancelled';
+      if (!isPromptCancelled || previousProblem === undefined) return failAndScheduleRetry(result.failure);
+      // Only the caller learns of the cancellation. The state returns to the failure that led to the prompt.
       failAndScheduleRetry(previousProblem);
       return { state: 'failed', sinceMs: clock.now(), failure: result.failure };
     }
@@ -208,15 +214,15 @@ export const createLogin = (deps: LoginDeps): Login => {
   };
 
   const startAttempt = (operator?: OperatorTerminal): Promise<SshState> => {
-    connecting ??= attempt(operator).finally(() => {
-      connecting = undefined;
+    runningAttempt ??= attempt(operator).finally(() => {
+      runningAttempt = undefined;
     });
-    return connecting;
+    return runningAttempt;
   };
 
   const connect: Login['connect'] = async (operator) => {
     // The running attempt may be in BatchMode. Wait for it, and then start one that may prompt.
-    const awaitedState = connecting && (await connecting);
+    const awaitedState = runningAttempt && (await runningAttempt);
     if (closing.signal.aborted || operator?.signal?.aborted) return state;
     if (connection?.alive() || (awaitedState !== undefined && operator === undefined)) return state;
     return startAttempt(operator);
@@ -224,7 +230,7 @@ export const createLogin = (deps: LoginDeps): Login => {
 
   const ready: Login['ready'] = async () => {
     if (connection?.alive()) return undefined;
-    const currentState = connecting !== undefined || state.state === 'none' ? await connect() : state;
+    const currentState = runningAttempt !== undefined || state.state === 'none' ? await connect() : state;
     if (currentState.state === 'up' && connection?.alive()) return undefined;
     return currentState.state === 'failed' ? currentState.failure : NO_MASTER;
   };
@@ -240,7 +246,7 @@ export const createLogin = (deps: LoginDeps): Login => {
     problem: () => problem,
     hasGivenUp: () =>
       state.state === 'failed' &&
-      connecting === undefined &&
+      runningAttempt === undefined &&
       retryState !== undefined &&
       retryDelayMs(retryState, clock.monotonic()) === undefined,
     connect,
@@ -254,8 +260,8 @@ export const createLogin = (deps: LoginDeps): Login => {
       return result;
     },
     isSlow,
-    renew: (retireNow) => {
-      if (!connection || connecting || closing.signal.aborted || clock.monotonic() < renewAtMs) return;
+    renew: ({ retireNow } = {}) => {
+      if (!connection || runningAttempt || closing.signal.aborted || clock.monotonic() < renewAtMs) return;
       if (retireNow) {
         replacedConnections.add(connection);
         connection = undefined;
@@ -270,7 +276,7 @@ export const createLogin = (deps: LoginDeps): Login => {
       if (resetState === undefined || connection?.alive() === true) return;
       // The current attempt may have begun before the host was up: with the reset count the next one follows soon.
       retryState = resetState;
-      if (connecting === undefined && !closing.signal.aborted) void connect();
+      if (runningAttempt === undefined && !closing.signal.aborted) void connect();
     },
     noteUse: () => {
       retryState = undefined;
@@ -280,7 +286,7 @@ export const createLogin = (deps: LoginDeps): Login => {
       clearTimeout(retryTimer);
       const lastConnection = connection;
       connection = undefined;
-      await Promise.all([connecting, lastConnection?.close(CLOSING), closeReplaced()]);
+      await Promise.all([runningAttempt, lastConnection?.close(CLOSING), closeReplaced()]);
     },
   };
 };

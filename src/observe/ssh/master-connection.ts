@@ -1,6 +1,12 @@
 /**
  * One established ssh connection, which is held by an OpenSSH ControlMaster process (the master). This file opens
  * sessions and port forwards on it, and learns how many sessions the node's sshd allows.
+ *
+ * sshd does not announce its MaxSessions, so `start` infers it in three steps:
+ * 1. After the first refusal, a session counts as ended only `RELEASE_MS` after its close, when sshd has freed it too.
+ * 2. A later request that is still refused has met the real limit, which is taken to be the peak of open sessions.
+ * 3. Requests beyond that limit are then refused locally, without being sent.
+ * `sessionLimit` has another task: it decides which long-running commands give up their sessions.
  */
 
 import { lstatSync } from 'node:fs';
@@ -27,7 +33,7 @@ import { waitAtMost } from './wait.ts';
 const MASTER_EXIT_DELAY_MS = 250;
 const LOGIN_SHELL_MS = 20_000;
 /** sshd still counts a closed session if the request for the next one arrives right after the close. */
-const FREE_MS = 50;
+const RELEASE_MS = 50;
 /** The connection is replaced after this many refused channels. See `refusals` in mux.ts. */
 const REFUSALS_MAX = 2000;
 /** About the time after which Linux gives up a TCP connect (tcp_syn_retries in tcp(7)). */
@@ -57,6 +63,8 @@ export const CONNECTION_LOST: SshFailure = {
 
 /** SSH_OPEN_ADMINISTRATIVELY_PROHIBITED (RFC 4254, section 5.1). */
 const PROHIBITED = 1;
+const WANT_REPLY = true;
+const NO_REPLY = false;
 
 export type MasterConnection = ReturnType<typeof createMasterConnection>;
 
@@ -75,7 +83,7 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
   /** The destinations whose last forward failed. */
   const failingDestinations = new Set<string>();
 
-  let hasFewSessions = false;
+  let hasSeenRefusal = false;
   /** `taken`: sessions requested or open. `peak`: the most ever open at once. `limit`: the inferred MaxSessions. */
   const sessions = { taken: 0, open: new Set<unknown>(), peak: 1, limit: Number.POSITIVE_INFINITY };
 
@@ -93,10 +101,13 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
   /** Starts a shell line in a session of its own. It counts as not started only if sshd has no session for it. */
   const start = (line: string): OpenProcess => {
     // Each request has a type, a flag for whether a reply is wanted, and its arguments (RFC 4254, section 6).
-    const requests = [...variables.map((variable) => ['env', false, ...variable]), ['exec', true, line]];
+    const requests = [
+      ...variables.map((variable) => ['env', NO_REPLY, ...variable]),
+      ['exec', WANT_REPLY, line],
+    ];
     const isOverLimit = sessions.taken >= sessions.limit;
-    // The first refusals do not reveal the limit, because the delay of `FREE_MS` applies only after a refusal.
-    const refusalRevealsLimit = hasFewSessions && !isOverLimit;
+    // The first refusals do not reveal the limit, because the delay of `RELEASE_MS` applies only after a refusal.
+    const refusalRevealsLimit = hasSeenRefusal && !isOverLimit;
     const { stream, stderr, ...channel } = mux.open({ type: 'session', requests, isOverLimit });
     if (!isOverLimit) sessions.taken += 1;
     void channel.opened.then(() => {
@@ -106,10 +117,10 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     const closed = Promise.withResolvers<Awaited<OpenProcess['ended']>>();
     void channel.ended.then(async ({ refusal, exitCode }) => {
       const outputs = [stream, stderr].map((output) => finished(output.resume(), { writable: false }));
-      hasFewSessions ||= refusal !== undefined;
+      hasSeenRefusal ||= refusal !== undefined;
       sessions.open.delete(stream);
       if (refusal && refusalRevealsLimit) sessions.limit = sessions.peak;
-      await Promise.allSettled([...outputs, hasFewSessions && !refusal && sleep(FREE_MS)]);
+      await Promise.allSettled([...outputs, hasSeenRefusal && !refusal && sleep(RELEASE_MS)]);
       if (!isOverLimit) sessions.taken -= 1;
       if (!refusal) sessionLimit.noteSessionEnd();
       closed.resolve({ exitCode, reason: refusal ? NO_SESSION.detail : '' });
@@ -204,7 +215,7 @@ export const createMasterConnection = ({ master, endpoint, clock, closing }: Mas
     start,
     adaptToLoginShell,
     /** sshd has refused a session. */
-    hasFewSessions: () => hasFewSessions,
+    hasFewSessions: () => hasSeenRefusal,
     /** True if the connection should be replaced: too many channels were refused, or its socket was removed. */
     needsReplacement: () => mux.refusals() > REFUSALS_MAX || !hasSocket(),
     runShared: createSharedShell((line) => startLongRunning(line, 'shared')),

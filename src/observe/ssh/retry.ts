@@ -1,4 +1,7 @@
-/** Computes the delay before the next attempt to connect, from the reasons of the last failures. Pure. */
+/**
+ * Computes the delay before the next attempt to connect, from the reasons of the last failures. The kind `refused`
+ * means that the TCP port is closed, as during a boot. The kind `auth` means that sshd has rejected the key. Pure.
+ */
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 
 const FIRST_RETRY_MS = 1000;
@@ -13,7 +16,7 @@ const SLOWEST_BOOT_RETRY_MS = 3000;
  * The delays after each refusal of the key by a host that has just booted, whose accounts or keys may appear late. No
  * password is sent, and the four refusals in total stay below the five that fail2ban allows by default.
  */
-const LATE_ACCOUNT_MS = [15_000, 60_000, 300_000];
+const KEY_RETRY_DELAYS_MS = [15_000, 60_000, 300_000];
 /**
  * The pauses before a ProxyCommand that may wait for a sign-on is started again, because each start may open another
  * browser tab. They double each time. A host that is down looks the same, so the attempts never end.
@@ -39,12 +42,12 @@ export type RetryState = {
   readonly tunnelPauseMs?: number;
 };
 
-const isRefusedLogin = (kind: SshFailureKind): boolean =>
+const isRejectedLogin = (kind: SshFailureKind): boolean =>
   kind === 'auth' || kind === 'interactive-auth' || kind === 'agent' || kind === 'expired';
 
 /** True for failures that need a fix: they persist although the host is up. */
 const needsFix = (kind: SshFailureKind): boolean =>
-  isRefusedLogin(kind) ||
+  isRejectedLogin(kind) ||
   kind === 'host-key-changed' ||
   kind === 'host-key-unknown' ||
   kind === 'config' ||
@@ -86,14 +89,14 @@ export const resetBackoff = (state: RetryState, nowMs: number): RetryState | und
   needsFix(state.kind) ? undefined : { ...state, count: 0, upSinceMs: nowMs };
 
 /**
- * Returns the delay before the next attempt, ms. Undefined after a refused login, because fail2ban and pam_faillock
+ * Returns the delay before the next attempt, ms. Undefined after a rejected login, because fail2ban and pam_faillock
  * count those and lock the operator out. Only a host that was unreachable gets a few more attempts with the key.
  */
 export const retryDelayMs = (state: RetryState, nowMs: number): number | undefined => {
   const { kind, count, upSinceMs, wasUnreachable, refusals = 0 } = state;
   const isBooting = upSinceMs !== undefined && nowMs - upSinceMs < BOOT_MS;
-  if (isRefusedLogin(kind))
-    return kind === 'auth' && wasUnreachable ? LATE_ACCOUNT_MS[refusals - 1] : undefined;
+  if (isRejectedLogin(kind))
+    return kind === 'auth' && wasUnreachable ? KEY_RETRY_DELAYS_MS[refusals - 1] : undefined;
   if (state.tunnelPauseMs !== undefined) return state.tunnelPauseMs;
   // An initrd may run tinyssh until the disks are unlocked.
   if (kind === 'unsupported') return BOOT_MS;

@@ -75,6 +75,7 @@ const querySudo = async (
   // A broken sudo refuses everything and prints an error; that is not an answer.
   const isBroken = !allowsNothing && !SKIPS_RULE.test(result.stderr) && !errorLines.every(isSudoRefusal);
   const program = sudoVariantOf(result.stdout, errorLines);
+  // With `requiretty`, the result names the account that needs an exception in sudoers.
   const idResult = NEEDS_TTY.test(result.stderr) ? await shell.run(['id', '-un']) : undefined;
   const account = idResult?.ok ? /^[\w.-]{1,64}$/mu.exec(idResult.stdout)?.[0] : undefined;
   const isIncomplete = may.size < commands.length;
@@ -86,6 +87,22 @@ const querySudo = async (
     program,
     ...(idResult && { needsTty: { account } }),
   };
+};
+
+/**
+ * The units that sudo may have to allow for a verb. A verb for whole nodes is checked with the unit that marks the node
+ * as ready. Other verbs are checked with the system units of services, and also of one-shot steps if they accept those.
+ */
+const unitsToCheck = (
+  verb: (typeof PRECHECKED_VERBS)[number],
+  topology: Topology,
+  units: readonly UnitName[],
+): readonly UnitName[] => {
+  const { targets } = verbs[verb];
+  if (targets.every((kind) => kind === 'node')) return [topology.firstBoot.ready.unit];
+  return units
+    .filter((unit) => !isUnitGlob(unit) && !isUserUnit(unit))
+    .filter((unit) => serviceByUnit(topology, unit) !== undefined || targets.includes('step'));
 };
 
 /**
@@ -106,14 +123,7 @@ export const readSudoRights = async (
     (verb) => may.get(rightsKey(rightsCommand(verb, ANY_UNIT))) !== true,
   );
   const commands = refusedVerbs.flatMap((verb) =>
-    verbs[verb].targets.every((kind) => kind === 'node')
-      ? [rightsCommand(verb, topology.firstBoot.ready.unit)]
-      : units
-          .filter((unit) => !isUnitGlob(unit) && !isUserUnit(unit))
-          .filter(
-            (unit) => serviceByUnit(topology, unit) !== undefined || verbs[verb].targets.includes('step'),
-          )
-          .map((unit) => rightsCommand(verb, unit)),
+    unitsToCheck(verb, topology, units).map((unit) => rightsCommand(verb, unit)),
   );
   const perUnit = await querySudo(shell, commands);
   return perUnit && { may: new Map([...may, ...perUnit.may]), ...sudoDetails };

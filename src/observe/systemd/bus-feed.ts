@@ -16,7 +16,7 @@ import {
 import { BusClient, BusRefusal } from './bus-client.ts';
 import { DbusError } from './dbus/message.ts';
 import type { SignalFeed } from './signal-feed.ts';
-import { isFailure, isReloaded, UnitSignals } from './unit-signals.ts';
+import { isReloaded, reportsFailedUnit, UnitSignals } from './unit-signals.ts';
 
 /** systemd sends the properties of a unit in two signals in a row; this delay combines them. */
 const COLLECT_MS = 10;
@@ -175,7 +175,7 @@ const readBus = ({ command, markLive, fail }: FeedSession, options: BusOptions):
     onSignal: (message) => {
       signalledMs = clock.monotonic();
       if (isReloaded(message)) options.onReloaded(node);
-      if (isFailure(message)) requestSnapshot();
+      if (reportsFailedUnit(message)) requestSnapshot();
       if (!signals.take(message)) return;
       drainTimer ??= setTimeout(drain, Math.max(COLLECT_MS, drainedMs + REPORT_MS - clock.monotonic()));
       requestSnapshot();

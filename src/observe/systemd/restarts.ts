@@ -1,6 +1,10 @@
 /**
  * Counts the boots of a node and the restarts of its units that no console has requested. Restarts after a crash are
  * left out too, because systemd counts those itself.
+ *
+ * A start in the journal counts as a restart unless it is the unit's first after a boot or a crash, comes shortly after
+ * the boot, or falls within a console's action on that unit. Only the latest series of restarts is reported. From
+ * `EPISODES_TO_RECUR` restarts on, the collector also looks for the service that causes them.
  */
 
 import {
@@ -29,11 +33,13 @@ const QUERY = { fields: JOURNAL_FIELDS, withinMs: 86_400_000, lines: 1000, sudo:
 /** The start jobs of all units. */
 const JOBS_QUERY = { fields: ['_PID', 'UNIT'], matches: ['_PID=1', 'JOB_TYPE=start'], lines: 1000 };
 /** A longer gap between two boots ends their series, ms. A server may need minutes for each boot. */
-const BOOTS_APART_MS = 900_000;
+const MAX_BOOT_GAP_MS = 900_000;
 /** A unit that restarts another one has started at most this long before the restart is complete, ms. */
-const LEAD_MS = 10_000;
+const RESTARTER_LEAD_MS = 10_000;
 /** The times in a journal and in the audit log may differ by this much, ms. */
 const SLACK_MS = 2000;
+/** Any service except those of login sessions and of systemd itself. */
+const POSSIBLE_RESTARTER = /^(?!user[-@]|systemd-).*\.service$/u;
 
 /** Returns the last series in `times` (oldest first): those after the last gap of more than `MAX_EPISODE_GAP_MS`. */
 const latestSeries = (times: readonly number[]): readonly number[] =>
@@ -55,21 +61,25 @@ const readRestarts = async (
   const records = (units.length > 0 && (await queryJournal(shell, { ...QUERY, matches }))) || [];
   const entries = entriesOf(records, new Set([...units, JOURNALD]));
   // The node's wall clock may be wrong. The newest entry is of this boot, and has the monotonic time, too.
-  const { atUs = 0, monotonicUs: newestUs = 0, boot: thisBoot } = entries[0] ?? {};
+  const { atUs = 0, monotonicUs: newestMonotonicUs = 0, boot: thisBoot } = entries[0] ?? {};
   // A snapshot of a busy node or a container has no uptime. Then the wall clock counts, unless it is in the future.
-  const newestMs =
-    monotonicMs === undefined ? Math.min(atMs, atUs / 1000) : atMs - monotonicMs + newestUs / 1000;
-  const aheadMs = atUs / 1000 - newestMs;
+  const newestConsoleMs =
+    monotonicMs === undefined ? Math.min(atMs, atUs / 1000) : atMs - monotonicMs + newestMonotonicUs / 1000;
+  const nodeClockAheadMs = atUs / 1000 - newestConsoleMs;
   const times = new Map(units.map((key): [string, number[]] => [key, []]));
   const bootTimes: number[] = [];
   /** The units whose next start is automatic, after a boot or a crash, and so does not count as a restart. */
   let automaticStarts = new Set<string>();
   for (const [index, { line, boot, monotonicUs = 0 }] of [...entries.entries()].toReversed()) {
+    // The monotonic clock restarts with each boot, so entries of earlier boots need the corrected wall clock.
     const consoleTimeMs = Math.round(
-      boot === thisBoot ? newestMs - (newestUs - monotonicUs) / 1000 : line.atMs - aheadMs,
+      boot === thisBoot
+        ? newestConsoleMs - (newestMonotonicUs - monotonicUs) / 1000
+        : line.atMs - nodeClockAheadMs,
     );
     const isDuringBoot = monotonicUs / 1000 < AFTER_BOOT_GRACE_MS;
     const isFirstOfBoot = boot !== entries[index + 1]?.boot;
+    // The query may begin in the middle of a boot. Only journald's start or a short uptime proves the boot itself.
     if (isFirstOfBoot && (line.unit === JOURNALD || isDuringBoot)) {
       bootTimes.push(consoleTimeMs);
       automaticStarts = new Set(units);
@@ -82,7 +92,7 @@ const readRestarts = async (
       automaticStarts.add(line.unit);
     }
   }
-  return { times, bootTimes, aheadMs };
+  return { times, bootTimes, nodeClockAheadMs };
 };
 
 /**
@@ -95,12 +105,14 @@ const findRestarter = async (
   times: readonly number[],
   withinMs: number,
 ) => {
-  const jobs = (await queryJournal(shell, { ...JOBS_QUERY, withinMs: withinMs + LEAD_MS })) ?? [];
+  const jobs = (await queryJournal(shell, { ...JOBS_QUERY, withinMs: withinMs + RESTARTER_LEAD_MS })) ?? [];
   const [rarestStarter] = [
     ...Map.groupBy(jobs, ({ fields }) => (typeof fields.UNIT === 'string' ? fields.UNIT : '')),
   ]
-    .filter(([name]) => name !== unit && /^(?!user[-@]|systemd-).*\.service$/u.test(name))
-    .filter(([, starts]) => times.every((ms) => starts.some(({ atMs }) => atMs < ms && ms - atMs < LEAD_MS)))
+    .filter(([name]) => name !== unit && POSSIBLE_RESTARTER.test(name))
+    .filter(([, starts]) =>
+      times.every((ms) => starts.some(({ atMs }) => atMs < ms && ms - atMs < RESTARTER_LEAD_MS)),
+    )
     .toSorted(([, a], [, b]) => a.length - b.length);
   return rarestStarter && sanitiseLine(rarestStarter[0], 80);
 };
@@ -112,18 +124,19 @@ const isDuring = (ms: number, { fromMs, toMs }: ConsoleAction): boolean =>
 const isRequestedBoot = (actions: readonly ConsoleAction[], ms: number, previousBootMs = 0): boolean =>
   actions.some(
     ({ isReboot, fromMs }) =>
-      isReboot && fromMs > Math.max(previousBootMs, ms - BOOTS_APART_MS) && fromMs < ms + SLACK_MS,
+      isReboot && fromMs > Math.max(previousBootMs, ms - MAX_BOOT_GAP_MS) && fromMs < ms + SLACK_MS,
   );
 
 /** Adds a boot to the series, or begins a new series with it. */
 const withBoot = (boots: Recurrence | undefined, atMs: number): Recurrence =>
-  boots === undefined || atMs - boots.lastMs > BOOTS_APART_MS
+  boots === undefined || atMs - boots.lastMs > MAX_BOOT_GAP_MS
     ? recurrenceOf([atMs])
     : { ...boots, count: boots.count + 1, lastMs: atMs };
 
 /**
  * Counts the boots that no console has requested. The journal may be unreadable or volatile, so it only supplies those
- * from before the first reading, and the later ones are counted as they are observed.
+ * from before the first reading, and the later ones are counted as they are observed. `bootSeenMs` is when the
+ * current boot was first observed.
  */
 const countBoots = async (
   { atMs, bootId }: NodeUnits,
@@ -132,13 +145,14 @@ const countBoots = async (
   actionsSince: (ms: number) => Promise<readonly ConsoleAction[]>,
 ) => {
   const { boots, bootSeenMs = atMs } = previous;
-  if (previous.bootSeenMs !== undefined && previous.bootId !== bootId) {
-    const isRequested = isRequestedBoot(await actionsSince(atMs - BOOTS_APART_MS), atMs, bootSeenMs);
+  const hasRebooted = previous.bootSeenMs !== undefined && previous.bootId !== bootId;
+  if (hasRebooted) {
+    const isRequested = isRequestedBoot(await actionsSince(atMs - MAX_BOOT_GAP_MS), atMs, bootSeenMs);
     return { bootSeenMs: atMs, boots: isRequested ? boots : withBoot(boots, atMs) };
   }
   const [firstMs] = journalBootTimes;
   if (boots !== undefined || firstMs === undefined) return { bootSeenMs, boots };
-  const actions = await actionsSince(firstMs - BOOTS_APART_MS);
+  const actions = await actionsSince(firstMs - MAX_BOOT_GAP_MS);
   const unrequestedTimes = journalBootTimes.filter(
     (ms, index) => !isRequestedBoot(actions, ms, journalBootTimes[index - 1]),
   );
@@ -164,7 +178,7 @@ export const restartsCollector = defineCollector({
     const recentlyStarted = snapshot.units.filter(
       ({ activeEnterMs = -Infinity }) => uptimeMs - activeEnterMs < MAX_EPISODE_GAP_MS,
     );
-    const { times, bootTimes, aheadMs } = await readRestarts(
+    const { times, bootTimes, nodeClockAheadMs } = await readRestarts(
       shell,
       recentlyStarted.map(({ id, unit }) => id ?? unit),
       snapshot,
@@ -181,7 +195,7 @@ export const restartsCollector = defineCollector({
       );
       const seriesTimes = latestSeries(unrequestedTimes);
       const lastTimes = seriesTimes.slice(-EPISODES_TO_RECUR);
-      const nodeTimes = lastTimes.map((ms) => ms + aheadMs);
+      const nodeTimes = lastTimes.map((ms) => ms + nodeClockAheadMs);
       const isRecurring = mayRecur && lastTimes.length === EPISODES_TO_RECUR;
       const restarter = isRecurring
         ? await findRestarter(shell, realName, nodeTimes, clock.now() - (lastTimes[0] ?? 0))

@@ -23,8 +23,10 @@ const TIMEOUT_MS = 5000;
 const LONG_CHARS = 65_536;
 /** A boot has a few hundred jobs, so a longer list is not a real queue. */
 const MAX_JOBS = 1000;
+/** A row of `list-jobs`, with id, unit, type and state: `42 nginx.service start waiting`. */
 const JOB = /^ *(\d{1,10}) +(\S{1,255}\.[a-z]+) +([a-z-]{1,32}) +(waiting|running) *$/u;
 const JOB_COUNT = /^(?:(\d{1,10}) jobs? listed|No jobs (?:running|listed))\.$/u;
+/** The line of /proc/uptime: the uptime and the idle time, in seconds. */
 const UPTIME = /^(\d{1,12}(?:\.\d+)?) \d+(?:\.\d+)?$/u;
 const BOOT_ID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/u;
 
@@ -91,10 +93,12 @@ const withRequestedName = (facts: UnitFacts, unit: UnitName): UnitFacts => ({
 });
 
 /** If every unit was answered, aliases are resolved by position. No more units are kept than were asked for. */
-const matchToRequested = (facts: readonly UnitFacts[], units: Names): UnitFacts[] =>
-  facts.length === units.length
-    ? facts.map((fact, index) => withRequestedName(fact, units[index] ?? fact.unit))
-    : facts.filter(({ unit }) => facts.length < units.length || units.includes(unit)).slice(0, units.length);
+const matchToRequested = (facts: readonly UnitFacts[], units: Names): readonly UnitFacts[] => {
+  if (facts.length < units.length) return facts;
+  if (facts.length > units.length)
+    return facts.filter(({ unit }) => units.includes(unit)).slice(0, units.length);
+  return facts.map((fact, index) => withRequestedName(fact, units[index] ?? fact.unit));
+};
 
 /**
  * Parses the output of `snapshotCommand(units, triggers, patterns)`, which was sent at `atMs`. `listed` has the units

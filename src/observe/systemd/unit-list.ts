@@ -55,7 +55,7 @@ export const RSS_COMMAND = ['ps', '-e', '-o', 'rss,unit:256'];
 /** systemd unloads a unit that is stopped and disabled. Static ones, such as `systemd-halt`, are not for starting. */
 export const FILES_COMMAND = `env ${FROM_DISK} systemctl list-unit-files --state=disabled,enabled`.split(' ');
 /** `FILES_COMMAND` takes a second of CPU, so its output is reused for this many lists, and the first list skips it. */
-const FILES_REUSES = 60;
+const UNIT_FILES_REUSES = 60;
 const CPU_SAMPLES = 8;
 
 const NAME_CHARS = 256;
@@ -63,6 +63,7 @@ const STATE_CHARS = 24;
 
 /** When a timer elapses next. A timer may both count from the boot and follow a calendar; the earlier time applies. */
 const nextElapseMs = (timer: Fields<typeof PROPERTIES>): number | undefined => {
+  // The last state change is known on both clocks, so the difference is the time of the boot, or NaN if unknown.
   const bootMs = Number(timer.changedAtMs) - Number(timer.changedAfterBootMs);
   const times = [timer.nextAtMs, timer.nextAfterBootMs && bootMs + timer.nextAfterBootMs];
   return times.flatMap((atMs) => atMs || []).toSorted((a, b) => a - b)[0];
@@ -74,9 +75,11 @@ const parseUnits = (list: Lines, details: Lines): readonly ListedUnit[] => {
     const [name = '', load, active = '', sub] = line.trim().split(/\s+/u, 4);
     const kind = name.slice(name.lastIndexOf('.') + 1);
     const isFailed = hasFailed({ active });
-    // systemd also lists what other units only mention, and the files of templates.
-    const isWanted = isFailed || (KINDS.includes(kind) && !(isMissing({ load }) && isInactive({ active })));
-    if (sub === undefined || !isWanted || name.endsWith(`@.${kind}`)) return [];
+    // systemd also lists units that do not exist, if another unit mentions them.
+    const isOnlyMentioned = isMissing({ load }) && isInactive({ active });
+    const isTemplate = name.endsWith(`@.${kind}`);
+    const isWanted = isFailed || (KINDS.includes(kind) && !isOnlyMentioned);
+    if (sub === undefined || !isWanted || isTemplate) return [];
     const fields = byName.get(name) ?? parseFields(PROPERTIES, []);
     return {
       unit: sanitiseLine(name, NAME_CHARS),
@@ -118,6 +121,7 @@ const withUsage = (
   const elapsedMs = atMs - (lastList?.atMs ?? 0);
   return units.map((row) => {
     const { cpuMs: previousCpuMs = Number.NaN, cpu = [] } = previousByName.get(row.unit) ?? {};
+    // A missing sample gives NaN, and a restart gives a negative number. Both clear the CPU history.
     const percent = (100 * ((row.cpuMs ?? Number.NaN) - previousCpuMs)) / elapsedMs;
     const bytes = row.bytes ?? rss.get(row.unit);
     return { ...row, bytes, cpu: percent >= 0 ? [...cpu, percent].slice(-CPU_SAMPLES) : undefined };
@@ -140,8 +144,8 @@ export const readUnitList = async (
   const times = { atMs, tookMs: clock.monotonic() - atMs };
   if (!result.ok || parts.list.length === 0)
     return { ...times, units: [], failure: result.ok && status === 'not-run' ? 'refused' : 'no answer' };
-  const { names: cachedNames = [], reuses = 1 } = lastList?.files ?? {};
-  const filesResult = reuses > 0 ? undefined : await shell.run(FILES_COMMAND);
+  const { names: cachedNames = [], reuses: reusesLeft = 1 } = lastList?.files ?? {};
+  const filesResult = reusesLeft > 0 ? undefined : await shell.run(FILES_COMMAND);
   const names = filesResult?.ok
     ? linesOf(filesResult.stdout).flatMap((line) => line.split(' ', 1))
     : cachedNames;
@@ -149,14 +153,15 @@ export const readUnitList = async (
   // which is certain once the next part has begun.
   const unloadedLines = parts.details.length > 0 ? names.map((name) => `${name} stub inactive dead`) : [];
   const listedUnits = parseUnits([...unloadedLines, ...parts.list], parts.details);
-  // If ps has listed nothing before, it is not run again.
-  const needsPs = listedUnits.every(({ bytes }) => bytes === undefined) && lastList?.isRss !== false;
+  // `isRss` is false if ps was not needed or listed nothing. After an ssh failure it is unset, so ps is tried again.
+  const isPsRuledOut = lastList?.isRss === false;
+  const needsPs = listedUnits.every(({ bytes }) => bytes === undefined) && !isPsRuledOut;
   const psResult = needsPs ? await shell.run(RSS_COMMAND) : undefined;
   const rss = parseRss(psResult?.ok && !psResult.truncated ? psResult.stdout : '');
   const units = withUsage(listedUnits, rss, lastList, atMs).toSorted(byImportance);
   return {
     ...times,
-    files: { names, reuses: filesResult ? FILES_REUSES : reuses - 1 },
+    files: { names, reuses: filesResult ? UNIT_FILES_REUSES : reusesLeft - 1 },
     units: units.slice(0, maxUnits),
     isTruncated: result.truncated || units.length > maxUnits,
     ...(psResult?.ok !== false && { isRss: rss.size > 0 }),

@@ -1,5 +1,10 @@
 /**
  * Accumulates systemd's D-Bus signals per unit until they are drained, so that a burst costs no more than one. Pure.
+ *
+ * The bodies of the signals are:
+ * - PropertiesChanged: `[interface, entries]`. An entry is `[name, variant]`, and a variant is `[signature, [value]]`.
+ * - JobNew: `[id, path, unit]`.
+ * - JobRemoved: `[id, path, unit, result]`.
  */
 import type { NodeName } from '../../model/inventory.ts';
 import type { JobEnd, Observation, UnitFacts } from '../../model/observation.ts';
@@ -34,7 +39,7 @@ export const runState = ({ unit, active, sub, invocation }: UnitFacts): string =
   `${unit} ${active} ${sub} ${invocation}`;
 
 /** True if the signal says that a unit has failed, whether it is watched or not. Throws a DbusError as `take` does. */
-export const isFailure = (message: Message): boolean => {
+export const reportsFailedUnit = (message: Message): boolean => {
   const [, changed] = message.member === 'PropertiesChanged' ? message.body() : [];
   return (
     Array.isArray(changed) &&
@@ -70,7 +75,7 @@ export class UnitSignals {
       return true;
     }
     const isAboutJob = message.interface === MANAGER && (member === 'JobNew' || member === 'JobRemoved');
-    return isAboutJob && this.#takeJob(message.body(), member === 'JobRemoved');
+    return isAboutJob && this.#takeJob(message.body(), member);
   }
 
   /**
@@ -113,10 +118,10 @@ export class UnitSignals {
     }
   }
 
-  #takeJob([id, , unit, result]: readonly unknown[], hasEnded: boolean): boolean {
+  #takeJob([id, , unit, result]: readonly unknown[], signal: 'JobNew' | 'JobRemoved'): boolean {
     if (typeof id !== 'number' || typeof unit !== 'string' || !this.#units.has(unit)) return false;
     const pending = this.#pendingOf(unit);
-    if (hasEnded) {
+    if (signal === 'JobRemoved') {
       if (pending.changed.get('Job') === String(id)) pending.changed.set('Job', '');
       const end = { id, unit, result: sanitiseLine(String(result ?? ''), RESULT_CHARS) };
       pending.ends = [...pending.ends, end].slice(-ENDS_KEPT);

@@ -29,14 +29,34 @@ const PASTE_END = `${ESC}[201~`;
 /** Longest wait for the next part of a sequence. */
 const PART_TIMEOUT_MS = 2000;
 
-/**
- * In this order: an old-style mouse report with its three bytes, rxvt's keys with shift, CSI (also with the second
- * bracket of the Linux console and PuTTY), SS3, and answers to terminal queries (OSC, DCS).
- */
-const SEQUENCE =
-  /^\u001b(?:\[M[\s\S]{3}|\[[235678]\$|\[\[?[0-?]*[ -/]*[@-LN-Z\\-~]|\[[0-?]+[ -/]*M|O[0-9;]*[@-~]|(?:\]\d|P[\d>!+])[^\u0007\u001b]*(?:\u0007|\u001b\\))/u;
-const INCOMPLETE =
-  /^\u001b(?:\[M[\s\S]{0,2}|\[\[?[0-?]*[ -/]*|O[0-9;]*|\]|(?:\]\d|P[\d>!+])[^\u0007\u001b]*\u001b?)$/u;
+/** Builds a pattern for input that begins with Esc and one of these forms. The first form that matches wins. */
+const afterEsc = (forms: readonly RegExp[]): RegExp =>
+  new RegExp(`^${ESC}(?:${forms.map(({ source }) => source).join('|')})`, 'u');
+
+/** A complete escape sequence at the start of the input. */
+const SEQUENCE = afterEsc([
+  // An old-style mouse report: `[M` and three bytes.
+  /\[M[\s\S]{3}/u,
+  // A key with Shift in rxvt: `[3$`.
+  /\[[235678]\$/u,
+  // CSI: `[` (doubled by the Linux console and PuTTY), parameters, intermediate bytes, and a final byte but M or `[`.
+  /\[\[?[0-?]*[ -/]*[@-LN-Z\\-~]/u,
+  // CSI with the final byte M. Its parameters distinguish it from the mouse report.
+  /\[[0-?]+[ -/]*M/u,
+  // SS3: `O`, modifiers, and a final byte.
+  /O[0-9;]*[@-~]/u,
+  // The response to a terminal query: OSC (`]`) or DCS (`P`), up to BEL or Esc and a backslash.
+  /(?:\]\d|P[\d>!+])[^\u0007\u001b]*(?:\u0007|\u001b\\)/u,
+]);
+
+/** Input that ends in the middle of a `SEQUENCE`. */
+const INCOMPLETE = afterEsc([
+  /\[M[\s\S]{0,2}$/u, // Mouse report
+  /\[\[?[0-?]*[ -/]*$/u, // CSI
+  /O[0-9;]*$/u, // SS3
+  /\]$/u, // OSC before its number
+  /(?:\]\d|P[\d>!+])[^\u0007\u001b]*\u001b?$/u, // OSC or DCS before its terminator
+]);
 
 const BY_LETTER: Readonly<Record<string, Chord>> = {
   A: 'up',
@@ -91,16 +111,25 @@ const codedChord = (code: string, modifiers = '1', event = ''): Chord | undefine
   return (modifierBits & ALT) !== 0 && isPrintableCharacter(char) ? `alt-${char}` : charChord(char);
 };
 
+/** `Esc [A`, `Esc [1;5A` or `Esc OA`. Captures the letter, which rxvt sends in lower case with a modifier. */
+const LETTER_KEY = /^\u001b(?:\[(?:\d+(?:;\d+)*)?|O\d*)([A-DFHZ]|[a-d])$/u;
+/** `Esc [5~` or `Esc [5;2~`. Captures the number. rxvt ends with `$`, `^` or `@` for modifiers. */
+const NUMBERED_KEY = /^\u001b\[\[?(\d)(?:;\d+)*[~$^@]$/u;
+/** `Esc [CODE:ALTERNATES;MODIFIERS:EVENT;TEXTu`. Captures the code, and the optional modifiers and `:EVENT`. */
+const KITTY_KEY = /^\u001b\[(\d+)(?::\d*)*(?:;(\d*)(:\d)?(?:;[\d:]*)?)?u$/u;
+/** `Esc [27;MODIFIERS;CODE~`. Captures the modifiers and the code. */
+const XTERM_KEY = /^\u001b\[27;(\d+);(\d+)~$/u;
+
 const sequenceChord = (sequence: string): Chord | undefined => {
-  const [, letter = ''] = /^\u001b(?:\[(?:\d+(?:;\d+)*)?|O\d*)([A-DFHZ]|[a-d])$/u.exec(sequence) ?? [];
+  const [, letter = ''] = LETTER_KEY.exec(sequence) ?? [];
   if (letter !== '') return BY_LETTER[letter.toUpperCase()];
   if (sequence === `${ESC}OM`) return 'enter';
   if (F1.includes(sequence)) return 'f1';
-  const [, number = ''] = /^\u001b\[\[?(\d)(?:;\d+)*[~$^@]$/u.exec(sequence) ?? [];
+  const [, number = ''] = NUMBERED_KEY.exec(sequence) ?? [];
   if (number !== '') return BY_NUMBER[number];
-  const kitty = /^\u001b\[(\d+)(?::\d*)*(?:;(\d*)(:\d)?(?:;[\d:]*)?)?u$/u.exec(sequence);
+  const kitty = KITTY_KEY.exec(sequence);
   if (kitty !== null) return codedChord(kitty[1] ?? '', kitty[2] || undefined, kitty[3]);
-  const xterm = /^\u001b\[27;(\d+);(\d+)~$/u.exec(sequence);
+  const xterm = XTERM_KEY.exec(sequence);
   return xterm === null ? undefined : codedChord(xterm[2] ?? '', xterm[1]);
 };
 
@@ -155,12 +184,13 @@ export const createDecoder = (): Decoder => {
       const wasEscReturned = isEscReturned && pending !== '';
       lastMs = nowMs;
       const input = pending + chunk;
-      const followsEsc =
+      const continuesReturnedEsc =
         wasEscReturned && (input.startsWith(PASTE_START) || SEQUENCE.test(input) || INCOMPLETE.test(input));
-      const keys = decode(wasEscReturned && !followsEsc ? input.slice(ESC.length) : input);
+      // A returned Esc that begins no sequence was a real key, and must not be returned twice.
+      const keys = decode(wasEscReturned && !continuesReturnedEsc ? input.slice(ESC.length) : input);
       // Whether the Esc was a key is undecided until the sequence is complete.
-      isEscReturned = followsEsc && pending === input;
-      return { keys, isEscUndone: followsEsc && !isEscReturned };
+      isEscReturned = continuesReturnedEsc && pending === input;
+      return { keys, isEscUndone: continuesReturnedEsc && !isEscReturned };
     },
     endsInEsc: () => pending === ESC && !isEscReturned,
     takeEsc: (nowMs) => {

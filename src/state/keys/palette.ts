@@ -7,7 +7,7 @@
 import type { ActionTarget } from '../../model/action.ts';
 import { targetPhrase } from '../../model/actions/action-name.ts';
 import { REBOOT } from '../../model/actions/custom-command.ts';
-import { isVerb } from '../../model/actions/verbs.ts';
+import { isVerb, type Verb } from '../../model/actions/verbs.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { parseResourceRef } from '../../model/resource-ref.ts';
 import { parseClock } from '../../model/text/clock-time.ts';
@@ -91,24 +91,26 @@ const NAVIGATION: readonly Command[] = ['open', 'back', 'close', 'fold', 'unfold
 const repeatsNavigationKey = ({ kind, command, chords, risk }: Binding): boolean =>
   chords.length > 0 && !risk && (kind === 'move' || NAVIGATION.includes(command));
 
+/** Presents the `act` key as the verb that it would run, with the keys of both. */
+const asVerbBinding = (state: AppState, actBinding: Binding, verb: Verb): Binding => ({
+  ...actBinding,
+  command: verb,
+  chords: [...(state.mode.keys?.get(verb) ?? []), ...actBinding.chords],
+});
+
 /** Returns the entries for the commands of the current view. Those that open another view come last. */
 const keyEntries = (state: AppState, isSearching: boolean): readonly PaletteEntry[] => {
   const activeBindings = liveBindings(state);
+  // The `act` key runs the verb that suits the row. On a timer it runs the timer's job, and keeps its own entry.
   const verb = timerJobRequest(state) ? 'act' : rowVerb(state);
   const entries = activeBindings
     .filter((binding) => !repeatsNavigationKey(binding))
     // The tabs are on the screen already, but a view can still be found by its name.
     .filter(({ kind, chords }) => isSearching || kind !== 'tab' || chords.length === 0)
+    // The entry of the `act` key replaces that of its verb.
     .filter(({ command }) => command === 'act' || command !== verb)
-    // The `act` key is listed as the verb that it would run.
     .map((binding) =>
-      binding.command === 'act' && verb !== 'act'
-        ? {
-            ...binding,
-            command: verb,
-            chords: [...(state.mode.keys?.get(verb) ?? []), ...binding.chords],
-          }
-        : binding,
+      binding.command === 'act' && verb !== 'act' ? asVerbBinding(state, binding, verb) : binding,
     )
     .map((binding): PaletteEntry => {
       const label = entryText(state, binding);
@@ -235,11 +237,11 @@ export const paletteHits = oncePerState((state): readonly PaletteHit[] => {
     entry.available() === true ? 'enabled' : 'disabled',
   );
   // A disabled entry still comes first if it matches better: Enter must explain it, not run another entry.
-  const local = [...enabled, ...placeEntries(withoutPalette), ...disabled];
+  const mainEntries = [...enabled, ...placeEntries(withoutPalette), ...disabled];
   // Without a search text, the list would contain every command for every target.
   const otherTargets = isSearching ? otherTargetEntries(withoutPalette) : [];
-  const localIds = new Set(local.map(({ id }) => id));
-  const entries = [...local, ...otherTargets.filter(({ id }) => !localIds.has(id))];
+  const mainIds = new Set(mainEntries.map(({ id }) => id));
+  const entries = [...mainEntries, ...otherTargets.filter(({ id }) => !mainIds.has(id))];
   return [
     ...timeHits(state, palette.text.trim()),
     ...fuzzySearch(palette.text, entries, ({ text }) => text, weightOf).filter(

@@ -39,7 +39,7 @@ const resolveIfIgnored = (state: AppState, chord: Chord): Resolution | undefined
       return { kind: 'none' };
     case 'text':
       return isTextKey(chord) ? { kind: 'none' } : undefined;
-    case 'answers':
+    case 'cancel-keys':
       return isTextKeyThatCancels(state, chord)
         ? {
             kind: 'refused',
@@ -78,7 +78,7 @@ const eventOf = (state: AppState, chord: Chord, resolution: Resolution): AppEven
   switch (resolution.kind) {
     case 'command':
       if (resolution.command === 'cancel') {
-        return { kind: 'declined', ignored: isTextKeyThatCancels(state, chord) ? 'answers' : undefined };
+        return { kind: 'declined', ignored: isTextKeyThatCancels(state, chord) ? 'cancel-keys' : undefined };
       }
       return paletteEvent(state, resolution.command) ?? { kind: 'command', command: resolution.command };
     case 'stray':

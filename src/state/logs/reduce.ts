@@ -1,6 +1,10 @@
 /**
  * Applies new log lines and keys to the logs view, which merges the journals of several nodes. The view either follows
  * new lines, or is paused on a frozen copy of its buffer. Its scroll position is the row at its lower edge. Pure.
+ *
+ * The modes `boot` and `run` follow the current boot or the units' current runs. The others read once: `previous` the
+ * boot before, `earlier` up to `subject.aroundMs`, and `search` the lines in which the nodes find `subject.text`. In
+ * contrast, `logs.search` searches the lines that were already received.
  */
 
 import { appendBatches, EMPTY_LOG } from '../../logs/buffer.ts';
@@ -171,6 +175,7 @@ export const findMatch = (state: AppState, direction: 1 | -1): StateChange => {
   // A wrapped line takes several rows, so a page has no fixed number of log rows. The last row is always visible.
   const isInView = !logs.wrap && index < endIndex && index >= endIndex - page;
   if (isInView) return pauseAt(state, logs, endIndex, row.seq);
+  // A match below the view, or among wrapped lines, goes to the last row. A match above the view is centred.
   const newEndIndex = logs.wrap || index >= endIndex ? index + 1 : index + Math.ceil(page / 2);
   return pauseAt(state, logs, newEndIndex, row.seq);
 };
@@ -201,18 +206,21 @@ const goToTime = (state: AppState, { mode, subject, buffer }: LogsState, ofDayMs
 export const toggleFollow = (state: AppState, logs: LogsState): AppState =>
   logs.pausedBuffer === undefined ? pauseAt(state, logs, bottomRowIndex(logs)) : follow(state);
 
+/** True for a search of all journals whose text was not entered yet. Other logs have no `text` at all. */
+const awaitsSearchText = ({ text }: LogSubject): boolean => text === '';
+
 /** Ends the input of the search, and goes to the last match. The text "@03:10" goes to that time instead. */
 export const submitSearch = (state: AppState, logs: LogsState): StateChange => {
   const { text } = logs.search;
   const ofDayMs = text.startsWith('@') ? parseClock(text.slice(1)) : undefined;
   const submitted = withLogs(state, { search: { text: ofDayMs === undefined ? text : '', typing: false } });
-  if (ofDayMs !== undefined && logs.subject.text !== '') return goToTime(submitted, logs, ofDayMs);
+  if (ofDayMs !== undefined && !awaitsSearchText(logs.subject)) return goToTime(submitted, logs, ofDayMs);
   if (logs.mode === 'search') return searchNodes(state, text);
   return parseSearch(text).finder ? findMatch(submitted, -1) : withLogs(submitted, { onlyMatches: false });
 };
 
 /** Clears the search. A search of all journals that has no text yet is closed. */
 export const clearLogSearch = (state: AppState, { subject }: LogsState): AppState =>
-  subject.text === ''
+  awaitsSearchText(subject)
     ? withUi(state, { stack: withoutTop(state.ui) })
     : withLogs(state, { search: { text: '', typing: false }, onlyMatches: false, matchSeq: undefined });

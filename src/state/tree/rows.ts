@@ -143,12 +143,12 @@ const serviceBranch = (
   const id = `service:${service.name}`;
   const foldable = visibleInstances.length > 0 && !isUnfoldedByFilter;
   const folded = foldable && !unfolded.has(id);
-  const failedSteps = steps.filter(({ step }) => step.service === service.name);
+  const problemSteps = steps.filter(({ step }) => step.service === service.name);
   const otherSteps = folded || isUnfoldedByFilter ? [] : serviceStepRows(service, cluster);
   const childRows = [
-    ...failedSteps,
+    ...problemSteps,
     ...(folded ? brokenInstanceRows(candidate, layout) : instanceRows(candidate)),
-    ...otherSteps.filter((row) => !failedSteps.some((failed) => failed.id === row.id)),
+    ...otherSteps.filter((row) => !problemSteps.some((problem) => problem.id === row.id)),
   ];
   return {
     row: { kind: 'service', id, ...PLAIN_ROOT, foldable, folded, service, state, instances, ...dependency },
@@ -159,17 +159,17 @@ const serviceBranch = (
 /** Nests the services by their dependencies. A hidden service passes its children on, so that no match is lost. */
 const dependencyBranches = (layout: Layout, candidates: readonly FilteredService[]): readonly Branch[] => {
   const byName = new Map(candidates.map((candidate) => [candidate.service.name, candidate]));
-  const nest = (nodes: readonly DependencyNode[], hasParent: boolean): readonly Branch[] =>
+  const nest = (nodes: readonly DependencyNode[], parent?: FilteredService): readonly Branch[] =>
     nodes.flatMap(({ service, otherDependencies, edge, children }) => {
       const candidate = byName.get(service);
-      if (candidate === undefined) return nest(children, false);
+      if (candidate === undefined) return nest(children);
       const branch = serviceBranch(candidate, layout, {
         also: otherDependencies,
-        edge: hasParent ? edge : undefined,
+        edge: parent ? edge : undefined,
       });
-      return { ...branch, children: [...branch.children, ...nest(children, true)] };
+      return { ...branch, children: [...branch.children, ...nest(children, candidate)] };
     });
-  return nest(dependencyForest(layout.cluster.topology), false);
+  return nest(dependencyForest(layout.cluster.topology));
 };
 
 /**
@@ -271,11 +271,11 @@ const levelBranches = (layout: Layout, candidates: readonly FilteredService[]): 
   layout.cluster.levels.flatMap((evaluatedLevel): Branch | [] => {
     const members = candidates.filter((candidate) => candidate.service.level === evaluatedLevel.number);
     if (members.length === 0) return [];
-    const hasFailedStep = layout.steps.some(
+    const hasProblemStep = layout.steps.some(
       ({ step, state }) => state && evaluatedLevel.services.includes(step.service ?? ''),
     );
     const level: LevelState =
-      evaluatedLevel.verdict === 'ok' && hasFailedStep
+      evaluatedLevel.verdict === 'ok' && hasProblemStep
         ? { ...evaluatedLevel, verdict: 'degraded' }
         : evaluatedLevel;
     // A match of the filter is never hidden.
@@ -324,8 +324,8 @@ const problemStepRows = ({ cluster, filter, cursorId, unfolded, mode }: TreeInpu
   // A step below an unfolded service has its row there, and must not move when the cursor reaches it.
   const selectedStepName = /^step:([^@]*)/u.exec(cursorId ?? '')?.[1] ?? '';
   const service = stepByName(cluster.topology, selectedStepName)?.service;
-  const hasRow = mode !== 'instances' && filter === '' && unfolded.has(`service:${service}`);
-  const pinnedId = hasRow ? undefined : cursorId;
+  const isBelowUnfoldedService = mode !== 'instances' && filter === '' && unfolded.has(`service:${service}`);
+  const pinnedId = isBelowUnfoldedService ? undefined : cursorId;
   const causes = cluster.causes.filter(({ subjects }) => subjects.every((one) => 'step' in one));
   if (causes.length === 0 && !pinnedId?.startsWith('step:')) return [];
   const matches = filterOf(filter);
@@ -335,10 +335,10 @@ const problemStepRows = ({ cluster, filter, cursorId, unfolded, mode }: TreeInpu
         const row = stepRow(step, node, steps);
         const { id, state } = row;
         // `state.by` is the unit that this step waits for.
-        const isListed = steps
+        const isOrAwaitsCause = steps
           .filter((one) => one === state || one.unit === state?.by)
           .some((one) => causes.some((cause) => hasSubject(cause, stepSubject(one, node))));
-        const isVisible = (isListed || id === pinnedId) && (matches?.(`${step.name}@${node}`) ?? true);
+        const isVisible = (isOrAwaitsCause || id === pinnedId) && (matches?.(`${step.name}@${node}`) ?? true);
         return isVisible ? [row] : [];
       })
       .filter(({ id }, index) => index < NODE_ROWS_MAX || id === pinnedId),
@@ -370,6 +370,7 @@ export const treeRows = (input: TreeInput): readonly TreeRow[] => {
   const nodes = input.cluster.services.size === 0 ? [] : nodeRows(input);
   if (input.mode === 'instances') return [...candidates.flatMap(instanceRows), ...steps, ...nodes];
   const isSystemFolded = input.filter === '' && input.foldedLevels?.has(SYSTEM_LEVEL) === true;
+  // The dependency tree has no level rows to fold, so it hides the healthy services of a folded system level instead.
   const visibleCandidates = candidates.filter(
     ({ service, state }) => !(isSystemFolded && isFolded(service) && state.verdict === 'ok'),
   );
@@ -396,6 +397,7 @@ const rowVerdict = (row: TreeRow): Verdict | undefined => {
     case 'node':
       return row.node.verdict === 'ok' && row.node.failedUnits?.length ? 'degraded' : row.node.verdict;
     case 'step':
+      // A step with a problem has the lowest priority, unless `isCauseRow` puts it first.
       return row.state && 'blocked';
     case 'level':
       return row.folded ? row.level.verdict : undefined;
@@ -441,6 +443,7 @@ export const nextProblem = (
   cluster?: Cluster,
 ): string | undefined => {
   const causes = cluster === undefined ? [] : namedCauses(cluster);
+  // An automatically shown instance is skipped, because the row of its service stands for the same problem.
   return nextJumpTarget(
     rows.map((row) =>
       row.kind === 'instance' && row.isAutomatic
@@ -457,7 +460,7 @@ export const causeRow = (
   { causes, warnings, headline }: Cluster,
 ): TreeRow | undefined => {
   if (causes.length === 0) return rows.find((row) => isCauseRow(row, warnings.slice(0, 1)));
-  // A sentence without a known cause has nothing to do with the other faults.
+  // If the headline's problem has no known cause, the causes of other faults must not attract the cursor.
   if (headline.cause === undefined) return undefined;
   const firstCause = causes.filter(({ id }) => id === headline.causes?.[0]?.id);
   const causeRows = rows.filter((row) => isCauseRow(row, firstCause));

@@ -133,7 +133,7 @@ export const dialogTitle = (dialog: Dialog): string => {
       return `Shell on ${dialog.node}`;
     case 'maintenance':
       return `${dialog.ends ? 'End maintenance' : 'Maintenance'} on ${maintenanceNames(dialog.scopes)}`;
-    case 'steer':
+    case 'control-rollout':
       return `${ROLLOUT_CONTROLS[dialog.operation].title} ${dialog.name}`;
   }
 };
@@ -146,7 +146,7 @@ export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): 
       return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
     case 'maintenance':
       return maintenanceEntries(dialog);
-    case 'steer':
+    case 'control-rollout':
       return [{ ...ROLLOUT_CONTROLS[dialog.operation], tone: 'plain' }];
   }
 };

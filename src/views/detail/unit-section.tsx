@@ -193,7 +193,7 @@ const Programs = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
 /** What keeps the unit from running, now or after a reboot, and how to repair it. */
 const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
   const state = useAppState();
-  const stoppedWith = instance.left?.after;
+  const stoppedWith = instance.stoppedWith?.after;
   const fault = loadFault(unit);
   const notes = [
     instance.verdict === 'ok' ? reasonText(unitContradictionOf(unit)) : '',

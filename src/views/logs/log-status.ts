@@ -27,7 +27,7 @@ type LogFlag = { readonly text: string; readonly tone: Tone };
 const lineCountOf = ({ buffer }: LogsState): number =>
   buffer.rows.filter(({ kind }) => kind === 'line').length;
 
-/** The state of the journal reader on each node. */
+/** The state of each node's journal reader: `opening`, `live` (following), `read` (to its end) or `failed`. */
 const sourceStates = ({ sources }: LogsState) => [...sources.values()].map(({ state }) => state);
 
 /** The number of matches, and the number of nodes on which the search is not complete. */
@@ -127,6 +127,7 @@ export const emptyText = (logs: LogsState): string => {
     return `The level and the search hide all ${plural(rows.length, 'line')}.`;
   }
   const states = sourceStates(logs);
+  // Only a search of all journals has a `text`, which is empty until the operator enters it.
   if (logs.subject.text === '')
     return 'Type a text or a regular expression. Each node searches the logs of all its units and of its kernel.';
   if (logs.mode === 'search') {

@@ -1,4 +1,10 @@
-/** The steps that would repair what is broken: as a view of their own and, in short, beside another view. */
+/**
+ * The steps that would repair what is broken: as a view of their own and, in short, beside another view.
+ *
+ * The console can run a step that has an `action`. A step with `isWait` only waits for a recovery. All others are
+ * manual: `manualTarget` is the target whose log helps, and `retry` is an action that has just failed, and so runs
+ * again only on request.
+ */
 
 import { Box, Spacer } from 'ink';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
@@ -79,7 +85,7 @@ const TIME_COLUMNS = 7;
 /** The summary needs this many rows. A confirmation leaves fewer, and those are needed for the steps. */
 const SUMMARY_FROM_ROWS = 6;
 /** The columns that must be left beside a step in the header for each key: the step itself comes first. */
-const COLUMNS_FOR_HINT = { fix: 16, logs: 24, hint: 50 } as const;
+const COLUMNS_FOR_HINT = { fix: 16, logs: 24, allSteps: 50 } as const;
 
 const timeTone = ({ action }: NextStep) => (action === undefined ? 'faint' : 'plain');
 
@@ -109,7 +115,7 @@ export const NextSteps = () => {
         {index === 0 && (step.retry || spareColumns >= COLUMNS_FOR_HINT.fix) && canFix(state) && (
           <KeyHint command="fix">{step.retry ? 'retry' : 'fix'}</KeyHint>
         )}
-        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.hint && stepCount > steps.length && (
+        {index === 0 && spareColumns >= COLUMNS_FOR_HINT.allSteps && stepCount > steps.length && (
           <KeyHint command="next-steps">{`(${stepCount} in all)`}</KeyHint>
         )}
       </Box>

@@ -1,0 +1,101 @@
+/**
+ * Decides which members of a quorum group have a vote now, and how certain that count is. A member's `raft` field is
+ * its role, such as leader, follower or candidate, and is undefined if no check reports one. Pure.
+ */
+
+import { votesNeeded, withRoles } from '../../diagnose/health/quorum.ts';
+import { fieldsOf } from '../../model/checks/kinds.ts';
+import type { Cluster, ClusterHealth, InstanceState, QuorumState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { membersOf, unreadNodes } from '../../model/lookup.ts';
+import { nodesPhrase } from '../../model/text/name-lists.ts';
+import type { CheckSpec, Service } from '../../model/topology.ts';
+import { isRunning } from '../../model/unit-state.ts';
+import { isVoter, isVoting, leadsOrFollows } from '../../model/votes.ts';
+
+export const membersWithRoles = (cluster: ClusterHealth, service: Service): readonly InstanceState[] =>
+  withRoles(service, membersOf(cluster, service.name));
+
+/** Returns the members whose votes count: those that lead or follow. While there are none, candidates count instead. */
+export const currentVoters = (cluster: Cluster, service: Service): readonly InstanceState[] => {
+  const members = membersWithRoles(cluster, service);
+  return members.filter(members.some(leadsOrFollows) ? leadsOrFollows : isVoting);
+};
+
+/** Whether the group has the vote of this node's member now; undefined if that is not known. */
+export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): boolean | undefined => {
+  const members = membersWithRoles(cluster, service);
+  const targetMember = members.find((member) => member.node === node);
+  const quorum = cluster.services.get(service.name)?.quorum;
+  if (targetMember === undefined || quorum === undefined) return undefined;
+  // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be
+  // the rest.
+  const mayVote = (member: InstanceState): boolean =>
+    leadsOrFollows(member) || (isVoter(member) && member.raft === undefined && isRunning(member.unit));
+  const seenVoteCount = members.filter(leadsOrFollows).length;
+  const mayHaveUnseenVotes =
+    seenVoteCount > 0 && seenVoteCount < quorum.needed && members.filter(mayVote).length >= quorum.needed;
+  if (mayHaveUnseenVotes && mayVote(targetMember)) return undefined;
+  // If the role is only assumed from the member's health, it is no vote while the group has lost its quorum.
+  const isAssumed = cluster.instances.get(targetMember.id)?.raft === undefined;
+  if (leadsOrFollows(targetMember)) return !isAssumed || quorum.status !== 'lost';
+  // A candidate's vote counts while an election that can succeed is under way.
+  if (isVoting(targetMember)) return quorum.status === 'held' && seenVoteCount < quorum.needed;
+  return isVoter(targetMember) && targetMember.verdict === 'unknown' ? undefined : false;
+};
+
+/** Whether a check can distinguish a working member from a leaderless one. An open port or a member list cannot. */
+const reportsHealth = (check: CheckSpec): boolean => {
+  const fields = fieldsOf(check);
+  return check.kind !== 'tcp' && (fields.length === 0 || fields.some(({ role }) => role !== 'cluster-size'));
+};
+
+/** Whether the member calls itself a follower, but also reports that it is stopped or recovering. */
+const isUnhealthyFollower = (service: Service, { raft, checks }: InstanceState): boolean =>
+  raft === 'follower' &&
+  checks.some(
+    ({ name, reason }) =>
+      reason?.kind === 'response' &&
+      reason.defects.some(({ kind }) => kind === 'status') &&
+      service.checks.some((spec) => spec.id === name && fieldsOf(spec).some(({ role }) => role === 'raft')),
+  );
+
+/** Whether one of the member's checks gets no response. That may be the port on which it votes. */
+export const hasSilentPort = ({ checks }: InstanceState): boolean =>
+  checks.some(({ verdict }) => verdict === 'failing');
+
+/**
+ * Returns why the `remainingVoters` members may be too few although they seem to be enough, for example because an
+ * unreachable node may be a member too. Undefined if they are enough even in the worst case.
+ */
+export const quorumUncertainty = (
+  cluster: Cluster,
+  service: Service,
+  { expected, needed, members }: QuorumState,
+  remainingVoters: readonly InstanceState[],
+): string | undefined => {
+  const needsMajority = service.quorum?.votes === undefined;
+  if (needsMajority && !service.checks.some(reportsHealth)) return 'no check reports the voting members';
+  const unhealthyNodes = remainingVoters
+    .filter((member) => isUnhealthyFollower(service, member) || hasSilentPort(member))
+    .map(({ node }) => node);
+  const certainVotes = remainingVoters.length - unhealthyNodes.length;
+  if (unhealthyNodes.length > 0 && certainVotes < needed)
+    return `${nodesPhrase(unhealthyNodes, 0)} may not vote while unhealthy`;
+  const allMembers = membersOf(cluster, service.name);
+  // A member goes on calling itself a follower for a while after it was cut off.
+  const isolatedNodes = allMembers.flatMap(({ node, reason }) =>
+    reason?.kind === 'unreachable-from-peers' && reason.from.some((from) => members.includes(from))
+      ? [node]
+      : [],
+  );
+  if (isolatedNodes.length > 0) return `${nodesPhrase(isolatedNodes, 0)} cannot be reached by all members`;
+  // The remaining doubts concern the group's size, which matters only for a majority, and only if no member reports it.
+  if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
+  if (allMembers.filter(({ raft }) => raft === 'follower').length === members.length)
+    return 'its leader is not watched, so its size is not known';
+  const silentNodes = unreadNodes(cluster);
+  return silentNodes.length > 0 && certainVotes < votesNeeded(expected + silentNodes.length)
+    ? `it may have members on ${nodesPhrase(silentNodes, 0)}, which gave no answer`
+    : undefined;
+};

@@ -1,0 +1,82 @@
+/**
+ * Reads the role of an instance (one service on one node) in its replicated group, and the size of that group, from the
+ * answers to its health checks. `quorum.ts` compares the members afterwards. Pure.
+ */
+
+import { interpretResponse } from '../../facts/health-response.ts';
+import type { CheckFacts, InstanceState, RaftRole } from '../../model/cluster.ts';
+import type { Service } from '../../model/topology.ts';
+import { isVotelessRole } from '../../model/votes.ts';
+import type { EvaluatedCheck } from './check-verdict.ts';
+import type { InstanceInput, InstanceVerdict } from './evaluation-input.ts';
+
+export type Membership = Pick<InstanceState, 'raft' | 'clusterSize' | 'raftSinceMs' | 'nonVoting'> & {
+  /** The time of the latest poll that reported the Raft role, ms. */
+  readonly raftSeenMs?: number;
+  /** The member reports that it leads, but also that it is unhealthy, so it may be giving way to another leader. */
+  readonly mayBeSteppingDown?: true;
+};
+
+/** The Raft role in the newest answer, good or bad, of a member that is silent now. */
+export const lastRole = (facts: readonly CheckFacts[]): RaftRole | undefined =>
+  facts
+    .flatMap(({ target, last, lastOk, lastFailure }) =>
+      [last, lastOk, lastFailure].flatMap((result) =>
+        result?.response === undefined
+          ? []
+          : [{ atMs: result.atMs, raft: interpretResponse(target.spec, result).raft }],
+      ),
+    )
+    .filter(({ raft }) => raft !== undefined)
+    .toSorted((a, b) => b.atMs - a.atMs)[0]?.raft;
+
+/**
+ * When the current Raft role and cluster size were first seen, ms. The result is never later than the latest poll;
+ * otherwise the group would count as unsettled for a long time after the clock was set back.
+ */
+const raftSince = (
+  { raft, clusterSize, raftSeenMs }: Pick<Membership, 'raft' | 'clusterSize' | 'raftSeenMs'>,
+  previous: InstanceState | undefined,
+): number | undefined => {
+  const isSame = previous?.raft === raft && previous?.clusterSize === clusterSize;
+  if (!isSame || previous?.raftSinceMs === undefined) return raftSeenMs;
+  return Math.min(previous.raftSinceMs, raftSeenMs ?? Infinity);
+};
+
+export const isConnectionRefused = ({ status, state: { reason } }: EvaluatedCheck): boolean =>
+  status === 'silent' && reason?.kind === 'no-answer' && reason.failure === 'refused';
+
+/**
+ * The member reports the leader's role in an unhealthy answer. That happens where an external tool chooses the leader,
+ * such as Patroni during a handover or a pause. If another port of the member refuses connections, its role is ignored.
+ */
+const isUnhealthyLeader = ({ quorum }: Service, { status, state, raft }: EvaluatedCheck): boolean =>
+  quorum?.votes !== undefined &&
+  status === 'degraded' &&
+  state.reason?.kind === 'response' &&
+  raft === 'leader';
+
+/** The instance's Raft role and group size, from those of its checks that report them. */
+export const membershipOf = (
+  { service, nodeContext, previous }: InstanceInput,
+  verdict: InstanceVerdict['verdict'],
+  facts: readonly CheckFacts[],
+  results: readonly EvaluatedCheck[],
+): Membership => {
+  // A member that keeps crashing has no vote to count on, even while it answers.
+  const checksWithRole = (nodeContext.reachable && verdict !== 'down' ? results : []).filter(
+    (check) =>
+      check.raft !== undefined && !(isUnhealthyLeader(service, check) && results.some(isConnectionRefused)),
+  );
+  const { raft, readAtMs: raftSeenMs } = checksWithRole.at(-1) ?? {};
+  const clusterSize = results.findLast((check) => check.clusterSize !== undefined)?.clusterSize;
+  const role = service.quorum && (raft ?? lastRole(facts));
+  return {
+    raft,
+    clusterSize,
+    raftSeenMs,
+    raftSinceMs: raft && raftSince({ raft, clusterSize, raftSeenMs }, previous),
+    mayBeSteppingDown: checksWithRole.some((check) => isUnhealthyLeader(service, check)) || undefined,
+    nonVoting: (role !== undefined && isVotelessRole(role)) || undefined,
+  };
+};
