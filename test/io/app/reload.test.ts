@@ -71,9 +71,9 @@ it('reports whether a reload was unchanged, invalid, applied or deferred', async
   const { app, load } = setUp();
   expect(app.reload(load('nodes: [node01]\n'))).toBe('unchanged');
   expect(app.reload(load('nodes: [node01]\nadress: 5\n'))).toBe('bad');
-  expect(app.reload(load('nodes: [node01]\ncluster: other\n'))).toBe('holds');
+  expect(app.reload(load('nodes: [node01]\ncluster: other\n'))).toBe('applied');
   openRestartDialog(app);
-  expect(app.reload(load('nodes: [node01]\ncluster: waited-for\n'))).toBe('waits');
+  expect(app.reload(load('nodes: [node01]\ncluster: waited-for\n'))).toBe('deferred');
   expect(app.reload(load('nodes: [node01]\nadress: 5\n'))).toBe('bad');
   app.store.dispatch({ kind: 'command', command: 'cancel' });
   await expect.poll(() => app.config().cluster).toBe('waited-for');
@@ -100,9 +100,9 @@ it('sends a changed token with the next checks', async () => {
     return load(`topology: one.yaml\nnodes: [${node}]\nservices: { front: { headers: token } }\n`);
   };
   app.start();
-  expect(app.reload(loadWith('first'))).toBe('holds');
+  expect(app.reload(loadWith('first'))).toBe('applied');
   await expect.poll(() => tokens.has('first')).toBe(true);
-  expect(app.reload(loadWith('second'))).toBe('holds');
+  expect(app.reload(loadWith('second'))).toBe('applied');
   await expect.poll(() => tokens.has('second')).toBe(true);
 });
 

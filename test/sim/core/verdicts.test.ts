@@ -305,12 +305,12 @@ describe('systemd data', () => {
         const snapshot = { atMs, monotonicMs: 1_000_000, systemState: 'running', units };
         const state = evaluateWorld(withObservations(silent, [{ kind: 'units', node: 'node02', snapshot }]));
         for (const instance of state.instances.values()) {
-          if (instance.left === undefined) continue;
+          if (instance.stoppedWith === undefined) continue;
           leftStoppedCount += 1;
           expect(instance).toMatchObject({ verdict: 'down', unit: { active: 'inactive', job: 0 } });
           const service = base.topology.services.find(({ name }) => name === instance.service);
           const required = units.filter((other) => service?.requires.includes(other.unit));
-          expect(required.map((other) => other.unit)).toContain(instance.left.after);
+          expect(required.map((other) => other.unit)).toContain(instance.stoppedWith.after);
           for (const { active } of required) expect(active).toBe('active');
         }
       }),
@@ -331,9 +331,9 @@ describe('systemd data', () => {
         expect(reasonText(node.reason)).not.toBe('');
       }
       for (const instance of state.instances.values()) {
-        if (instance.unmet === undefined) continue;
+        if (instance.missingStep === undefined) continue;
         expect(['degraded', 'down']).toContain(instance.verdict);
-        expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.unmet);
+        expect(state.nodes.get(instance.node)?.steps.map(({ unit }) => unit)).toContain(instance.missingStep);
       }
     });
     expect(failedStepCount).toBeGreaterThan(minMatchingCases(50));

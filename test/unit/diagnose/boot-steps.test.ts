@@ -149,7 +149,10 @@ describe('a step that fails before its service starts', () => {
 
   it('is the only cause', () => {
     expect(causesIn(world)).toEqual(['boot-step-failed: migrate on node01']);
-    expect(instanceStateIn(world, 'api@node01')).toMatchObject({ verdict: 'down', unmet: 'migrate.service' });
+    expect(instanceStateIn(world, 'api@node01')).toMatchObject({
+      verdict: 'down',
+      missingStep: 'migrate.service',
+    });
   });
 
   it('is rerun by the fix, which then starts the service by name', () => {
@@ -168,7 +171,7 @@ describe('a step that fails before its service starts', () => {
       inactiveEnterMs: NODE_CLOCK_MS - 9000,
     };
     const laterWorld = worldWithUnits({ migrate: FAILED, api: stopped }, apiDown);
-    expect(instanceStateIn(laterWorld, 'api@node01').unmet).toBeUndefined();
+    expect(instanceStateIn(laterWorld, 'api@node01').missingStep).toBeUndefined();
   });
 
   it('leaves its service reported as "not restarted" once the step was rerun successfully and has exited', () => {
@@ -180,7 +183,7 @@ describe('a step that fails before its service starts', () => {
       inactiveEnterMs: NODE_CLOCK_MS - 5000,
     };
     expect(
-      instanceStateIn(worldWithUnits({ migrate: finishedRun, api: IDLE }, apiDown), 'api@node01').left,
+      instanceStateIn(worldWithUnits({ migrate: finishedRun, api: IDLE }, apiDown), 'api@node01').stoppedWith,
     ).toBeDefined();
   });
 });

@@ -111,7 +111,7 @@ describe('the disks of a node', () => {
     expect(diskFaultsOf(full, services, 360_000)).toEqual([]);
   });
 
-  it('get a continuous forecast of the time until they are full, from their recent growth', () => {
+  it('get a forecast that counts down from "1 h" to "full" without gaps while they fill at a steady rate', () => {
     const minute = 60_000;
     const forecasts: string[] = [];
     let readings = withReading(undefined, hostFacts(rootDisk, dataDisk));
@@ -294,7 +294,7 @@ describe('a memory or CPU overload', () => {
     ]);
   });
 
-  it('is evaluated without hysteresis after an hour without readings', () => {
+  it('continues if CPU pressure falls from 95 to 80 percent within 30 s, but ends if the two readings are an hour apart', () => {
     const cpuReading = (atMs: number, cpu: number) => ({ ...hostFacts(), atMs, pressure: { cpu } });
     const busy = withReading(undefined, cpuReading(0, 95));
     expect(isOverloaded(withReading(busy, cpuReading(30_000, 80)), 30_000)).toBe(true);

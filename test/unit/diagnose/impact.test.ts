@@ -333,7 +333,7 @@ test('a single timeout after unhealthy responses does not change the verdict of 
   ).toBe('down');
 });
 
-test('the headline says what a loss does not affect, even if another capability is degraded', () => {
+test('the headline says that running VMs are not affected by a Chainfire outage, even while DNS is also slow', () => {
   const state = evaluateAfter((target, atMs) => {
     if (target.service === 'flashdns') return passingProbe(target, atMs, {}, 900);
     return refusedBy('chainfire', 'flaredb', 'iam')(target, atMs);

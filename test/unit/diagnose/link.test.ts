@@ -71,7 +71,7 @@ it.each([
   },
 );
 
-it('one silent member of three does not explain why the other two have no quorum', () => {
+it('blames all three quorum members if one refuses connections and the other two report themselves unhealthy', () => {
   const checks = [{ id: 'role', kind: 'http', port: 80, fields: [{ name: 'role', role: 'raft' }] }];
   const world = afterPolls(worldWith(3, { name: 'db', quorum: {}, checks }), 10, ({ node }, atMs) =>
     node === 'node03' ? failingProbe(atMs, 'refused') : unhealthyResponse(atMs, {}),

@@ -229,7 +229,7 @@ describe('slow checks', () => {
     (target, atMs) =>
       isAffected(target) ? passingProbe(target, atMs, {}, 1200) : undefined;
 
-  test('are no failure of the services if everything is slow', () => {
+  test('are blamed on the network of the local host, and the cluster stays healthy, if all services are slow on all nodes', () => {
     const { headline, verdict } = evaluateWorld(newConsoleWith(slow(() => true)));
     expect(verdict).toBe('ok');
     expect(headline).toMatchObject({

@@ -125,7 +125,7 @@ test.each([
   [true, 'fault'],
   [false, 'warning'],
 ])(
-  'while requests fail, a log error is a fault only if it has replaced the routine log lines (replaced: %s, result: %s)',
+  "while requests fail, a repeating log error is a fault if the unit's routine log lines have stopped, else a warning (stopped: %s, result: %s)",
   (hasReplacedUsual, expected) => {
     const cluster = evaluateWithErrors([repeatingError('worker', 'ERROR: no queue', { hasReplacedUsual })]);
     expect(cluster.instances.get('worker@node01')?.degradedBy).toBe(expected);

@@ -122,7 +122,7 @@ describe('a maintenance window', () => {
     expect(headline.users).toBeDefined();
   });
 
-  it('does not cover another member of the service that is still starting', async () => {
+  it('for one failed instance does not suppress the cluster verdict while the same service is still starting on another node', async () => {
     const silent = afterPolls(
       worldWithFailed(['fiberlb@node02']),
       2,
@@ -138,7 +138,7 @@ describe('a maintenance window', () => {
     expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
   });
 
-  it('ranks its fault after a fault on another node, which is not suppressed', async () => {
+  it('on node02 puts the fault there last among the causes, and the headline names a fault on node03 instead', async () => {
     const cluster = evaluateWorld(
       await withWindow(worldWithFailed(['chainfire@node02', 'fiberlb@node03']), NODE02),
     );

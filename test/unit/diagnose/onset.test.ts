@@ -16,7 +16,7 @@ import {
   worldWithTopology,
 } from './world.ts';
 
-it('dates a fault by the main check, although the last answer of a secondary one is older', () => {
+it('dates the start of a fault after the last pass of the main check, not after the older pass of a rarely polled secondary check', () => {
   const baseTopology = topologyFromYaml(`
 name: t
 services:

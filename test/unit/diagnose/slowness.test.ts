@@ -135,7 +135,7 @@ describe('a client that holds most connections of a server', () => {
     expect(causeIds(failedRequests, server, leak)).toEqual([]);
   });
 
-  it('is a cause if other clients abandon their connections, even without a baseline', () => {
+  it('is blamed if other clients abandon their connections to that server, even if no healthy period was observed', () => {
     const mainClients = [{ ...connectionsTo('pooler', '10.0.0.2', 6432, 95), total: 100 }];
     const full = socketsOn('node01', {
       mainClients,
@@ -145,7 +145,7 @@ describe('a client that holds most connections of a server', () => {
     expect(causeIds(full, leak)).toEqual(['connection-hog:pooler@node01']);
   });
 
-  it('is not blamed while it waits for that server itself', () => {
+  it('is not blamed for slow requests if those connections are waiting for a reply; the stalled server is blamed instead', () => {
     const waitingClient = socketsOn('node02', {
       pools: [connectionsTo('app', '10.0.0.1', 6432, 90)],
       waits: [waitingOn('app', '10.0.0.1', 6432, { count: 90 })],
@@ -298,7 +298,7 @@ it('still blames a CPU quota despite a short wait for an outside host and packet
   ]);
 });
 
-it('points to the log of a dependency that cannot be read, while no cause is known', () => {
+it("when requests fail for no known reason, the headline says that the reason may be in a dependency's log that plasmatop cannot read", () => {
   const response = ['proxy', 'app'].map((name) => ({
     subject: `${name}/error.log`,
     why: 'no rights',

@@ -155,7 +155,7 @@ describe('a service that has just started', () => {
     ).toBe('starting');
   });
 
-  test('is not degraded by 503 responses from its start-up until a newer check fails', () => {
+  test('is still starting after its grace period if its only 503 responses date from the start-up, and is degraded once newer checks fail', () => {
     const world = withSnapshot(afterPolls(healthyWorld(), 2, reportsNoLeader), 'node02', [
       makeUnit('chainfire', activeFor(2000, 10_000)),
     ]);
@@ -212,7 +212,7 @@ describe('a service that has just started', () => {
     expect(instanceStateIn(restarted, CHAINFIRE).verdict).toBe('starting');
   });
 
-  test('is not proven healthy by a check that passed before the start', () => {
+  test('is not recorded as having been healthy in this run if its last passing check predates the start', () => {
     const world = withSnapshot(advanceClock(healthyWorld(), 1500), 'node02', [
       makeUnit('chainfire', activeFor(1000, 90_000)),
     ]);

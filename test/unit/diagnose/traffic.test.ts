@@ -51,7 +51,7 @@ describe('failing requests', () => {
     trafficOn('node02', { failedShare: 0.6, failures: [requestFailure()] }),
   ];
 
-  it('make the stop of the only working instance harmful, but not that of the failing one', () => {
+  it('on one of two instances make the forecast rate a stop of the working instance as harmful, and a stop of the failing one as safe', () => {
     const stopOn = (node: string) =>
       whatIf(evaluateSiteWith(failuresOnNode02), { kind: 'instance', service: 'web', node });
     expect(stopOn('node01')).toMatchObject({
@@ -62,7 +62,7 @@ describe('failing requests', () => {
     expect(stopOn('node02').severity).toBe('safe');
   });
 
-  it('from before a rollout do not keep its health gate open once the instance refuses connections', () => {
+  it('on an instance before a rollout do not exempt it from the health gate: the rollout waits if that instance then refuses connections', () => {
     const after = evaluateSiteWith(failuresOnNode02, refuseConnections('web@node02'));
     expect(
       whyGateIsClosed(baselineOf(evaluateSiteWith(failuresOnNode02)), after, 0, new Set(['node02']), []),
@@ -95,7 +95,7 @@ describe('failing requests', () => {
     [{ novelty: 'extra' }, 0.1, 'notice'],
     [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
   ] as const)(
-    'that are no regression are only a notice or an anomaly (%j, failed share %d: %s)',
+    'are only a notice or an anomaly if they have always failed or come on top of the usual successes (%j, failed share %d: %s)',
     (overrides, failedShare, role) => {
       const { findings } = evaluateSiteWith([
         trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] }),
@@ -120,7 +120,7 @@ describe('failing requests', () => {
     ['extra', ['/checkout'], 0.9, 'ok'],
     ['suspected', ['/checkout'], 0.9, 'ok'],
   ] as const)(
-    'not known to be new are rated by other nodes and by their share (novelty: %s, working elsewhere: %j, share: %d, verdict: %s)',
+    'not known to be new are a fault only if an untried path works on another node, or most have always failed (%s, working elsewhere: %j, share %d: %s)',
     (novelty, workingPaths, failedShare, verdict) => {
       const failing = { failedShare, failures: [requestFailure({ novelty })] };
       expect(
@@ -307,7 +307,7 @@ describe('the diagnosis of a stalled service', () => {
     expect(evaluateWorld(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
   });
 
-  it('gives the instance and its service the same reason, also if requests fail there', () => {
+  it('shows the same warning for the instance and for its service when the instance has both an accept queue backlog and failing requests', () => {
     const errors = trafficOn('node02', {
       unit: 'app.service',
       failedShare: 0.1,
@@ -338,7 +338,7 @@ describe('the diagnosis of a stalled service', () => {
     ]);
   });
 
-  it('blames the service with the backlog if it has no waiting connections itself', () => {
+  it('blames the app with an accept queue backlog if only the proxy, and not the app itself, has connections that wait for a reply', () => {
     expect(siteCausesWith([queue, waitsOn('node02', { unit: 'proxy.service' })])).toMatchObject([
       { subjects: ['app@node02'], advice: undefined },
     ]);

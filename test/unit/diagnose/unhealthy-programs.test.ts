@@ -119,7 +119,7 @@ describe('Patroni', () => {
     },
   );
 
-  it('does not compare a new replica with an older response of the primary', async () => {
+  it('stays healthy if the replicas are polled again but the only primary response, which lists no streaming replica, is from the previous poll', async () => {
     const first = await pollRecorded(clusterOf(3, patroni()), patroniRecordings('unfed-idle'), 1);
     const replicas = { ...first, targets: first.targets.slice(1) };
     expect(evaluateWorld(await pollRecorded(replicas, patroniRecordings('unfed-idle'), 1)).verdict).toBe(
@@ -463,7 +463,7 @@ describe('ha_cluster_exporter without Corosync', () => {
     ]);
   });
 
-  it('is no cause if Corosync is seen to be stopped', async () => {
+  it('is not reported as a second cause if the Corosync unit on its node is stopped', async () => {
     const needs = [{ service: 'corosync', sameNode: true, guess: true }];
     const world = clusterOf(2, serviceOf('corosync', []), serviceOf(name, ['quorum'], { needs }));
     expect(diagnosisOf(withStopped(await pollRecorded(world, recordings), 'corosync@node01'))).toEqual([

@@ -51,15 +51,18 @@ describe('a node that is first seen during an incident', () => {
   it.each([
     ['by hand', 'RequiredBy=', true],
     ['by a target', 'RequiredBy=shop.target', undefined],
-  ])('classifies a unit as a job only if no other unit starts it: started %s', (_, property, job) => {
-    const running = `Id=export.service Type=simple LoadState=loaded ActiveState=active UnitFileState=static WantedBy= ${property} FragmentPath=/etc/systemd/system/export.service`;
-    const text = recordedOutput.replace(
-      /^Id=cron.service\n(?:.+\n)+/mu,
-      (cron) => `${cron}\n${running.replaceAll(' ', '\n')}\n`,
-    );
-    const found = topologyOf(text).services.filter(({ name }) => name === 'export');
-    expect(found.map((one) => one.job)).toEqual([job]);
-  });
+  ])(
+    'classifies a running static unit as a job if it was started by hand, but not if a target requires it: started %s',
+    (_, property, job) => {
+      const running = `Id=export.service Type=simple LoadState=loaded ActiveState=active UnitFileState=static WantedBy= ${property} FragmentPath=/etc/systemd/system/export.service`;
+      const text = recordedOutput.replace(
+        /^Id=cron.service\n(?:.+\n)+/mu,
+        (cron) => `${cron}\n${running.replaceAll(' ', '\n')}\n`,
+      );
+      const found = topologyOf(text).services.filter(({ name }) => name === 'export');
+      expect(found.map((one) => one.job)).toEqual([job]);
+    },
+  );
 
   it('has its main services distinguished from system units even on NixOS, where all unit files are in /etc', () => {
     const nixos = recordedOutput.replaceAll(/^FragmentPath=\/(?:usr\/)?lib/gmu, 'FragmentPath=/etc');

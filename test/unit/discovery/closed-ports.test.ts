@@ -38,7 +38,7 @@ const haproxyCheckHost = async (failureFromPeers: ProbeFailureKind, patroniCheck
   return exposeSoleBlockedService(services, checks).get('haproxy')?.[0]?.check.host;
 };
 
-test('checks a port directly if its service is the only one that other hosts cannot reach', async () => {
+test('keeps a direct check, instead of one on loopback, if HAProxy is the only service whose port times out from other hosts', async () => {
   expect(await haproxyCheckHost('timeout', portCheck(8008))).toBeUndefined();
 });
 

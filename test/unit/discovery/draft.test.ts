@@ -94,7 +94,7 @@ describe('discovered services', () => {
     expect(services.find(({ name }) => name === 'haproxy')).not.toHaveProperty('dataDir');
   });
 
-  it('are inferred as load balancer backends from closed connections, unless another client uses the port', () => {
+  it('include an HAProxy that depends on nginx because of closed connections to its port, but not on etcd, whose port has other clients', () => {
     const closedConnections = ['10.77.0.12:8081', '127.0.0.1:2379'].flatMap((to) =>
       Array.from({ length: 10 }, (_, index) => `0 0 10.77.0.11:${50_000 + index} ${to}`),
     );
@@ -139,7 +139,7 @@ describe('discovered services', () => {
     expect(gaps.join()).toMatch(/^ports and needs of node01, node02, node03: ss there cannot show/u);
   });
 
-  it('are omitted on a node where their port is uncertain, unless the unit has failed there', () => {
+  it('with a port check are omitted on a node where ss does not show which unit listens, unless their unit has failed there', () => {
     const checks = new Map(
       [
         ['nginx', 8080],

@@ -125,7 +125,7 @@ describe('a service with other ports on other nodes', () => {
     return { draft: draftOf(nodes), nodes, checks, silent: [] };
   };
 
-  it('is checked on the corresponding port, even on a node with fewer ports', () => {
+  it('is checked on 8081 on a node where that is its only port, if the first node listens on 8080 and 9443 and is checked on 8080', () => {
     const [, second] = nodeEntries(discoverWithPorts(portChecks(8080), [8080, 9443], [8081]));
     expect(second).toMatchObject({ services: ['web'], ports: new Map([[8080, 8081]]) });
   });

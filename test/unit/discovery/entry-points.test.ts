@@ -44,7 +44,7 @@ const missingPortsAfter = (...runs: ReturnType<typeof discover>[]) =>
     ({ check, isMinor }) => `${check.id}${isMinor ? ' minor' : ''}`,
   );
 
-it('reports a port that a running unit has closed as missing for one day', () => {
+it('reports a port as missing when a running unit stops listening on it, and forgets the port after a day', () => {
   const broken = withWrongPort();
   expect(missingPortsAfter(healthy)).toEqual([]);
   expect(missingPortsAfter(broken, broken)).toEqual(['10.77.0.11:5000', '10.77.0.12:5000']);
@@ -52,7 +52,7 @@ it('reports a port that a running unit has closed as missing for one day', () =>
   expect(missingPortsAfter(broken, broken, broken)).toEqual([]);
 });
 
-it('does not report a mistyped port as missing after the original port is restored', () => {
+it('reports no missing port after a unit has listened on a wrong port and then returned to its original port', () => {
   expect(missingPortsAfter(withWrongPort(), healthy)).toEqual([]);
 });
 

@@ -147,7 +147,9 @@ it('keeps a remembered HTTP health check if a later run finds only an open port'
 
 it('keeps the check of a port that has stopped accepting connections', () => {
   const check = { id: 'port-2379', kind: 'tcp', port: 2379 } as const;
-  const checks = new Map([['etcd', [{ check, source: 'held', isOff: true, isHeld: true } as const]]]);
+  const checks = new Map([
+    ['etcd', [{ check, source: 'held', isOff: true, acceptsNoConnections: true } as const]],
+  ]);
   expect(
     afterHealthyRun()
       .run({ ...discover(), checks })

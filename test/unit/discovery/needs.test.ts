@@ -50,7 +50,7 @@ it('marks a dependency as node-local if the connection uses loopback', () => {
   });
 });
 
-it('guesses a dependency from closed connections if only one unknown service can have made them', () => {
+it('guesses that the only unrecognised service on a node depends on nginx if that node has closed connections to the nginx port', () => {
   const closed = [1, 2, 3].map((one) => `0 0 10.77.0.13:5000${one} 10.77.0.12:8081`).join('\n');
   const editOutput = (text: string, node: string) =>
     node === 'node03'

@@ -111,7 +111,7 @@ describe('a boot step', () => {
     expect(topologyOf(node).firstBoot.steps.map(({ name }) => name)).toEqual(['install']);
   });
 
-  it('that forms a Requires= cycle with a service keeps its dependency, and that of the service is dropped', () => {
+  it("still requires its service if the two require each other, and the service's dependency on the step is dropped", () => {
     const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
     const { services, firstBoot } = topologyOf(syntheticNode(1, units));
     expect([services[0]?.requires, firstBoot.steps[0]?.requires]).toEqual([[], ['db.service']]);

@@ -46,7 +46,7 @@ it('marks an untested software definition as untested and claims no user impact 
   expect(claimsOf('nginx')).toEqual({ impact: ['Nobody reaches the websites'] });
 });
 
-it('lists the fault that the checks of a tested definition cannot detect', () => {
+it('lists as a blind spot of sssd that its checks cannot detect whether it reaches its directory', () => {
   expect(claimsOf('sssd').blindSpots).toEqual(['whether it reaches its directory']);
 });
 

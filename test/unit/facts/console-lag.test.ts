@@ -34,7 +34,7 @@ describe('the lag of this console', () => {
     expect(lagAfter([{ lateMs: 30_000, behindMs: 100_000 }])?.slackMs).toBeGreaterThanOrEqual(100_000);
   });
 
-  it('lengthens the poll interval with the share of delayed time, with hysteresis', () => {
+  it('doubles the poll interval when timers are late 60 percent of the time, triples it at 80 percent, and restores it with hysteresis', () => {
     const stretches = [0.6, 0.8, 0.65, 0.55, 0.4, 0.3].map(
       (_share, index, all) =>
         lagAfter(all.slice(0, index + 1).map((share) => ({ lateShare: share, lateMs: 9000 })))?.stretch,
@@ -50,7 +50,7 @@ describe('the lag of this console', () => {
     expect(lag && lagOf(next, facts, { ...EVALUATION_OPTIONS, lag })).toBe(lag);
   });
 
-  it('reports the real interval of the checks', () => {
+  it('is reported as "each node is checked every 9 s" if a busy host delays the polls to that interval', () => {
     const slowlyPolled = Array.from({ length: 4 }).reduce<ReturnType<typeof worldWithNodes>>(
       (world) => afterPolls({ ...world, nowMs: world.nowMs + 7000 }, 1),
       afterPolls(worldWithNodes(3), 1),
@@ -65,7 +65,7 @@ describe('the lag of this console', () => {
     expect(lagText(lag, 1000)).toBe('This console is too slow for 1000 nodes: it checks each every 4 s.');
   });
 
-  it('is reported for a single poll only if that poll was slow and the lag was the main cause', () => {
+  it('is reported if it accounts for 9 s of a 12 s poll, but not for 1 s of a 9 s poll or for most of a 1 s poll', () => {
     expect(lagOfPoll(9000, 1000)).toBeUndefined();
     expect(lagOfPoll(1000, 900)).toBeUndefined();
     expect(lagText(lagOfPoll(12_000, 9000), 3)).toBe(

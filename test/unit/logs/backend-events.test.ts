@@ -85,7 +85,7 @@ describe.each(['2.6.12', '3.5-dev5'])('HAProxy %s with a server state file', (ve
     });
   });
 
-  test('a server in maintenance does not become a failed one', () => {
+  test('a server in maintenance is still listed as in maintenance after a reload, not as down', () => {
     expect(backendSummary(afterReload)).toContain('web1 down, web2 maintenance');
     expect(backendSummary(entriesUntil('', `${version}-state-file`))).toBe('1 usable: web2 maintenance');
   });

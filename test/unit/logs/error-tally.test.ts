@@ -123,7 +123,7 @@ test('does not mark an error as new if it is as old as the log', () => {
   expect(errorsOf(repeatedLines(TOO_MANY_CLIENTS, HOUR), HOUR + 1)).toMatchObject([{ isNew: false }]);
 });
 
-test('does not treat an unread span of the log as free of errors', () => {
+test('marks an error as new if it returns after an hour, but not if the log of that hour was never read', () => {
   const lines = [...repeatedLines(TOO_MANY_CLIENTS, HOUR + 20, HOUR), ...repeatedLines(TOO_MANY_CLIENTS, 20)];
   const gap = { fromMs: (NOW_S - HOUR) * 1000, toMs: (NOW_S - 20) * 1000 };
   expect(errorsOf(lines, HOUR + 20, [gap])).toMatchObject([{ isNew: false }]);
@@ -151,11 +151,14 @@ test.each([
     [310, 240, 170, 100].flatMap((agoS) => repeatedLines(TOO_MANY_CLIENTS, agoS, agoS - 10)),
     LICENCE_ERROR,
   ],
-])('reports only the new error, not an ended error that %s', (_, endedLines, text) => {
-  expect(errorsOf([...endedLines, ...repeatedLines(text, MINUTE)]).map((error) => error.text)).toEqual([
-    text,
-  ]);
-});
+])(
+  'when one repeating error stops and another begins, reports only the second, even if the first %s',
+  (_, endedLines, text) => {
+    expect(errorsOf([...endedLines, ...repeatedLines(text, MINUTE)]).map((error) => error.text)).toEqual([
+      text,
+    ]);
+  },
+);
 
 test('keeps reporting an infrequent error alongside a new error until its next line is overdue', () => {
   expect(
@@ -205,7 +208,7 @@ test.each([
   [false, 'are rare', repeatedLines('mail was sent', 2 * HOUR, MINUTE, 10 * MINUTE)],
   [false, 'have a new wording', [...ROUTINE_LINES, ...repeatedLines('delivered a message', MINUTE)]],
 ])(
-  'an error counts as replacing the routine log lines (%s) only if they stopped when it began: the lines %s',
+  'sets hasReplacedUsual to %s on a repeating error if the routine log lines of the unit %s',
   (hasReplacedUsual, _, routineLines) => {
     expect(errorsOf([...routineLines, ...repeatedLines(TOO_MANY_CLIENTS, MINUTE)])).toMatchObject([
       { text: TOO_MANY_CLIENTS, hasReplacedUsual },
@@ -213,7 +216,7 @@ test.each([
   },
 );
 
-test('reports a new repeating non-error line only on request, and never routine or access log lines', () => {
+test('repeatingErrors includes a new repeating non-error line only if the caller asks for such lines, and never routine or access log lines', () => {
   const tally = tallyOf([
     ...repeatedLines('mail was sent', 30 * HOUR, 0, 30),
     ...repeatedLines('10.0.0.1 - - "GET /new HTTP/1.1" 200 12', MINUTE),

@@ -84,7 +84,7 @@ describe('each known error', () => {
     expect(lines.filter((one) => findKnownError([one]))).toEqual([]);
   });
 
-  it('yields no cause or remedy if the unit ran long enough for a client to forge the log line', () => {
+  it('is not trusted as the cause of a crash after ten minutes of uptime, because a client may have forged the log line', () => {
     const ranTenMinutes = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
     const crashLooping = makeUnit('db', {
       ...FAILED,

@@ -209,7 +209,7 @@ it.each([
   [{ '/ 403': 30 }, true],
   [{ '/ ok': 2, '/ 401': 30 }, false],
 ])(
-  'decides from an undated log sample whether the requests %j are a new failure, if no healthy period was observed',
+  'if only undated log lines show earlier successes, server errors or a rejection of all requests are a new failure, but partial rejections are not: %j',
   (counts, isNew) => {
     const history = newRequestHistory();
     addRequests(history, 0, [{ path: '/', outcome: 'ok', count: 500 }]);
@@ -258,9 +258,12 @@ it.each([
     { '/a ok 50': 10, '/a ok 4000': 10 },
     false,
   ],
-])('decides whether a change in latency %s is reported as a slowdown', (_, before, after, isSlow) => {
-  expect(hasNewFailureAfter([12, before], [4, after])).toBe(isSlow);
-});
+])(
+  'reports a slowdown only if the latency of a path multiplies and reaches seconds: latency %s',
+  (_, before, after, isSlow) => {
+    expect(hasNewFailureAfter([12, before], [4, after])).toBe(isSlow);
+  },
+);
 
 it('accepts a higher latency as the new baseline after six hours', () => {
   const isSlowAfter = (hours: number) =>

@@ -16,7 +16,7 @@ const fromSystemd = (atMs: number, text: string, invocation: string): LogLine =>
   invocation,
 });
 
-test('assigns a log line to the preceding invocation, unless that invocation ended a while ago', () => {
+test('assigns a log line without an invocation id to the latest run of its unit, but not if that run ended a minute earlier', () => {
   const lines = withInvocations([
     fromUnit(0, 'before any run'),
     fromSystemd(1000, 'Started cron.service', 'a'),
@@ -40,7 +40,7 @@ test('does not assign a late log line to an invocation that ended with a "Consum
   ).toBeUndefined();
 });
 
-test('log lines that arrive one by one do not extend an invocation that has ended cleanly', () => {
+test('a line logged 3 s after a unit exited cleanly is not assigned to that run, even if a leftover process kept logging in between', () => {
   const leftoverLines = [2500, 4000, 5500].map((atMs) => fromUnit(atMs, 'a job that is left over'));
   let lines: readonly LogLine[] = [fromSystemd(1000, 'cron.service: Deactivated successfully.', 'a')];
   for (const line of leftoverLines) lines = withInvocations([...lines, line]);

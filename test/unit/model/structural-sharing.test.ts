@@ -10,6 +10,6 @@ it('reuses the previous object if the next one is deeply equal', () => {
 it.each<[string, object, object]>([
   ['a new field replaces an undefined one', { leader: undefined }, { fault: 'split' }],
   ['a set has other members', new Set(['a']), new Set(['b'])],
-])('returns the next value if %s', (_, previous, next) => {
+])('reuseIfEqual returns the new object instead of the previous one if %s', (_, previous, next) => {
   expect(reuseIfEqual(previous, next)).toBe(next);
 });

@@ -353,9 +353,9 @@ describe('a record that must be written once', () => {
     const audits = await Promise.all([openAudit(file, user), openAudit(file, user), openAudit(file, user)]);
     const isDue = async (): Promise<boolean> =>
       !existsSync(file) || !recordsIn(file).some((record) => record.phase === 'outcome');
-    const results = await Promise.all(audits.map((audit) => audit.writeOnce(outcome, isDue)));
+    const results = await Promise.all(audits.map((audit) => audit.writeIf(outcome, isDue)));
     expect(recordsIn(file)).toHaveLength(1);
-    expect(results.filter((result) => result === 'done-already')).toHaveLength(2);
+    expect(results.filter((result) => result === 'condition-not-met')).toHaveLength(2);
   });
 });
 

@@ -706,7 +706,7 @@ describe('a body pattern that backtracks catastrophically', () => {
     );
     const spec = checkSchema.parse({ id: 'page', kind: 'https', port, matches: '^(a+)+$' });
     expect(failureOf(await probe(loopbackTarget(port, spec)))).toMatch(
-      /^unread: .* takes more than 500 ms$/u,
+      /^internal-error: .* takes more than 500 ms$/u,
     );
   });
 });

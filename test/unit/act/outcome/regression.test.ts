@@ -71,11 +71,11 @@ describe('the log of a restarted unit', () => {
       'ERROR job 2: no such table',
     ]);
     expect(regressionOf(UNITS, readingAfterLines(1), undefined, readingAfterLines(2))).toMatchObject({
-      isSettled: false,
+      isConfirmed: false,
     });
     expect(regressionOf(UNITS, readingAfterLines(1), readingAfterLines(2), readingAfterLines(3))).toEqual({
       message: 'it keeps logging a new error: job 2: no such table',
-      isSettled: true,
+      isConfirmed: true,
     });
   });
 

@@ -1,7 +1,7 @@
 /** Tests which members of a quorum count as voters, and which risk is forecast for an action on app@node01. */
 
 import { expect, it } from 'vitest';
-import { holdsVote } from '../../../../src/act/plan/forecast.ts';
+import { holdsVote } from '../../../../src/act/plan/member-votes.ts';
 import type { Risk, Verb } from '../../../../src/model/action.ts';
 import { reportingRoles, runningAction, unmetCondition, WITH_ROLES } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';

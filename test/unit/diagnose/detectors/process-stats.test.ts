@@ -5,7 +5,7 @@
  */
 
 import { expect, test } from 'vitest';
-import { quorumUncertainty } from '../../../../src/act/plan/forecast.ts';
+import { quorumUncertainty } from '../../../../src/act/plan/member-votes.ts';
 import { causeText } from '../../../../src/diagnose/reasons/cause-text.ts';
 import type { ProcessStats } from '../../../../src/model/process-stats.ts';
 import { downSentence } from '../../../helpers/screen-text.ts';

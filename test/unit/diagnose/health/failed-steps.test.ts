@@ -77,7 +77,7 @@ describe('a member that never joined', () => {
       verdict: 'degraded',
       label: 'no join',
       reason: reasonWithText(`not joined: flaredb-cluster-join ${failedWithExit(1)}, 6 tries`),
-      unmet: 'flaredb-cluster-join.service',
+      missingStep: 'flaredb-cluster-join.service',
     });
     expect(state.services.get('flaredb')).toMatchObject({
       verdict: 'degraded',

@@ -65,7 +65,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     }
   });
 
-  test('is unknown even if its other check passes, whereas a 503 or an expired certificate is a fault at once', () => {
+  test('is unknown even if its second check passes, unlike a service with a 503 response or an expired certificate, which has a fault at once', () => {
     const start = withSshState(worldWithNodes(3), connecting);
     const onlyDnsPasses: CheckResponder = (target, atMs) =>
       target.spec.kind === 'dns' ? undefined : failingProbe(atMs, 'refused');

@@ -187,7 +187,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
       verdict: 'down',
       label: 'not up',
       reason: reasonWithText('stopped, and not restarted'),
-      left: { after: CHAINFIRE },
+      stoppedWith: { after: CHAINFIRE },
     });
     expect(instanceOf(state, 'iam@node02')).toMatchObject({
       verdict: 'blocked',
@@ -207,7 +207,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     ]);
   });
 
-  test('is only blocked while the service that it requires is down', () => {
+  test('is reported as blocked, not as "not restarted", while that dependency is still stopped', () => {
     const state = evaluateWithUnits(STOPPED, ['chainfire@node02', ...STOPPED_DEPENDANTS]);
     expect(instanceOf(state, 'chainfire@node02')).toMatchObject({
       verdict: 'down',
@@ -217,7 +217,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
       verdict: 'blocked',
       reason: reasonWithText('by chainfire'),
     });
-    expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
+    expect(instanceOf(state, 'flaredb@node02').stoppedWith).toBeUndefined();
     expect(mainProblemOf(state)).toMatchObject(instanceDown('chainfire@node02', UNIT_STOPPED));
   });
 
@@ -241,14 +241,14 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     const world = afterRefusedPolls(STOPPED_DEPENDANTS)(afterPolls(worldWithNodes(3), 3));
     const snapshot = { ...snapshotOf(RESTARTED), atMs: world.nowMs, systemState: 'starting' };
     const state = evaluateWorld(withObservations(world, [{ kind: 'units', node: 'node02', snapshot }]));
-    expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
+    expect(instanceOf(state, 'flaredb@node02').stoppedWith).toBeUndefined();
     expect(state.nodes.get('node02')?.steps.some((step) => step.state === 'not-started')).toBe(false);
   });
 
   test('is starting as soon as it has a job', () => {
     const state = evaluateWithUnits(withChanges(RESTARTED, { flaredb: { job: 71 }, iam: { job: 72 } }));
     expect(instanceOf(state, 'flaredb@node02').verdict).toBe('starting');
-    expect(instanceOf(state, 'flaredb@node02').left).toBeUndefined();
+    expect(instanceOf(state, 'flaredb@node02').stoppedWith).toBeUndefined();
   });
 
   test('is called stopped when it is disabled at boot, as the target does not start it', () => {
@@ -259,7 +259,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     });
   });
 
-  test('is merged with such units on another node into one cause, which the headline names after a lost quorum', () => {
+  test('shares one cause with the units left stopped on a second node, and the headline names them unless a quorum is lost', () => {
     const ids = [...STOPPED_DEPENDANTS, 'flaredb@node03', 'iam@node03'];
     const world = withSnapshot(afterRefusedPolls(ids)(afterPolls(worldWithNodes(3), 3)), 'node02', RESTARTED);
     const state = evaluateWorld(withSnapshot(world, 'node03', RESTARTED));

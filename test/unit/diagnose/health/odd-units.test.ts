@@ -114,7 +114,7 @@ test('detects changed unit files on disk that systemd has not flagged', () => {
   expect(unitsNeedingReload(withHostFacts(world, withoutClock))).toEqual(['dropin.service']);
 });
 
-test('relies on the files on disk when systemd flags every unit as changed', () => {
+test('when systemd flags every unit as needing a daemon-reload, reports only the unit whose file has changed on disk', () => {
   const world = worldWatching(['well', 'older'], '[]', parseShow(fixture('disable-no-reload')));
   expect(unitsNeedingReload(world)).toEqual([]);
   expect(unitsNeedingReload(withHostFacts(world))).toEqual(['older.service']);

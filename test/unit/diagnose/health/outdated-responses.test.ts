@@ -138,7 +138,7 @@ test.each([2, 10, 60])(
   },
 );
 
-test('with outdated responses, the headline keeps a fault but calls the user impact unknown', () => {
+test('when an overloaded console gets no responses for 20 s, the headline still names the known fault but calls the user impact unknown', () => {
   const { poll, waitSeconds, cluster } = startConsole();
   for (let count = 0; count < 8; count += 1) {
     waitSeconds(2, NO_LOAD);

@@ -229,7 +229,7 @@ describe('Pacemaker', () => {
     });
   });
 
-  test('is named when it has stopped a unit that is enabled', () => {
+  test('is named in the headline, and no automatic fix is proposed, when its resource is stopped on all nodes although the unit is enabled', () => {
     const stopped = { ...STOPPED, unitFile: 'enabled' };
     const down = evaluateSequence(
       pacemaker,
@@ -252,7 +252,7 @@ describe('Pacemaker', () => {
   });
 
   test.each(['pacemaker', 'corosync'])(
-    'may move resources when %s restarts, which is a hazard on every node',
+    'may stop or move resources, so a restart of %s is a hazard even on a node that runs no resource',
     (name) => {
       expect(plan(cluster, 'restart', 'ash', name).hazards).toEqual([
         'Pacemaker stops or moves what it runs on ash',
@@ -280,7 +280,7 @@ describe('Pacemaker', () => {
     ]);
   });
 
-  test('resources that run twice are reported as duplicates if they moved before or Pacemaker has stopped on a node', () => {
+  test('has its resource reported as a duplicate, not as a clone, if it runs on two nodes after a move or while Pacemaker is stopped on one of them', () => {
     const duplicateCauses = ['duplicate-instance ledger on ash, birch'];
     expect(
       causes(
@@ -323,7 +323,7 @@ describe('a service without a cluster manager', () => {
     ).toEqual(['stopped ledger on birch']);
   });
 
-  test('is not a duplicate when it is started on one node after another', () => {
+  test('stays healthy when an operator starts it on one node and then on the other two', () => {
     const justStarted = { ...STARTED_BY_HAND, activeEnterMs: NODE_CLOCK_MS + 1000 };
     expect(
       evaluateSequence(siteWith(), [justStarted, DISABLED, DISABLED], [justStarted, justStarted, justStarted])
@@ -339,7 +339,7 @@ describe('a service without a cluster manager', () => {
     expect(plannedSteps(disabled)[0]?.why).toContain('ledger is disabled on birch');
   });
 
-  test('has a fault where it is stopped, if an enabled unit starts it at boot', () => {
+  test('is reported as stopped on one node although its unit is disabled, if another unit pulls it in with Wants=', () => {
     const response = [
       {
         unit: 'shop.service',

@@ -93,7 +93,7 @@ it.each([
   expect(conflictingPrimaries(afterSeconds(between, 40, PRIMARY, REPLICA, REPLICA, PRIMARY))).toEqual([]);
 });
 
-it('reports two primaries that share a former replication id as conflicting, even after they stop reporting that id', () => {
+it('reports a conflict if the former replication id of one primary is the current id of another, even after both stop reporting ids', () => {
   const split = afterSeconds(
     unpolledWorld(3),
     40,

@@ -98,7 +98,7 @@ describe('a quorum that holds', () => {
     });
   });
 
-  test('does not have two leaders when the leader changes between two polls', () => {
+  test('is not reported with two leaders when a new leader responds before the old leader has been polled again', () => {
     const moved = respondWithRoles({ node01: 'leader', node02: 'leader' });
     const world = afterPoll(healthyWorld(), (target, atMs) =>
       target.node === 'node01' ? undefined : moved(target, atMs),
@@ -140,7 +140,7 @@ describe('a quorum that holds', () => {
 });
 
 describe('the evaluation of a Raft group', () => {
-  test('reports two leaders once both have been polled again', () => {
+  test('reports the service as down with two leaders if two members claim to lead in two consecutive polls', () => {
     const split = afterPolls(
       healthyWorld(),
       2,
@@ -269,7 +269,7 @@ describe('a group that is larger than the inventory', () => {
     });
   });
 
-  test('is not assumed if only one member reports a larger size, and a size below the inventory is ignored', () => {
+  test('is not inferred from conflicting sizes: three members are still expected if one member reports a size of 5, or all report a size of 1', () => {
     const one = (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined;
     expect(chainfireState(afterPolls(worldWithNodes(3), 3, one)).quorum.expected).toBe(3);
@@ -361,7 +361,7 @@ describe('the voters of a group', () => {
     expect(member(builtinTopology(), 'removed')).toMatchObject({ verdict: 'degraded', nonVoting: true });
   });
 
-  test('do not change when a learner goes silent', () => {
+  test('still have 3 of 3 votes when a learner refuses connections or becomes unreachable', () => {
     const known = afterPolls(worldWithNodes(5), 3, groupOfFive());
     const state = evaluateWorld(afterPolls(known, 3, groupOfFive({ node05: 'refusing' })));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({
@@ -408,7 +408,7 @@ describe('the voters of a group', () => {
     expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, status: 'held' });
   });
 
-  test('may have a leader outside the inventory when the service states no group size', () => {
+  test('are assumed to have a leader outside the inventory if all of them report "follower" and none reports a group size', () => {
     const followers = (silent?: string) => (target: CheckTarget, atMs: number) => {
       if (target.service !== 'flaredb') return undefined;
       return target.node === silent
@@ -464,7 +464,7 @@ describe('a lost quorum', () => {
   });
 });
 
-test('a clock that is set back hides neither a lost quorum nor missing data', () => {
+test('a lost quorum, a missing leader and stale data are still detected after the local clock is set back by an hour', () => {
   const hourAgo = -3_600_000;
   const electing = respondWithRoles({ node01: 'candidate', node02: 'candidate', node03: 'candidate' });
   const back = afterPolls(afterPoll(healthyWorld(), electing, hourAgo), 2, electing);

@@ -100,7 +100,7 @@ describe('a replica that receives nothing', () => {
 });
 
 describe('a replica of a busy primary', () => {
-  it('is current if it is never more than a moment late', () => {
+  it('stays healthy if its WAL position trails that of the primary by only 300 bytes at each poll', () => {
     const responder = walPositions({ node02: (position) => position - 300 });
     for (
       let world = afterPolls(unpolledWorld(), 2, responder), pollsLeft = 20;
@@ -159,7 +159,7 @@ describe('an action on a primary', () => {
     expect(plan(stopped).hazards).toBeUndefined();
   });
 
-  it('in a crash loop has a single hazard, which says that the last primary is not known', () => {
+  it('has only the hazard that the last primary is not known, if it restarts a crash-looping member before any role was seen', () => {
     const world = worldWithTopology(topologyWith({ replication: 'async' }), { nodes: 3 });
     const looping = makeUnit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
     expect(plan(withSnapshot(world, 'node01', [looping]), 'node01', 'rerun').hazards).toEqual([
@@ -167,7 +167,7 @@ describe('an action on a primary', () => {
     ]);
   });
 
-  it('derives its hazards from recorded Patroni responses', async () => {
+  it('has a stale-replica hazard if a recorded Patroni primary streams to one of two replicas, but none if it streams to its only replica', async () => {
     const [check] = topology.services[0]?.checks ?? [];
     if (check === undefined) throw new Error('no check');
     const [primary, replica] = await Promise.all([

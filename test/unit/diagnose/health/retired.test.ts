@@ -148,7 +148,7 @@ describe('a disabled service that is stopped after a reboot', () => {
     expect(verdictOf(pollInBoot(running, 'first', DISABLED, { softReboots: 1 }))).toBe('down');
   });
 
-  test('is retired if it was stopped before, or is removed afterwards', () => {
+  test('is not a fault if it was already stopped before the reboot, or if its unit is removed afterwards', () => {
     expect(verdictOf(pollInBoot(pollInBoot(running, 'first', DISABLED), 'second', DISABLED))).toBe('ok');
     expect(verdictOf(pollInBoot(pollInBoot(running, 'second', DISABLED), 'second', PURGED))).toBe('ok');
   });
@@ -156,7 +156,7 @@ describe('a disabled service that is stopped after a reboot', () => {
   test.each([
     ['down if both nodes ran it', ['node01', 'node02'], 'down'],
     ['a standby if it has moved to the other node', ['node01'], 'ok'],
-  ])('is evaluated by where the saved history says it ran: it is %s', (_, nodes, verdict) => {
+  ])('while another node runs it is, according to the saved history, %s', (_, nodes, verdict) => {
     const history = [{ name: 'cache', lastRuns: nodes.map((node) => ({ node, boot: 'first' })) }];
     const world = { ...unpolledWorld(2), options: { ...unpolledWorld().options, history } };
     expect(verdictOf(pollInBoot(pollInBoot(world, 'first', RUNNING, {}, 'node02'), 'second', DISABLED))).toBe(

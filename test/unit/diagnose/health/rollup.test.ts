@@ -55,7 +55,7 @@ describe('a service on unreachable nodes', () => {
     expect(verdictAndReason(afterPolls(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
   });
 
-  test('keeps its quorum, and loses no capability', () => {
+  test('keeps its quorum with 2 of 3 votes when one node times out, and its capability is at risk but not lost', () => {
     const state = evaluateWorld(afterPolls(afterPolls(worldWithNodes(3), 3), 2, timeoutsOn('node02')));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.services.get('iam')?.verdict).toBe('degraded');
@@ -127,7 +127,7 @@ describe('a service that is blocked on some nodes', () => {
       membersWith('unknown', 'blocked', 'blocked'),
       { ...forming, votes: 0, status: 'lost' as const },
     ],
-  ])('is blocked while %s', (_, members, quorum) => {
+  ])('is reported as blocked by its dependency, not as down, while %s', (_, members, quorum) => {
     expect(evaluateService(members, quorum)).toMatchObject({
       verdict: 'blocked',
       reason: reasonWithText('by chainfire'),

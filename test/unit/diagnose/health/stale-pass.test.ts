@@ -81,7 +81,7 @@ describe('a unit that systemd reports as down', () => {
     expect(instanceState(after)?.verdict).toBe('down');
   });
 
-  test('is ok again when a later check passes', () => {
+  test('counts as ok again if its checks pass after the stop', () => {
     const world = afterPoll(
       withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
       () => undefined,
@@ -90,7 +90,7 @@ describe('a unit that systemd reports as down', () => {
     expect(instanceState(world)).toMatchObject({ verdict: 'ok', reason: reasonWithText(/systemd/u) });
   });
 
-  test('never becomes ok without new data', () => {
+  test('does not return to ok as time passes without a new check result or snapshot', () => {
     const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
     for (const ms of [1000, 10_000, 44_000, 46_000, 100_000]) {
       expect(instanceState(advanceClock(world, ms))?.verdict).not.toBe('ok');
@@ -105,7 +105,7 @@ describe('a unit that systemd reports as down', () => {
 });
 
 describe('a unit that a snapshot shows as down', () => {
-  test('is down when its checks passed before it stopped, by the clock of the node', () => {
+  test('is down if its last passing check predates the stop time in the snapshot', () => {
     const world = withSnapshot(
       advanceClock(healthyWorld(), 1500),
       NODE,
@@ -115,7 +115,7 @@ describe('a unit that a snapshot shows as down', () => {
     expect(instanceState(world)?.verdict).toBe('down');
   });
 
-  test('is ok as long as its endpoint answers', () => {
+  test('counts as ok if its checks have passed since the stop time in the snapshot', () => {
     const answering = afterPoll(
       advanceClock(healthyWorld(), 1000),
       (target, atMs) => passingProbe(target, atMs),
@@ -136,7 +136,7 @@ test("an instance whose checks pass is ok, although a snapshot without the node'
   expect(evaluateWorld(answering).instances.get('plasmavmc@node03')?.verdict).toBe('ok');
 });
 
-test('an instance whose unit is up is down only after two failures', () => {
+test('an instance whose unit is active is down only after two failed checks', () => {
   const world = afterPoll(
     withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), { stateChangeMs: 1000, restarts: 1 }),
     plasmavmcRefuses,
@@ -146,7 +146,7 @@ test('an instance whose unit is up is down only after two failures', () => {
   expect(instanceState(afterPoll(world, plasmavmcRefuses, 100))?.verdict).toBe('down');
 });
 
-test('an instance that has recovered from an old stop is also down only after two failures', () => {
+test('an instance that still responds two minutes after its unit stopped stays ok after one failed check, but not after two', () => {
   const stopped = withSnapshot(
     advanceClock(healthyWorld(), 1500),
     NODE,

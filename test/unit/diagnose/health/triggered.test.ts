@@ -82,7 +82,7 @@ describe('a unit that a timer or a socket starts', () => {
     );
   });
 
-  test('gets a separate next step for each hanging unit on a node', () => {
+  test('gets its own "stop" step when it hangs, even if a second timer job hangs on the same node', () => {
     const twoTimers = topologyFromYaml(
       'name: x\nservices: [{ name: dump, unit: dump.service }, { name: sync, unit: sync.service }]',
     );

@@ -73,7 +73,7 @@ describe('a lost cache', () => {
     ['tcp', 'lost'],
     ['http', 'unknown'],
   ])(
-    'leaves the headline and the user impact to a database that is also lost, for an app with a %s check',
+    'is left out of the headline if the database is down too, and the database determines the user impact of an app with a %s check',
     (check, expected) => {
       const state = clusterWithout(['redis', 'db'], { needs: 'redis, db', check });
       expect(ordersState(state)).toBe(expected);

@@ -140,7 +140,7 @@ test.each([
   ['a remaining instance prevent', 'node01', false],
   ['the failed instance do not prevent', 'node02', true],
 ])(
-  'new log errors matter only on working instances: errors on %s the claim "No user impact"',
+  'with one of three instances down, new log errors on %s the claim "No user impact"',
   (_, node, isProved) => {
     const start = worldWithTopology(dbTopology([IMPACT, FAILOVER_MITIGATION]), { nodes: 3 });
     const connected = withObservations(start, [

@@ -41,7 +41,7 @@ const hopLabels = ({ hops }: RequestPath): readonly string[] =>
   hops.map(({ hop, state, reached }) => `${hop.from}>${hop.to} ${state}${reached ? '!' : ''}`);
 
 describe('a request', () => {
-  test('takes the documented path', () => {
+  test('to create a VM passes every hop from FiberLB to FlashDNS, in the documented order, in a healthy cluster', () => {
     const path = pathAfter();
     expect(hopLabels(path)).toEqual([
       'client>fiberlb passes!',
@@ -213,7 +213,7 @@ test.each(worldWithNodes().topology.services.map(({ name }) => name))(
   },
 );
 
-test('does not claim that a request succeeds while a service outside its flow makes its capability fail', () => {
+test('does not claim that a create-VM request succeeds while PlasmaVMC is down, even if the declared request path omits PlasmaVMC', () => {
   const cluster = evaluateWorld(afterPolls(afterPolls(worldWithNodes(), 3), 3, refusedBy('plasmavmc')));
   const flow = cluster.topology.flow.filter(({ to }) => to !== 'plasmavmc');
   expect(requestPath({ ...cluster, topology: { ...cluster.topology, flow } }).sentence).toBe('');

@@ -70,7 +70,7 @@ const duringOutage = (): World => {
 };
 
 describe('when discovery replaces port checks with software-specific checks', () => {
-  it('keeps the cause until the new checks have results, and does not count an unpolled member as lost', () => {
+  it('the headline keeps a lost quorum and its cause, and says "at most 1 of 3 votes" until the new checks have results', () => {
     const world = duringOutage();
     const { headline } = evaluateWorld(world);
     expect(headline.sentence).toBe(lostQuorumSentence('store', 1, 3, 2));
@@ -81,7 +81,7 @@ describe('when discovery replaces port checks with software-specific checks', ()
     });
   });
 
-  it('counts a member with results from only one check as a possible vote', () => {
+  it('a quorum member still counts as a possible vote if its health check fails and its other check has no result yet', () => {
     const world = withBetterChecks(duringOutage());
     const targets = world.targets.filter(
       ({ instance, spec }) => instance === 'store@node01' && spec.id === 'health',

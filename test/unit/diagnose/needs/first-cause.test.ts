@@ -157,7 +157,7 @@ describe('the causes in the headline', () => {
     expect(cause?.split(' · ')[0]).toBe(expectedCauses[0]);
   });
 
-  it('do not offer an unrelated fault as the cause of the worst effect', () => {
+  it('list a stopped munge under "also", not as the cause, when an unrelated web service returns 503', () => {
     const { sentence, causes } = evaluateDuring({
       'munge@node02': STOPPED,
       'web@node01': 'returns-503',

@@ -90,7 +90,7 @@ describe('a database with one writer', () => {
     expect(services.get('db')?.quorum?.status).toBe('unknown');
   });
 
-  it('stays lost until a leader is seen, also while a member reboots', () => {
+  it('stays down after losing its leader, even if a member then becomes unreachable, and recovers once a leader responds', () => {
     const lost = afterPolls(healthyWorld(), 8, respondAs(allReplicas));
     expect(evaluateWorld(lost).verdict).toBe('down');
     const { node01: _, ...others } = allReplicas;

@@ -64,7 +64,7 @@ const restartWarning = ({
   return startLimitWarning([plan], facts, NOW);
 };
 
-it('warns of a reached start limit where the account may not clear it, however much the service logs', () => {
+it('warns before a restart that systemd may refuse it, if the unit has reached its start limit and the account may not run reset-failed', () => {
   expect(restartWarning({ startsSecondsAgo: [10, 20, 30, 40, 50] })).toBe(
     'fiberlb@node02 was started 5 times in 5 min: systemd may refuse to start it again, and this account may not run systemctl reset-failed',
   );
@@ -73,7 +73,7 @@ it('warns of a reached start limit where the account may not clear it, however m
   );
 });
 
-it('warns of the last start that the limit allows, where the account may not clear it', () => {
+it('warns before a restart if the unit has used 4 of its 5 allowed starts and the account may not run reset-failed', () => {
   expect(restartWarning({ startsSecondsAgo: [10, 20, 30, 40] })).toBe(
     'fiberlb@node02 was started 4 times in 5 min: if this start fails, systemd may refuse the next one for up to 5 min, and this account may not run systemctl reset-failed',
   );

@@ -42,7 +42,7 @@ describe('the start of the last incident', () => {
     expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [2.05, 'down', 'web'])).toBe(1);
   });
 
-  it('lies before an earlier outage only if the cluster had not yet recovered from that outage', async () => {
+  it('goes back to before the first of two outages if the cluster was still recovering between them, but not if only an older degradation remained', async () => {
     const first: VerdictChanges = [
       [1, 'degraded', 'disk'],
       [2, 'down', 'db'],

@@ -39,7 +39,7 @@ test('a rollout is recorded with each of its steps, also across files', async ()
   expect(moments.map(({ rollouts }) => rollouts)).toEqual(liveStates.map(({ rollouts }) => rollouts));
 });
 
-test('a single action is recorded as a one-step rollout, and a running step keeps its action', async () => {
+test('a single action is recorded as a one-step rollout, and a pause request does not remove the running action from a recorded rollout', async () => {
   const cluster = simulateRollouts({ nodes: 3 });
   const finishedRollout = await cluster.rollouts.execute(cluster.plan());
   const [initialRollout] = cluster.reports;

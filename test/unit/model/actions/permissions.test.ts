@@ -122,7 +122,7 @@ describe('sudo rights', () => {
     expect(rightsRefusals('n', onlyRestart, [sudo('restart', '--', 'iam.service')])).toEqual([]);
   });
 
-  it('make a verb unavailable on each unit that lacks the right, and on a node only if all its units do', () => {
+  it('to restart only iam make restart available for iam and for its node, but not for chainfire, and leave stop unavailable', () => {
     const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
     expect(verbDenialReason('n', rights, 'restart', 'iam.service')).toBeUndefined();
     expect(verbDenialReason('n', rights, 'restart', 'chainfire.service')).toMatch(
@@ -151,7 +151,7 @@ describe('sudo rights', () => {
     );
   });
 
-  it('are described by a list of units only if all usual verbs are allowed on some units but not on all', () => {
+  it('yield the unit list [iam.service] if every verb is allowed on iam alone, and an empty list if stop is missing or all units are allowed', () => {
     expect(sudoPermittedUnits(rightsAllowing((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
     expect(
       sudoPermittedUnits(rightsAllowing((verb, unit) => verb !== 'stop' && unit === 'iam.service')),

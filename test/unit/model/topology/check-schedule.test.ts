@@ -109,7 +109,7 @@ describe('a check with its own schedule', () => {
     );
   });
 
-  test('is not counted among the timed-out checks while its last result is a pass', () => {
+  test('that runs hourly and last passed keeps its instance ok, and is not counted as timed out, when all other checks of its node time out', () => {
     const slow = topologyWithSchedules({ k8shost: { intervalMs: 3_600_000 } });
     const start = afterPolls(worldWithNodes(3, undefined, slow), 3);
     const withoutK8shost = {

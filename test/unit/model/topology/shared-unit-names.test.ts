@@ -111,7 +111,7 @@ describe('two clusters whose members run as the same unit', () => {
     ]);
   });
 
-  it('are distinguished by the node on which the unit runs', () => {
+  it('are distinguished by node: patroni.service belongs to "orders" on node02 and to "users" on node04', () => {
     const world = healthy();
     expect(unitSubject(world, 'patroni.service', 'node02')).toBe('instance:orders@node02');
     expect(unitSubject(world, 'patroni.service', 'node04')).toBe('instance:users@node04');
@@ -154,7 +154,7 @@ describe('two clusters whose members run as the same unit', () => {
     );
   });
 
-  it('propagate a stop only to dependent units on their own nodes', () => {
+  it('are independent in a forecast: a stop of one cluster stops no units on the nodes of the other', () => {
     const { lostServiceNames, losses, cascades } = whatIf(evaluateWorld(healthy()), {
       kind: 'service',
       service: 'users',
@@ -164,7 +164,7 @@ describe('two clusters whose members run as the same unit', () => {
     expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);
   });
 
-  it('are named as the blocker of a dependent service only on their own nodes', () => {
+  it('are separate dependencies: when cluster "orders" is down, a failing pooler is blocked by it on an "orders" node, but not on a "users" node', () => {
     const silent = refuseConnections('orders@node01', 'orders@node02', 'pool@node01', 'pool@node04');
     const down: CheckResponder = (target, atMs) => silent(target, atMs) ?? roleResponses(target, atMs);
     const { instances } = evaluateWorld(afterPolls(healthy(), 3, down));

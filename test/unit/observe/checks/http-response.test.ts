@@ -69,7 +69,7 @@ describe('scalarFields', () => {
     expect(({} as Record<string, unknown>).p).toBeUndefined();
   });
 
-  it('keeps the fields that the check names before any others', () => {
+  it('keeps a field that the check needs when it cuts a response of over 100 fields down to 32', () => {
     const many = Object.fromEntries(Array.from({ length: 100 }, (_, index) => [`f${index}`, index]));
     const fields = scalarFields({ ...many, status: 'healthy' }, ['status', 'absent']);
     expect(Object.keys(fields)).toHaveLength(32);

@@ -55,7 +55,7 @@ describe('the inbox', () => {
     expect(delivered).toEqual([[], [polledSnapshot('a'), polledSnapshot('b'), polledSnapshot('c')]]);
   });
 
-  it('holds back routine observations until another observation or a flush triggers a delivery', () => {
+  it('holds back snapshots marked as routine until a non-routine observation arrives or flush() is called', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     inbox.observe(polledSnapshot('a'), IS_ROUTINE);

@@ -63,7 +63,7 @@ describe('the poller', () => {
     expect(first.slice(1).map((ms, index) => ms - (first[index] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
   });
 
-  it('staggers the starts of 400 tasks again after all were requested at once', async () => {
+  it('spreads 400 tasks over the poll interval again after pollNow has run them all at the same moment', async () => {
     let starts: number[] = [];
     const tasks = Array.from(
       { length: 400 },
@@ -98,7 +98,7 @@ describe('the poller', () => {
     expect(all.filter(({ stats }) => stats.runs > 0)).toHaveLength(1 + 4 * 10);
   });
 
-  it('reports the lag of previously successful tasks, and ignores failing tasks', async () => {
+  it('reports lag when a previously successful task hangs, but none for a task that keeps failing', async () => {
     let isLate = false;
     const tasks = {
       healthy: countingTask('healthy', () => (isLate ? neverResolves() : true)),

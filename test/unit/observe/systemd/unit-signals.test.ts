@@ -11,7 +11,7 @@ import {
   MESSAGE_TYPE,
   type Message,
 } from '../../../../src/observe/systemd/dbus/message.ts';
-import { isFailure, isReloaded, UnitSignals } from '../../../../src/observe/systemd/unit-signals.ts';
+import { isReloaded, reportsFailedUnit, UnitSignals } from '../../../../src/observe/systemd/unit-signals.ts';
 import { caseCount, deepTest } from '../../../helpers/cases.ts';
 import { type RecordingName, recordedMessages } from './bus-recording.ts';
 
@@ -202,7 +202,9 @@ describe('unit signals', () => {
     const withState = (state: string) =>
       propertiesChanged('/org/freedesktop/systemd1/unit/backup_2eservice', [['ActiveState', ['s', state]]]);
     expect(
-      [withState('failed'), withState('inactive'), jobSignal('JobNew', 3, 'a.service')].map(isFailure),
+      [withState('failed'), withState('inactive'), jobSignal('JobNew', 3, 'a.service')].map(
+        reportsFailedUnit,
+      ),
     ).toEqual([true, false, false]);
   });
 
