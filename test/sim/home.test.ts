@@ -34,7 +34,7 @@ it('has a header of two rows, which grows for an incident and shrinks after it',
   expect(await screen.press(':', 'blind', 'enter')).toMatch(/Healthy since [\d:]+\./u);
 });
 
-it('the pane offers only tabs with content, and keeps the chosen one while the cursor moves', async () => {
+it('the detail pane offers only tabs with content, and stays on the processes tab when the cursor moves to the next service', async () => {
   const { screen, fakeSsh } = await openSimulated({ hasRoutine: true });
   await screen.until(/─ chainfire: \[log\] checks {2}processes {2}graphs +─.*saved snapshot/su);
   expect(await openTab(screen, 'checks')).toMatch(/node01 +health +● ok +\d+ ms/u);

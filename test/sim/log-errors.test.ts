@@ -52,7 +52,7 @@ it('the headline shows a repeating new log error instead of "healthy", but no no
   expect(screen.output()).not.toContain('\u001b]9;');
 });
 
-it('marks a service as degraded when the usual lines of the unit stop as the errors begin', async () => {
+it('marks a service as degraded when it stops logging its routine message and starts logging a new error every second', async () => {
   const simulation = await openSimulated(SMALL_TERMINAL);
   const { screen, clock, run } = simulation;
   const stop = logEverySecond(simulation, 'flaredb', 'compacted one range');
@@ -78,7 +78,7 @@ it('marks a service with new log errors as degraded while another service is dow
   expect((await run('status')).stdout).toMatch(/flaredb +degraded +new errors/u);
 });
 
-it("reports log errors that began before plasmatop started, the server's first, unless the instance is in maintenance", async () => {
+it('reports log errors that began before plasmatop started, lists a failing server before its client, and omits instances in maintenance', async () => {
   const simulation = simulate();
   const { run, clock, onNode } = simulation;
   await clock.advance(60_000);
@@ -169,7 +169,7 @@ it.each([
   expect(fakeSsh.sent.filter(({ line }) => line.includes('sudo'))).toEqual([]);
 });
 
-it('quotes an error only as a note if the journal has no earlier entries to compare with', async () => {
+it('status quotes a repeating log error but exits with 0 if the journal is too short to show whether the error is new', async () => {
   const simulation = simulate();
   simulation.fakeSsh.rewrite = (out, { line }) => (line.includes('--until') ? '' : out);
   // The demo keeps 300 lines of a unit.

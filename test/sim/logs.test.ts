@@ -21,7 +21,7 @@ const openHealthy = async ({ open }: Simulation) => {
 };
 
 describe('the console', () => {
-  it('follows the log on the page of an instance, also over a new connection', async () => {
+  it('keeps following the log on the page of an instance, without duplicate lines, after new ssh settings cause a reconnection', async () => {
     const { screen, onNode, configure } = await openSimulated({ columns: 100, rows: 60 });
     await screen.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'enter');
     await screen.until(/fiberlb on node02.*Log\n.*listening on :9092/su);

@@ -130,7 +130,7 @@ const afterInterruption = async () => {
   return { next, restartedNodes, onNode };
 };
 
-it('a continued rollout requires typing the service name if it has become dangerous', async () => {
+it('continuing an interrupted rollout requires typing the service name if two of the three instances have since been stopped', async () => {
   const { next, onNode } = await afterInterruption();
   for (const node of ['node01', 'node02']) await onNode(node, 'sudo systemctl stop fiberlb');
   await next.until(/FiberLB is down/u);

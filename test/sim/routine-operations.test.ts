@@ -60,7 +60,7 @@ it('alerts for a node that loses power, even during the grace period of a stoppe
   expect(alerts()).toEqual([expect.stringContaining(unreachableNode('node02'))]);
 });
 
-it('alerts for a cleanly shut down node only after five minutes, and then also alerts for other faults', async () => {
+it('alerts only after five minutes for a node that does not return from a reboot, and alerts again when a service stops on another node', async () => {
   const { world, clock, alerts } = await openWithAlerts();
   world.reboot('node02');
   await clock.advance(2000);
@@ -115,7 +115,7 @@ it('counts reboots as a recurring fault only if the console did not request them
   ]);
 });
 
-it('reports three manual restarts as one recurring fault of that service alone, until they stop', async () => {
+it('reports three manual restarts of iam, a minute apart, as one recurring fault, and is healthy again once the restarts stop', async () => {
   const { world, clock, run, open } = simulate();
   const restart = async () => {
     world.request('node02', 'restart', 'iam.service');
@@ -152,7 +152,7 @@ it('does not report repeated runs of plasmatop restart as a recurring fault', as
   expect(JSON.parse((await run('status', '--json')).stdout)).toMatchObject({ verdict: 'ok', causes: [] });
 });
 
-it('names the unit whose start precedes each recurring restart, and proposes no undo of an unrelated change', async () => {
+it('status reports that fiberlb restarts "after lightningstor starts" when that has happened three times, and proposes no undo', async () => {
   const { world, clock, run } = simulate({ hasRoutine: true });
   for (let restarts = 0; restarts < 3; restarts += 1) {
     world.request('node02', 'restart', 'lightningstor.service');

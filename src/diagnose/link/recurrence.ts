@@ -9,8 +9,8 @@ import { detectorOf } from '../detectors/list.ts';
 import { buildFinding } from './build-finding.ts';
 
 /** Whether the present cause is an episode of a recurring fault. */
-const isEpisodeOf = (recurring: Finding, episodeKind: Finding['kind'], cause: Finding): boolean =>
-  isSignOf(cause, { ...recurring, kind: episodeKind }) ||
+const isEpisodeOf = (recurring: Finding, episodeKind: Finding['kind'] | undefined, cause: Finding): boolean =>
+  isSignOf(cause, { ...recurring, kind: episodeKind ?? recurring.kind }) ||
   (cause.kind === episodeKind && recurring.subjects.some((subject) => hasSubject(cause, subject)));
 
 /** A cause with the detections that were merged into it. */
@@ -32,7 +32,7 @@ export const joinEpisodes = (
     const episode =
       causeWithSameId ??
       causes.find(
-        ({ finding }) => !finding.recurrence && isEpisodeOf(series, detection.episodeKind ?? '', finding),
+        ({ finding }) => !finding.recurrence && isEpisodeOf(series, detection.episodeKind, finding),
       );
     if (episode !== undefined) {
       const { finding, sources } = episode;

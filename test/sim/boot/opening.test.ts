@@ -77,13 +77,16 @@ describe('the first-boot view', () => {
     [[], 'tree'],
     [['j'], 'first-boot'],
     [['r'], 'first-boot'],
-  ])('yields to the tree in a later outage only if no key was pressed: keys %j, view %s', (keys, view) => {
-    const boot = watchUntil(64_000);
-    expect(viewOf(boot)).toBe('first-boot');
-    for (const key of keys) press(boot.store, [key]);
-    runScriptOn(boot.world, 'node02', 'systemctl stop --no-block fiberlb');
-    boot.advanceTo(70_000);
-    expect(viewOf(boot)).toBe(view);
-    expect(resolve(boot.store.getState(), 'q').kind).toBe(view === 'tree' ? 'none' : 'command');
-  });
+  ])(
+    'switches to the tree when a service stops after the boot, unless the operator has pressed a key (keys: %j, view: %s)',
+    (keys, view) => {
+      const boot = watchUntil(64_000);
+      expect(viewOf(boot)).toBe('first-boot');
+      for (const key of keys) press(boot.store, [key]);
+      runScriptOn(boot.world, 'node02', 'systemctl stop --no-block fiberlb');
+      boot.advanceTo(70_000);
+      expect(viewOf(boot)).toBe(view);
+      expect(resolve(boot.store.getState(), 'q').kind).toBe(view === 'tree' ? 'none' : 'command');
+    },
+  );
 });

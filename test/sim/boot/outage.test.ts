@@ -61,10 +61,13 @@ describe('a cluster that refuses every connection', () => {
     expect(evaluateWorld(pollFor(withinGracePeriod, 12_000, 'refused', 500)).verdict).toBe('down');
   });
 
-  it.each([2000, 8000])('gets no new boot grace period after %i ms of timeouts', (silentMs) => {
-    const afterTimeouts = pollFor(pollFor(refusingCluster(), 50_000), silentMs, 'timeout');
-    expect(evaluateWorld(pollFor(afterTimeouts, 14_000)).verdict).toBe('down');
-  });
+  it.each([2000, 8000])(
+    'is reported as down after a minute, even if %i ms of timeouts interrupted the refusals',
+    (silentMs) => {
+      const afterTimeouts = pollFor(pollFor(refusingCluster(), 50_000), silentMs, 'timeout');
+      expect(evaluateWorld(pollFor(afterTimeouts, 14_000)).verdict).toBe('down');
+    },
+  );
 
   it('counts as starting again after more than a minute of timeouts', () => {
     const afterLongTimeouts = pollFor(pollFor(refusingCluster(), 70_000), 70_000, 'timeout');

@@ -51,7 +51,7 @@ describe('the rows of the first-boot view', () => {
     expect(unfoldedNode(store)).toBeUndefined();
   });
 
-  it('keep the step under the cursor when its node is ready', () => {
+  it('keep the cursor on the selected step when the boot finishes', () => {
     const { store, advanceTo } = openBootViewAt(26_000);
     press(store, ['G']);
     advanceTo(64_000);

@@ -172,7 +172,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     expect(missingOf(afterPolls(world, 1), healthyGoal(healthyWorldWithSnapshots()))).toEqual([]);
   });
 
-  test('omits a step whose unit is not installed, unless the goal names that node', () => {
+  test('omits an awaited join step on a node where its unit is not installed, unless the goal names that node', () => {
     const notFound = { load: 'not-found', active: 'inactive', sub: 'dead' };
     const world = withNextSnapshots(healthyWorldWithSnapshots(), { 'flaredb-cluster-join': notFound });
     expect(evaluateGoalIn(world, joinGoal(world)).outcome.kind).toBe('met');
@@ -314,7 +314,7 @@ describe('plasmatop wait reports no permanent failure', () => {
     expect(evaluateOverTwoSnapshots(changes, readyGoal, snapshotChanges).outcome.kind).toBe('not-yet');
   });
 
-  test('from a single snapshot, however often it is evaluated', () => {
+  test('for a unit that is failed in only one snapshot, however often that snapshot is evaluated', () => {
     const world = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
     let step = evaluateGoalIn(world, readyGoal(world));
     for (let times = 0; times < 3; times += 1) {
@@ -323,7 +323,7 @@ describe('plasmatop wait reports no permanent failure', () => {
     }
   });
 
-  test('from a systemd signal and only one snapshot after it', () => {
+  test('for a unit that systemd signals as failed, until two later snapshots confirm the failure', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code', stateChangeMs: 1_001_900 };
     const healthyStart = healthyWorldWithSnapshots();
     const atEvent = advanceClock(healthyStart, 1900);
@@ -340,7 +340,7 @@ describe('plasmatop wait reports no permanent failure', () => {
     expect(evaluateGoalIn(last, readyGoal(last), second.memory).outcome.kind).toBe('failed');
   });
 
-  test('if the second snapshot shows another start or another boot', () => {
+  test('for a unit that is failed in two snapshots, if it was restarted or its node rebooted between them', () => {
     const first = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
     const { memory } = evaluateGoalIn(first, readyGoal(first));
     const newer = withNextSnapshots(first, { iam: { ...failed, stateChangeMs: 900_000 } });
@@ -377,7 +377,7 @@ describe('the first poll', () => {
     expect(isFirstPollComplete(evaluateWorld(withAllSnapshots(probed)), true)).toBe(true);
   });
 
-  test('is not complete while ssh to a needed node has only timed out', () => {
+  test('stays incomplete if ssh to a node that the command needs times out, but completes if the connection is refused', () => {
     const all = withAllSnapshots(afterPolls(worldWithNodes(3), 1));
     const withSshFailureOnNode02 = (kind: SshFailureKind, state: 'failed' | 'connecting') => {
       const failure = { kind, detail: 'no answer in 5 s', remedy: '' };

@@ -44,7 +44,7 @@ const timingOut = (seconds: number, matches: (instance: string) => boolean): Pha
 });
 
 describe('the period of an incident', () => {
-  it('matches the period that is derived from the recorded events', () => {
+  it('lasts from the loss of a quorum to its recovery, both in the incident and in the recorded events', () => {
     const { incident, events } = playPhases([
       HEALTHY_PHASE,
       refusingPhase(60, ...QUORUM_MAJORITY),
@@ -93,7 +93,7 @@ describe('the period of an incident', () => {
     expect(incident.faults).toMatchObject([{ isOpen: true, recovery: undefined }]);
   });
 
-  it('does not include a time without a recording', () => {
+  it('ends at the last recorded poll and stays open if the recording pauses for a day during the outage', () => {
     const incident = incidentOf(
       HEALTHY_PHASE,
       refusingPhase(20, ...QUORUM_MAJORITY),
@@ -209,7 +209,7 @@ describe('a fault', () => {
     expect(stopped?.onset?.toMs).toBeLessThanOrEqual(stopped?.fromMs ?? 0);
   });
 
-  it('has its onset at the first slow response, or at the election of a second leader', () => {
+  it('such as slow responses or a second leader has an onset that begins at the last healthy poll', () => {
     const slow: CheckResponder = (target, atMs) =>
       target.instance === IAM ? passingProbe(target, atMs, {}, 1400) : undefined;
     const secondLeader: CheckResponder = (target, atMs) =>
@@ -245,14 +245,14 @@ describe('a fault', () => {
     ).toEqual([QUORUM_MAJORITY]);
   });
 
-  it('is separate from a different fault of the same instance that ended before', () => {
+  it('in which an instance times out is listed separately from its refused connections that ended 16 s earlier', () => {
     const earlier = { ...refusingPhase(40, IAM), log: 'bad magic' };
     const later = timingOut(20, (id) => id === IAM);
     const { faults } = incidentOf(HEALTHY_PHASE, earlier, { seconds: 16 }, later, HEALTHY_PHASE);
     expect(faults).toMatchObject([{ log: 'bad magic' }, { log: undefined }]);
   });
 
-  it('whose summary changes is listed with the summary that lasted longest, while the headlines keep earlier ones', () => {
+  it('whose exit code changes from 2 to 3 to 4 is listed with the code that lasted longest, while the headlines still include exit 2', () => {
     const exits = (seconds: number, exitCode: number): Phase => ({
       ...refusingPhase(seconds, ...onNode02And03('novanet')),
       units: runningUnits({
@@ -323,7 +323,7 @@ describe('the impact on users', () => {
     [IAM, undefined, true],
     ['nginx@node02', shopWithoutCapabilities, false],
   ])(
-    'is rated harmless only if the topology describes capabilities: failure of %s',
+    'of the failure of %s, which loses no capability, is rated harmless only if the topology defines capabilities',
     (instance, topology, isHarmless) => {
       const { incident } = playPhases(
         [HEALTHY_PHASE, refusingPhase(20, instance)],
@@ -359,7 +359,7 @@ describe('the changes and actions of an incident', () => {
     );
   });
 
-  it('do not list a node as a source of changes if it was last read before the fault', () => {
+  it('do not list a node as checked for changes if its changes were last read before the fault began', () => {
     expect(
       incidentOf({ ...HEALTHY_PHASE, changes: [edit] }, refusingPhase(10, ...QUORUM_MAJORITY)).changeSources,
     ).toEqual([]);

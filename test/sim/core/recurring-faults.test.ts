@@ -70,7 +70,7 @@ describe('a fault that only health checks detect', () => {
     },
   );
 
-  test('does not count as recurring if it occurred once, differed each time, or was a manual restart', () => {
+  test('does not count as recurring after one failure, three different failures, or three manual restarts', () => {
     expect(statesDuring([refused])[10]?.verdict).toBe('ok');
     expect(
       statesDuring([refused, node02TimesOut, refuseConnections('fiberlb@node01')])[2 * POLLS_PER_CYCLE + 10]

@@ -111,7 +111,7 @@ describe('a network failure', () => {
     expect(isAnyQuorumLost(states.slice(1, 15))).toBe(false);
   });
 
-  test('does not hide wrong answers and failed units when the node returns', () => {
+  test('of one node ends with a service that returns 503 still degraded and a failed unit still down, while other services are rechecked', () => {
     const faultyResponses: Responder = ({ instance }, atMs) => {
       if (instance === 'iam@node02') return unhealthyResponse(atMs, { status: 'degraded' });
       return instance === 'plasmavmc@node02' ? failingProbe(atMs, 'refused') : undefined;
@@ -213,7 +213,7 @@ describe('a host that boots', () => {
     ]);
   });
 
-  test('causes a lost quorum when a second of the three hosts boots as well', () => {
+  test('together with a second of the three hosts makes the headline report a lost quorum', () => {
     const two = ['node02', 'node03'];
     const { headlines } = pollFor(withSshRefused(two), 20_000, refuses(...two));
     expect(headlines.at(-1)).toContain(LOST_QUORUM);
@@ -234,7 +234,7 @@ describe('a host that boots', () => {
     expect(headlines.at(-1)).toMatch(pattern`^${unreachableNode('node02')}`);
   });
 
-  test('is not booting while one of its services answers', () => {
+  test('is not assumed if ssh and most ports refuse connections but one service answers: the other services are reported as down', () => {
     const { headlines } = pollFor(withSshRefused(['node02']), 15_000, (target, atMs) =>
       target.node === 'node02' && target.service !== 'novanet' ? failingProbe(atMs, 'refused') : undefined,
     );

@@ -161,7 +161,7 @@ test('a failed instance keeps its cached verdict, except for the seconds until i
   expect(instanceOf('iam@node03')).toBe(failedBefore);
 });
 
-test('a pushed unit state replaces the cached one', () => {
+test('an instance cached with an active unit shows the unit as failed as soon as systemd signals the failure', () => {
   const units = ['chainfire', 'flaredb', 'iam'].map((name) => makeUnit(name));
   const { evaluateNext, currentWorld } = cacheChecker(
     withSnapshot(afterPolls(worldWithNodes(3), 2), 'node02', units),

@@ -119,7 +119,7 @@ const expectRecentStart = ({ reason, unit, node, service }: InstanceState, world
 };
 
 describe('an instance at start-up', () => {
-  test('is unknown pending the first systemd snapshot only if it would otherwise be neither ok nor starting', () => {
+  test('is unknown with the reason systemd-not-asked only if it seems unhealthy and the first systemd snapshot of its node is pending', () => {
     let awaitingCount = 0;
     forEveryState((state, world) => {
       const withoutGracePeriod = evaluateWorld({ ...world, options: { ...world.options, firstPollMs: 0 } });

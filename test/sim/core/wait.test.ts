@@ -108,7 +108,7 @@ describe('a wait goal', () => {
     expect(failedCount).toBeGreaterThan(0);
   });
 
-  test('names what blocks it while unmet, and does not report unchanged conditions again', () => {
+  test('that is unmet has a blocker with a name, and reports no change when the same conditions are evaluated twice', () => {
     let blockerCount = 0;
     forEachEvaluation((cluster, goal, { conditions, outcome }) => {
       const changesIn = createChangeFilter();

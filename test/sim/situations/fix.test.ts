@@ -156,7 +156,7 @@ describe('the order of the steps', () => {
   });
 
   it.each([15, 90])(
-    'puts an untried crashed member first, %i s after the restart of the other member has failed',
+    'for two crashed members puts node03 first, %i s after a restart failed to repair node02',
     (seconds) => {
       const incident = startIncident();
       incident.crash(CHAINFIRE, ['node02', 'node03']);

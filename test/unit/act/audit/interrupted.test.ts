@@ -61,7 +61,7 @@ it('distinguishes a console that was closed from an operator who ended the rollo
   expect(findInterrupted([beginLine(), endLine({})])).toBeUndefined();
 });
 
-it('ignores a rollout that is still running, targets other nodes or another cluster, or is a day old', () => {
+it('does not report a rollout as interrupted if it is still running, targets other nodes or another cluster, or is a day old', () => {
   expect(findInterrupted([beginLine({ pid: LIVE_PID })])).toBeUndefined();
   expect(findInterrupted([beginLine({ targets: ['iam@web1'] })])).toBeUndefined();
   expect(findInterrupted([beginLine({ cluster: 'other' })])).toBeUndefined();

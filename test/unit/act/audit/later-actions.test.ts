@@ -33,12 +33,12 @@ describe('a failed attempt', () => {
   const failedTargets = (entries: readonly AuditEntry[], nowMs = 0) =>
     failedAttemptsIn(entries, cluster, nowMs).map(({ target }) => targetName(target));
 
-  it('expires, so that the action is recommended again', () => {
+  it('to bring up a node is forgotten once the retry delay has passed, so that the action can be recommended again', () => {
     expect(failedTargets([failure], RETRY_AFTER_MS - 1)).toEqual(['node01']);
     expect(failedTargets([failure], RETRY_AFTER_MS)).toEqual([]);
   });
 
-  it('to bring up a node is cleared only by a success on that node', () => {
+  it('to bring up node01 is forgotten after a successful restart on node01, but not after one on node02 or one with an unknown outcome', () => {
     expect(failedTargets([failure, entry('restart', 'iam@node01', 'succeeded')])).toEqual([]);
     expect(failedTargets([failure, entry('restart', 'iam@node02', 'succeeded')])).toEqual(['node01']);
     expect(failedTargets([failure, entry('restart', 'iam@node01', 'unknown')])).toEqual(['node01']);

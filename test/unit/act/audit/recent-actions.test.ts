@@ -86,7 +86,7 @@ describe('recentActionTexts', () => {
     ]);
   });
 
-  it('lists an action once if it concerns any step of a rollout', () => {
+  it('lists each recent action on a target of a planned rollout once, even if two steps have that target', () => {
     const steps = ['node01', 'node02'].map((node) => ({ ...plan, target: { ...plan.target, node } }));
     const entries = [
       auditEntry({ target: 'fiberlb@node01', node: 'node01' }),

@@ -52,7 +52,7 @@ it('a kill reports whether systemd will start the unit again', () => {
   expect(conclude(0, evidence(RETRYING))).toMatchObject({ message: 'killed; systemd starts it again' });
 });
 
-it('a state that the unit already had does not prove that a lost command ran', () => {
+it('a thaw counts as having taken effect only if the unit was frozen before the command', () => {
   const { showsEffect } = goalOf('thaw');
   expect(showsEffect(dbUnit(), dbUnit())).toBe(false);
   expect(showsEffect(dbUnit(), dbUnit({ isFrozen: true }))).toBe(true);

@@ -64,7 +64,7 @@ describe('the log of a restarted unit', () => {
       .toReversed(),
   });
 
-  it('confirms a new error only when it recurs after the first reading', () => {
+  it('confirms a regression only when a new error appears in one reading after the restart and is logged again by the next', () => {
     const readingAfterLines = logReadings([
       'ready',
       'ERROR job 1: no such table',

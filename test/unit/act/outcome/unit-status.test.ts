@@ -21,7 +21,7 @@ describe('the health of a service after a command', () => {
     });
   });
 
-  it('is a success for a healthy member of a group with two leaders', () => {
+  it('is a success if the member passes its checks, even though its group has two leaders', () => {
     const id = 'chainfire@node02';
     const world = healthyWorld(inventoryOf(3), NOW);
     world.setLeaders('node01', 'node02');

@@ -33,7 +33,7 @@ describe('a systemctl command', () => {
     ['storage.target', ['start db.service systemd']],
     ['network-online.target', []],
   ])(
-    'that restarts a unit with Wants= on the active %s lists the propagated starts %j',
+    'that restarts a unit which wants the active %s, which in turn wants db.service, lists the additional starts %j',
     (target, expected) => {
       const settings = [
         settingsOf('app.service', { Wants: [target] }),
@@ -58,7 +58,7 @@ describe('a systemctl command', () => {
     expect(planOn(cluster, 'start')).toMatchObject({ starts: ['db.service'], propagatesTo: [] });
   });
 
-  it('lists the failed unit that the boot target starts again', () => {
+  it('that brings up a node by starting multi-user.target also lists the start of a failed unit that the target wants', () => {
     const settings = [settingsOf('multi-user.target', { Wants: ['app.service', 'db.service'] })];
     const cluster = smallCluster({
       services: { app: {}, db: {} },
@@ -72,7 +72,7 @@ describe('a systemctl command', () => {
     ]);
   });
 
-  it('has a hazard if a failure would start a watched service', () => {
+  it('that restarts a unit has a hazard if OnFailure= of that unit names a watched service', () => {
     const settings = [settingsOf('app.service', { OnFailure: ['mail.service', 'db.service'] })];
     expect(planOn(smallCluster({ services: { app: {}, db: {} }, settings }), 'restart').hazards).toEqual([
       expect.stringContaining('OnFailure='),
@@ -116,7 +116,7 @@ it.each<[label: string, setup: Setup, isHazard: boolean]>([
   ['one of two voters', { services: { app: { quorum: {} } } }, true],
   ['one of three voters', { services: { app: { quorum: {} } }, nodes: 3 }, false],
 ])(
-  'a restart with a changed file is a hazard only without a spare instance or vote: %s',
+  'restarting %s after its files changed is a hazard only if a failed start would lose the service or its quorum',
   (_, setup, isHazard) => {
     expect(planOn(smallCluster({ ...setup, observations: [CHANGED_FILE] }), 'restart').hazards).toEqual(
       isHazard ? [expect.stringContaining('would start with changed files')] : undefined,

@@ -166,7 +166,7 @@ describe('chooseVerb', () => {
     ]);
   });
 
-  it('notes a cleared start limit only in the plan of the unit that hit the limit', () => {
+  it('notes "the start limit is cleared first" for the start of a unit that hit the limit, but not for a unit that was only stopped', () => {
     const cluster = clusterWith({ 'fiberlb.service': FAILED, 'iam.service': STOPPED });
     const startLimitNotes = (name: string) =>
       clearedLimitEntries(

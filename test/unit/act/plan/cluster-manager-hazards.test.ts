@@ -37,7 +37,7 @@ describe('a unit whose peer is running', () => {
     ['start', { ...DISABLED, ...STOPPED }, [disabledHazard]],
     ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger] }, [disabledHazard]],
     ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger, activeTrigger] }, []],
-  ])("has a hazard if the action may conflict with a cluster manager (verb: %s, unit: %j, hazards: %j)", (verb, facts, expected) => {
+  ])('gets a warning for a %s that may make Pacemaker move it, or make it run on two nodes (unit: %j, hazards: %j)', (verb, facts, expected) => {
     expect(hazardsOf({ units: { 'app@node01': facts } }, verb)).toEqual(expected);
   });
 });
@@ -46,12 +46,12 @@ it('does not treat a stopped static unit as a standby if the service runs on no 
   expect(hazardsOf({ units: { 'app@node01': STANDBY, 'app@node02': STANDBY } }, 'restart')).toEqual([]);
 });
 
-it('warns of a second copy if a service is disabled everywhere, and runs on one node', () => {
+it('restarting the only running instance of a service that is disabled on all nodes warns that a second copy may be started', () => {
   const units = { 'app@node01': DISABLED, 'app@node02': { ...DISABLED, ...STOPPED } };
   expect(hazardsOf({ units }, 'restart')).toEqual([expect.stringContaining('may start a second copy')]);
 });
 
-it('does not assume that a custom command starts a disabled unit', () => {
+it('a custom command on a stopped, disabled unit has only the custom-command warning, and none about starting a disabled unit', () => {
   const customCommand = { ...REBOOT, name: 'flush', run: ['flush'], reboots: false, services: ['app'] };
   const cluster = smallCluster({ units: { 'app@node01': { ...DISABLED, ...STOPPED } } });
   expect(planOn(cluster, 'run', 'app@node01', { customCommand }).hazards).toEqual([

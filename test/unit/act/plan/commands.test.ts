@@ -43,7 +43,7 @@ it.each([
   },
 );
 
-it('treats only the rerun of a unit with a timer as a job', () => {
+it('marks the rerun of a failed unit with a timer as a job, but not its reset-failed or the rerun of a unit without a timer', () => {
   const job = { ...FAILED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] };
   const cluster = smallCluster({ units: { 'app@node01': job, 'app@node02': FAILED } });
   expect(planOn(cluster, 'rerun').isJob).toBe(true);
@@ -51,7 +51,7 @@ it('treats only the rerun of a unit with a timer as a job', () => {
   expect(planOn(cluster, 'rerun', 'app@node02').isJob).toBeUndefined();
 });
 
-it('reports an unmet condition of a dependant at a restart, but not at a stop', () => {
+it('the plan of a restart warns that a dependant with an unmet ConditionPathExists= will not start again, but the plan of a stop does not', () => {
   const services = { app: {}, web: { requires: ['app.service'] } };
   const cluster = smallCluster({ services, observations: [unmetCondition('web.service')] });
   expect(planOn(cluster, 'restart')).toMatchObject({

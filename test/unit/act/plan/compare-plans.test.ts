@@ -45,7 +45,7 @@ const riskierPlan = planOn(smallCluster(after), verb);
     expect(objectionsSinceConfirmation(riskierPlan, saferPlan, 0)).toEqual([]);
   });
 
-  it('is not refused for a further unit that runs no process', () => {
+  it('is not refused if its plan has since gained a .target unit, which runs no process', () => {
     const settings = [settingsOf('app.service', { ConsistsOf: ['a.target'] }), settingsOf('a.target')];
     const current = planOn(smallCluster({ settings }), 'restart');
     expect(current.changes).toHaveLength(2);
@@ -97,7 +97,7 @@ describe('an action of another console', () => {
     ['restart', 'restart', 'app@node01', { phase: 'done' }, 'ignored'],
     ['restart', 'restart', 'app@node02', { from: undefined }, 'ignored'],
   ])(
-    'affects a local %s only if they conflict (other action: %s of %s with %j, result: %s)',
+    'blocks a %s of the same instance, and is only displayed if both interrupt peers (other action: %s of %s with %j, result: %s)',
     (localVerb, verb, target, fields, expected) => {
       const [confirmed, current] = plansBeforeAndDuring(
         THREE_STATELESS_NODES,
@@ -118,7 +118,7 @@ describe('an action of another console', () => {
     },
   );
 
-  it('is named as the reason for a higher risk', () => {
+  it('that restarts one of three voters is named, with its operator, in the refusal of a confirmed restart of a second voter', () => {
     expect(
       objectionsSinceConfirmation(
         ...plansBeforeAndDuring(THREE_VOTERS, 'restart', 'restart', 'app@node02'),
@@ -138,7 +138,7 @@ describe('an action of another console', () => {
     ).toEqual([`alice has been restarting app@node01 for 12 s${WAIT_HINT}`]);
   });
 
-  it('is described once, however many steps it concerns', () => {
+  it('is shown once as "alice has been stopping app@node02", even if it conflicts with two planned steps', () => {
     const [planAlone, planDuringAction] = plansBeforeAndDuring(
       THREE_STATELESS_NODES,
       'restart',

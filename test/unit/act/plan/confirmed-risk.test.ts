@@ -8,7 +8,7 @@ it.each([
   [['Orders', 'Search'], false],
   [['Orders', 'Login'], true],
 ])(
-  'a risk exceeds the confirmed loss of Orders and Search only if it adds a capability (lost: %j, exceeds: %s)',
+  'after the operator accepts the loss of Orders and Search, a plan that loses %j is riskier only if it loses something else (riskier: %s)',
   (titles, isHigher) => {
     expect(
       isHigherRisk({ kind: 'capability', titles }, { kind: 'capability', titles: ['Orders', 'Search'] }),

@@ -55,7 +55,7 @@ it.each<[verb: Verb, label: string, setup: Setup, kind: Risk['kind'] | undefined
   expect(planOn(smallCluster(setup), verb).risk?.kind).toBe(kind);
 });
 
-it('reports an unknown user impact for a partly watched group, but forecasts the impact of its dependants', () => {
+it('restarting the only watched member of a quorum shows its user impact as "Not known", followed by the impact of restarting its dependant', () => {
   const cluster = smallCluster({
     services: { app: { quorum: {} }, web: { requires: ['app.service'] } },
     nodes: 1,
@@ -79,7 +79,7 @@ it('forecasts the vote that a start brings back, even if it also starts another 
   ).toEqual([{ service: 'app', expected: 3, needed: 2, now: 1, during: 1, after: 2, breaks: false }]);
 });
 
-it('subtracts votes only for unfinished actions on the same service', () => {
+it('the quorum forecast of a restart subtracts the vote of a peer that is still restarting, but ignores finished restarts and other services', () => {
   const cluster = smallCluster({ ...HEALTHY_GROUP, services: { app: QUORUM_SERVICE, web: {} } });
   const restartOf = (name: string) => planOn(cluster, 'restart', name);
   const running = [

@@ -95,12 +95,12 @@ describe('a restart with a changed file', () => {
     );
   });
 
-  it('does not treat another service in the same node restart as a dependant', () => {
+  it('has no hazard if all services of the node restart together and none depends on the changed service', () => {
     const cluster = smallCluster({ services: { app: {}, web: {} }, observations: [changedAppFile] });
     expect(planOn(cluster, 'restart', 'node01').hazards).toBeUndefined();
   });
 });
 
-it('gives no reboot hazard for a restart whose unit has an unmet start condition', () => {
+it('the plan to restart a unit with an unmet start condition lists no hazard', () => {
   expect(hazardsOf({ observations: [unmetCondition('app.service')] })).toEqual([]);
 });

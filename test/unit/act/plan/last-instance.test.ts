@@ -79,7 +79,7 @@ describe('the last working instance', () => {
     },
   );
 
-  it('requires a typed name while its peer is still starting', () => {
+  it('requires a typed name for a restart while its peer is still starting', () => {
     expect(planOnNode01('restart', 'app', worldWith({}, { app: starting }))).toMatchObject({
       confirmationText: 'app',
     });
@@ -95,7 +95,7 @@ describe('the last working instance', () => {
     expect(planOnNode01('stop', 'cache', worldWith({}))).toMatchObject({ risk: { kind: 'last-instance' } });
   });
 
-  it('requires no typed name once it has failed or is starting, or if its peer is repaired first', () => {
+  it('can be restarted without a typed name if it has failed or is starting, or if a rolling restart repairs its failed peer first', () => {
     expect(planOnNode01('restart', 'app', worldWith({ app: failed }))).not.toHaveProperty('confirmationText');
     expect(planOnNode01('restart', 'app', worldWith({ app: starting }))).not.toHaveProperty(
       'confirmationText',

@@ -24,7 +24,7 @@ const restartPlan = (world: World, instance: InstanceId, sudo = true): Plan =>
   });
 
 describe('the plan of a restart', () => {
-  it('does not count a member that is stopping, although its last check passed', () => {
+  it('forecasts a lost quorum if another of the three members is stopping, although the last check of that member passed', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.snapshotUnits(NOW, 'node01', {
       'chainfire.service': { active: 'deactivating', sub: 'stop-sigterm' },
@@ -224,7 +224,7 @@ describe('the plan of a restart', () => {
       );
     });
 
-    it('counts a missing vote only once, and allows members that are down to restart together', () => {
+    it('does not subtract a second vote for a restarting member that was already down, and needs no typed name if both members are down', () => {
       const world = healthyWorld(inventoryOf(5), NOW, ['chainfire@node01', 'flaredb@node01']);
       expect(planDuringRestart(world, 'chainfire@node02', 'chainfire@node01', 'watching').quorum[0]).toEqual({
         service: 'chainfire',
@@ -277,7 +277,7 @@ describe('the plan of a restart', () => {
       expect(other).not.toHaveProperty('precedingActions');
     });
 
-    it('does not count the other instance as available to users', () => {
+    it('forecasts a user impact if the two restarts cover both instances of a service', () => {
       const world = healthyWorld(inventoryOf(2), NOW);
       expect(restartPlan(world, 'plasmavmc@node02').users).toEqual([]);
       expect(planDuringRestart(world, 'plasmavmc@node02', 'plasmavmc@node01', 'running').users).not.toEqual(

@@ -376,7 +376,7 @@ describe('the start of a member', () => {
     );
   });
 
-  it('has the same hazard when it happens through a restart or a bring-up', () => {
+  it('through a restart or a bring-up warns that another node, which has no power, was the last primary', () => {
     const world = worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ['stopped', 'hung', 'off']);
     const target = { kind: 'node', node: 'node01' } as const;
     expect([
@@ -388,7 +388,7 @@ describe('the start of a member', () => {
     );
   });
 
-  it('warns that the member that stopped last may be the primary if roles are unknown, and is left out of the fix', () => {
+  it('of a stopped group that reports no roles warns that the node that stopped last may be the primary, and is left out of the fix', () => {
     const world = worldAfter('noRoles', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED);
     expect(planOnDb(world, 'node01').hazards).toEqual([
       expect.stringContaining('(a guess: node03, which stopped last)'),

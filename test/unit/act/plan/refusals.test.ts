@@ -39,7 +39,7 @@ it('refuses to restart cloud-init, but not to stop it', () => {
   expect(planOn(cluster, 'stop').refusals).toEqual([]);
 });
 
-it('refuses a verb for the wrong kind of target', () => {
+it('refuses a bring-up of a single service, and a kill of a whole node', () => {
   expect(planOn(smallCluster(), 'bring-up').refusals).toEqual(
     refusalsContaining('bring-up works on a whole node'),
   );

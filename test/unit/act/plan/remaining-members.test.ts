@@ -48,7 +48,7 @@ it.each([
   ['same check', true, 'node03 may not vote while unhealthy'],
   ['other check', false, undefined],
 ])(
-  'a bad status makes a vote uncertain only if it comes from the role check (%s)',
+  'the plan of a restart doubts the vote of a peer that reports "stopped" only if the same check also reports its role (%s)',
   (_, isSameCheck, uncertainty) => {
     const status = { name: 'state', role: 'status', equals: 'running' };
     const role = { name: 'role', role: 'raft' };

@@ -86,7 +86,7 @@ describe('a unit that is not watched', () => {
     ['restart', 'Wants', settingsOf('a.target', {}, INACTIVE), true],
     ['reload', 'PropagatesReloadTo', settingsOf('a.service'), false],
   ])(
-    'makes a %s that reaches it through %s a risk, unless it is a socket, a target, or a start that leaves nothing active (case %#)',
+    'makes a %s risky if %s propagates the action to it, unless it is a socket, a target, or does not stay active when started (case %#)',
     (verb, setting, other, isSafe) => {
       const plan = planWithRelatedUnit(verb, setting, other);
       expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
@@ -108,7 +108,7 @@ describe('a unit that is not watched', () => {
     });
   });
 
-  it('may be started by the boot target', () => {
+  it('is safe to start, without a typed name, if a bring-up of its node starts it through multi-user.target', () => {
     const settings = [
       settingsOf('multi-user.target', { Wants: ['a.service'] }),
       settingsOf('a.service', {}, INACTIVE),
@@ -130,7 +130,7 @@ describe('a unit that is not watched', () => {
 });
 
 describe('the restart of a watched service', () => {
-  it('is refused if its only peer enters maintenance after a confirmation that accepted an unrelated hazard', () => {
+  it('is refused with "no other instance" if its only peer enters maintenance after the confirmation, even if another hazard was accepted', () => {
     const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
     const confirmed = planOn(smallCluster({ settings }), 'restart');
     const current = planOn(smallCluster({ settings, observations: [maintenanceOf('node02')] }), 'restart');
@@ -248,7 +248,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
   });
 
-  it('continues while that member is still faulty if the next step is safe without it', () => {
+  it('of a stateless service continues with a healthy instance although the restarted one still fails, because a third is healthy', () => {
     const cluster = clusterWithMembers('stateless', 'healthy, failing, healthy');
     expect(unrepairedObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
   });
@@ -268,7 +268,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(steps.map(({ plan }) => plan.target.node)).toEqual(['node03', 'node02', 'node01']);
   });
 
-  it('counts a vote that an earlier step restores', () => {
+  it('needs no typed name if one of three voters has failed, because restarting that voter first restores the spare vote', () => {
     const { steps, confirmationText } = planRollingRestart(
       clusterWithMembers('quorum', 'healthy, healthy, failed'),
       3,
@@ -281,7 +281,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     ['failing, stopped, isolated', 'app'],
     ['healthy, stopped, stopped', undefined],
   ])(
-    'requires a typed name only if it would break a quorum that it has just restored: [%s]',
+    'of three voters [%s] requires a typed name only if its first steps restore the lost quorum and a later step breaks it again',
     (state, typedName) => {
       expect(planRollingRestart(clusterWithMembers('quorum', state), 3).confirmationText).toBe(typedName);
     },
