@@ -163,10 +163,10 @@ const withUndo = (cause: Finding, cluster: Cluster, steps: readonly Proposal[]):
     cause.isRestartSeries
   )
     return steps;
-  const isVague = first.lastResort || first.isVague || detectorOf(cause).suggestsUndo;
-  const remedy = isVague
-    ? undoRemedy(cause, cluster)
-    : cause.reason?.kind === 'unusable' && undoOf(cause, cluster);
+  const lacksSureRepair = first.lastResort || first.isVague || detectorOf(cause).suggestsUndo;
+  // For a unit file that systemd cannot load, a known change is undone, but a mere difference between nodes is not.
+  const isUnitFileUnusable = cause.reason?.kind === 'unusable';
+  const remedy = lacksSureRepair ? undoRemedy(cause, cluster) : isUnitFileUnusable && undoOf(cause, cluster);
   if (!remedy) return steps;
   const step = manualStep(cause, cluster, `${remedy.message}: ${instancesText(instances)}`, instances);
   const why = remedy.command ?? step.why;
@@ -215,7 +215,7 @@ const withHeadlineFirst = (cluster: Cluster, steps: readonly NextStep[]): readon
   return isAboutRequests ? [...new Set([first, ...steps])] : steps;
 };
 
-/** `off` means that ssh is not configured for the node. */
+/** `off` means that ssh is not configured for the node. The failure `no-systemd` is repaired by a bring-up. */
 type SshObstacle = 'off' | SshFailure;
 
 /** Why no action can run on a node; undefined if it can, or while its connection is being made. */
@@ -424,6 +424,16 @@ const orderWithGuard = (
   return orderWithGuard(cluster, revised, guard);
 };
 
+/** The steps that the cause's detector proposes, after its advice and the reversal of a recent change. */
+const stepsOfCause = (cause: Finding, causes: readonly Finding[], cluster: Cluster): readonly Proposal[] => {
+  const detector = detectorOf(cause);
+  const steps = withAdvice(cause, cluster, detector.steps?.(cause, cluster) ?? []);
+  const suspectsNetwork = suspectsOf(cause, causes).some((suspect) => detectorOf(suspect).isNetworkFault);
+  if (!suspectsNetwork) return withUndo(cause, cluster, steps);
+  // A restart does not fix the network, and may cost a vote.
+  return detector.isGroupFault ? [] : steps.filter(({ lastResort }) => !lastResort);
+};
+
 /**
  * The steps that would repair the present causes, in the order in which they help most. Empty if there are no causes,
  * or none that can be repaired. Pure: nothing is run. The screen uses `plannedSteps`, which passes the guard.
@@ -431,25 +441,23 @@ const orderWithGuard = (
 export const nextSteps = (cluster: Cluster, guard?: Guard): readonly NextStep[] => {
   const causes = cluster.causes.filter(({ inMaintenance }) => !inMaintenance);
   if (causes.length === 0 && cluster.causes.length > 0) return [];
-  const detectorSteps = causes.flatMap((cause) => {
-    const detector = detectorOf(cause);
-    const steps = withAdvice(cause, cluster, detector.steps?.(cause, cluster) ?? []);
-    const suspectsNetwork = suspectsOf(cause, causes).some((suspect) => detectorOf(suspect).isNetworkFault);
-    if (!suspectsNetwork) return withUndo(cause, cluster, steps);
-    // A restart does not fix the network, and may cost a vote.
-    return detector.isGroupFault ? [] : steps.filter(({ lastResort }) => !lastResort);
-  });
+  // 1. Collect the steps of each cause, and then the starts of the units that these steps leave down.
+  const detectorSteps = causes.flatMap((cause) => stepsOfCause(cause, causes, cluster));
   const reruns = detectorSteps.filter(({ action }) => action?.verb === 'rerun');
   const causesWithUnitsDown = causes.filter((cause) => detectorOf(cause).hasUnitsDown);
   const starts = cluster.inventory.nodes.flatMap((node) => {
     const concernsNode = ({ nodes }: Pick<Finding, 'nodes'>): boolean => nodes.includes(node.name);
     return startStepsOn(cluster, node, causesWithUnitsDown.filter(concernsNode), reruns.filter(concernsNode));
   });
+  // 2. Replace the steps for which a cluster manager or a bootstrap procedure is responsible.
   const proposals = withBootstraps(
     cluster,
     deferToClusterManagers(cluster, [...detectorSteps, ...allQuorumWaitSteps(cluster), ...starts]),
   );
   if (proposals.length === 0) return [];
-  const ordered = orderWithGuard(cluster, withSshFirst(cluster, withWaitSteps(cluster, proposals)), guard);
+  // 3. Wait where that is likely to be enough, and repair ssh where an action needs it.
+  const feasible = withSshFirst(cluster, withWaitSteps(cluster, proposals));
+  // 4. Order the steps.
+  const ordered = orderWithGuard(cluster, feasible, guard);
   return withHeadlineFirst(cluster, withLogFirst(cluster, ordered));
 };

@@ -17,10 +17,22 @@ import { forUsers } from './impact/user-impact.ts';
 
 const priorityIndex = (priority: Priority): number => PRIORITIES.indexOf(priority);
 
-/** Whether another finding makes the better headline, because it names what is behind this symptom. */
+/** The priorities up to this index are those of faults. */
+const LAST_FAULT_INDEX = priorityIndex('minor');
+
+/** Parts of a sort key, in which smaller numbers come first. */
+const firstIf = (condition: boolean): number => -Number(condition);
+const lastIf = (condition: boolean): number => Number(condition);
+
+/**
+ * Whether another finding makes the better headline, because it names what is behind this symptom.
+ * - `no-contact` (no node answers, or users' requests fail) yields to any fault or suspect.
+ * - `service-down` yields only to a measured wait or limit, or to an internal fault of another service.
+ */
 const yieldsToCause = ({ priority, role, services, causedBy, suspects }: Finding): boolean => {
-  const faults = causedBy.filter((cause) => !detectorOf(cause).onlyQuotesLog);
   if (role !== 'symptom') return false;
+  // A quoted log line says less than the symptom does.
+  const faults = causedBy.filter((cause) => !detectorOf(cause).onlyQuotesLog);
   if (priority === 'no-contact') return faults.length > 0 || suspects !== undefined;
   const isInsideOtherService = (cause: Finding): boolean =>
     cause.reason?.kind === 'internal-fault' && !cause.services.some((name) => services.includes(name));
@@ -37,8 +49,7 @@ const effectivePriority = (finding: Finding): number => {
 };
 
 /** True if the finding is about a fault, and not about a start, missing data or a warning. */
-export const isFault = (finding: Finding): boolean =>
-  priorityIndex(finding.priority) <= priorityIndex('minor');
+export const isFault = (finding: Finding): boolean => priorityIndex(finding.priority) <= LAST_FAULT_INDEX;
 
 /** True if only oneshot jobs and units of the operating system have failed, and no service is affected. */
 export const isPeripheral = (causes: readonly Finding[], topology: Topology): boolean =>
@@ -98,28 +109,29 @@ const costOf = (
 /** The numbers by which a finding is sorted; smaller comes first. */
 const sortKey = (
   finding: Finding,
-  urgentIds: ReadonlySet<FindingId>,
+  headlineCauseIds: ReadonlySet<FindingId>,
   cluster: ClusterHealth,
 ): readonly number[] => {
   const { topology } = cluster;
   const priority = effectivePriority(finding);
-  if (priority > priorityIndex('minor')) return [priority, priorityIndex(finding.priority)];
+  if (priority > LAST_FAULT_INDEX) return [priority, priorityIndex(finding.priority)];
   const causes = causesOf(finding);
   // If the topology lists no capabilities, users are assumed to depend most on its highest level.
   const levels = causes.map(({ services: [name = ''] }) => serviceByName(topology, name)?.level ?? 0);
   const isBetweenEpisodes = causes.some((cause) => detectorOf(cause).isBetweenEpisodes);
   const areOnlyTimerJobs = causes.length > 0 && causes.every((cause) => isIsolatedTimerJob(cause, cluster));
-  const isUrgent = causes.some((cause) => urgentIds.has(cause.id) || detectorOf(cause).delaysCallers);
+  const isUrgent = causes.some((cause) => headlineCauseIds.has(cause.id) || detectorOf(cause).delaysCallers);
   const indexInTopology = topology.services.findIndex(({ name }) => name === finding.services[0]);
   return [
     // Every fault comes before the other findings, whose keys begin with their priority.
     0,
-    Number(isBetweenEpisodes),
-    Number(isPeripheral(causes, topology)),
-    Number(areOnlyTimerJobs),
-    // A fault that hides all others comes first, and then one that may lose data for good.
+    lastIf(isBetweenEpisodes),
+    lastIf(isPeripheral(causes, topology)),
+    lastIf(areOnlyTimerJobs),
+    // The priorities before `quorum-lost` outweigh any cost: their faults hide all others, or may lose data for good.
+    // All later priorities tie here, and decide only after the cost.
     Math.min(priority, priorityIndex('quorum-lost')),
-    -Number(isUrgent),
+    firstIf(isUrgent),
     ...costOf(causes, cluster).map((count) => -count),
     priority,
     topology.capabilities.length > 0 ? 0 : -Math.max(0, ...levels),
@@ -148,12 +160,12 @@ const withLostNodeFirst = (ranked: readonly Finding[]): readonly Finding[] => {
 /** The findings, the most important first. Equal ones keep their order. */
 export const rank = (findings: readonly Finding[], cluster: ClusterHealth): readonly Finding[] => {
   // A cause that takes the headline from its symptom must not lose it to an unrelated fault.
-  const urgentIds = new Set(
+  const headlineCauseIds = new Set(
     findings
       .filter(yieldsToCause)
       .flatMap(({ causedBy, suspects = [] }) => [...causedBy.map(({ id }) => id), ...suspects]),
   );
   return withLostNodeFirst(
-    sortByScores(findings, (finding) => sortKey(finding, urgentIds, cluster).map((part) => -part)),
+    sortByScores(findings, (finding) => sortKey(finding, headlineCauseIds, cluster).map((part) => -part)),
   );
 };

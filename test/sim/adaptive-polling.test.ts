@@ -48,7 +48,7 @@ it('polls the other nodes at the full rate while a unit is stopped, and slows do
   expect((await countProcessQueries(simulation, TWO_SLOW_INTERVALS_MS)).node01).toBe(2);
 });
 
-it('polls only the node whose detail page is open at the full rate', async () => {
+it('polls the processes of a node at the fast rate while its detail page is open, and keeps other nodes at the slow rate', async () => {
   const simulation = await openStableCluster();
   await simulation.screen.press('2', 'g', 'enter');
   const { node01, node02 } = await countProcessQueries(simulation, TWO_SLOW_INTERVALS_MS);
@@ -83,7 +83,7 @@ it('resumes fast polling of a node when an unwatched unit fails on it', async ()
   expect((await countProcessQueries(simulation, 8000)).node02).toBeGreaterThan(1);
 });
 
-it('resumes fast polling only for the node whose check was slow once', async () => {
+it('one slow health check returns its node to the fast polling rate, while other nodes stay at the slow rate', async () => {
   const simulation = await openStableCluster();
   simulation.world.inject({ kind: 'slow', node: 'node02', service: 'iam', delayMs: 1200 });
   await simulation.clock.advance(2000);

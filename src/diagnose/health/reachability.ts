@@ -27,10 +27,10 @@ export const isSshSilent = (connection: SshState | undefined): boolean => {
 };
 
 /** True if the check's last `fall` polls all failed with a kind for which `counts` is true. */
-const isUnreachableFor = (
+const hasFailedInRow = (
   facts: CheckFacts,
   fall: number,
-  counts: (kind: ProbeFailureKind) => boolean = isUnreachable,
+  counts: (kind: ProbeFailureKind) => boolean,
 ): boolean => {
   if (facts.last === undefined || facts.last.ok || facts.failuresInRow < fall) return false;
   return facts.history
@@ -71,13 +71,13 @@ export const responsivenessOf = (checks: Iterable<CheckFacts>, defaults: CheckSc
   let wasSent = false;
   for (const facts of checks) {
     const { fall, intervalMs } = scheduleOf(facts.target.spec, defaults);
-    if (!isUnreachableFor(facts, fall)) {
+    if (!hasFailedInRow(facts, fall, isUnreachable)) {
       if (facts.last === undefined || intervalMs <= defaults.intervalMs) return { responds: true };
       respondedMs = Math.max(respondedMs, respondedAtMs(facts));
       continue;
     }
-    wasSent ||= !isUnreachableFor(facts, fall, isUnsent);
-    allTimedOut &&= isUnreachableFor(facts, fall, (kind) => kind === 'timeout');
+    wasSent ||= !hasFailedInRow(facts, fall, isUnsent);
+    allTimedOut &&= hasFailedInRow(facts, fall, (kind) => kind === 'timeout');
     unreachableSinceMs = Math.max(unreachableSinceMs ?? 0, silentSinceMs(facts));
   }
   return unreachableSinceMs === undefined || !wasSent || respondedMs > unreachableSinceMs
@@ -106,17 +106,17 @@ export type Responses = {
   /** Each check got no response `fall` times in a row. Checks with a longer than usual interval are ignored. */
   readonly isSilent: boolean;
   /** When the last of the silent checks went silent; absent when none is silent. */
-  readonly unreachableMs?: number;
+  readonly wentSilentMs?: number;
   /** When the newest response came, even if it was a refusal. */
   readonly respondedMs: number;
-  /** When responses returned after a silence. */
-  readonly returnedMs: number;
-  /** Of the latest polls of all silent checks, the time of the earliest. */
-  readonly polledMs: number;
+  /** When the first check got responses again after a silence. -Infinity while the node is silent. */
+  readonly resumedMs: number;
+  /** Every silent check was polled at or after this time, and was still silent. Infinity if none is silent. */
+  readonly silenceConfirmedMs: number;
 };
 
 /** When the run of responses began that ends at `lastResponseIndex`; -Infinity: there was no silence before it. */
-const returnedAtMs = (history: CheckFacts['history'], lastResponseIndex: number): number => {
+const resumedAtMs = (history: CheckFacts['history'], lastResponseIndex: number): number => {
   const lastSilenceIndex = history.findLastIndex(
     (sample, index) => index <= lastResponseIndex && !isResponse(sample),
   );
@@ -138,30 +138,30 @@ export const responsesOf = (
   defaults: CheckSchedule,
 ): Responses => {
   let isSilent = true;
-  let unreachableMs = Number.NEGATIVE_INFINITY;
+  let wentSilentMs = Number.NEGATIVE_INFINITY;
   let respondedMs = snapshot?.atMs ?? Number.NEGATIVE_INFINITY;
-  let polledMs = Number.POSITIVE_INFINITY;
-  let returnedMs = Number.POSITIVE_INFINITY;
+  let silenceConfirmedMs = Number.POSITIVE_INFINITY;
+  let resumedMs = Number.POSITIVE_INFINITY;
   for (const { history, target } of checks) {
     const { fall, intervalMs } = scheduleOf(target.spec, defaults);
     const lastResponseIndex = history.findLastIndex(isResponse);
     const silentPolls = history.length - 1 - lastResponseIndex;
     respondedMs = Math.max(respondedMs, history[lastResponseIndex]?.atMs ?? respondedMs);
     if (silentPolls >= fall) {
-      unreachableMs = Math.max(unreachableMs, history[lastResponseIndex + 1]?.atMs ?? unreachableMs);
-      polledMs = Math.min(polledMs, history.at(-1)?.atMs ?? polledMs);
+      wentSilentMs = Math.max(wentSilentMs, history[lastResponseIndex + 1]?.atMs ?? wentSilentMs);
+      silenceConfirmedMs = Math.min(silenceConfirmedMs, history.at(-1)?.atMs ?? silenceConfirmedMs);
     } else if (intervalMs <= defaults.intervalMs) isSilent = false;
     if (silentPolls < fall && lastResponseIndex >= 0)
-      returnedMs = Math.min(returnedMs, returnedAtMs(history, lastResponseIndex));
+      resumedMs = Math.min(resumedMs, resumedAtMs(history, lastResponseIndex));
   }
   // A node that is silent now still proves that the network worked until its last response.
   const responses = {
     isSilent,
     respondedMs,
-    returnedMs: isSilent ? Number.NEGATIVE_INFINITY : returnedMs,
-    polledMs,
+    resumedMs: isSilent ? Number.NEGATIVE_INFINITY : resumedMs,
+    silenceConfirmedMs,
   };
-  return unreachableMs === Number.NEGATIVE_INFINITY ? responses : { ...responses, unreachableMs };
+  return wentSilentMs === Number.NEGATIVE_INFINITY ? responses : { ...responses, wentSilentMs };
 };
 
 /**
@@ -170,15 +170,18 @@ export const responsesOf = (
  * after a silence, the checks that were silent at the same time must be polled again first.
  */
 export const isUndecided = (
-  { isSilent, unreachableMs, respondedMs, returnedMs, polledMs }: Responses,
+  { isSilent, wentSilentMs, respondedMs, resumedMs, silenceConfirmedMs }: Responses,
   otherNodes: () => Iterable<Responses>,
 ): boolean => {
-  if (unreachableMs === undefined) return false;
-  if (!isSilent) return respondedMs <= unreachableMs || polledMs <= returnedMs;
+  if (wentSilentMs === undefined) return false;
+  // Only some checks are silent, so the node's other responses can prove that the network works.
+  if (!isSilent) return respondedMs <= wentSilentMs || silenceConfirmedMs <= resumedMs;
   let areAllSilent = true;
   for (const other of otherNodes()) {
-    if (other.respondedMs > unreachableMs && polledMs > other.returnedMs) return false;
+    const provesNetworkWorks = other.respondedMs > wentSilentMs && silenceConfirmedMs > other.resumedMs;
+    if (provesNetworkWorks) return false;
     areAllSilent &&= other.isSilent;
   }
+  // Once every node is silent, there is no response left to wait for.
   return !areAllSilent;
 };

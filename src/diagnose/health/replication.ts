@@ -2,6 +2,12 @@
  * Decides whether the replicas of a database keep up with their leader. Each member's health check reports a position
  * in the replication log. The members are polled at different moments, so a replica is compared with a position that
  * the leader reported earlier, and its lag is the time that it takes to get there. Pure.
+ *
+ * The status of a replica is one of:
+ * - `new`: never seen to keep up.
+ * - `current`: keeps up, and the leader lacks no replica's connection.
+ * - `unproved`: no longer new, but nothing shows whether it keeps up. The leader has this status, too.
+ * - `behind`: lags by `BEHIND_MS`, or is new and seems to receive nothing.
  */
 
 import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
@@ -44,42 +50,58 @@ export const isLagUndecided = (replica: ReplicaState | undefined): boolean =>
 const statusWithoutEvidence = (previousState: ReplicaState | undefined): ReplicaState['status'] =>
   previousState === undefined || previousState.status === 'new' ? 'new' : 'unproved';
 
+/** A position that the leader had at `atMs`, and that the replica, then at `from`, must reach. Stored as `owes`. */
+type Goal = NonNullable<ReplicaState['owes']>;
+
+/** `isRepeated`: the previous evaluation saw the same answer. */
+type ReplicaProgress = Progress & { readonly isRepeated: boolean };
+
+/** A replica with a constant lag reaches every goal eventually. Only a goal reached in time changes its status. */
+const isGoalReachedLate = (previousStatus: ReplicaState['status'], lagMs: number): boolean =>
+  previousStatus !== 'current' && lagMs >= (previousStatus === 'behind' ? BEHIND_MS : 2 * CURRENT_MS);
+
+/** Whether this replica seems to be the one whose connection the leader lacks, because its position stands still. */
+const seemsDisconnected = (replica: ReplicaProgress, leader: Progress, goal: Goal): boolean => {
+  // A replica with all data may have connected just after the leader's poll, so the leader must be polled again.
+  const mayHaveJustConnected = replica.position >= goal.position && leader.atMs <= goal.atMs;
+  const hasNewAnswer = !replica.isRepeated && replica.atMs > goal.atMs;
+  return !mayHaveJustConnected && hasNewAnswer && replica.position === goal.from;
+};
+
 /**
- * Evaluates one replica. `owes` is the leader's position that the replica had yet to reach at the previous
- * evaluation, with the replica's own position at that time in `from`. `areAllConnected` is false if the leader reports
- * fewer connected replicas than there are followers. `isRepeated`: the previous evaluation saw the same answer.
+ * Evaluates one replica. The cases are, in this order: it has the leader's position, it has no goal yet, it has reached
+ * its goal, or it is still short of that goal.
  */
 const evaluateReplica = (
-  replica: Progress & { readonly isRepeated: boolean },
+  replica: ReplicaProgress,
   leader: Progress,
   areAllConnected: boolean,
   previousState: ReplicaState | undefined,
 ): ReplicaState => {
   const statusIfOnTime = areAllConnected ? 'current' : statusWithoutEvidence(previousState);
-  // While nothing is written, a disconnected replica has the leader's position, too.
+  // While nothing is written, a disconnected replica has the leader's position, too. A position therefore proves
+  // nothing if the leader has no replica connected.
   const hasReached = ({ position }: Pick<Progress, 'position'>): boolean =>
     leader.replicas !== 0 && replica.position >= position;
   if (hasReached(leader)) return { status: statusIfOnTime };
-  const { status = 'new', owes } = previousState ?? {};
+
+  const { status: previousStatus = 'new', owes: goal } = previousState ?? {};
   const nextGoal = { position: leader.position, atMs: leader.atMs, from: replica.position };
-  if (owes === undefined) return { status: status === 'current' ? statusIfOnTime : status, owes: nextGoal };
-  const lagMs = replica.atMs - owes.atMs;
-  if (hasReached(owes)) {
-    // A replica with a constant lag reaches every position eventually, which must not make it current.
-    const isLate = status === 'behind' ? lagMs >= BEHIND_MS : status !== 'current' && lagMs >= 2 * CURRENT_MS;
-    return { status: isLate ? status : statusIfOnTime, owes: nextGoal };
-  }
-  // A command that polls briefly cannot wait for BEHIND_MS. It relies on two signs instead: the replica's position does
-  // not move, and the leader lacks a connection. A replica with all data may have connected since the leader's poll.
-  const seemsDisconnected = !areAllConnected && (replica.position < owes.position || leader.atMs > owes.atMs);
-  const hasNotMoved = !replica.isRepeated && lagMs > 0 && replica.position === owes.from;
-  const isStalled = status === 'new' && seemsDisconnected && hasNotMoved;
-  if (status === 'behind' || lagMs >= BEHIND_MS || isStalled) return { status: 'behind', owes };
-  return {
-    status:
-      status === 'current' && lagMs < CURRENT_MS ? statusIfOnTime : statusWithoutEvidence(previousState),
-    owes,
-  };
+  if (goal === undefined)
+    return { status: previousStatus === 'current' ? statusIfOnTime : previousStatus, owes: nextGoal };
+
+  const lagMs = replica.atMs - goal.atMs;
+  if (hasReached(goal))
+    return {
+      status: isGoalReachedLate(previousStatus, lagMs) ? previousStatus : statusIfOnTime,
+      owes: nextGoal,
+    };
+
+  // A command that polls briefly cannot wait for BEHIND_MS, so a new replica that seems disconnected is behind at once.
+  const isStalled = previousStatus === 'new' && !areAllConnected && seemsDisconnected(replica, leader, goal);
+  if (previousStatus === 'behind' || lagMs >= BEHIND_MS || isStalled) return { status: 'behind', owes: goal };
+  const isStillOnTime = previousStatus === 'current' && lagMs < CURRENT_MS;
+  return { status: isStillOnTime ? statusIfOnTime : statusWithoutEvidence(previousState), owes: goal };
 };
 
 /** What each replica of a service is compared with. */
@@ -87,6 +109,7 @@ type ReplicationGroup = {
   readonly leader: EvaluatedInstance | undefined;
   /** Undefined unless exactly one member leads, and reports its position. */
   readonly leaderProgress: Progress | undefined;
+  /** False if the leader reports fewer connected replicas than there are followers. */
   readonly areAllConnected: boolean;
   /** The former leader, if the present one lacked some of its writes. */
   readonly divergedNode: NodeName | undefined;

@@ -6,7 +6,7 @@
 
 import { isNoResponse, isWrongResponse } from '../../facts/health-response.ts';
 import { nodeTimeAt } from '../../facts/node-clock.ts';
-import type { ProbeResult, UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, ProbeResult, UnitFacts } from '../../model/observation.ts';
 import { note } from '../../model/reason.ts';
 import { isActiveAtOnce } from '../../model/topology.ts';
 import { elapsedOnNode, isInRestartLoop, isSystemBooting, isUp } from '../../model/unit-state.ts';
@@ -16,6 +16,10 @@ import { evaluateUnit, isLateStart, startingReason } from './unit-verdict.ts';
 
 type FailingCheck = EvaluatedCheck & { readonly last: ProbeResult };
 
+/**
+ * The checks with a wrong or slow answer (`degraded`), with none (`silent`), or with too few failures to decide
+ * (`pending`).
+ */
 const failingChecks = (input: InstanceInput, results: readonly EvaluatedCheck[]): readonly FailingCheck[] =>
   results.flatMap((check) => {
     const { status } = check;
@@ -34,14 +38,14 @@ const mayEndWithStart = ({ last }: FailingCheck): boolean =>
   isNoResponse(last.failure.kind) ||
   last.failure.kind === 'protocol';
 
-const respondingChecks = (failing: readonly FailingCheck[]): readonly EvaluatedCheck[] =>
+const checksWithBadResponse = (failing: readonly FailingCheck[]): readonly EvaluatedCheck[] =>
   failing.filter((check) => check.status === 'degraded');
 
 /** The verdict for an instance whose own answer says why it is not ready yet. */
-const startingWithResponse = (responding: readonly EvaluatedCheck[], total: number): InstanceVerdict => ({
-  reason: joinChecks(responding, total),
+const startingWithResponse = (badResponses: readonly EvaluatedCheck[], total: number): InstanceVerdict => ({
+  reason: joinChecks(badResponses, total),
   verdict: 'starting',
-  mayBeSymptom: responding.every((check) => check.mayBeSymptom),
+  mayBeSymptom: badResponses.every((check) => check.mayBeSymptom),
   hasTimeToStart: true,
 });
 
@@ -68,6 +72,37 @@ const wasHealthyInThisRun = ({ previous }: InstanceInput, unit: UnitFacts): bool
 /** A start counts as `late` instead of `down` for at most this many ms, the default of `TimeoutStartSec=`. */
 const LATE_MAX_MS = 90_000;
 
+/** Whether the boot explains silence beyond the grace. All units start at once then, so a port may open late. */
+const isDelayedByBoot = (
+  { previous }: InstanceInput,
+  snapshot: NodeUnits,
+  unit: UnitFacts,
+  failing: readonly FailingCheck[],
+  elapsedMs: number,
+): boolean => {
+  // A start that is already late stays so when the boot ends.
+  const isBootingOrLate = isSystemBooting(snapshot) || previous?.verdict === 'late';
+  const isFirstRunSinceBoot = !unit.inactiveEnterMs;
+  return (
+    isBootingOrLate &&
+    isFirstRunSinceBoot &&
+    elapsedMs <= LATE_MAX_MS &&
+    checksWithBadResponse(failing).length === 0
+  );
+};
+
+const delayedStartVerdict = (
+  { service }: InstanceInput,
+  unit: UnitFacts,
+  elapsedMs: number,
+): InstanceVerdict => ({
+  // Before the node's clock is known, every poll counts as `after`, although the start may still be on time.
+  verdict: isLateStart(service, unit, elapsedMs) ? 'late' : 'starting',
+  reason: startingReason(service, elapsedMs),
+  mayBeSymptom: true,
+  hasTimeToStart: false,
+});
+
 /** Evaluates an active unit whose failed polls date from before it became active, or from its first moments. */
 const evaluateJustActivated = (
   input: InstanceInput,
@@ -80,25 +115,15 @@ const evaluateJustActivated = (
   const phases = failing.map(({ last }) => phaseAtPoll(input, unit, last.atMs));
   const { service, snapshot, nowMs } = input;
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs ?? unit.activeEnterMs, nowMs) ?? 0;
-  if (phases.includes('after')) {
-    // During a boot all units start at once, so a port that is still closed means `late` and not `down`.
-    const isDuringBoot = isSystemBooting(snapshot) || input.previous?.verdict === 'late';
-    if (
-      !isDuringBoot ||
-      unit.inactiveEnterMs ||
-      elapsedMs > LATE_MAX_MS ||
-      respondingChecks(failing).length > 0
-    )
-      return undefined;
-    // Before the node's clock is known, every poll counts as `after`.
-    const verdict = isLateStart(service, unit, elapsedMs) ? 'late' : 'starting';
-    return { verdict, reason: startingReason(service, elapsedMs), mayBeSymptom: true, hasTimeToStart: false };
-  }
+  if (phases.includes('after'))
+    return isDelayedByBoot(input, snapshot, unit, failing, elapsedMs)
+      ? delayedStartVerdict(input, unit, elapsedMs)
+      : undefined;
   const duringGrace = failing.filter((_, index) => phases[index] === 'grace');
   if (duringGrace.length === 0) return plainVerdict('starting', note('just came up', { label: 'starting' }));
-  const responding = respondingChecks(duringGrace);
-  if (responding.length > 0) return startingWithResponse(responding, total);
-  // Until its port opens, failing checks are normal.
+  const badResponses = checksWithBadResponse(duringGrace);
+  if (badResponses.length > 0) return startingWithResponse(badResponses, total);
+  // A unit of a type such as `simple` is active before its port opens, so its silence is not worth reporting.
   const isExpected = isActiveAtOnce(unit.type ?? service.type);
   const because = isExpected ? undefined : joinChecks(duringGrace, total);
   const reason = { ...startingReason(service, elapsedMs), ...(because && { because }) };
@@ -121,9 +146,9 @@ export const evaluateIfStarting = (
 
   const unitVerdict = evaluateUnit(input.service, unit, input.snapshot, input.nowMs);
   if (unitVerdict === undefined || unitVerdict.verdict === 'down') return undefined;
-  const responding = respondingChecks(failing);
-  return unitVerdict.verdict === 'starting' && responding.length > 0
-    ? startingWithResponse(responding, results.length)
+  const badResponses = checksWithBadResponse(failing);
+  return unitVerdict.verdict === 'starting' && badResponses.length > 0
+    ? startingWithResponse(badResponses, results.length)
     : unitVerdict;
 };
 
@@ -153,7 +178,7 @@ export const verdictBeforeFirstSnapshot = (
   const failing = failingChecks(input, results).filter((check) => check.status !== 'pending');
   if (!input.nodeContext.awaitsFirstPoll || failing.length === 0 || !failing.every(mayEndWithStart))
     return undefined;
-  if (respondingChecks(failing).length > 0) return undefined;
+  if (checksWithBadResponse(failing).length > 0) return undefined;
   const because = joinChecks(failing, results.length);
   return plainVerdict('unknown', { kind: 'systemd-not-asked', because });
 };

@@ -1,6 +1,9 @@
 /**
  * Explains a failing instance (one service on one node) by a first-boot step: the one-shot unit that must run before
  * the service starts, or that joins the running service to its group. Pure.
+ *
+ * A step with a problem is `failed`, `late` (it still runs, and may hang), `not-started`, or `held`: the unit `by`,
+ * which it requires, is down. Only a failure that may have an outside cause (`mayBeSymptom`) is blamed on a step.
  */
 
 import { nodeTimeAt } from '../../facts/node-clock.ts';
@@ -60,13 +63,15 @@ const withUnfinishedStep = (
   baseVerdict: InstanceVerdict,
   unit: UnitFacts,
 ): InstanceVerdict => {
-  const { steps, joining } = input.nodeContext;
+  const { steps, joining: servicesBeingSetUp } = input.nodeContext;
   const { name } = input.service;
   const step = faultyStep(steps, name) ?? heldStep(steps, name);
-  const mayExplain =
-    baseVerdict.verdict === 'degraded' || (step !== undefined && mayHaveClosedPorts(input, step, unit));
-  if (step !== undefined) return mayExplain ? withUnmetStep(input, baseVerdict, step) : baseVerdict;
-  if (!joining.includes(name) || isInRestartLoop(unit)) return baseVerdict;
+  if (step !== undefined) {
+    // A service that is not set up still answers, though wrongly. Silence needs more evidence against the step.
+    const mayExplain = baseVerdict.verdict === 'degraded' || mayHaveClosedPorts(input, step, unit);
+    return mayExplain ? withUnmetStep(input, baseVerdict, step) : baseVerdict;
+  }
+  if (!servicesBeingSetUp.includes(name) || isInRestartLoop(unit)) return baseVerdict;
   return {
     ...baseVerdict,
     verdict: 'starting',

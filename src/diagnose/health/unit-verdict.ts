@@ -2,6 +2,9 @@
  * Evaluates an instance (one service on one node) by the state of its systemd unit, for when its health checks get no
  * answer or it has none. The reason says whether the unit has failed, is restarting, starting or stopped, and why. A
  * snapshot is the state of a node's units at one poll. An idle unit is inactive and has no job. Pure.
+ *
+ * systemd's timestamps are those of the latest start (`inactiveExitMs` to `activeEnterMs`) and the latest stop
+ * (`activeExitMs` to `inactiveEnterMs`). They are missing or 0 if there was none in this boot.
  */
 
 import type { StoppedWithDependency } from '../../model/cluster.ts';
@@ -93,8 +96,8 @@ const waitingReason = (service: Service, snapshot: NodeUnits): WaitingReason => 
   return { kind: 'waiting', unit };
 };
 
-/** A `down` verdict that a failing dependency may explain. */
-const downVerdict = (reason: Reason): InstanceVerdict => ({
+/** A `down` verdict that a failing dependency may explain. No dependency explains a `plainVerdict`. */
+const downMaybeByDependency = (reason: Reason): InstanceVerdict => ({
   ...plainVerdict('down', reason),
   mayBeSymptom: true,
 });
@@ -180,14 +183,15 @@ const evaluateActivating = (
     // The job may hang, or may really need that long, so it is only degraded.
     if (isOverrun(unit, snapshot, nowMs)) return plainVerdict('degraded', { kind: 'overrun' });
     return (
-      unit.failedRun && downVerdict({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 })
+      unit.failedRun &&
+      downMaybeByDependency({ kind: 'failed', state: 'failed', end: unit.failedRun, restarts: 0 })
     );
   }
   const failure = failureOf(unit, snapshot, nowMs);
-  if (isInRestartDelay(unit)) return downVerdict(failure);
+  if (isInRestartDelay(unit)) return downMaybeByDependency(failure);
   const elapsedMs = elapsedOnNode(snapshot, unit.inactiveExitMs, nowMs);
   return isRetrying(unit)
-    ? downVerdict({ ...failure, ...startProgressOf(service, elapsedMs) })
+    ? downMaybeByDependency({ ...failure, ...startProgressOf(service, elapsedMs) })
     : evaluateStarting(service, unit, elapsedMs);
 };
 
@@ -201,27 +205,26 @@ export const stoppingReason = (unit: UnitFacts, snapshot: NodeUnits, nowMs: numb
 
 /** Explains a unit that is down without having failed. */
 const evaluateIdle = (service: Service, unit: UnitFacts, snapshot: NodeUnits): InstanceVerdict => {
+  // The caller has ruled out that the unit awaits activation, so its socket or timer does not work.
   const [trigger] = unit.triggers ?? [];
   if (trigger !== undefined)
     return plainVerdict('down', { kind: 'stopped', how: 'untriggered', by: trigger.unit });
   const skipCause = skippedBy(unit);
   if (skipCause !== undefined) return plainVerdict('down', { kind: 'skipped', by: skipCause });
   // A unit that is disabled at boot is not started by the boot target either.
-  if (isDisabled(unit)) return downVerdict({ kind: 'stopped', how: 'disabled' });
+  if (isDisabled(unit)) return downMaybeByDependency({ kind: 'stopped', how: 'disabled' });
   const hasBooted = isBootOver(snapshot);
   const inactiveReason = hasBooted ? inactiveReasonOf(unit, service.requires, snapshot) : undefined;
-  if (inactiveReason?.kind !== 'stopped-with-dependency') {
-    if (unit.inactiveEnterMs || isUnloaded(unit))
-      return downVerdict({ kind: 'stopped', how: 'stopped', end: unitEndOf(unit) });
-    return downVerdict({
-      kind: 'stopped',
-      how: hasBooted && wasStartJobDropped(unit) ? 'dropped' : 'not-since-boot',
-    });
+  if (inactiveReason?.kind === 'stopped-with-dependency') {
+    return {
+      ...plainVerdict('down', { kind: 'stopped-with-dependency', of: 'service' }),
+      stoppedWith: { after: inactiveReason.after },
+    };
   }
-  return {
-    ...plainVerdict('down', { kind: 'stopped-with-dependency', of: 'service' }),
-    stoppedWith: { after: inactiveReason.after },
-  };
+  if (unit.inactiveEnterMs || isUnloaded(unit))
+    return downMaybeByDependency({ kind: 'stopped', how: 'stopped', end: unitEndOf(unit) });
+  const how = hasBooted && wasStartJobDropped(unit) ? 'dropped' : 'not-since-boot';
+  return downMaybeByDependency({ kind: 'stopped', how });
 };
 
 /** Evaluates an instance by its unit. Returns undefined if systemd sees nothing wrong, so that the checks decide. */
@@ -236,7 +239,7 @@ export const evaluateUnit = (
   // A unit that runs does not need its file.
   const fault = isUp(unit) ? undefined : loadFault(unit);
   if (fault !== undefined) return plainVerdict('down', { kind: 'unusable', load: fault.kind });
-  if (isCrashing(unit)) return downVerdict(failureOf(unit, snapshot, nowMs));
+  if (isCrashing(unit)) return downMaybeByDependency(failureOf(unit, snapshot, nowMs));
   const timer = stalledTimer(unit)?.unit;
   if (timer) return plainVerdict('degraded', { kind: 'stalled', timer });
   switch (phaseOf(unit)) {
@@ -245,13 +248,16 @@ export const evaluateUnit = (
       return evaluateActivating(service, unit, snapshot, nowMs);
     case 'failed':
       if (exitedOnSignal('SIGTERM', unit)) return plainVerdict('down', { kind: 'stopped', how: 'stopped' });
-      return downVerdict(failureOf(unit, snapshot, nowMs));
+      return downMaybeByDependency(failureOf(unit, snapshot, nowMs));
     case 'stopping':
-      return downVerdict(stoppingReason(unit, snapshot, nowMs));
+      return downMaybeByDependency(stoppingReason(unit, snapshot, nowMs));
     case 'inactive':
       if (awaitsActivation(unit)) return undefined;
       if (isRetryWaitingForUnits(unit))
-        return downVerdict({ ...failureOf(unit, snapshot, nowMs), waits: waitingReason(service, snapshot) });
+        return downMaybeByDependency({
+          ...failureOf(unit, snapshot, nowMs),
+          waits: waitingReason(service, snapshot),
+        });
       if (isIdle(unit)) return evaluateIdle(service, unit, snapshot);
       return {
         verdict: 'starting',

@@ -2,6 +2,10 @@
  * Decides which capabilities of the cluster work now, and why the others do not. A capability is something that users
  * do, such as logging in. The topology file has an impact matrix: each row says how the loss of one service affects
  * some capabilities. A mitigation is a documented reason why a failure does less harm, such as a cache. Pure.
+ *
+ * A row's `severity` is the status of its capabilities once the service is lost; with `perNode`, once any instance is.
+ * A capability has the worst status among its rows. `topology.flow` is the path of a typical request, and the
+ * capability with `flow` stands for that request. `ServiceImpact` describes the states of a service.
  */
 import type { CapabilityCause, CapabilityState, CapabilityStatus } from '../../model/cluster.ts';
 import type { CapabilityId, ImpactRow, Mitigation, Service, Topology } from '../../model/topology.ts';
@@ -144,14 +148,17 @@ export const evaluateCapabilities = (state: ServiceVerdicts): readonly Capabilit
   const impacts = serviceImpactsOf(state);
   const hasNoData = [...impacts.values()].every((impact) => impact.kind === 'unseen');
   const rows = contributions(state.topology, impacts);
-  const unwatched = state.topology.flow.find(({ to }) => state.services.has(to) && !impacts.has(to))?.to;
+  const unwatchedOnPath = state.topology.flow.find(
+    ({ to }) => state.services.has(to) && !impacts.has(to),
+  )?.to;
   return state.topology.capabilities.flatMap(({ id, title, flow }): CapabilityState[] => {
     const rowsInvolved = rows.filter(({ row }) => row.capabilities.includes(id));
     if (rowsInvolved.length === 0) return [];
     const worstStatus = worstEffect(rowsInvolved);
-    if (flow && unwatched !== undefined && worstStatus === 'works') {
-      const cause = { service: unwatched, message: 'not watched' };
-      return [{ id, title, state: 'unknown', because: [unwatched], causes: [cause] }];
+    // A request is not known to succeed if a service on its path runs on no watched node.
+    if (flow && unwatchedOnPath !== undefined && worstStatus === 'works') {
+      const cause = { service: unwatchedOnPath, message: 'not watched' };
+      return [{ id, title, state: 'unknown', because: [unwatchedOnPath], causes: [cause] }];
     }
     // Without any data even the capabilities that no single failure affects may be down.
     const status = hasNoData ? 'unknown' : worstStatus;

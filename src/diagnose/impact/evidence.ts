@@ -19,6 +19,18 @@ const isHealthy = (instance: InstanceState): boolean => verdictIgnoringSplit(ins
 const hasNodeLevelFault = ({ reason, hostFaults, failedUnits = [] }: NodeState): boolean =>
   reason?.kind === 'node-unread' || failedUnits.length > 0 || hostFaults.some(takesNoWrites);
 
+/** Whether a node has a fault of its own, or an instance that seems healthy logs new errors. */
+const hasFaultOutsideVerdicts = ({ topology, facts, nodes, instances }: ClusterHealth): boolean => {
+  const logsNewErrors = ({ service, node }: InstanceState) =>
+    facts.logErrors
+      .get(node)
+      ?.errors.some(({ unit, isNew }) => isNew && serviceByUnit(topology, unit)?.name === service);
+  return (
+    [...nodes.values()].some(hasNodeLevelFault) ||
+    [...instances.values()].filter(isHealthy).some(logsNewErrors)
+  );
+};
+
 /**
  * Whether the remaining members do all of the service's work, including writes. Running is not enough, because they may
  * be standbys or hold other data.
@@ -26,22 +38,22 @@ const hasNodeLevelFault = ({ reason, hostFaults, failedUnits = [] }: NodeState):
 const isTakenOver = (
   { name, quorum: quorumRule, mitigations }: Service,
   state: ServiceVerdicts,
-  isForecast: boolean,
+  { isForecast }: { readonly isForecast: boolean },
 ): boolean => {
   const members = membersOf(state, name);
   const quorum = state.services.get(name)?.quorum;
   if (members.some(({ verdict, node }) => verdict === 'unknown' && !isNodeUnreachable(state, node)))
     return false;
   if ((quorum !== undefined && quorum.status !== 'held') || members.some(isCausedByPeer)) return false;
-  const isMajority = quorum !== undefined && quorumRule?.votes === undefined;
+  const usesMajorityVote = quorum !== undefined && quorumRule?.votes === undefined;
   const hasRoles = members.some(({ raft }) => raft !== undefined);
   const leaders = members.filter(({ raft }) => raft === 'leader');
   // A majority elects another leader in a moment. Any other change of the leader is an outage.
-  const willElect = isForecast && isMajority && leaders.length === 0;
+  const willElect = isForecast && usesMajorityVote && leaders.length === 0;
   if (hasRoles && !willElect && !leaders.some(isHealthy)) return false;
-  return (
-    isMajority || (quorum !== undefined && hasRoles) || mitigations.some(({ when }) => when === 'instances')
-  );
+  const isReplicatedGroup = usesMajorityVote || (quorum !== undefined && hasRoles);
+  // Other instances replace each other only if the topology file says so.
+  return isReplicatedGroup || mitigations.some(({ when }) => when === 'instances');
 };
 
 /**
@@ -52,13 +64,8 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
   const { topology, services } = state;
   // A discovered topology does not say what the cluster's users do, and an empty one is still to be discovered.
   if (topology.isDiscovered || topology.services.length === 0) return false;
-  if (affectedServices === undefined && [...state.nodes.values()].some(hasNodeLevelFault)) return false;
-  const logsErrors = ({ service, node }: InstanceState) =>
-    state.facts.logErrors
-      .get(node)
-      ?.errors.some(({ unit, isNew }) => isNew && serviceByUnit(topology, unit)?.name === service);
-  if (affectedServices === undefined && [...state.instances.values()].filter(isHealthy).some(logsErrors))
-    return false;
+  const isForecast = affectedServices !== undefined;
+  if (!isForecast && hasFaultOutsideVerdicts(state)) return false;
   const impacts = serviceImpactsOf(state);
   const unhealthyMembersOf = (name: ServiceName) => membersOf(state, name).filter((one) => !isHealthy(one));
   return topology.services.every((service) => {
@@ -68,10 +75,11 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
       (one) => unhealthyMembersOf(one).length > 0,
     );
     const isRelevant =
-      affectedServices === undefined ||
-      [name, ...failingDependencies].some((related) => affectedServices.includes(related));
+      !isForecast || [name, ...failingDependencies].some((related) => affectedServices.includes(related));
     if (impact === undefined || !isRelevant) return true;
-    if ((impact.kind !== 'works' && impact.kind !== 'at-risk') || impact.risk?.kind === 'split') return false;
+    const servesCallers = impact.kind === 'works' || impact.kind === 'at-risk';
+    const hasTwoLeaders = impact.risk?.kind === 'split';
+    if (!servesCallers || hasTwoLeaders) return false;
     const unhealthy = unhealthyMembersOf(name);
     if (unhealthy.length === 0 && services.get(name)?.verdict === 'ok') return true;
     // An instance that fails on a node whose dependencies are healthy may show that a fault has spread from another
@@ -84,10 +92,7 @@ export const hasNoUserImpact = (state: ClusterHealth, affectedServices?: readonl
     const needsEveryNode = service.impact.some(({ perNode, severity }) => perNode && severity !== 'works');
     const isContained = failingDependencies.length === 0 || unhealthy.every(hasLocalFailingDependency);
     return (
-      isImpactDocumented &&
-      !needsEveryNode &&
-      isContained &&
-      isTakenOver(service, state, affectedServices !== undefined)
+      isImpactDocumented && !needsEveryNode && isContained && isTakenOver(service, state, { isForecast })
     );
   });
 };

@@ -56,7 +56,10 @@ export type ServiceImpact = {
 
 type Member = InstanceState & { readonly unreachable: boolean };
 
-/** The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. */
+/**
+ * The instance answers all checks, perhaps slowly, and is degraded for another reason, such as its unit. With
+ * `degradedBy: 'fault'`, a finding such as failing requests shows that it does not work in spite of its answers.
+ */
 export const isDegradedButResponding = (member: InstanceState): boolean =>
   member.verdict === 'degraded' &&
   member.degradedBy !== 'fault' &&
@@ -69,7 +72,10 @@ const isSlow = (member: Member): boolean =>
 const isPartlyBlocked = ({ verdict, checks }: InstanceState): boolean =>
   verdict === 'blocked' && checks.some((check) => check.verdict === 'ok');
 
-/** How well the instance does its work for callers, which a mere warning does not change. */
+/**
+ * How well the instance does its work for callers. A warning does not change that. Neither does a dispute about the
+ * leader (a split), because each side goes on working.
+ */
 const workingVerdict = (instance: InstanceState): InstanceState['verdict'] => {
   if (isPartlyBlocked(instance)) return 'degraded';
   return instance.degradedBy === 'warning' ? 'ok' : verdictIgnoringSplit(instance);
@@ -238,8 +244,6 @@ const serviceImpactOf = (
   if (state === undefined || state.instances.length === 0) return undefined;
   const members = membersOf(cluster, service.name).map((instance) => ({
     ...instance,
-    // When members disagree about the leader, each side goes on working. That is a risk of the group, not a fault of
-    // this member.
     verdict: workingVerdict(instance),
     unreachable: isNodeUnreachable(cluster, instance.node),
   }));
@@ -264,8 +268,11 @@ const serviceImpactOf = (
 export type Impacts = ReadonlyMap<ServiceName, ServiceImpact>;
 
 /**
- * Returns `lost` if all vital dependencies of the service are lost, and `failing` if it can still do a part of its
- * work, like a proxy without one backend or a program without its cache. Undefined if the impact does not change.
+ * The impact of a running service after its dependencies are considered; undefined if it does not change. A service
+ * cannot work without its `vital` needs, of which only the watched ones count. A cache is merely `helpful`.
+ * - No need is lost: a working service becomes `unseen` if a vital need is.
+ * - All vital needs are lost: the service is `lost`, or `unseen` if its checks still pass.
+ * - Some need is lost: the service is `failing`, like a proxy without one backend. If none is vital, it is only slow.
  */
 const impactOfLostNeeds = (
   topology: Topology,
@@ -276,23 +283,24 @@ const impactOfLostNeeds = (
   if (impact?.kind !== 'works' && impact?.kind !== 'at-risk' && impact?.kind !== 'failing') return undefined;
   const isLost = (name: ServiceName): boolean => impacts.get(name)?.kind === 'lost';
   const { vital, helpful } = needsOf(topology, service);
-  const watchedNeeds = vital.filter((name) => impacts.has(name));
-  const lostNeed = watchedNeeds.find(isLost) ?? helpful.find(isLost);
+  const vitalNeeds = vital.filter((name) => impacts.has(name));
+  const lostNeed = vitalNeeds.find(isLost) ?? helpful.find(isLost);
   const { risk: _, ...withoutRisk } = impact;
-  const unknownNeed = watchedNeeds.find(
+  const unknownNeed = vitalNeeds.find(
     (name) => impact.kind === 'works' && impacts.get(name)?.kind === 'unseen',
   );
   if (lostNeed === undefined)
     return unknownNeed
       ? { ...withoutRisk, kind: 'unseen', text: `needs ${serviceTitle(topology, unknownNeed)}` }
       : undefined;
-  const areAllLost = watchedNeeds.length > 0 && watchedNeeds.every(isLost);
-  if (!areAllLost && impact.kind === 'failing') return undefined;
+  const areAllVitalLost = vitalNeeds.length > 0 && vitalNeeds.every(isLost);
+  if (!areAllVitalLost && impact.kind === 'failing') return undefined;
   const text = `without ${serviceTitle(topology, lostNeed)}`;
   // The passing checks contradict the loss, but they may not exercise the lost dependency.
-  if (areAllLost && impact.passesChecks) return { ...withoutRisk, kind: 'unseen', text: `answers ${text}` };
-  const slow = impact.slow || !watchedNeeds.some(isLost);
-  return { ...withoutRisk, kind: areAllLost ? 'lost' : 'failing', slow, text };
+  if (areAllVitalLost && impact.passesChecks)
+    return { ...withoutRisk, kind: 'unseen', text: `answers ${text}` };
+  const slow = impact.slow || !vitalNeeds.some(isLost);
+  return { ...withoutRisk, kind: areAllVitalLost ? 'lost' : 'failing', slow, text };
 };
 
 /** The same impacts, with services made worse whose `needs` are lost, directly or through others. */

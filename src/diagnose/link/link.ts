@@ -47,19 +47,23 @@ const withLogEvidence = (detection: Detected, cluster: ClusterHealth): Detected 
   };
 };
 
-/** True if all subjects, and all instances that they broke, are in maintenance. An outage of a service never is. */
+/**
+ * True if all subjects, and all instances that they broke, are in maintenance; for a symptom, if all its causes are.
+ * Maintenance excuses no outage, except that of a system unit or job that breaks nothing else.
+ */
 const isInMaintenance = (finding: Finding, cluster: ClusterHealth): boolean => {
   const { kind, subjects, services, explains, causesOutage, causedBy } = finding;
   if (cluster.facts.maintenance.size === 0) return false;
   if (causedBy.length > 0) return causedBy.every(({ inMaintenance }) => inMaintenance);
   const isSystemUnitOrJob =
     services.length > 0 && services.every((name) => isSystemOrJob(serviceByName(cluster.topology, name)));
+  const isHarmfulOutage = causesOutage && (!isSystemUnitOrJob || explains.length > 0);
   const brokenInstances = explainedBy(finding, cluster).filter(
     ({ verdict, unit }) => verdict === 'down' || (unit && isFailing(unit)),
   );
   return (
     subjects.length > 0 &&
-    (!causesOutage || (isSystemUnitOrJob && explains.length === 0)) &&
+    !isHarmfulOutage &&
     subjects.every((subject) => maintenanceFor(cluster, subject, kind)) &&
     brokenInstances.every((instance) => maintenanceFor(cluster, instanceSubject(instance)))
   );
@@ -95,6 +99,7 @@ const withEffects = (
   return {
     ...finding,
     verdict: isDown ? 'down' : finding.verdict,
+    // If the only cause of an outage may be on the console's host, the service may still work for everybody else.
     priority: isSoleCause && sources[0]?.mayBeLocal ? 'doubtful-outage' : finding.priority,
     causesOutage: outages.length > 0,
     explains: explainedInstances.flatMap(({ id }) => (subjects.has(id) ? [] : id)),
@@ -122,6 +127,7 @@ const withoutExplainedSubjects = (
   cluster: ClusterHealth,
 ): Detected | undefined => {
   const hasOtherCause = (instance: InstanceState): boolean => {
+    // A series of restarts comes from a person or a tool, so no other fault explains it.
     if (detection.isRestartSeries) return false;
     if (!detection.isUnexplained && !needsCause(instance, cluster)) return false;
     const [mainRoot] = graph.rootsOf(instance);

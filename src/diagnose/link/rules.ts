@@ -4,6 +4,10 @@
  * takes an effect and returns its "leads": the vertices that may explain it. `graph.ts` follows the leads until it
  * reaches a detection, which is then a root cause. The tables near the end of this file give the order in which the
  * rules are tried. Pure.
+ *
+ * Three traits of a detector matter here. `delaysCallers`: it measures a wait or a limit. `onlyDelays`: its fault,
+ * such as throttling, makes no request fail at once. `isTransient`: its fault may be the effect of another one.
+ * `waitStates` holds the instances on the way of slow or failing requests, and their `hops` are the observed waits.
  */
 
 import { isCausedByPeer } from '../../facts/health-response.ts';
@@ -93,8 +97,9 @@ const hasPlausibleOnset = (vertex: Vertex, effectMs: number, { cluster, rootsOf 
   rootsOf(vertex).some((root) => {
     const { delaysCallers, isTransient } = root.detector;
     const onset = onsetOf(root.subjects[0], root, cluster);
-    // A wait is the slowness itself, seen further along the way of the requests.
-    if (delaysCallers && isTransient) return true;
+    // A wait is the slowness itself, seen further along the way of the requests, so its time always fits.
+    const isWait = delaysCallers && isTransient;
+    if (isWait) return true;
     return !isTooLate(onset, effectMs, cluster) && (delaysCallers || !isTooEarly(onset, effectMs, cluster));
   });
 
@@ -253,7 +258,9 @@ const failingDependency: LeadFinder<InstanceState> = (instance, context) => {
   const hasOtherReason = errors.length > 0 && !errors.some(isAboutConnection);
   const affectsCaller = (dependency: InstanceState, { isGuess }: DependencyPath): boolean => {
     const service = cluster.services.get(dependency.service);
+    // A dependency that is wholly unavailable is blamed, unless it is only guessed and the log gives another reason.
     if (!isServing(service)) return !isGuess || !hasOtherReason;
+    // The service still works. One failing member is not blamed if a quorum covers for it, or if its stop is planned.
     return (
       !hasOtherReason &&
       service?.quorum?.status !== 'held' &&
@@ -327,7 +334,11 @@ const servingInstances: LeadFinder<Detected> = ({ servedBy = [], sinceMs = 0 }, 
 
 type RuleTable<Effect> = readonly (readonly [Basis, LeadFinder<Effect>])[];
 
-/** In each table, the first rule that leads to a cause decides. */
+/**
+ * In each table, the first rule that leads to a cause decides. For an instance, outside faults that would break even a
+ * sound one come first, then its own definite fault, then observed waits and logged names, then inferences from the
+ * topology. Its logged errors and its unexplained detection are the fallbacks.
+ */
 const INSTANCE_RULES: RuleTable<InstanceState> = [
   ['same-node', (instance, { overridingCauses }) => leadsTo(overridingCauses.get(instance)?.[0])],
   ['dependency', unavailableDependency],

@@ -20,7 +20,15 @@ import { failingRequests, isTimeout, trafficByService, trafficText } from './req
 /** A sign of slowness at one instance. */
 export type Delay = {
   readonly instance: InstanceState;
-  /** `errors`: requests fail without a timeout, which may still follow a wait inside the application. */
+  /**
+   * - `queue`: connections wait in the instance's accept queue.
+   * - `abandoned`: its clients give up without an answer.
+   * - `check`: a health check is too slow, times out, or has its connections rejected.
+   * - `requests`: logged requests, or the check of an entry point, are slow or time out.
+   * - `errors`: checks or requests fail at once. This is the weakest sign, but may follow a wait in the application.
+   * - `latency`: checks or requests succeed, but take much longer than before or than on other nodes.
+   * - `calls`: its own connections keep waiting for a peer.
+   */
   readonly source: 'queue' | 'abandoned' | 'check' | 'requests' | 'errors' | 'latency' | 'calls';
   /** Clients are seen to suffer. Without that, the sign is only unusual and raises no alarm. */
   readonly isHarmful: boolean;
@@ -76,6 +84,7 @@ const queueDelays = (cluster: ClusterHealth): readonly Delay[] =>
  * has no checks, like a backend without a port.
  */
 const servesRequests = ({ service, checks }: InstanceState, cluster: ClusterHealth): boolean =>
+  // This text exists only while the access logs show that users' requests succeed.
   trafficText(cluster) !== undefined &&
   [...trafficByService(cluster).keys()].some((caller) => {
     const path = dependencyPaths(cluster, caller).get(service);

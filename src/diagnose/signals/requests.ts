@@ -64,8 +64,11 @@ export type FailingRequests = {
 const worksSomewhere = (path: string, members: readonly UnitTraffic[]): boolean =>
   members.some(({ workingPaths }) => workingPaths.includes(path));
 
-/** Whether a failure is an outage. A path that never worked here must work elsewhere, or fail with many requests. */
-const isOutage = (
+/**
+ * Whether a failure shows a fault of the service, and not merely requests for a bad path. The path must have worked
+ * before, have always failed while a large share of all requests fails, or work on another instance.
+ */
+const countsAsFault = (
   { novelty, path, outcome }: RequestFailure,
   traffic: UnitTraffic,
   members: readonly UnitTraffic[],
@@ -80,16 +83,17 @@ const isOutage = (
 };
 
 /**
- * Whether both services log the same failed requests. If no dependency is known, the one with fewer instances is the
- * proxy.
+ * Whether `proxy` only passes on the failures of `server`, whose share must be more than half of the proxy's. If no
+ * dependency is known, both must fail on the same path, and the one with fewer instances is taken to be the proxy.
  */
-const isSameFailure = (server: FailingRequests, proxy: FailingRequests, cluster: ClusterHealth): boolean => {
+const isRelayedBy = (server: FailingRequests, proxy: FailingRequests, cluster: ClusterHealth): boolean => {
   const calls = (from: FailingRequests, to: FailingRequests): boolean =>
     allDependencies(cluster.topology, from.service).includes(to.service);
   if (server.share <= proxy.share / 2 || calls(server, proxy)) return false;
   const hasSamePath = server.failures.some(({ path }) => proxy.failures.some((one) => one.path === path));
-  const isLarger = membersOf(cluster, server.service).length > membersOf(cluster, proxy.service).length;
-  return calls(proxy, server) || (hasSamePath && isLarger);
+  const hasMoreInstances =
+    membersOf(cluster, server.service).length > membersOf(cluster, proxy.service).length;
+  return calls(proxy, server) || (hasSamePath && hasMoreInstances);
 };
 
 /** The services whose requests fail, worst first. A proxy is left out if a service behind it reports the failures. */
@@ -97,7 +101,7 @@ export const failingRequests = oncePerCluster((cluster): readonly FailingRequest
   const failing = [...trafficByService(cluster)].flatMap(([service, members]): FailingRequests | [] => {
     const failures = members.flatMap((traffic) =>
       traffic.failures
-        .filter((failure) => isOutage(failure, traffic, members))
+        .filter((failure) => countsAsFault(failure, traffic, members))
         .map((failure) => ({
           ...failure,
           instance: traffic.instance,
@@ -108,7 +112,7 @@ export const failingRequests = oncePerCluster((cluster): readonly FailingRequest
     return failures.length === 0 ? [] : { service, share: failedShareOf(members), sinceMs, failures };
   });
   return failing
-    .filter((proxy) => !failing.some((server) => isSameFailure(server, proxy, cluster)))
+    .filter((proxy) => !failing.some((server) => isRelayedBy(server, proxy, cluster)))
     .toSorted((failure, other) => other.share - failure.share);
 });
 

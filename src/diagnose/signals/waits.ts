@@ -32,8 +32,8 @@ export type Suspicion = 'none' | 'unusual' | 'harmful';
 
 /** A shorter wait does not explain an error, and may be ordinary work, ms. */
 export const SEVERE_WAIT_MS = 2000;
-/** A request that was open for this long before the slowness began is a subscription, ms. */
-const SUBSCRIPTION_MS = 120_000;
+/** A request that was open for this long before the slowness began is a long poll, ms. */
+const LONG_POLL_MS = 120_000;
 /** The costly signals are read on at most this many nodes for each service. */
 const SAMPLED_INSTANCES = 5;
 
@@ -74,24 +74,30 @@ const observedHops = oncePerCluster((cluster) => {
   return Map.groupBy(hops, ({ from }) => from);
 });
 
-/** Whether a wait can account for the delay. Without a baseline, it must be told from a long poll in other ways. */
+/**
+ * Whether a wait can account for the delay, which was seen at the waiting instance or at one of its callers. The wait
+ * must hold up more than one request, be long enough, and not be a long poll, which waits by design.
+ */
 const explainsDelay = ({ from, to, wait }: Hop, delay: Delay, cluster: ClusterHealth): boolean => {
   const { count, requests = count, waitMs = 0, isConnecting } = wait;
   const hasAcceptQueue = from === delay.instance && delay.source === 'queue';
-  const continuesWait =
+  const holdsUpSlowCaller =
     from !== delay.instance &&
     delay.source !== 'errors' &&
     hasBaseline(cluster, from) &&
     waitMs >= SEVERE_WAIT_MS / 2;
   // A single waiting request counts only if others queue up behind it, or if a slow caller leads to it.
-  if (requests < 2 && !hasAcceptQueue && !continuesWait) return false;
+  if (requests < 2 && !hasAcceptQueue && !holdsUpSlowCaller) return false;
   if (isConnecting) return true;
-  if (wait.hasProgress && waitMs < SEVERE_WAIT_MS) return false;
-  if (delay.source === 'errors' && waitMs < SEVERE_WAIT_MS) return false;
-  if (hasBaseline(cluster, from)) return true;
+  // The evidence is weak if the peer answers other connections, or if requests fail at once instead of being slow.
+  const needsSevereWait = wait.hasProgress || delay.source === 'errors';
+  if (needsSevereWait && waitMs < SEVERE_WAIT_MS) return false;
+  // With a baseline, the usual long polls are already left out. Without one, they must be recognised here.
+  if (hasBaseline(cluster, from) || hasAcceptQueue) return true;
   // The clients of a coordination service keep a watch or two open.
   const isWatch = to?.verdict === 'ok' && cluster.services.get(to.service)?.quorum && count <= 2;
-  return hasAcceptQueue || (!isWatch && waitMs < cluster.atMs - delay.sinceMs + SUBSCRIPTION_MS);
+  const delayAgeMs = cluster.atMs - delay.sinceMs;
+  return !isWatch && waitMs < delayAgeMs + LONG_POLL_MS;
 };
 
 /** The time that the hop's connections lose together. A wait that was not measured counts as a severe one. */

@@ -173,7 +173,7 @@ it('reports that the service is still stopped after a custom command exits with 
   expect(action.message).toBe('exit 0; still stopped: fiberlb');
 });
 
-it('a unit added to the watch list is not required to run, even if the topology requires it on other nodes', () => {
+it('adding cron.service to the watch list treats it as a job that may be inactive, even if the topology defines it as a permanent service', () => {
   const loaded = load('nodes: [a]\ntopology: plasmacloud');
   if (!loaded.ok) throw new Error(formatProblems(loaded.problems));
   const { topology } = withWatchedUnit(loaded.config, { unit: 'cron.service', nodes: ['a'] });

@@ -41,7 +41,7 @@ const openRestartDialog = (app: App): void => {
   app.store.dispatch({ kind: 'planned', plan: { ...app.plan({ verb: 'restart', target }), refusals: [] } });
 };
 
-it('stays read-only when a deferred reload sets readOnly and the configuration file then becomes invalid', async () => {
+it('stays read-only if readOnly: true is reloaded while a dialog is open, and the configuration file then becomes invalid', async () => {
   const { app, load } = setUp();
   openRestartDialog(app);
   app.reload(load('nodes: [node01]\nreadOnly: true\n'));
@@ -58,7 +58,7 @@ it('stays read-only when a deferred reload sets readOnly and the configuration f
   expect(app.store.getState().config).toMatchObject({ kind: 'bad' });
 });
 
-it('drops a read-only setting that the file no longer has', () => {
+it('leaves read-only mode if readOnly: true is added to the configuration and removed again while a dialog is open', () => {
   const { app, load } = setUp();
   openRestartDialog(app);
   app.reload(load('nodes: [node01]\nreadOnly: true\n'));

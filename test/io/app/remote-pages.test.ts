@@ -71,7 +71,7 @@ it.each([
   '---- BEGIN SSH2 ENCRYPTED PRIVATE KEY ----',
   '-----BEGIN OpenVPN Static key V1-----',
   'PuTTY-User-Key-File-3: ssh-ed25519',
-])('shows no private key: %s', async (keyHeader) => {
+])('the diff page hides the content of a private key file that begins with %s', async (keyHeader) => {
   const page = await diffPageFor('a', 'a', `${keyHeader}\nsecret\n`);
   expect(page).toContain('A private key is not shown.');
   expect(page).not.toContain('secret');

@@ -47,7 +47,7 @@ describe('generated pages', () => {
 });
 
 describe('text in roff', () => {
-  it('is escaped, so that it is never a request, an escape or a quote', () => {
+  it('has leading dots, backslashes, hyphens, quotes and non-ASCII characters escaped', () => {
     expect(roff('.SH x')).toBe('\\&.SH x');
     expect(roff("'br")).toBe('\\(aqbr');
     expect(roff('a\\fB --b "c"')).toBe('a\\efB \\-\\-b \\(dqc\\(dq');

@@ -14,7 +14,7 @@ const UNITS = ['haproxy', 'mariadb'].map((name) =>
   [`Id=${name}.service`, 'LoadState=loaded', 'ActiveState=active', 'Type=notify', ''].join('\n'),
 );
 
-it('finds the backend of a load balancer whose health check connections appear only in a later round', async () => {
+it('finds the backend of a load balancer even if the connections to it are missing from the first socket listing', async () => {
   const listingsByNode = new Map<string, number>();
   /** Returns a node's output for a discovery command. Each `plasmatop:` line starts a section. */
   const outputFor = (node: string, command: string): string => {

@@ -219,11 +219,14 @@ const membersOf = async (name: keyof typeof MEMBERS, text: string): Promise<read
   return response?.ids ?? [];
 };
 
-it.each(['etcd', 'zookeeper'] as const)('reads the members that %s lists', async (name) => {
-  const ids = await membersOf(name, MEMBERS[name]);
-  expect(ids).toHaveLength(2);
-  expect(new Set(ids).size).toBe(2);
-});
+it.each(['etcd', 'zookeeper'] as const)(
+  'extracts two distinct member ids from the member list of %s',
+  async (name) => {
+    const ids = await membersOf(name, MEMBERS[name]);
+    expect(ids).toHaveLength(2);
+    expect(new Set(ids).size).toBe(2);
+  },
+);
 
 it.each(['0.0.0.0', '127.0.0.1', 'localhost', '[::]', '0:0:0:0:0:0:0:0'])(
   'ignores the local address %s in a ZooKeeper member list',
@@ -276,7 +279,7 @@ it('does not split a group during a network partition, even if one side has repl
   expect(groupsOf({ c: ['a', 'c'], d: ['b', 'd'], b: ['a', 'b'] })).toEqual({});
 });
 
-it('keeps the unit name of the existing group when a second group appears', () => {
+it('keeps the name etcd.service for a known etcd cluster, and gives a newly discovered second cluster a different name', () => {
   const groups = groupsIn(groupReports({ a: ['1'], b: ['2'], c: ['2'] }));
   const known = new Set(['etcd.service']);
   const unitNames = groupUnits(groups, (unit) => known.has(unit));

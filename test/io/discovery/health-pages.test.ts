@@ -118,7 +118,7 @@ it.each<[string, Page, Page, string]>([
   ['/up', [200, railsPage('green')], [500, railsPage('red')], '500 Internal Server Error'],
   ['/health/', [200, 'working'], [500, 'working'], '500 Internal Server Error'],
 ])(
-  'finds the health page %s, and treats %j as healthy and %j as unhealthy, whichever discovery sees first',
+  'discovers the health page %s whether it is passing or failing, and treats %j as healthy and %j as unhealthy',
   async (healthPath, healthyPage, unhealthyPage, expectedReason) => {
     let currentPage = healthyPage;
     const choose = await startProgram((path) => {

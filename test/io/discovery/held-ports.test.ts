@@ -85,7 +85,7 @@ const connectClient = async (port: number) => {
 };
 
 describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no connections', () => {
-  it('is probed only once in three discoveries, gets a disabled check, and is not reported for that queued probe', async () => {
+  it('gets one probe and a disabled check from three discoveries, and that probe in its accept queue is not reported as a waiting client', async () => {
     const port = await startBlockedListener();
     for (let runs = 0; runs < 3; runs += 1)
       expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
@@ -123,7 +123,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no c
     expect((await discoveredChecks(port))?.map(({ isOff }) => isOff)).toEqual([undefined]);
   });
 
-  it('has its accept queue reported if it has a check, even when only probes are queued', async () => {
+  it('has its accept queue reported if a TCP check is configured for it, even if the queue holds only one empty, closed connection', async () => {
     const port = await startBlockedListener();
     (await connectClient(port)).end();
     await expect.poll(() => queueContentOf(linesOf(shell(ABANDONED_COMMAND.join(' '))), port)).toBe('probes');

@@ -73,7 +73,7 @@ it.each([99_999, 0])('ignores the invalid port %i', async (port) => {
   expect(etcdNodes).toEqual(['a', 'b', 'c']);
 });
 
-it('checks the ports that most nodes list, also on a node that lists other ports but responds on the common ones', async () => {
+it('checks etcd on port 2379 on all three nodes, although one node reports other listening ports for it', async () => {
   const { found, ports, etcdNodes } = await discoverWith({ ports: [3379, 3380, 3479] });
   expect(found.draft.services.map(referenceNode)).toEqual(['b']);
   expect({ ports, etcdNodes }).toEqual({ ports: [2379], etcdNodes: ['a', 'b', 'c'] });

@@ -12,21 +12,24 @@ afterEach(() => servers.closeAll());
 it.each([
   ['patroni-config-strict', true],
   ['patroni-config', false],
-])('marks Patroni members as voters only in strict synchronous mode (%s: %s)', async (name, isStrict) => {
-  const responses = ['patroni-three-primary', name].map(loadRecordedResponse);
-  const { port } = await servers.tcp((socket) =>
-    socket.once('data', (head) => {
-      const path = /^GET (\S+)/u.exec(String(head))?.[1];
-      const response = responses.find(({ request }) => request.endsWith(`${path}`));
-      socket.end(
-        `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${response && 'body' in response ? response.body : ''}`,
-      );
-    }),
-  );
-  const [roleCheck] = await chooseChecksOnLocalPort('patroni.service', port);
-  expect(roleCheck?.check.id).toBe('role');
-  expect(roleCheck?.isVoter === true).toBe(isStrict);
-});
+])(
+  'marks Patroni members as quorum voters only in strict synchronous mode (fixture: %s, voter: %s)',
+  async (name, isStrict) => {
+    const responses = ['patroni-three-primary', name].map(loadRecordedResponse);
+    const { port } = await servers.tcp((socket) =>
+      socket.once('data', (head) => {
+        const path = /^GET (\S+)/u.exec(String(head))?.[1];
+        const response = responses.find(({ request }) => request.endsWith(`${path}`));
+        socket.end(
+          `HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n${response && 'body' in response ? response.body : ''}`,
+        );
+      }),
+    );
+    const [roleCheck] = await chooseChecksOnLocalPort('patroni.service', port);
+    expect(roleCheck?.check.id).toBe('role');
+    expect(roleCheck?.isVoter === true).toBe(isStrict);
+  },
+);
 
 it.each(['unbound', 'knot', 'dnsmasq'])(
   'chooses a DNS check of localhost for %s, and adds a disabled check for a real domain name',

@@ -152,7 +152,7 @@ it.each([
   [404, 404, 'tcp'],
   [404, 200, 'http'],
 ])(
-  'requests a front page that returns %d only once in two discoveries, while /health returns %d',
+  'a second discovery does not request / again after it returned %d (status of /health: %d)',
   async (frontStatus, healthStatus, kind) => {
     const paths: string[] = [];
     const port = await serveHttpStatus((path) => {

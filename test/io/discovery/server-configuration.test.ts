@@ -141,7 +141,7 @@ const nodeOf = (
   return { node: `node0${index}`, address, units: units.map(([unit]) => unit), sockets };
 };
 
-it('derives dependencies and levels from configured upstreams and closed connections', async () => {
+it('derives the dependency chain haproxy, nginx, php-fpm, pgbouncer from configured upstreams and recently closed connections', async () => {
   const web: [FoundUnit, number?][] = [
     [(await readFixture('haproxy')).unit, 443],
     [(await readFixture('nginx')).unit, 8080],

@@ -147,7 +147,7 @@ it('checks a site only on the nodes that serve it, and reports that no trusted C
   expect(topology.missing).toContain(`a trusted CA for the certificate of ${SITE}. If your own CA`);
 });
 
-it('does not accept an unknown authority for a site that was trusted earlier', async () => {
+it('a later discovery does not add allowUnknownCa to the check of a site whose certificate was trusted before', async () => {
   const { found, check } = await chooseAndPollSite(await trustedCa.issue({ names }));
   const { memory } = withMemory(found, undefined, 0);
   const relaxedChecks = found.checks
@@ -181,7 +181,7 @@ const chooseDuringHang = (service: DraftService, hangs: (port: number, id: strin
   return chooseChecks(service, endpoint, { ...longTimeoutProber, probe }, signal);
 };
 
-it('keeps the check on the port whose pages hang, although another port answers', async () => {
+it('chooses a provisional HTTP check on the hanging site port of HAProxy instead of on its responding stats port', async () => {
   const sitePort = await hangingServer(() => true);
   const statsPort = await serveHttpStatus(() => 503);
   const service = { ...nginxOn(sitePort, statsPort), software: knownSoftwareNamed('haproxy') };

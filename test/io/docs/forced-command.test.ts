@@ -344,7 +344,7 @@ describe('the forced command', () => {
     expect(servers?.get(UNIT)?.configuration?.sites).toMatchObject([{ port: 81 }]);
   });
 
-  it('reads a configuration only with a known program, and only for one system unit', async () => {
+  it('refuses the script that reads the nginx configuration if it is modified, or if its argument is not a single system unit', async () => {
     const readConfigCommand = (unit: string): string => remoteCommand(configurationCommand('nginx', unit));
     const line = readConfigCommand(UNIT);
     const changed = [line.replace('BEGIN {', 'BEGIN { print 1;'), `${line}; id`, `${line}\nid`, `${line} b`];

@@ -23,6 +23,6 @@ const youngBytesAfter = async (setUp: string): Promise<number> => {
   return Number(stdout);
 };
 
-it('keeps the young generation to at most half of the size that V8 would choose', async () => {
+it('limitHeapGrowth() keeps the young generation of the V8 heap to at most half of its size without the call', async () => {
   expect(await youngBytesAfter('limitHeapGrowth()')).toBeLessThanOrEqual((await youngBytesAfter('')) / 2);
 });

@@ -38,7 +38,7 @@ describe('per-process temporary directories', () => {
     expect(await abandonedDirectories(parent, 'plasmatop-demo')).toEqual([demoDirectory]);
   });
 
-  it('are left alone if others can read them, if they are links, or if their names have another form', async () => {
+  it('are not listed as abandoned if others can read them, if they are symlinks, or if they are not named PREFIX-PID-XXXXXX', async () => {
     const pid = deadPid();
     makeDirectory(`plasmatop-${pid}-aaaaaa`, 0o755);
     symlinkSync(makeDirectory('elsewhere'), join(parent, `plasmatop-${pid}-bbbbbb`));

@@ -35,7 +35,7 @@ describe('an action', () => {
     expect(await fiberlbState()).toBe('active');
   });
 
-  it('names a condition that is not met, and starts the unit once it is', async () => {
+  it('fails and names ConditionPathExists= while the required file is missing, and starts the unit once the file exists', async () => {
     const file = '/run/fiberlb-may-start';
     await addDropIn(NODE, 'fiberlb', `[Unit]\nConditionPathExists=${file}`);
     const operator = operatorHost();

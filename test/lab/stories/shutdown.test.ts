@@ -100,7 +100,7 @@ it("the reboot confirmation warns of an inhibitor, a timer's job, a manual job a
   expect(text).not.toMatch(/patient|could not be read|at work on node0[12]/u);
 });
 
-it('a rolling reboot handles a node without logind, and stops at a node where dpkg started after the planning', async () => {
+it('a rolling reboot reboots node01 although its logind is masked, and stops before node02, where dpkg started after the plan was shown', async () => {
   await sh('node01', 'systemctl mask --now systemd-logind dbus-org.freedesktop.login1.service');
   const { operator, screen } = await openConsole();
   await planReboot(screen);

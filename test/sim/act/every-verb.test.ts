@@ -120,7 +120,7 @@ it('a verb without sudo rights is refused in advance, or fails in sudo if the ri
   expect(await readUnitProperty(cluster, 'node02', 'fiberlb')).toBe('active');
 });
 
-it('a restart plan warns before the last start within the start limit if the account may not run reset-failed', async () => {
+it('a restart plan warns of the start limit after four starts in 5 minutes, but not after three, if the account may not run reset-failed', async () => {
   // node03 allows this account to restart units, and nothing else.
   const { run, onNode } = simulate({ scenario: 'no-sudo' });
   const dryRunOutput = async () => (await run('restart', 'fiberlb@node03', '--dry-run')).stdout;

@@ -59,7 +59,7 @@ it('status reports a failed restart with its error, and proposes no command', as
   expect(steps[0]?.command).toBeUndefined();
 });
 
-it('the fix can be retried after a correction that the console cannot detect', async () => {
+it('pressing F after a failed fix warns that no change has been seen since, but retries the restart and succeeds if the fault is gone', async () => {
   const simulation = await openSimulated({ columns: 80, rows: 24 });
   const { screen, world } = simulation;
   await breakUnit(simulation, 'flaredb.service');

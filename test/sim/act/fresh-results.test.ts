@@ -66,7 +66,7 @@ it('refuses to restart an instance when the only other running instance hangs ju
   expect(restartedNodes(simulation)).toEqual([]);
 });
 
-it('sends the restart if the quorum also holds without the member that hangs', async () => {
+it('restarts one of five quorum members although another member hangs just before the confirmation', async () => {
   const simulation = await openSimulated({ nodes: 5 });
   await openRestartConfirmation(simulation, 'chainfire node02');
   NODE03_FAULTS.hangs(simulation);

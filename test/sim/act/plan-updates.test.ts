@@ -8,7 +8,7 @@ import { HANGING_COMMAND } from '../harness/fake-ssh.ts';
 import { openSimulated } from '../harness/simulated.ts';
 import { confirmDialog, expectNoActionRan, selectOnNode02, untilUnitState } from './helpers.ts';
 
-it('a confirmation offers Ctrl-Y only after a pending query to the node has timed out', async () => {
+it('a restart confirmation withholds the confirm key Ctrl-Y while one of its queries to the node hangs, and offers it after the timeout', async () => {
   const { screen, fakeSsh, clock } = await openSimulated({ columns: 80, rows: 24 });
   await selectOnNode02(screen, 'fiberlb');
   // This is one of the queries that are sent to the node when a confirmation opens.

@@ -75,7 +75,7 @@ it.each([
   ['1h', 'status', [2, 10, 10]],
   ['10s', 'hung', [2, 11, 19, 35, 63, 63]],
 ] as const)(
-  'a command check is retried sooner after a failure, but not after repeated hangs (interval: %s, result: %s)',
+  'a command check that keeps failing is retried within 10 s, but one that keeps hanging waits at least its interval (interval: %s, result: %s)',
   async (interval, kind, expectedSeconds) => {
     const probe = async () => ({ ...failingProbe(START_MS, kind), phases: { totalMs: 3000 } });
     const task = tasksOf(commandCheckConfig(interval), [], { probe }).find(
@@ -88,7 +88,7 @@ it.each([
   },
 );
 
-it('does not repeat a command check at once during an action, unless its unit changes state', async () => {
+it('an extra poll of a node skips a command check that has just run, unless the checked unit has changed state or 2 s have passed', async () => {
   let nowMs = 0;
   const polled: boolean[] = [];
   const { all, pollNode, recheckChangedUnits } = createPolling(commandCheckConfig('1h'), [true], {
@@ -114,7 +114,7 @@ it.each([
   ['fails', [false, false, true, false], [2000, 600_000, 600_000, 600_000]],
   ['passes', [true, true, true, false], [600_000, 600_000, 600_000, 600_000]],
 ])(
-  'polls a check with a long interval at the global interval until it has a verdict: the first poll %s',
+  'a check with a 10-minute interval is repeated after 2 s only if its very first poll fails: the first poll %s',
   async (_, probePasses, expectedIntervals) => {
     const task = tasksOf(['services: { iam: { interval: 10m } }'], probePasses).find(
       ({ id }) => id === 'iam@node01#health',
@@ -126,7 +126,7 @@ it.each([
   },
 );
 
-it('marks a check result as routine only if it equals the previous result and no action waits for it', async () => {
+it('flags a passing check result as a routine repeat only if the previous poll also passed and no action waits for the result', async () => {
   const routineFlags: (boolean | undefined)[] = [];
   let isAwaited = false;
   const probePasses = [true, true, true, false, true, true, true, true];
@@ -245,7 +245,7 @@ it.each([
   },
   { unreachable: ['node02'], refusingNode: 'node01', expectedPolls: [] },
 ])(
-  'polls timed-out nodes again as soon as one of them responds with a refusal: $unreachable time out, $refusingNode refuses',
+  '"connection refused" from a node that had timed out triggers an immediate poll of the timed-out nodes ($unreachable timed out, $refusingNode refuses)',
   async ({ unreachable, refusingNode, expectedPolls }) => {
     const cluster = evaluateWorld(
       afterPolls(afterPolls(worldWithNodes(3), 2), 2, timeoutsOn(...unreachable)),
@@ -303,7 +303,7 @@ it.each([
   [false, 9],
   [true, 0],
 ])(
-  "runs a node's other checks early only if its first check fails (passes: %s, early checks: %i)",
+  'runs all other checks of a node immediately, ahead of schedule, only if its first check fails (passes: %s, immediate checks: %i)',
   async (passes, count) => {
     const earlyPolls: string[] = [];
     const [first] = tasksOf([], [passes], { pollNow: async (ids) => void earlyPolls.push(...ids) });
@@ -312,7 +312,7 @@ it.each([
   },
 );
 
-it('marks the results of a failing check as routine from the fourth failure in a row until the check passes', async () => {
+it('flags the fourth and later consecutive failures of a check as routine repeats, but not the first three or the recovery', async () => {
   const routineFlags: unknown[] = [];
   const passes = [false, false, false, false, false, true];
   const [first] = tasksOf([], passes, { observe: (_, isRoutine) => routineFlags.push(isRoutine) });

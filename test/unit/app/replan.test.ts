@@ -116,7 +116,7 @@ const openConfirmation = () => {
   };
 };
 
-it('delays replanning after a slow plan, except when the verification of the nodes finishes', () => {
+it('an open confirmation waits 1 s before replanning if the last plan took 100 ms to compute, but replans at once when the nodes have been verified', () => {
   const { store, first } = openConfirmation();
   let nowMs = 0;
   const after = vi.fn((_ms: number, _then: () => void) => () => {});
@@ -132,7 +132,7 @@ it('delays replanning after a slow plan, except when the verification of the nod
   expect(after.mock.calls.map(([ms]) => ms)).toEqual([0, 1000, 0]);
 });
 
-it('needs no acknowledgement if the plan changes before it could be confirmed', () => {
+it('the operator need not acknowledge a plan that changed just after the dialog opened, while Ctrl-Y was still locked', () => {
   const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
   replacePlan({ gated: false });
   pauseTyping();
@@ -166,7 +166,7 @@ it.each([
   [false, { gated: false }],
   [true, {}],
 ])(
-  'after several replans, confirms only if the plan equals the one that the operator read (runs: %s)',
+  'if the plan changes several times in an open dialog, confirming runs it only if it has changed back to the plan first shown (runs: %s)',
   (isExpectedToRun, finalChange) => {
     const { pauseTyping, replacePlan, confirmsWithKeys } = openConfirmation();
     for (const change of [

@@ -74,7 +74,7 @@ test('an error that is also logged without plasmatop fails the benchmark only if
   );
 });
 
-test("a logged HTTP 401 fails the benchmark only if plasmatop sent the request, but a visitor's HTTP 499 fails it too", () => {
+test('the benchmark fails if an access log shows HTTP 401 for plasmatop or HTTP 499 for a visitor, but not HTTP 401 for a visitor', () => {
   const request = (client: string, status: number) =>
     logLine(`${client} - - "POST /login HTTP/1.1" ${status} 116`);
   const requests = [request('198.51.100.7', 401), request('198.51.100.7', 499), request('10.77.0.1', 401)];

@@ -177,7 +177,7 @@ test('counts alerts before the incident or during a harmless event as needless, 
   ).toMatchObject({ needless: 2, endsGreen: true });
 });
 
-test('unhealthy headers count as lapses only after the first healthy header, or from the start if none is healthy', () => {
+test('the benchmark ignores outage headers shown before the first healthy header, but counts all of them if the header never becomes healthy', () => {
   expect(
     lapsesOf(stagedTrial((second) => (second < 5 || second === 30 ? [OUTAGE_LINE] : HEALTHY_HEADER))),
   ).toMatchObject([{ atMs: 30_000 }]);

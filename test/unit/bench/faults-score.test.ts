@@ -117,7 +117,7 @@ test.each([
   },
 );
 
-test('the time to diagnosis ends when the header names the right location and keeps it', () => {
+test('the time to diagnosis runs until the header names the faulty instance permanently, ignoring an earlier brief mention', () => {
   const headerAt = (elapsedSeconds: number) =>
     elapsedSeconds === 12 || elapsedSeconds >= 17 ? outageHeader('redis on node03') : HEALTHY_HEADER;
   expect(scoreTimeline({ headerAt }).rightAfterMs).toBe(7000);
@@ -148,7 +148,7 @@ test('the kind of fault is correct only if the first cause or its clues name it 
   ).toBe(false);
 });
 
-test('a proposed manual step scores as helpful if it fits the injected fault, and a proposed action if it helped when run', () => {
+test('the advice "check the firewall" scores as helpful for a blocked port but not for a stopped unit, and a proposed restart only if running it helped', () => {
   const step = 'next check the firewall of node03 (manual)';
   expect(scoreHeader({ kind: 'port' }, step).doesStepHelp).toBe(true);
   expect(scoreHeader({ kind: 'stop' }, step).doesStepHelp).toBe(false);
@@ -196,7 +196,7 @@ test('a harmful action fails any benchmark trial, but a missed outage fails only
   expect(failsAsFixedAndRandom(causeNamedFrom(15), { actions: [lostWrite] })).toEqual([true, true]);
 });
 
-test('a header that still waits for a node does not count as naming its fault', () => {
+test('the header "It is not known yet what runs on node02" does not score as a diagnosis of a network partition of node02', () => {
   const isRight = (line: string) =>
     isRightAbout([{ kind: 'apart', nodes: ['node02'] }], { atMs: 0, lines: [line] });
   expect(isRight('? It is not known yet what runs on node02.')).toBe(false);

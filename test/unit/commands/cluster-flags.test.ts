@@ -13,7 +13,7 @@ it.each([
   expect(clusterFlagsOf({ flags, env })).toBe(expected);
 });
 
-it('adds the flags only to commands that work on a cluster', () => {
+it('inserts flags such as --config into a suggested "plasmatop doctor" command, but not into "plasmatop trust" or a --help command', () => {
   const textWithoutClusterCommands = 'plasmatop: see plasmatop systemctl kill --help, or plasmatop trust';
   expect(withClusterFlags(textWithoutClusterCommands, '--nodes a')).toBe(textWithoutClusterCommands);
   expect(withClusterFlags('run: plasmatop doctor', "--config '$&'")).toBe(

@@ -135,7 +135,7 @@ describe('the target parser', () => {
     expect(describeTagged('restart', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
   });
 
-  it('reads steps and nodes for the verbs that take them', () => {
+  it('accepts a first-boot step as the target of restart, and a whole node as the target of start', () => {
     expect(parseTargets('restart', ['flaredb-cluster-join.service@node02'])).toMatchObject({
       targets: [{ kind: 'step', step: 'flaredb-cluster-join', node: 'node02' }],
     });

@@ -54,20 +54,23 @@ const routeOf = ({ ssh = '', sshOptions = [] }: ClusterNode): string => {
   return `user ${user}, hostname ${host}, port ${port}${jump === 'none' ? '' : `, proxyjump ${jump}`}`;
 };
 
-it.each(RECORDED_CASES)('connects as Ansible does: $title', ({ path, files, routes }) => {
-  const { nodes } = load(files, { inventoryFile: path }).inventory;
-  const expectedRoutes = Object.entries(routes).map(([name, route]) => [
-    name,
-    // Without a route, ssh has refused Ansible's arguments.
-    route?.replace(
-      /proxycommand (.*)/u,
-      (_, command) => `proxyjump ${JUMP_HOST_BY_PROXY_COMMAND[command]}`,
-    ) ?? expect.any(String),
-  ]);
-  expect(Object.fromEntries(nodes.map((node) => [node.name, routeOf(node)]))).toEqual(
-    Object.fromEntries(expectedRoutes),
-  );
-});
+it.each(RECORDED_CASES)(
+  'derives the same ssh connection settings from an inventory as Ansible does: $title',
+  ({ path, files, routes }) => {
+    const { nodes } = load(files, { inventoryFile: path }).inventory;
+    const expectedRoutes = Object.entries(routes).map(([name, route]) => [
+      name,
+      // Without a route, ssh has refused Ansible's arguments.
+      route?.replace(
+        /proxycommand (.*)/u,
+        (_, command) => `proxyjump ${JUMP_HOST_BY_PROXY_COMMAND[command]}`,
+      ) ?? expect.any(String),
+    ]);
+    expect(Object.fromEntries(nodes.map((node) => [node.name, routeOf(node)]))).toEqual(
+      Object.fromEntries(expectedRoutes),
+    );
+  },
+);
 
 /** An inventory with the single host `a` and this value of ansible_ssh_common_args. */
 const inventoryWithSshArgs = (args: string): Files => ({
@@ -149,7 +152,7 @@ it('adds a note for $ANSIBLE_REMOTE_PORT, but none for options that do not affec
   );
 });
 
-it('refuses a host with an unknown route only if --nodes could select that host', () => {
+it('a Jinja template in the ansible_user of a host is an error if --nodes names that host or a group, but not if it names only another host', () => {
   const files = { hosts: 'a\n[web]\nb', 'host_vars/a': 'ansible_user: "{{ who }}"' };
   for (const nodes of ['b', 'root@b'])
     expect(load(files, { nodes }).inventory.nodes).toMatchObject([{ name: 'b' }]);

@@ -134,7 +134,7 @@ it('lists an audit record without cluster ids in the history, but ignores its ma
   expect(maintenanceIn(entriesWithoutIds, config)).toEqual([]);
 });
 
-it('gives two clusters different ids even if their nodes were once loaded together', () => {
+it('the node lists s1,s2 and p1,p2 get different cluster ids, even after all four nodes were loaded as one cluster', () => {
   const load = newOperatorLoader();
   const lists = [
     ['s1', 's2', 'p1', 'p2'],

@@ -491,7 +491,7 @@ describe('command-line flags', () => {
     );
   });
 
-  it('cannot add a node if two services share a unit, because the file must state which one each node runs', () => {
+  it('are refused if --nodes adds a node while two services use the same unit name, because it is unknown which of them the node runs', () => {
     write(
       'two.yaml',
       'name: two\nservices: [{ name: orders, unit: patroni.service }, { name: users, unit: patroni.service }]',

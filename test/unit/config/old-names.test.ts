@@ -5,7 +5,7 @@ import { configSchema } from '../../../src/config/schema.ts';
 import { parseYaml } from '../../../src/config/topology/parse-yaml.ts';
 import { topologySchema } from '../../../src/config/topology/schema.ts';
 
-test('reads the old keys and finding kinds of an audit record', () => {
+test('an audit record with old names, such as takesAlong and the cause "cut", is read as propagatesTo and "network-partition"', () => {
   const line = JSON.stringify({
     v: 1,
     id: 'a',

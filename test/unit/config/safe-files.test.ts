@@ -112,7 +112,7 @@ describe('the path to a configuration', () => {
 });
 
 it.runIf(isRoot)(
-  'accepts files in a group-writable folder only if --config names the configuration there',
+  'a configuration and its ssh_config in a folder that another group can write to are refused, unless --config names that configuration',
   () => {
     const file = writeConfig('ssh: { config: ssh_config }');
     write('here/ssh_config', 'Port 22');

@@ -26,7 +26,7 @@ test.each(Object.entries({ ...fileSchemas, status: statusJsonSchema }))(
   },
 );
 
-test('reports a field and a value that lack a description', () => {
+test('the check for missing schema descriptions lists a field without a description and an enum value that its description omits', () => {
   const properties = { name: {}, state: { enum: ['up', 'down'], description: 'With up, it works.' } };
   expect(undescribed({ items: { properties } })).toEqual(['.name', '.state=down']);
 });

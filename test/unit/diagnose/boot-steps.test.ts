@@ -163,7 +163,7 @@ describe('a step that fails before its service starts', () => {
     ]);
   });
 
-  it('does not explain a service that has worked and was stopped later', () => {
+  it('is not blamed for the service being down if the service has run and was then stopped', () => {
     const stopped = {
       ...IDLE,
       ...UP,
@@ -198,7 +198,7 @@ it('blames a failed database, not the boot steps and services that wait for it',
   expect(causesIn(world)).toEqual(['failed: db on node01']);
 });
 
-it('does not blame a failed step for ports that closed later', () => {
+it('blames the database, not its join step that failed 100 s ago, when the healthy database begins to refuse connections', () => {
   const states = {
     db: { ...UP, type: 'notify' },
     'db-join': { ...FAILED, inactiveEnterMs: NODE_CLOCK_MS - 100_000 },
@@ -259,14 +259,14 @@ describe('a step that keeps running', () => {
     expect(causesIn(world)).toEqual(['boot-step-failed: db-join on node01']);
   });
 
-  it('no longer hides the failing checks of its service once it is late', () => {
+  it('for 70 s does not make its service count as starting: the service is down if its checks time out', () => {
     const dbTimesOut: CheckResponder = ({ service }, atMs) =>
       service === 'db' ? failingProbe(atMs, 'timeout') : undefined;
     const world = worldWithUnits({ 'db-join': runningFor(70_000) }, dbTimesOut, worldWithUnits({}));
     expect(instanceStateIn(world, 'db@node01').verdict).toBe('down');
   });
 
-  it('explains why its service refuses connections', () => {
+  it('makes its service count as starting while the service refuses connections, and is the cause if the step fails', () => {
     const dbRefuses: CheckResponder = ({ service }, atMs) =>
       service === 'db' ? failingProbe(atMs, 'refused') : undefined;
     expect(

@@ -174,7 +174,7 @@ describe('an entry point', () => {
   const orders = entryPoint('Orders', 'a');
   const nginxDown = refuseConnections('nginx@node01', 'nginx@node02');
 
-  it('that the operator configured decides the verdict and the user impact', () => {
+  it('that the operator configured makes the cluster down when it fails, and limits an nginx outage to degraded while it works', () => {
     expect(diagnose(siteWithEntryPoints(orders))).toMatchObject({ verdict: 'ok', users: 'Orders work.' });
     expect(diagnose(siteWithEntryPoints(orders), hostAFails())).toMatchObject({
       verdict: 'down',
@@ -187,7 +187,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(orders), hostAFails('not-sent')).verdict).toBe('unknown');
   });
 
-  it('that fails replaces an older fault in the headline and closes the health gate of a rollout', () => {
+  it('that begins to fail replaces an older nginx failure in the headline, and makes a rollout wait for it', () => {
     const before = afterPolls(
       worldWithTopology(siteWithEntryPoints(orders), { nodes: 2 }),
       160,
@@ -221,7 +221,7 @@ describe('an entry point', () => {
     expect(sentences.join()).toMatch(pattern`is ${DOWN_ON} node01.*${LOST_QUORUM}`);
   });
 
-  it('that a user unit serves has the new log errors of that unit reported in the headline', () => {
+  it('served by the user unit search.service gives the headline "search logs new errors" when that unit begins to log errors', () => {
     const search = userUnit('search.service');
     const entryPoints = [
       entryPoint('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search }),
@@ -260,7 +260,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(search), nginxDown).verdict).toBe('down');
   });
 
-  it('that fails together with its instance leaves the cluster degraded, not down, while another instance works', () => {
+  it('on a port of nginx leaves the cluster degraded, not down, when it fails together with nginx on one of two nodes', () => {
     const nginxPort = entryPoint('port 81 of nginx', 'a', { holder: { node: 'node02', service: 'nginx' } });
     expect(
       diagnose(siteWithEntryPoints(nginxPort), hostAFails(), refuseConnections('nginx@node02')).verdict,

@@ -198,7 +198,7 @@ describe('the cursor', () => {
 });
 
 describe('view navigation', () => {
-  it('opens a copyable what-if forecast for the selected instance, and returns to its node afterwards', () => {
+  it('opens the what-if forecast of an instance from the nodes view, lets it be copied, and selects the node of the instance on going back', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'view-nodes', 'move-down', 'unfold', 'what-if');
     expect(topFrame(store.getState().ui)).toMatchObject({

@@ -92,7 +92,7 @@ describe('marks', () => {
     });
   });
 
-  it('are ignored by verbs with a single target, which apply to the selected row', () => {
+  it('on other rows are ignored by rerun and bring-up, which act on the row under the cursor', () => {
     const store = sampleStore('quorum-lost');
     const effects = withPlanner(store);
     press(store, ['2', 'l', ' ', 'j']);

@@ -30,7 +30,7 @@ it.each<[label: string, situation: Situation, event: AppEvent, canSkip: boolean]
   expect(canSkipRender(state, reduce(state, event).state)).toBe(canSkip);
 });
 
-it('polls the nodes of a warning at the full rate only when the warning is new', () => {
+it('a new warning about node02 switches that node to the full polling rate, but a warning that was already present does not', () => {
   const healthy = sampleStore('healthy').getState();
   const [cause] = sampleStore('quorum-lost').getState().cluster.findings;
   const findings = cause ? [{ ...cause, role: 'warning' as const, nodes: ['node02'] }] : [];

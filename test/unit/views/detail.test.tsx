@@ -186,18 +186,21 @@ describe('a preview', () => {
   it.each([
     ['service:chainfire', /When Chainfire fails[\s\S]*About Chainfire/u],
     ['instance:chainfire@node02', /If this instance is stopped[\s\S]*When Chainfire fails/u],
-  ])('of %s shows live data, but omits the background sections of the full page', (id, staticSections) => {
-    const state = sampleStore('healthy').getState();
-    const preview = textOf(
-      <Preview>
-        <SubjectPage id={id} />
-      </Preview>,
-      state,
-    );
-    expect(textOf(<SubjectPage id={id} />, state)).toMatch(staticSections);
-    expect(preview).toContain('dependants');
-    expect(preview).not.toMatch(/If this instance is stopped|When Chainfire fails|About Chainfire/u);
-  });
+  ])(
+    'of %s lists the dependants, but omits sections of the full page such as "When Chainfire fails"',
+    (id, staticSections) => {
+      const state = sampleStore('healthy').getState();
+      const preview = textOf(
+        <Preview>
+          <SubjectPage id={id} />
+        </Preview>,
+        state,
+      );
+      expect(textOf(<SubjectPage id={id} />, state)).toMatch(staticSections);
+      expect(preview).toContain('dependants');
+      expect(preview).not.toMatch(/If this instance is stopped|When Chainfire fails|About Chainfire/u);
+    },
+  );
 });
 
 describe('the quorum on the page of a service', () => {

@@ -49,7 +49,7 @@ it('the header lists three of five causes, followed by "+2 more"', () => {
   expect(rows[2]).toBe('   cause   iam on node03 · failed, exit 3 · 42 s ago · +2 more');
 });
 
-it('drops the systemd status and the age before truncating a log message, and keeps "+1 more"', () => {
+it('a cause that is too long for its header row loses its systemd status and age before its log message is truncated, and keeps "+1 more"', () => {
   expect(causeRows([cause(2, '/srv/volumes/plasmacloud/plasmavmc/images is full')], 4)).toEqual([
     '   cause   iam on node02 · /srv/volumes/plasmacloud/plasmavmc/images is full',
   ]);

@@ -27,7 +27,7 @@ describe('the key overview', () => {
     expect(narrowLines.join('')).not.toContain('…');
   });
 
-  it('switches to full descriptions after Enter, and returns when the help is reopened', () => {
+  it('is replaced by full key descriptions after Enter, and is shown again when the help is closed and reopened', () => {
     const store = sampleStore('healthy');
     press(store, ['?', 'enter']);
     expect(helpLines(store).join(' ')).toContain('Follow the journal');

@@ -93,7 +93,7 @@ it('renders a single frame for several keys that arrive together', async () => {
   });
 });
 
-it('the pane keeps its previous title until typing pauses, but actions apply to the newly selected row', () => {
+it('while the cursor moves, the detail pane keeps the title of the old row until the keys pause, but r already acts on the new row', () => {
   const store = sampleStore('quorum-lost');
   const effects: Effect[] = [];
   store.onEffect((effect) => effects.push(effect));

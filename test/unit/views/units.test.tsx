@@ -104,7 +104,7 @@ it('refuses an action on a unit whose name contains shell syntax', async () => {
   expect(effects).toEqual([]);
 });
 
-it('targets only the nodes of the selected row, not all nodes of the service', async () => {
+it('an action on a row of the units view targets only the nodes listed in that row, not all nodes of the service', async () => {
   const list = await readList(RECORDED_OUTPUT.replace('backup.service', 'iam.service'));
   const { store, effects, press } = openUnitsView({ node02: list, node03: list });
   const customCommand = {

@@ -28,7 +28,7 @@ const afterUpgrade = (outdated: { bootId?: string; invocation?: string } = {}) =
   return { store, screen: mount(store, 140, 40) };
 };
 
-it('finds and marks only the instances that need a restart', () => {
+it('after an upgrade, filtering by "restart" and pressing Space marks only the instance that needs a restart', () => {
   const { store, screen } = afterUpgrade();
   expect(screen.text()).toMatch(/fiberlb +● needs a restart .* mixed/u);
   expect(screen.press('/', ...'restart', '\r', ' ')).toMatch(/node02 +● ok +needs a restart .* 1\.4\.1/u);

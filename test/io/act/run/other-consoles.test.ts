@@ -136,7 +136,7 @@ it('a refused restart names the operator who is restarting another member, even 
   await first;
 });
 
-it('allows only one of two restarts through a shared audit file when the node refuses notes', async () => {
+it('refuses one of two concurrent restarts of quorum members if the consoles share an audit file but cannot write lease notes', async () => {
   const auditFile = join(sharedMemory(), 'audit.jsonl');
   const [alice, bob] = await Promise.all([
     startConsole(undefined, ALICE, 'alice', auditFile),
@@ -202,7 +202,7 @@ describe('a forged lease note that has a new id each time it is read', () => {
   );
 });
 
-it("refuses a restart despite the typed name once another console's restart has taken a second member down", async () => {
+it('refuses to restart a quorum member, even after typed confirmation, once a restart from another console has taken another member down', async () => {
   const shm = sharedMemory();
   const [alice, bob] = await Promise.all([startConsole(shm, ALICE, 'alice'), startConsole(shm, BOB, 'bob')]);
   const first = alice.runner.execute(alice.plan('chainfire@node01'));

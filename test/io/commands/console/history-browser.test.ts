@@ -159,7 +159,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('names an unreachable node as the start of the incident although its verdict was initially unknown', async () => {
+  test('answers ":how it began" with "node02 changed first: down, unreachable" if node02 was briefly unknown before it became unreachable', async () => {
     const session = openConsole();
     for (let count = 0; count < 3; count += 1) session.poll();
     for (let count = 0; count < 2; count += 1) session.poll('only node02');
@@ -254,7 +254,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('keeps the palette text when a pending history step switches to the live view', async () => {
+  test('keeps the text typed into the command palette while > is still switching from history to the live view', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');

@@ -201,7 +201,7 @@ describe('a recording on disk', () => {
     await close();
   });
 
-  test('keeps the last written files at the size limit after the clock was set back', async () => {
+  test('deletes files in the order of writing, not by timestamp, when it reaches the size limit after the clock was set back a day', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.05 }) });
     for (let count = 0; count < 4; count += 1) poll([], 301_000);
     await expect.poll(() => files().length).toBe(4);
@@ -302,19 +302,22 @@ describe('a damaged or foreign recording file', () => {
   test.each([
     ['another name', { id: 'a', cluster: 'renamed' }, true],
     ['another id', { id: 'b' }, false],
-  ])('is matched to its cluster by id, not by name: %s', async (_, change, isSame) => {
-    const world = worldWithNodes();
-    for (const [pid, identity] of [{ id: 'a' }, change].entries()) {
-      const { poll, close } = openConsole(
-        { pid },
-        { ...world, inventory: { ...world.inventory, ...identity } },
-      );
-      poll();
-      await close();
-    }
-    const problems = await openRecording([directory]).then((opened) => opened.problems, String);
-    expect(problems).toEqual(isSame ? [] : expect.stringContaining('several clusters'));
-  });
+  ])(
+    'is refused as belonging to a different cluster only if the cluster id differs (second file has %s)',
+    async (_, change, isSame) => {
+      const world = worldWithNodes();
+      for (const [pid, identity] of [{ id: 'a' }, change].entries()) {
+        const { poll, close } = openConsole(
+          { pid },
+          { ...world, inventory: { ...world.inventory, ...identity } },
+        );
+        poll();
+        await close();
+      }
+      const problems = await openRecording([directory]).then((opened) => opened.problems, String);
+      expect(problems).toEqual(isSame ? [] : expect.stringContaining('several clusters'));
+    },
+  );
 
   test('is refused when it is from another cluster than the rest of the directory', async () => {
     await record();

@@ -112,7 +112,7 @@ describe('a healthy endpoint', () => {
     expect(names).toEqual(['localhost', `localhost:${port}`]);
   });
 
-  it('gets the loopback address as its Host header if the check names that address', async () => {
+  it('receives 127.0.0.1 instead of the node name in the Host header if the check sets host: 127.0.0.1', async () => {
     const hosts: unknown[] = [];
     const server = createServer(({ headers }, response) => response.end(String(hosts.push(headers.host))));
     const { port } = await servers.tcp((socket) => server.emit('connection', socket));

@@ -83,7 +83,7 @@ it('opens a new connection for every probe of an entry point', async () => {
 });
 
 it.each(['the same', 'another'])(
-  'a probe unblocks a single-connection server that is held by the keep-alive connection of %s check',
+  'an HTTP probe passes on a server that serves one connection at a time, although %s check left a keep-alive connection open',
   async (blockingCheck) => {
     const server = createServer({ keepAliveTimeout: 0 }, (request, response) =>
       response.writeHead(request.url === '/' ? 302 : 200, { location: '/login' }).end('{}'),

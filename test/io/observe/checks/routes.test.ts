@@ -259,7 +259,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     });
   });
 
-  it('has its checks discovered over ssh, without a host override in them', async () => {
+  it('gets a /health check from discovery over ssh although its name does not resolve locally, and the check has no host setting', async () => {
     const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
     const [templateService] = draftOf(recordedShopNodes()).services;
     if (templateService === undefined) throw new Error('the shop has no services');
@@ -294,7 +294,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(await connection?.isIndirect()).toBe(true);
     });
 
-    it('reports remote-connections-fail for a filtered port if the same port of a peer is reachable', async () => {
+    it('reports remote-connections-fail instead of a timeout for a firewalled port once the same port responds on another node', async () => {
       const checkPort = await setUpPortChecker([]);
       const port = await listenOnFreePort();
       await dropConnections('127.0.0.2', port);
@@ -331,7 +331,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(routes).toEqual([undefined, undefined, undefined]);
     });
 
-    it('gets a loopback check from discovery only if the port is unreachable on its peers too', async () => {
+    it('gets a check on 127.0.0.1 from discovery for a port that refuses direct connections, unless that port accepts them on another node', async () => {
       const prober = (await proberFactory([]))();
       const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
       const [templateService] = draftOf(recordedShopNodes()).services;

@@ -39,7 +39,7 @@ it.each([
   expect(await blindSpotsOf(node)).toEqual([expect.stringContaining(expected)]);
 });
 
-it('has no blind spot for a log that is quiet, or that also has a copy on another host', async () => {
+it('reports no blind spot for an old, empty access log of an nginx that also logs to a remote syslog server', async () => {
   const node = loggingNode(nginxWith(`access_log ${ACCESS_LOG}; access_log syslog:server=192.0.2.9;`));
   node.write(ACCESS_LOG, '');
   utimesSync(node.root + ACCESS_LOG, 1_700_000_000, 1_700_000_000);

@@ -97,7 +97,7 @@ test('finds only the log files that belong to a unit by name, configuration, log
   expect(Object.fromEntries(listing?.files.map(({ path, unit }) => [path, unit]) ?? [])).toEqual(expected);
 });
 
-test("gives a file in a web server's folder to that server, even if it has the name of another unit", async () => {
+test('assigns /var/log/nginx/shop.log to nginx, although the file is named after another unit', async () => {
   const { shell } = fakeNode({ '/var/log/nginx/shop.log': 'x\n' });
   const cache = { units: OWNERS.units.join(), servers: new Map([['nginx.service', { program: 'nginx' }]]) };
   expect((await listLogFiles(shell, OWNERS, cache))?.files).toMatchObject([{ unit: 'nginx.service' }]);
@@ -123,7 +123,7 @@ test('delivers each line exactly once across a rename, a truncation and a deleti
   expect(await readNewLines()).toEqual([]);
 });
 
-test('returns the failed requests of an access log only with showsFailures', async () => {
+test('readFiles returns the 502 line of an access log, but not the 200 or 404 lines, if showsFailures is set, and no lines otherwise', async () => {
   const request = (status: number) => `203.0.113.9 - - "GET /cart?id=7 HTTP/1.1" ${status} 12`;
   const { shell } = fakeNode({
     '/var/log/nginx/access.log': `${[200, 502, 404].map(request).join('\n')}\nunknown format\n`,
@@ -193,7 +193,7 @@ test.each([
   ['an error ten minutes ago', true, 600, ERROR],
   ['an ordinary line', true, 1, '[info] order sent'],
 ])(
-  'decides from the last log line whether log files may be polled less often (last line: %s, less often: %s)',
+  'log file polling may slow down unless the last line is a recent error (last line: %s, may slow down: %s)',
   async (_, maySlowDown, agoS, text) => {
     const state = logFilesCollector.newState?.() as never;
     const { shell } = fakeNode({ '/var/log/iam.log': logLine(agoS, text) });

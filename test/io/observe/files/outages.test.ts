@@ -148,7 +148,7 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(500))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
-  it('when all but one crawler request have failed since the log began, and is reported for "unfamiliar paths"', async () => {
+  it('when /cart has returned 500 since the log began and only /robots.txt has succeeded, and is reported as "unfamiliar paths return 500"', async () => {
     const node = loggingNode(plainNginx);
     node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 500).repeat(4)));
     node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/robots.txt', 200, 'robot')));
@@ -172,7 +172,7 @@ describe('an outage is found', () => {
     },
   );
 
-  it('in the journal, although the file that was used before is still there', async () => {
+  it('in the journal after nginx has switched to syslog, although its old access log file still exists', async () => {
     const node = loggingNode(nginxWith('access_log syslog:server=unix:/dev/log;'));
     node.pass(5, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.pass(3600, () => {});
@@ -262,7 +262,7 @@ describe('delayed access log lines', () => {
     },
   );
 
-  it('do not mask a stop in traffic when one long download is stamped with its start time', async () => {
+  it('do not prevent the warning "has logged no request since" when traffic stops just after a 5-minute download was logged', async () => {
     const node = loggingNode(plainNginx);
     await node.watch(35, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.write(ACCESS_LOG, combinedLogLine(Date.now() - 290_000, '/film', 200));
@@ -270,7 +270,7 @@ describe('delayed access log lines', () => {
     expect((await node.watch(30, () => {})).at(-1)?.sentence).toContain('has logged no request since');
   });
 
-  it('are not confused with hour-old failed requests in a recently modified file', async () => {
+  it('raise no alarm if their failed requests are an hour old, even though the log file was just modified', async () => {
     const node = loggingNode({ command: '/opt/shop' });
     node.pass(20, (atMs) => node.write('/var/log/nginx/app.log', trafficLines(atMs - 3_600_000, 200)));
     node.pass(25, (atMs) => node.write('/var/log/nginx/app.log', trafficLines(atMs - 3_600_000, 500)));

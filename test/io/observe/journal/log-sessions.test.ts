@@ -189,7 +189,7 @@ it('a log session continues over another connection, and neither loses nor repea
   expect(gapCount()).toBe(1);
 }, 60_000);
 
-it('a log session reads the previous boot again over a new connection only if it was incomplete', async () => {
+it('after a reconnect, a log session rereads the journal of the previous boot only if the earlier read was interrupted', async () => {
   const first = await startServer((_command, channel) => void channel.write(line(4)));
   const newestFirst = [4, 3, 2, 1, 0].map((index) => line(index)).join('');
   const second = await startServer((_command, channel) => finishCommand(channel, 0, newestFirst));
@@ -204,7 +204,7 @@ it('a log session reads the previous boot again over a new connection only if it
   expect(first.commands()).toHaveLength(1);
 }, 60_000);
 
-it('a log session tries sudo as soon as it is allowed', async () => {
+it('a log session that lacks permission to read the journal retries with sudo as soon as sudo is enabled', async () => {
   const hint = 'Hint: You are currently not seeing messages from other users and the system.\n';
   const server = await startServer((command, channel) => {
     if (command.startsWith('sudo -n ')) channel.write(journalLines(0, 2));
@@ -272,7 +272,7 @@ it('a log session reports when the journal of the previous boot is missing, or u
   expect(allowed.received.texts()).toHaveLength(2);
 });
 
-it('a log session selects runs by their invocation ids', async () => {
+it('a log session for one run of a unit passes the invocation id of that run to journalctl as a filter', async () => {
   const run = 'ab'.repeat(16);
   const server = await startServer((_command, channel) => void channel.write(journalLines(0, 1)));
   const { received } = await openLogSession(server, 'run', { runs: [run] });

@@ -58,7 +58,7 @@ const pollFiveTimes = async (node: SshServerOptions = {}, intervalMs?: number) =
 };
 
 describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () => {
-  it('connects once while ss lists the port as listening, and again after RENEW_MS', async () => {
+  it('opens no further connection while ss lists the port as listening, until the reconnect interval (RENEW_MS) has passed', async () => {
     const { poll, connectCount } = await pollFiveTimes();
     expect(await poll()).toMatchObject({ response: { isListed: true } });
     expect(connectCount()).toBe(1);
@@ -66,7 +66,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () =
     expect(connectCount()).toBe(2);
   });
 
-  it('does not run ss in a poll that renews its connection, and relies on ss again in the next poll', async () => {
+  it('skips ss in the periodic poll that really connects to the port, and uses the ss listing again in the next poll', async () => {
     const { poll, runLineSpy } = await pollFiveTimes();
     runLineSpy.mockClear();
     await poll(RENEW_MS);

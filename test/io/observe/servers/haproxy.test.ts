@@ -151,7 +151,7 @@ it('reads only the first branch of an .if block, and reports that as a problem',
   expect(problems).toMatchObject([{ path: 'ROOT/a.cfg', why: expect.stringContaining('.if') }]);
 });
 
-it("expands the unit's variables in its command if the process is hidden", async () => {
+it('finds the file in "haproxy -f $CONFIG" through Environment= of the unit if the command line of the process is unreadable', async () => {
   const unitProperties = systemctlShowOutput(
     'haproxy -Ws -f $CONFIG',
     'Environment=CONFIG=ROOT/a.cfg "KEY=a secret"',

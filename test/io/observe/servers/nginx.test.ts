@@ -39,7 +39,7 @@ it('finds sites whose directives are in included files', async () => {
   ]);
 });
 
-it('joins the strings of a format, and resolves their quotes and escapes', async () => {
+it('joins a log_format that is split into several quoted strings, and resolves their escapes', async () => {
   const { accessLogs } = await readNginxConfig(String.raw`
     log_format json escape=json '{"status":$status,' # a comment; with {
       "\"time\":\"$request_time\"}#;" '\t100%25 \'\\';
@@ -109,7 +109,7 @@ it.each([
   expect(accessLogs).toEqual([{ destination: fileDestination('ROOT/a.log'), format: COMBINED, ...expected }]);
 });
 
-it('applies the buffer of a file to all servers that write to it', async () => {
+it('applies flush=5s from the access_log of one server block to another server block that logs to the same file', async () => {
   const { accessLogs } = await readNginxConfig(`server { server_name a.example; access_log a.log; }
     server { server_name b.example; access_log a.log combined buffer=4k flush=5s; }`);
   expect(accessLogs.map(({ flushMs }) => flushMs)).toEqual([5000, 5000]);

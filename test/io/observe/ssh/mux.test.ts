@@ -127,7 +127,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
       expect(await connection.runLine(`exit ${code}`, RUN_OPTIONS)).toMatchObject({ exitCode: code });
   });
 
-  it('is replaced after thousands of refused channels', async () => {
+  it('is replaced by a new ssh process after sshd has refused 2100 port forwarding requests', async () => {
     const { connection, processes } = await connect(['AllowTcpForwarding no']);
     const originalPids = processes();
     await Promise.all(
@@ -176,7 +176,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     await expect.poll(() => connection.run(['true'], RUN_OPTIONS)).toMatchObject({ ok: true });
   });
 
-  it('uses a separate ssh process for a port that has refused, until the port accepts again', async () => {
+  it('is not used directly for forwarding to a port that refused the last connection: an extra ssh process forwards until one succeeds', async () => {
     const { connection, processes } = await connect();
     const endpoint = { host: '127.0.0.1', port: await freePort() };
     for (const _ of ['by a channel', 'by a client'])

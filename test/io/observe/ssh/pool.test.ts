@@ -457,7 +457,7 @@ describe('a connection that may be dead', () => {
     expect(rejecting.connection.state().state).toBe('failed');
   });
 
-  it('is opened again soon after its host is back', async () => {
+  it('is reopened automatically once a server that refused connections accepts them again', async () => {
     const server = await startServer();
     const { connection, states } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });

@@ -101,18 +101,21 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a connection to a real
   it.each<[string, (connection: SshConnection, runtimeDir: string) => unknown]>([
     ['its directory is removed', (_, runtimeDir) => removeDirectory(runtimeDir)],
     ['it is full of refused channels', refuseChannels],
-  ])('stays in use if a login to replace it is refused after %s', async (_, triggerRenewal) => {
-    const { connection, runtimeDir, states, directory, countInSshdLog } =
-      await connect('AllowTcpForwarding no');
-    const originalId = await connectionIdOf(connection);
-    writeFileSync(join(directory, 'id.pub'), '');
-    await triggerRenewal(connection, runtimeDir);
-    while (countInSshdLog('Connection closed by authenticating user') === 0)
-      expect(await connectionIdOf(connection)).toBe(originalId);
-    for (let count = 0; count < 10; count += 1) expect(await connectionIdOf(connection)).toBe(originalId);
-    expect(countInSshdLog('Connection closed by authenticating user')).toBe(1);
-    expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
-  });
+  ])(
+    'keeps running commands when it is due for replacement because %s, but sshd refuses the new login',
+    async (_, triggerRenewal) => {
+      const { connection, runtimeDir, states, directory, countInSshdLog } =
+        await connect('AllowTcpForwarding no');
+      const originalId = await connectionIdOf(connection);
+      writeFileSync(join(directory, 'id.pub'), '');
+      await triggerRenewal(connection, runtimeDir);
+      while (countInSshdLog('Connection closed by authenticating user') === 0)
+        expect(await connectionIdOf(connection)).toBe(originalId);
+      for (let count = 0; count < 10; count += 1) expect(await connectionIdOf(connection)).toBe(originalId);
+      expect(countInSshdLog('Connection closed by authenticating user')).toBe(1);
+      expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
+    },
+  );
 
   it('offers no interactive shell after its control socket was removed', async () => {
     const { connections, connection, runtimeDir } = await connect();

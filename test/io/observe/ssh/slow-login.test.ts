@@ -56,7 +56,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('ConnectTimeout', () =>
     ['ConnectTimeout 30', { ok: true }],
     ['', { ok: false, failure: { kind: 'timeout' } }],
   ])(
-    'lets the first command wait for a slow server only if ssh_config raises it (line: "%s")',
+    'set to 30 in ssh_config lets a command succeed on a slow server where it otherwise times out (ssh_config line: "%s")',
     async (line, result) => {
       const { configFile } = await setUpSshd();
       const config = readFileSync(configFile, 'utf8');
@@ -147,7 +147,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     expect(connection.state().state).toBe('up');
   });
 
-  it('that times out without output gets the remedy ":log in", which retries it although the preflight does not', async () => {
+  it('that times out without output is reported with the remedy ":log in", and is run again by :log in but not by the start-up login', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');
     configure(writeTunnel(path('tunnel'), 'until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done'));

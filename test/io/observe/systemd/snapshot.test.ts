@@ -119,7 +119,7 @@ describe('parseSnapshot', () => {
     ]);
   });
 
-  it('ignores an uptime that is behind the times of systemd', () => {
+  it('discards the uptime of a node if systemd reports unit timestamps that are later than that uptime', () => {
     const parsed = parseSnapshot(
       snapshotOutput(readFixture('show-notify-running.out'), '12.00 3.00'),
       ['chainfire.service'],
@@ -246,7 +246,7 @@ case "$*" in
     ActiveState=inactive SubState=dead ;;
 esac`;
 
-  it('includes the timer of a service, whether or not the timer was already known', async () => {
+  it('includes backup.timer in the state of backup.service, whether or not the caller names the timer', async () => {
     const connection = await nodeWith(systemctlWithTimer);
     const snapshotUnits = (triggers?: readonly string[]) =>
       takeSnapshot(connection, ['backup.service'], { clock: systemClock, timeoutMs: 10_000, triggers });
@@ -330,7 +330,7 @@ done`;
     expect(marked.map(({ load }) => load)).toEqual(['loaded', 'unloaded']);
   });
 
-  it('reports a template with only stopped instances as unloaded, whether or not they were known', async () => {
+  it('reports worker@*.service as unloaded if all its instances are stopped, and likewise an instance that the caller names', async () => {
     const connection = await nodeWith(systemctlWithWorkers);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
     const snapshotUnits = async (...instances: readonly string[]) => {

@@ -46,7 +46,7 @@ const expectHealthy = async (operator: OperatorHost): Promise<void> => {
   expect(verdict, headline.summary).toBe('ok');
 };
 
-it('probes cause server log errors only in the first discovery, and other consoles do not report those errors', async () => {
+it('repeated discoveries by one operator add no 404s or failed logins to server logs, and those caused by other operators raise no warning', async () => {
   await onHost('node03', 'sh', '-c', 'echo "$0" >/opt/front.py', FAKE_CADDY);
   await addService('caddy', '/usr/bin/python3 -u /opt/front.py', 2019);
   await addService('handbook', '/usr/bin/python3 -u -m http.server -d /usr/share/doc 8095', 8095);

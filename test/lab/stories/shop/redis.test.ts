@@ -16,7 +16,7 @@ const untilRedisIsOk = (operator: OperatorHost) =>
   expect.poll(async () => (await operator.run('status')).stdout).toMatch(/^redis-server +ok/mu);
 const redis = (node: Node, ...args: readonly string[]) => onHost(node, 'redis-cli', '-p', '6390', ...args);
 
-it('distinguishes two primaries of one replication group from independent servers, without saved state', async () => {
+it('a first status run accepts two independent Redis servers, but reports two primaries after one replicated the other and was promoted', async () => {
   const file = '/etc/redis/redis-cart.conf';
   const install = `echo "$1" >"$0"; systemctl enable -q --now ${UNIT}`;
   await onHost('node02', 'sh', '-c', install, file, await onHost('node03', 'cat', file));
@@ -31,7 +31,7 @@ it('distinguishes two primaries of one replication group from independent server
   });
 });
 
-it('reports a disabled service as down after a reboot, but stops listing it after a deliberate stop', async () => {
+it('reports a disabled Redis as down if a reboot stopped it, but drops it from status if systemctl stop did', async () => {
   const redisDown = /Redis is down on node03: stopped, disabled at boot/u;
   const consoleOperator = operatorWithoutConfig();
   const statusOperator = operatorWithoutConfig();

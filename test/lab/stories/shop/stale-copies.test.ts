@@ -76,7 +76,7 @@ it('the fix starts the last primary before its stale replicas, and loses no writ
   });
 });
 
-it('neither an open console nor a later start --yes starts a stale replica while the primary is powered off', async () => {
+it('while the primary is powered off, a stale replica is not started without typed confirmation by the palette, the fix or start --yes', async () => {
   const { operator, session, leader, replicas } = await withStaleReplicas();
   await lab('yank', leader);
   await session.until(new RegExp(`${NEXT_LABEL}  .*check power and network of ${leader}`, 'u'));

@@ -73,7 +73,7 @@ it('reports nixos-rebuild switch as one change, and advises a rollback', async (
   );
 });
 
-it('names a rollback as the cause when it fails on migrated data, and advises the newer generation', async () => {
+it('names a NixOS rollback as the cause when the older service version fails on migrated data, and advises switching forward again', async () => {
   await declareService('shop', '2.0', ': >/var/lib/shop-v2', WORKING_PROGRAM);
   await rebuild('switch');
   await expect.poll(() => sh(NODE, 'ls /var/lib/shop-v2')).not.toBe('');

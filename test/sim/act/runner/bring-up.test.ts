@@ -87,7 +87,7 @@ describe('a bring-up', () => {
     ]);
   });
 
-  it('succeeds when a restored member is a second leader, and reports both leaders', async () => {
+  it('succeeds, but reports two leaders, if the member that it starts claims leadership while another node is the leader', async () => {
     const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       world.setLeaders('node01', 'node02');

@@ -57,7 +57,7 @@ describe('the restart plan of a unit with an unmet condition', () => {
     expect(objectionsSinceConfirmation(plan, plan, 0)).toEqual([]);
   });
 
-  it('ignores the unmet condition of a dependent first-boot step, which only means that the step is done', async () => {
+  it('does not predict a skipped start if the condition belongs to a dependent first-boot step, such as the cluster join', async () => {
     const fixture = await setUpRunner();
     observeUnmetCondition(fixture, 'chainfire-cluster-join.service');
     expect(fixture.planOf(restart('chainfire'))).not.toHaveProperty('skips');
@@ -102,7 +102,7 @@ describe('a restart whose start is skipped', () => {
     });
   });
 
-  it('names the unmet condition in its result if the plan already had it', async () => {
+  it('names the unmet systemd condition in its result if the condition was already unmet when the restart was planned', async () => {
     const fixture = await setUpRunner({ minWatchMs: 60_000 });
     const { server, runner, planOf, poller } = fixture;
     observeUnmetCondition(fixture, 'fiberlb.service');

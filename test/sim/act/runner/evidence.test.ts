@@ -67,7 +67,7 @@ it.each<[string, string, Processes, Processes]>([
   expect(await reloadOutcome([inspection(before), inspection(after)])).toBe(outcome);
 });
 
-it('waits for the workers of a slow reload', async () => {
+it('a reload succeeds if new worker processes replace the old ones only at the third inspection', async () => {
   const unchanged = inspection({ 1: MASTER, 2: WORKER });
   expect(await reloadOutcome([unchanged, unchanged, inspection({ 1: MASTER, 3: WORKER })])).toBe('succeeded');
 });
@@ -107,7 +107,7 @@ it.each([
   expect(await runner.execute(plan)).toMatchObject({ outcome });
 });
 
-it('continues a rollout after an unverified reload, and does not call it a success', async () => {
+it('a rolling reload whose effect cannot be verified still runs on all three nodes, and exits with 3 and the outcome unverified', async () => {
   const cluster = simulate();
   const { exitCode, stdout } = await cluster.run('systemctl', 'reload', 'fiberlb', '--yes', '--json');
   const unverified = { outcome: 'unverified' };

@@ -250,7 +250,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('is allowed on older poll data when this host is too busy to poll more often', async () => {
+  it('is not refused for poll results that are ten intervals old if polling has slowed down because the local host is overloaded', async () => {
     const { server, runner, plan, poller, world } = await setUpRunner();
     poller.on = false;
     world.setEvaluationOptions({ ...options, lag: { slackMs: 60_000, stretch: 3, isCpuBound: false } });
@@ -298,7 +298,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('is still allowed after more units have failed if it is a start or reset-failed of a whole node', async () => {
+  it('to start or reset-failed a whole node is still allowed if another unit on that node fails after the confirmation', async () => {
     const failedUnit = { active: 'failed', sub: 'failed', result: 'exit-code' };
     const { runner, planOf, poller, world } = await setUpRunner({ units: { 'iam.service': failedUnit } });
     const target = { kind: 'node', node: 'node02' } as const;
@@ -315,7 +315,7 @@ describe('a confirmed action', () => {
     for (const plan of confirmed) expect(runner.objections(plan, {})).toEqual([]);
   });
 
-  it('is refused when it would break the quorum together with a restart that has begun since', async () => {
+  it('to restart one of three quorum members is refused if the restart of another member has begun since the confirmation', async () => {
     const { server, runner, plan } = await setUpRunner();
     const first = plan('chainfire@node01');
     const second = plan('chainfire@node02');
@@ -437,7 +437,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
     expect(auditRecords()).toHaveLength(2);
   });
 
-  it('runs in turn with another queued action, and neither is refused', async () => {
+  it('is not refused when a second action is queued too: their commands are sent one at a time after the earlier action is cancelled', async () => {
     const { server, runner, plan, planOf, poller, actions } = await setUpRunner();
     poller.down = ['fiberlb@node02', 'novanet@node02'];
     const nodeRestart = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
@@ -510,7 +510,7 @@ describe('cancelling an action', () => {
   });
 });
 
-it('reports in the outcome text that the outcome could not be audited', async () => {
+it('a restart succeeds, with "not in the audit" in its message, if the audit file becomes unwritable while it runs', async () => {
   const { server, runner, plan, poller, auditFile } = await setUpRunner();
   server.handle((_command, reply) => {
     rmSync(auditFile);

@@ -207,7 +207,7 @@ describe('a start', () => {
     expect(server.commands()).toEqual([RESET, START]);
   });
 
-  it('ends when the stopped dependencies are active as well', async () => {
+  it('of a service whose dependency is also stopped succeeds once both units are active', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({
       units: { [IAM]: DEAD, 'flaredb.service': DEAD, [SETUP]: DEAD },
     });

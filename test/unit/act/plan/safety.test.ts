@@ -324,7 +324,7 @@ it.each([
   ['active', 10_000, undefined],
   ['inactive', 86_400_000, undefined],
 ])(
-  'reset-failed requires a typed name only if it lifts a long start limit for an active timer (%s, %i ms, name: %s)',
+  'reset-failed of a timer job requires a typed name only if its timer is active and its start limit interval is long (timer: %s, interval: %i ms, name: %s)',
   (active, withinMs, typedName) => {
     const relations = {
       unit: 'app.service',

@@ -79,7 +79,7 @@ describe('the check for running work before a reboot', () => {
     ]);
   });
 
-  it('keeps a confirmation when one of two jobs ends, but not when a second one begins', () => {
+  it('invalidates the confirmed reboot if another job has started on the node since the confirmation, but not if a job has ended', () => {
     const oneJobPlan = planReboot({ jobs: ['a.service'] });
     const twoJobsPlan = planReboot({ jobs: ['a.service', 'b.service'] });
     expect(objectionsSinceConfirmation(twoJobsPlan, oneJobPlan, NOW)).toEqual([]);
@@ -109,7 +109,7 @@ describe('the hosts that the console depends on', () => {
       'console-host',
     ],
   ])(
-    'include a node only if it relays ssh or runs the console (ssh connection from %s)',
+    'include node02 only if it runs the console, or if the ssh connection to another node comes from it (connection from %s)',
     (_, observations, role) => {
       expect(hostRoleOf(clusterWith(...observations), 'node02')).toBe(role);
     },

@@ -22,7 +22,7 @@ it.each<[label: string, facts: Partial<UnitFacts>, refusalCount: number]>([
   ['allows a rerun of a unit in a restart loop', { ...RETRYING, sub: 'start' }, 0],
   ['still refuses a rerun of a unit in its first start', STARTING, 1],
 ])(
-  'the guard, given the state that a unit will have between automatic restarts, %s',
+  'when planning for the pause between two automatic restarts by systemd, the guard %s',
   (_, facts, refusalCount) => {
     const cluster = smallCluster({ units: { 'app@node01': facts } });
     expect(runGuard(cluster, rerun).refusals).toHaveLength(1);
@@ -47,7 +47,7 @@ it.each<[label: string, setup: Setup, isRerun: boolean]>([
   ['runs', {}, false],
   ['is in maintenance', { units: { 'app@node01': RETRYING }, observations: [maintenanceOf('node01')] }, false],
   ['belongs to Pacemaker', { units: { 'app@node01': { ...RETRYING, manager: 'Pacemaker' } } }, false],
-])("a manual step becomes a rerun only for a restart loop outside maintenance and Pacemaker: the unit %s", (_, setup, isRerun) => {
+])('a suggested manual repair is replaced by a rerun only if the unit is in a restart loop, not in maintenance and not run by Pacemaker: the unit %s', (_, setup, isRerun) => {
   const steps = plannedSteps(smallCluster({ units: { 'app@node01': FAILED } }));
   const actions = steps.map((step) => actionsFor(smallCluster(setup), { ...step, action: undefined, manualTarget: rerun.target }));
   expect(actions).toEqual([isRerun ? [rerun] : []]);

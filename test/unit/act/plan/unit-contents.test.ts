@@ -41,7 +41,7 @@ describe('a detached process', () => {
   const WORKER = { programs: ['app', 'worker'], detached: ['worker'] };
   const HAZARD = 'the detached process "worker" would end with app on node01, and its peers do not run it';
 
-  it('requires a typed name for a restart unless a peer runs the same program', () => {
+  it('makes the restart of its unit require a typed name, unless the same program also runs in that unit on another node', () => {
     expect(planOn(smallCluster(setupWithContents(WORKER, {})), 'restart')).toMatchObject({
       confirmationText: 'app',
       hazards: [HAZARD],
@@ -73,7 +73,7 @@ describe('a detached process', () => {
     expect(hazardsOf(setupWithContents(WORKER, {}, { ...WORKER, invocation: 'old' }))).toEqual([HAZARD]);
   });
 
-  it('is not confused with a process of another service', () => {
+  it('of db.service neither adds a hazard to a restart of app.service nor removes one', () => {
     const services = { app: {}, db: {} };
     const other = { ...WORKER, unit: 'db.service' };
     expect(
@@ -133,7 +133,7 @@ describe('a failure to read processes and sockets', () => {
     expect(hazardsOf({ observations, units: { 'app@node01': FAILED } })).toEqual([]);
   });
 
-  it('on a peer is a hazard unless another peer was read', () => {
+  it('on node02 is a hazard for a restart on node01, unless those of node03 are available for comparison', () => {
     const observations = [contentsOn('node01', {}), failedReadOn('node02')];
     expect(hazardsOf({ nodes: 3, observations })).toEqual([
       'the processes and sockets of node02 could not be read',

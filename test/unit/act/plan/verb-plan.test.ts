@@ -456,14 +456,14 @@ describe('a running action on another node', () => {
     return planVerb('restart', serviceTarget('chainfire'), { running: [other] });
   };
 
-  it('takes a vote away when it is a stop, but not when it is a start', () => {
+  it('adds a quorum risk to the restart of a member if it is stopping a second member, but not if it is starting one', () => {
     expect(planRestartDuring('stop')).toMatchObject({ risk: { kind: 'quorum' } });
     expect(planRestartDuring('stop').quorum[0]).toMatchObject({ during: 1, away: ['node01'] });
     expect(planRestartDuring('start')).not.toHaveProperty('risk');
   });
 });
 
-it('includes no indirect dependents when the node lacks the service between them', () => {
+it('a stop or restart of chainfire does not propagate to iam on a node without flaredb, through which iam depends on chainfire', () => {
   const services = topology.services.flatMap(({ name }) => (name === 'flaredb' ? [] : [name]));
   for (const verb of ['restart', 'stop'] as const) {
     expect(planVerb(verb, serviceTarget('chainfire')).propagatesTo).toContain('iam.service');

@@ -117,7 +117,7 @@ describe('no typed name is required', () => {
     );
   });
 
-  it('to restart a member while a node has never responded, if the group reports its size or can spare another vote', () => {
+  it('to restart a healthy member while one node has never responded, if the group reports its own size or has five healthy members', () => {
     expect(
       planOnMember(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower]))),
     ).not.toHaveProperty('confirmationText');

@@ -89,7 +89,7 @@ describe('the plan of a fix', () => {
     ]);
   });
 
-  it('records only the failing services and the units to be started as known problems', () => {
+  it('tells the health gate to tolerate only the services that already fail and the units that the fix will start', () => {
     const { cluster, fix } = threeServices(QUORUM_LOST);
     const knownProblems = [...fixBaseline(cluster(), fix()).knownProblems];
     expect(knownProblems).toEqual(expect.arrayContaining(['db', 'db@node02']));
@@ -117,7 +117,7 @@ describe('a confirmed step of a fix', () => {
     },
   );
 
-  it('is reported as not needed, rather than refused, if only another step lacks privileges', () => {
+  it('is reported as "not needed" once its instance has recovered, even if the step for another node is refused for lack of privileges', () => {
     const { cluster, fix, poll, observe } = threeServices(TWO_WEBS_FAILED);
     const { steps } = fix();
     poll({ 'web@node03': FAILED });
@@ -159,7 +159,7 @@ describe('a confirmed step of a fix', () => {
     ['stopped', { 'app@node02': STOPPED }, []],
     ['running', {}, []],
   ])(
-    'is expected to restart a previously stopped dependant only if that is now queued to start: it is %s',
+    'that reruns db also restarts its dependant app, which was stopped at confirmation, only if app is now queued to start: app is %s',
     (_, app, propagatesTo) => {
       const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
       const { steps } = rolloutWithProgress(fix());
@@ -219,7 +219,7 @@ describe('the outage that a fix repairs', () => {
     [['node02'], false],
     [['web@node02'], true],
   ])(
-    'has not ended while a service that the steps affect receives no requests (steps: %j, ended: %s)',
+    'has not ended while app receives no requests, if the fix restarted app, its dependency or its node (targets: %j, ended: %s)',
     (targets, hasEnded) => {
       const { cluster, readLog, plan } = threeServices();
       readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START_MS, perSecond: 5 } });

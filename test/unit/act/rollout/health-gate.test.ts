@@ -126,7 +126,7 @@ describe('the gate between two batches', () => {
     world.observe(failedProbes, atMs);
   };
 
-  it('accepts 503 from members without a leader, because the next batch may bring the leader back', () => {
+  it('opens although members respond with 503 for lack of a leader, but only if the group had no leader before the batch either', () => {
     const down = ['node02', 'node03'].flatMap((node): InstanceId[] => [
       `chainfire@${node}`,
       `flaredb@${node}`,
@@ -216,7 +216,7 @@ describe('the gate, while every check passes,', () => {
   const objection = ({ cluster }: ThreeServices, baseline: Baseline, sinceMs = 0) =>
     whyGateIsClosed(baseline, cluster(), sinceMs, new Set(), []);
 
-  it('waits for requests that fail far more often than before the rollout', () => {
+  it('stays closed if all requests fail now and only some failed before the rollout', () => {
     const world = threeServices();
     world.readLog(requestsFailingUntil(world.now()));
     const baseline = baselineOf(world.cluster());
@@ -244,7 +244,7 @@ describe('the gate, while every check passes,', () => {
 });
 
 describe('the health that the gate expects after a batch', () => {
-  it('still includes the votes, quorum and healthy instances that were lost during the batch', () => {
+  it('remains that of the healthy cluster before the batch, even if two quorum members failed during the batch', () => {
     const { cluster, poll } = threeServices();
     const before = baselineOf(cluster());
     poll({ 'db@node02': FAILED, 'db@node03': FAILED });

@@ -137,7 +137,7 @@ describe('the impact of a rollout', () => {
     );
   });
 
-  it('counts all stopped members as away together, and requires a typed name for each step', () => {
+  it('is 0 of 3 votes if it stops all three members, so that even the first stop requires a typed name', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { verb: 'stop' });
@@ -196,7 +196,7 @@ describe('the impact of a rollout', () => {
     expect(rolloutPlan(world, ['chainfire@node02']).confirmationText).toBe('chainfire');
   });
 
-  it('includes the votes after the whole rollout, not after its worst step', () => {
+  it('forecasts 3 of 3 votes at the end if it restarts or starts both failed members of a group of three', () => {
     const down = ['chainfire@node02', 'chainfire@node03', 'flaredb@node02', 'flaredb@node03'] as const;
     const world = healthyWorld(inventoryOf(3), NOW, down);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
@@ -223,7 +223,7 @@ describe('the impact of a rollout', () => {
     expect(plan.quorum[0]).toMatchObject({ now: 5, during: 3, after: 3 });
   });
 
-  it('requires a typed name when the rollout does not restart the member that is down', () => {
+  it('requires a typed name if it restarts the two healthy members of a group while the third stays down', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
     const plan = rolloutPlan(world, ['chainfire@node01', 'chainfire@node02']);
     expect(plan.confirmationText).toBe('chainfire');

@@ -164,7 +164,7 @@ describe('a rollout with one target', () => {
 });
 
 describe('the count of finished actions', () => {
-  it('begins at 0 when several steps start together, and never falls', async () => {
+  it('is "0 of 5 done" while the first two steps of a rollout run together, and rises to "5 of 5 done" without ever falling', async () => {
     const cluster = simulateRollouts({ nodes: 5 });
     await cluster.rollouts.execute(cluster.plan(2));
     const twoRunning = cluster.reports.find(({ steps }) => steps[1]?.state === 'running');

@@ -161,7 +161,7 @@ describe('a fix', () => {
       /^stopped: stopped after a failure/u,
     ],
   ])(
-    'survives an unsuccessful step only if that step failed without stopping a unit: it %s',
+    'runs its remaining steps after a failure only if the failed step stopped no unit and was not cancelled: it %s',
     async (_, faults, outcome, status) => {
       const fix = await startFix(faults);
       await fix.end(fix.running()[0] ?? '', outcome);
@@ -297,7 +297,7 @@ describe('a rollout without gates', () => {
     ['failed', ['web@node02']],
     ['cancelled', []],
   ])(
-    'skips the node after a failed step, and all nodes after a cancelled one (step on node01: %s, next: %j)',
+    'skips the remaining steps of a node when a step fails there, and those of all nodes when a step is cancelled (step on node01: %s, next: %j)',
     async (outcome, next) => {
       const rollout = await startStop();
       await rollout.end('app@node01', outcome);

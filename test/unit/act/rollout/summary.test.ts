@@ -133,7 +133,7 @@ describe('the summary of a rollout', () => {
     expect(summary).toContain('1 more result not shown');
   });
 
-  it('explains why steps were skipped or left out for a fix, but does not list left-out targets for a restart', () => {
+  it('gives a reason such as "no ssh" for each target that an aborted fix did not act on, but lists no left-out targets for a finished restart', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
     const rollout = rolloutWithProgress({ ...fix(), leftOut }, 'succeeded');

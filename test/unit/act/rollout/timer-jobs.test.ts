@@ -51,7 +51,7 @@ it.each([
   [3, 'chainfire', 1],
   [2, 'iam', 1],
 ])(
-  'a rollout of only timer jobs does not block rollouts on other services (%i of 3 steps are jobs, second on %s, %i refusals)',
+  'a running rollout on chainfire allows a second rollout only on another service, and only if all 3 of its steps are timer jobs (%i jobs, %s, %i refusals)',
   (count, service, refusalCount) => {
     const plan = withJobs(simulateRollouts({ nodes: 3 }).plan(), count);
     const running: Rollout = { id: '1', plan, state: 'running', steps: [], startedAtMs: 0, message: '' };

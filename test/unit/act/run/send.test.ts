@@ -28,7 +28,7 @@ describe('a restart that first clears the start limit', () => {
     ['nothing was sent', [sshFailed('cancelled', { sent: false })]],
     ['reset-failed may have run, nothing else was sent', [sshFailed('cancelled', { sent: true })]],
     ['only reset-failed ran', [exited(0), sshFailed('cancelled', { sent: false })]],
-  ])('says how far it came when it is cancelled: %s', async (message, results) => {
+  ])('reports which of its two commands were sent before it was cancelled: %s', async (message, results) => {
     expect(await send({ commands }, ...results)).toEqual({ outcome: 'cancelled', message });
   });
 
@@ -63,7 +63,7 @@ describe('a custom command', () => {
   const plan = { customCommand, commands: [customCommand.run] };
 
   it.each(['stderr', 'stdout'])(
-    'that fails returns its last line of %s apart from the audited message',
+    'that exits with code 3 has the audit message "exit 3", and returns its last line of %s in a separate field',
     async (stream) => {
       expect(await send(plan, exited(3, { stdout: 'working', [stream]: 'first\nbad token\n' }))).toEqual({
         outcome: 'failed',

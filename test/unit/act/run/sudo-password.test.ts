@@ -24,8 +24,11 @@ it('verifies a newly typed password even on a node that accepted the previous on
 it.each([
   ['ssh error', sshFailed('timeout', { sent: true })],
   ['may not run sudo', exited(1, { stderr: 'Sorry, user alice may not run sudo on node01.\n' })],
-])('reports "%s" during the verification, and keeps the password for other nodes', async (reason, result) => {
-  const inputOn = withTypedPasswords('secret');
-  expect(await inputOn('node01', result)).toEqual({ ok: false, message: expect.stringContaining(reason) });
-  expect(await inputOn('node02', exited(0))).toEqual({ ok: true, input: 'secret\n' });
-});
+])(
+  'reports "%s" if the sudo password cannot be verified on one node, and still uses that password on the next node',
+  async (reason, result) => {
+    const inputOn = withTypedPasswords('secret');
+    expect(await inputOn('node01', result)).toEqual({ ok: false, message: expect.stringContaining(reason) });
+    expect(await inputOn('node02', exited(0))).toEqual({ ok: true, input: 'secret\n' });
+  },
+);

@@ -59,7 +59,7 @@ describe('a text in the pager', () => {
     expect(isDeleted).toBe(true);
   });
 
-  it('reports that its file cannot be written', async () => {
+  it('fails with "cannot write the text for the pager" if the directory for its temporary file does not exist', async () => {
     const foregroundRunner = {
       run: async () => ({ kind: 'exited', code: 0 }) as const,
     };

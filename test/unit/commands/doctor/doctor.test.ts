@@ -86,7 +86,7 @@ describe('an ssh login', () => {
     });
   });
 
-  it('has only the type and the fingerprint of a host certificate', () => {
+  it('to a host with a certificate reports the type and fingerprint of that certificate as the host key, without its serial, ID or CA', () => {
     const certificate =
       'debug1: Server host certificate: ssh-ed25519-cert-v01@openssh.com SHA256:HOST, serial 7 ID "node01" CA ssh-ed25519 SHA256:CA';
     expect(parseLogin([certificate, ...sshDebugLines.slice(1)].join('\n')).hostKey).toBe(

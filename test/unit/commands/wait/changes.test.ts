@@ -37,7 +37,7 @@ describe('the reported changes', () => {
     expect(printedFor('waiting', 'done')).toEqual(['waiting>done']);
   });
 
-  test('leave out items that are unknown for a while or still settling', () => {
+  test('skip the states "unknown" and "settling", so that starting, settling, ok is printed as one change from starting to ok', () => {
     expect(printedFor('starting', 'unknown', 'starting', 'settling', 'ok')).toEqual([
       '>starting',
       'starting>ok',

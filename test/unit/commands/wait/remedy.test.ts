@@ -15,9 +15,12 @@ it.each([
     USER_UNIT,
     "'systemctl --user reset-failed sync.service; systemctl --user restart sync.service'",
   ],
-] as const)('addresses the right systemd for the %s unit %s', (kind, name, command) => {
-  expect(remedyFor({ node: 'web', unit: name, kind }, config, undefined)).toBe(`ssh web -- ${command}`);
-});
+] as const)(
+  'the suggested repair command uses "systemctl --user" for a user unit and sudo for a system unit: the %s unit %s',
+  (kind, name, command) => {
+    expect(remedyFor({ node: 'web', unit: name, kind }, config, undefined)).toBe(`ssh web -- ${command}`);
+  },
+);
 
 it('sets XDG_RUNTIME_DIR for a user unit if the login does not', () => {
   const units = [makeUnit(USER_UNIT, { account: { lingers: true, runtimeDir: '/run/user/1000' } })];

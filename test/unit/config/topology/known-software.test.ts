@@ -452,7 +452,7 @@ describe('known software', () => {
     },
   );
 
-  it('has a file for each program', () => {
+  it('is loaded as one definition for each file in the definitions folder', () => {
     expect(shippedSoftware()).toHaveLength(namesIn(DEFINITIONS_FOLDER).length);
   });
 
@@ -476,7 +476,7 @@ describe('known software', () => {
     expect(patterns.filter((pattern) => slowLoop(pattern, 'u') !== undefined)).toEqual([]);
   });
 
-  it('is refused with the file and the line of each mistake', () => {
+  it('fails to load if two definition files are invalid, with an error that names the file and the line of both mistakes', () => {
     const folder = mkdtempSync(join(tmpdir(), 'known-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const head = 'title: Mine\npurpose: works\nunits: [mine]\nchecks:\n';

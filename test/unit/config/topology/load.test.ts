@@ -306,7 +306,7 @@ describe('the units of a service', () => {
     return loaded.ok ? loaded.topology.services : loaded.problems;
   };
 
-  it('are one, several, or all instances of a template', () => {
+  it('can be written as one name, as a list, or as a template pattern such as web@*.service', () => {
     expect(servicesOrProblemsFor('web.service')[0]).not.toHaveProperty('moreUnits');
     expect(servicesOrProblemsFor('[web.service]')[0]).toMatchObject({ unit: 'web.service' });
     expect(servicesOrProblemsFor('[web.service, web.socket]')).toMatchObject([
@@ -324,7 +324,7 @@ describe('the units of a service', () => {
     },
   );
 
-  it('and their dependencies become user units with "scope: user", which does not allow unit patterns', () => {
+  it('get the prefix user/ with "scope: user", as do the units in "after", and are refused in that scope if they are a pattern', () => {
     expect(servicesOrProblemsFor('web.service, scope: user, after: [database.service]')).toMatchObject([
       { unit: 'user/web.service', after: ['user/database.service'] },
     ]);

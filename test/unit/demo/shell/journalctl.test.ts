@@ -109,7 +109,7 @@ test('the previous boot can be read after a reboot, but not before', () => {
   expect([...bootIds('')]).toEqual([previousBoot, currentBoot]);
 });
 
-test('a line about an event in the cluster has the time of that event', () => {
+test('the simulated journalctl prints the "no quorum" line of the quorum-loss scenario with the simulated date and hour', () => {
   const world = simulatedWorld('quorum-loss');
   world.advance(world.nowMs + 30_000);
   const output = runScriptOn(world, NODE, 'journalctl -u chainfire').out.split('\n');

@@ -66,7 +66,7 @@ describe('systemctl show', () => {
     );
   });
 
-  test('provides the snapshot that the console reads', () => {
+  test('prints output during a simulated boot that parseSnapshot reads into the boot id, the unit states and the queued jobs', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     const units = [...topology.services, ...topology.firstBoot.steps].map((each) => each.unit);
@@ -259,7 +259,7 @@ describe('several units in one command', () => {
   const invocations = (world: World) =>
     services.map((unit) => sh(world, `systemctl show -P InvocationID ${unit}`).out);
 
-  test('stop together with their dependents, but start without them', () => {
+  test('are stopped together with a dependent unit that was not named, which stays inactive when the same units are started again', () => {
     const world = simulatedWorld('steady');
     expect(sh(world, `sudo -n systemctl stop -- ${allUnits}`)).toEqual(silentSuccess);
     expect(states(world)).toEqual(new Set(['inactive']));

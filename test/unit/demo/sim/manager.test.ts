@@ -146,7 +146,7 @@ describe('stop and start jobs', () => {
     ]);
   });
 
-  test('start everything that is down through multi-user.target, and leave the rest alone', () => {
+  test('bring all stopped services back when multi-user.target is started, without restarting a running service', () => {
     const world = simulatedWorld('steady');
     const invocationBefore = managerOf(world).unit('plasmavmc.service')?.invocation;
     world.request(NODE, 'stop', CHAINFIRE);
@@ -316,7 +316,7 @@ describe('the boot of a node', () => {
     expect(unitStateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
   });
 
-  test('delays the restart of a waiting unit until the units before it have started', () => {
+  test('keeps a requested restart of k8shost queued until the units that are ordered before k8shost have started', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     const job = queueJob(world, 'restart', 'k8shost.service');

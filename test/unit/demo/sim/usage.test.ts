@@ -31,7 +31,7 @@ describe.each([
     });
   };
 
-  it('changes occasionally, and identically in each run', () => {
+  it('changes in fewer than one poll in ten, and gives the same series of values when it is generated twice', () => {
     const values = series('node01');
     const changes = values.filter((value, poll) => poll > 0 && value !== values[poll - 1]);
     expect(changes.length).toBeGreaterThan(1);

@@ -108,11 +108,14 @@ it.each([
     [sudoCommand('systemctl restart iam', 5), sudoCommand('systemctl reset-failed iam', 1)],
     'mara ran sudo systemctl restart iam 5 s',
   ],
-])('names the change that most likely caused the failure (case %#)', (changes, text) => {
-  expect(changeClue(changes)).toBe(`${text} before, on both nodes`);
-});
+])(
+  'names the file change, package upgrade or sudo command that most likely made a unit fail (case %#)',
+  (changes, text) => {
+    expect(changeClue(changes)).toBe(`${text} before, on both nodes`);
+  },
+);
 
-it('names the node if only one failing node has the change', () => {
+it('the clue about a changed file says "on node03" if a unit fails on two nodes and the file changed only on node03', () => {
   expect(changeClue([fileChange(DROP_IN, 1)], ['node03'])).toBe(
     'hardening.conf changed 1 s before, on node03',
   );
@@ -130,7 +133,7 @@ it('ignores a five-minute-old file change if many other files changed at the sam
   expect(changeClue([...others, fileChange(DROP_IN, 300)])).toBeUndefined();
 });
 
-it('names an old change only if the unit has not started successfully since', () => {
+it('names a file change from 2 h before a unit failed as a clue, unless the unit started successfully in between', () => {
   const clueIfLastActiveAt = (activeEnterMs: number) =>
     changeClue([fileChange(DROP_IN, 7200)], FAILING_NODES, { activeEnterMs, inactiveExitMs: 8_995_000 });
   expect(clueIfLastActiveAt(1000)).toBe('hardening.conf changed 2 h before, on both nodes');
@@ -140,13 +143,13 @@ it('names an old change only if the unit has not started successfully since', ()
 /** A unit that was active for 200 ms, 5 s before the snapshot (taken at 9,000,000 ms). */
 const BRIEFLY_ACTIVE = { inactiveExitMs: 8_995_000, activeEnterMs: 8_995_000, activeExitMs: 8_995_200 };
 
-it('names an old change if the unit was active for only 200 ms after it', () => {
+it('names a file change from 2 h before a unit failed as a clue if the unit was active for only 200 ms in between', () => {
   expect(changeClue([fileChange(DROP_IN, 7200)], FAILING_NODES, BRIEFLY_ACTIVE)).toContain(
     'hardening.conf changed',
   );
 });
 
-it('proposes undoing a change first, unless the running process predates the change', () => {
+it('the first next step for a failing service undoes a recent upgrade or file change, unless the running process started before that change', () => {
   const firstStep = (change: Change, facts: Partial<UnitFacts>) =>
     nextSteps(clusterAfterChanges([change], FAILING_NODES, facts))[0]?.message;
   const running = {

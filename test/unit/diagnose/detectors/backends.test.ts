@@ -106,7 +106,7 @@ describe('a backend without a server', () => {
     expect(cluster.causes).toMatchObject([{ kind: 'backend-failed', sinceMs: START_MS - 600_000 }]);
   });
 
-  test('is only an anomaly while it may be a failover', () => {
+  test('is only an anomaly, and the headline stays ok, 3 s after it lost its last server, because a failover may be in progress', () => {
     const cluster = evaluateWithBackends(backendsAfterLogLine('web/spare is DOWN', ['web'], 3000));
     expect(cluster.headline.verdict).toBe('ok');
     expect(backendFindings(cluster)).toEqual([
@@ -124,7 +124,7 @@ describe('a backend without a server', () => {
     expect(cluster.headline.sentence).toContain('no server for web (all in maintenance)');
   });
 
-  test('is reported only by the stats page check if there is one, with the reason from the log', () => {
+  test('is no outage until the configured check of the stats page fails too, and that check then quotes the reason from the log', () => {
     const topology = topologyWith(STATS_PAGE_CHECK);
     expect(evaluateWithBackends(webWithoutServers, { topology }).headline.verdict).toBe('ok');
     const answers: CheckResponder = (target, atMs) =>
@@ -146,7 +146,7 @@ describe('a backend without a server', () => {
     ]);
   });
 
-  test('explains the failures of its own clients only', () => {
+  test('is blamed for a failing service that uses this backend, while a failing service that does not use it is a separate cause', () => {
     const cluster = evaluateWithBackends(webWithoutServers, {
       answers: combineResponders(failChecksOf('cache'), failChecksOf('reports')),
     });
@@ -167,7 +167,7 @@ describe('a backend with fewer servers', () => {
   const oneDown = backendsAfterLogLine('web/web1 is DOWN');
   const LOST_WEB1 = 'HAProxy on node01 has lost server web1 of web: Layer7 wrong status, code: 503.';
 
-  test('is a warning while a server that keeps going down is up', () => {
+  test('gets the warning "keeps losing server web1" if web1 is flapping, even while all servers are up', () => {
     const flapping = backendsAfterLogLine('web/web1 is DOWN', ['web']).map((backend) => ({
       ...backend,
       usable: 3,
@@ -216,7 +216,7 @@ describe('a backend with fewer servers', () => {
     expect(backendFindings(evaluateWithBackends(onceRefused))).toEqual([]);
   });
 
-  test('is compared with its usual number of servers if the topology names no service behind it', () => {
+  test('is a warning if a web server went down, but only a notice for an unused database server, when the topology lists only HAProxy', () => {
     const topology = topologyFromYaml(
       'name: t\nservices: [{ name: haproxy, title: HAProxy, unit: haproxy.service }]',
     );

@@ -56,7 +56,7 @@ describe('the chain of evidence', () => {
     makeUnit('iam', {}),
   ]);
 
-  test('leads from the effect to the cause', () => {
+  test('for iam lists its 503 first, then the stopped flaredb, and last the failed chainfire that caused both', () => {
     expect(evidenceLines(world, 'iam@node02')).toEqual([
       'iam@node02: 503 database disconnected',
       'flaredb@node02: stopped with chainfire',
@@ -170,7 +170,7 @@ describe('nodes that share a tag', () => {
     (target, atMs) =>
       nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 
-  test('are named by the tag when all of them failed together', () => {
+  test('are reported as "Both nodes of r07" when the two nodes with the rack tag r07 become unreachable together', () => {
     const state = evaluateWorld(afterPolls(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node02')));
     expect(state.causes).toMatchObject([{ kind: 'unreachable', sharedTag: { tag: 'r07', all: true } }]);
     expect(state.headline.sentence).toBe(
@@ -212,7 +212,7 @@ describe('certificate faults', () => {
     });
   });
 
-  test('of one service are a cause of that service only', () => {
+  test('are blamed on the instance, not on its node, if only iam on node02 presents an untrusted certificate', () => {
     const state = evaluateWorld(
       afterPolls(healthyWorld(), 3, (target, atMs) =>
         target.instance === 'iam@node02' ? failingProbe(atMs, 'tls-untrusted') : undefined,
@@ -249,7 +249,7 @@ describe('an endpoint that answers while its unit is stopped', () => {
     expect(state.warnings).toMatchObject([{ kind: 'failing-starts' }]);
   });
 
-  test('is not a warning while the last response is older than the stop', () => {
+  test('gets a stray-process warning only once a poll after the stop has succeeded, not for a response from before the stop', () => {
     const before = withSnapshot(healthyWorld(), 'node02', [makeUnit('fiberlb')], NODE_CLOCK_MS);
     const stopped = withFiberlbStoppedAt(
       { ...before, nowMs: before.nowMs + 1000 },
@@ -280,7 +280,7 @@ describe('the error that a failed unit logged', () => {
     );
   });
 
-  test('is quoted in the headline, while its guessed meaning is only a clue', () => {
+  test('is quoted in the headline as "Address already in use", while "another process uses its port" appears only as a guessed clue', () => {
     const inUse = 'OSError: [Errno 98] Address already in use';
     const cluster = evaluateWorld(withLogLine(failed, 'node02', inUse));
     expect(cluster.headline.sentence).toBe(downSentence('IAM', 'node02', failedWithExit(3)));
@@ -303,7 +303,7 @@ describe('the error that a failed unit logged', () => {
     expect([cluster.causes[0]?.log, ...headlineClues(cluster)]).toEqual([text]);
   });
 
-  test('is the last line of a traceback, and is interpreted with the line before it', () => {
+  test('is the last traceback line, "Cannot assign requested address", and the bind call above it suggests a missing listen address', () => {
     const earlierLines = ['no such file or directory: extra.toml', '    self.socket.bind(address)'];
     const last = 'OSError: [Errno 99] Cannot assign requested address';
     const world = [...earlierLines, last].reduce(

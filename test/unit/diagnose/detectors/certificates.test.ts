@@ -92,7 +92,7 @@ describe('a certificate fault', () => {
     expect(causes(({ node }) => ({ fingerprint: node, serial: '01' }))).toEqual([[ids[0]], [ids[1]]]);
   });
 
-  test('counts the certificates when each service of a node has its own', () => {
+  test('is one cause, "The certificates of node02 have expired", when three services there each have a different expired certificate', () => {
     const ids = instancesOn('node02', 'iam', 'novanet', 'fiberlb');
     const state = evaluateWorld(
       afterPolls(

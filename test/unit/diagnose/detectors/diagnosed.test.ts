@@ -130,7 +130,7 @@ test('reports a failed unit whose port is held by another unit, although its che
   ]);
 });
 
-test('blames another unit that uses the port on one address only if the failed unit logged the conflict', () => {
+test('a failed nginx is blamed on another unit that holds its port on a single IP address only if nginx logged "Address already in use"', () => {
   const failed = pollAllNodes(healthyWorld, undefined, {
     active: 'failed',
     sub: 'failed',
@@ -190,7 +190,7 @@ test('reports a DNS failure on a node only if another node resolves the same nam
   ]);
 });
 
-test('a slow link explains the timeouts of its node', () => {
+test('proposes measuring the link to node02 when a check times out there and a round trip to that node takes 1 s', () => {
   const processStats = NODES.map((node) => ({
     kind: 'processStats' as const,
     node,

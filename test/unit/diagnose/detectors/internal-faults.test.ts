@@ -74,7 +74,7 @@ test.each([
   expect(verdictIn(world)).toBe('degraded');
 });
 
-test('warns of a second primary before a start of the primary if the running standby no longer reports its role', () => {
+test('starting a killed primary warns that the standby may have been promoted if the standby runs but no longer reports its role', () => {
   const world = databasePair([KILLED, {}], healthyPair);
   expect(promotionHazard(evaluateWorld(world), instanceStateIn(world, 'db@node01'))).toContain(
     'node02 may have been promoted',

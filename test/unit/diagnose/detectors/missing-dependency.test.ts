@@ -50,7 +50,7 @@ describe('a lost etcd quorum that other services need', () => {
     expect(causes.map(({ id }) => id)).toEqual(['unhealthy:etcd@node02']);
   });
 
-  it('is not assumed when only the proxy fails: the proxy is the cause', () => {
+  it('is not reported when only HAProxy fails its checks and etcd is healthy: HAProxy is the only cause', () => {
     const { causes } = evaluateWorld(afterPolls(healthyWorld(), 3, haproxyWithoutServer));
     expect(causes.map(({ services }) => services)).toEqual([['haproxy']]);
   });
@@ -76,7 +76,7 @@ describe('a lost etcd quorum that other services need', () => {
     );
   });
 
-  it('is not blamed on the first polled member before the other members have been polled', () => {
+  it('yields no cause yet while one etcd member reports being isolated and the other two have not been polled', () => {
     const unpolledWorld = worldWithTopology(shopTopology, { nodes: 3 });
     const polledTargets = unpolledWorld.targets.filter(
       ({ node, service }) => service === 'etcd' && node === 'node01',

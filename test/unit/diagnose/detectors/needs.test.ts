@@ -133,7 +133,7 @@ describe('a lost service that others need on any node', () => {
     ]);
   });
 
-  it('does not explain a stopped dependant, but still leads the headline', () => {
+  it('stays in the headline when a dependant is stopped on one node, and that stop is listed as a separate cause', () => {
     const stopped = withSnapshot(patroniLost, 'node02', [
       makeUnit('haproxy', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
     ]);

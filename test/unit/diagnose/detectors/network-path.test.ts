@@ -115,7 +115,7 @@ describe('a node that answers ssh but no check', () => {
   });
 });
 
-test('a check that had no route must time out twice before the network path is blamed', () => {
+test('the network path to a node whose checks time out is not blamed until a check that had failed with "no route" has timed out twice too', () => {
   const noRoute: CheckResponder = (target, atMs) =>
     target.node === 'node02'
       ? failingProbe(atMs, target.service === 'k8shost' ? 'unreachable' : 'timeout')
@@ -155,7 +155,7 @@ test('a failed unit is a separate cause on a node whose checks all time out, eve
   );
 });
 
-test('a failed unit counts as blocked by its timed-out dependency only until all checks of its node time out', () => {
+test('the reason of a failed iam unit changes from blocked "by flaredb" to "failed" once the last passing check of its node times out too', () => {
   const timeoutsExceptNovanet: CheckResponder = (target, atMs) =>
     target.service === 'novanet' ? undefined : timeoutsOn('node02')(target, atMs);
   const once = afterPoll(
@@ -177,7 +177,7 @@ describe('the network path', () => {
   });
 
   test.each(['refused', 'unreachable', 'status', 'dns'] as const)(
-    'is not the cause when one check fails in another way: %s',
+    'is not the cause when all checks of a node time out except one, which fails with: %s',
     (kind) => {
       const responder: CheckResponder = (target, atMs) => {
         const failure: ProbeFailureKind = target.service === 'k8shost' ? kind : 'timeout';
@@ -229,7 +229,7 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('mentions in its evidence that a check got a connection', () => {
+  test('says "1 got a connection" in its evidence if one check connected before it timed out', () => {
     const responder: CheckResponder = (target, atMs) => {
       if (target.node !== 'node02') return undefined;
       const timedOut = failingProbe(atMs, 'timeout');
@@ -295,7 +295,7 @@ describe('a network path fault', () => {
     expect(evaluateWorld(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
   });
 
-  test('that breaks quorums gets a first next step that is expected to restore them', () => {
+  test('on two of three nodes has next steps of which only the first is marked as restoring the lost quorums', () => {
     const world = worldWithTimeouts(['node02', 'node03']);
     const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ regains }) => regains)).toEqual([['chainfire', 'flaredb'], [], []]);
@@ -333,7 +333,7 @@ describe('the events of a network path fault', () => {
     ]);
   });
 
-  test('report the change from slow to unreachable', () => {
+  test('report the node as unreachable when its checks keep timing out and no new systemd snapshot arrives', () => {
     expect(eventsBetween(during, afterPolls(during, 8, timeoutsOn('node02')))).toEqual([
       'node02 down unreachable, 9 instances affected',
     ]);

@@ -57,7 +57,7 @@ const obstacleOrGuess: typeof obstacleOf = (...given) => {
 };
 
 describe('the detected reason why a failed unit cannot start', () => {
-  test('is, for a unit that ran for a long time, only a full disk that it logged just before exiting by itself', () => {
+  test('is a full disk if it ran for 10 min and logged "no space left" 1 s before exiting, but not if the line is 200 s old or it was killed', () => {
     const times = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
     const end = logLine('Main process exited, code=exited, status=1/FAILURE', {
       from: 'systemd',
@@ -332,7 +332,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
   });
 
-  test('is not read from an earlier run, from systemd, or from a unit that is active', () => {
+  test('is not taken from an "address already in use" line if an earlier run or systemd logged it, or if the unit is now active', () => {
     const inUse = 'bind: address already in use';
     expect(
       obstacleOrGuess(makeUnit('iam', FAILED), [logLine(inUse, { invocation: 'a' }), logLine('panic')]),
@@ -341,7 +341,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(obstacleOrGuess(makeUnit('iam'), [logLine(inUse)])).toBeUndefined();
   });
 
-  test('is the number of failed starts after six attempts but not after two, or a missing program on exit code 203', () => {
+  test('is, with an empty log, "6 start attempts have failed" after five restarts, none after one, and a missing program for exit code 203', () => {
     const reasonAfterRestarts = (restarts: number, overrides: Partial<UnitFacts> = {}) =>
       obstacleOrGuess(makeUnit('iam', { ...FAILED, restarts, ...overrides }), [])?.why;
     expect(reasonAfterRestarts(1)).toBeUndefined();

@@ -97,7 +97,7 @@ test.each([
   expect(causeTexts(withUnansweredConnections(runningShop(), ...flows))).toEqual([cause]);
 });
 
-test('one unanswered port counts as a network partition if the ssh port of that node is unanswered too', () => {
+test('reports a network partition when node01 gets no answer from node02 on one service port and on the ssh port', () => {
   const unanswered = [{ host: addressOf('node02'), port: 6379, isHostSilent: true }] as const;
   expect(causeTexts(withProcessStats(runningShop(), { node01: { unanswered } }))).toEqual([
     'node02: no connections between it and node01',
@@ -132,13 +132,13 @@ test('discards the unanswered connections of a node when its ssh connection is l
   expect(causeTexts(after)).toEqual([]);
 });
 
-test('a refused port is a separate cause on a node that also has unanswered connections', () => {
+test('reports two causes when nginx on node01 refuses connections and node01 gets no answer from redis on node02', () => {
   const refused: CheckResponder = (target, atMs) =>
     target.instance === 'nginx@node01' ? failingProbe(atMs, 'refused') : undefined;
   expect(causeTexts(withUnansweredConnections(runningShop(refused), 'node01 node02:6379'))).toHaveLength(2);
 });
 
-test('members without a role keep their votes while only a client cannot reach them', () => {
+test('a quorum without roles keeps all 3 votes, but is uncertain for actions, when its checks pass and one node cannot reach the other two', () => {
   const topology = topologyFromYaml(
     '{ name: c, services: [{ name: mon, unit: mon.service, quorum: {}, checks: [{ id: up, kind: http, port: 80 }] }] }',
   );
@@ -175,7 +175,7 @@ test('ranks a slow link above failing checks on other nodes', () => {
   expect(headline.cause).toMatch(/^node02 · slow link/u);
 });
 
-test('a slow link is a cause, unless most nodes have one', () => {
+test('a round trip of 1 s is reported as a slow link if one of three nodes has it, but not if two of them do', () => {
   const slow = { roundTripMs: 1000 };
   const one = withProcessStats(runningShop(), { node02: slow });
   expect(causeTexts(one)).toEqual(['node02: slow link, a round trip takes 1.0 s or more']);

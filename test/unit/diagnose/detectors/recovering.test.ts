@@ -71,7 +71,7 @@ describe('a service whose dependency has regained its quorum', () => {
     ]);
   });
 
-  it('reports only its own user impact while it recovers', () => {
+  it('has its user impact in the headline, "No data can be read or written", while etcd is back but Patroni still has no leader', () => {
     const lostPlain = afterPolls(
       afterPolls(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3),
       12,
@@ -86,7 +86,7 @@ describe('a service whose dependency has regained its quorum', () => {
     ]);
   });
 
-  it('names the originally lost service, also if it depends on that service indirectly', () => {
+  it('is reported as "etcd is back, and HAProxy is recovering", although HAProxy depends on etcd only through Patroni', () => {
     const world = afterPolls(
       afterEtcdOutage(),
       7,

@@ -282,7 +282,7 @@ describe('a finished boot', () => {
     expect(entryOf(progress, 'iam-initial-setup').message).toMatch(/: an Assert of the unit was not met$/u);
   });
 
-  test('counts as past when it ended an hour before the snapshot', () => {
+  test('is marked as long past, and stays in the phase "ready", if it ended an hour before the snapshot', () => {
     expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).isLongPast).toBe(true);
     expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).phase).toBe('ready');
   });
@@ -327,7 +327,7 @@ describe('a finished boot', () => {
     expect(entryOf(progress, 'k8shost').state).toBe('done');
   });
 
-  test('is not compared with the newer boot of another node', () => {
+  test('is marked as an earlier boot if it ended an hour ago and another node is booting now', () => {
     const old = { ...ready, monotonicMs: 1_368_000 + HOUR };
     const [first, second] = progressOf(old, firstBootSnapshot(6)).nodes;
     expect(first?.isFromEarlierBoot).toBe(true);
@@ -356,7 +356,7 @@ describe('a unit that a timer or a socket starts', () => {
     },
   );
 
-  test('counts as done while inactive only if it has a socket', () => {
+  test('lets the boot finish while it is inactive if a socket triggers it, unlike an inactive unit without a trigger', () => {
     const socketActivated = { ...idle, triggers: [{ unit: 'novanet.socket' }] };
     expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', socketActivated)).phase).toBe('ready');
     expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', idle)).phase).toBe('unfinished');

@@ -323,7 +323,7 @@ describe('aggregated results for a rack of ten nodes', () => {
     },
   );
 
-  it('count no more instances than nodes if eight exporters and three probes fail', () => {
+  it('count 10 instances, of which 3 are down, if eight exporters and three probes fail', () => {
     const results = {
       units: iamUnits(2),
       silentNodeList: [sample(8, { rack: 'r1' })],

@@ -258,7 +258,7 @@ describe('the headline', () => {
     });
   });
 
-  test('reports a slow service in the same words, whatever its latency', () => {
+  test('says "FiberLB is slow on node02", and does not change when the latency rises from 812 ms to 935 ms', () => {
     const slow =
       (ms: number): CheckResponder =>
       (target, atMs) =>

@@ -73,7 +73,7 @@ it('does not quote the status that a unit had before its node was lost', () => {
   );
 });
 
-it('keeps the node unreachable when discovery replaces its checks', () => {
+it('a node that lost power stays unreachable when discovery resets its check results, until a check passes again', () => {
   const world = afterPowerLoss('database');
   const { checks } = emptyFacts(world.targets, world.inventory.nodes, START_MS);
   const replaced = { ...world, facts: { ...world.facts, checks } };

@@ -184,7 +184,7 @@ describe('a failed unit while all services are healthy', () => {
       });
   });
 
-  test('may be missing from a truncated list of ignored failed units, so the verdict is unknown', () => {
+  test('cannot be ruled out, so the verdict is unknown, if ignored session scopes fill the list of failed units to its limit', () => {
     const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
     const scopes = Array.from({ length: MAX_FAILED_UNITS }, (_, index) => `session-${index}.scope`);
     expect(evaluateWorld(withFailedUnits({ ...healthy, options }, ...scopes)).headline.verdict).toBe(
@@ -192,7 +192,7 @@ describe('a failed unit while all services are healthy', () => {
     );
   });
 
-  test('is reported even if another process passes the checks of its service', () => {
+  test('keeps the headline from being ok if it is the unit of a service whose checks still pass', () => {
     const world = withSnapshot(healthy, 'node02', [makeUnit('iam', { active: 'failed', sub: 'failed' })]);
     expect(evaluateWorld(world).headline.verdict).not.toBe('ok');
   });

@@ -79,7 +79,7 @@ describe('a quorum during start-up', () => {
     });
   });
 
-  test('counts a follower that is starting as one vote, not two', () => {
+  test('is lost, with one vote, if one member is starting and answers as a follower while the other two have failed', () => {
     const world = afterPolls(withSshState(worldWithNodes(3), connecting), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return allRefused(target, atMs);
       return target.node === 'node01'

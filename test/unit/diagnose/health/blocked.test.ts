@@ -201,7 +201,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(world, 'plasmavmc@node01').verdict).toBe('ok');
   });
 
-  test('blocks a service that reports it as disconnected, even without Requires=', () => {
+  test('of chainfire blocks flaredb if flaredb reports chainfire as disconnected, even without Requires= between them', () => {
     const base = worldWithNodes(3);
     const topology = {
       ...base.topology,
@@ -239,7 +239,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(withoutRequires, 'flaredb@node02').blockedBy).toEqual({ service: 'chainfire' });
   });
 
-  test('still blocks its dependent services when other nodes are unreachable', () => {
+  test('marks a dependent service as blocked when it was lost because two of three nodes are unreachable', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.node === 'node01' ? chainfireQuorumLost(target, atMs) : failingProbe(atMs, 'timeout'),
     );
@@ -249,7 +249,7 @@ describe('a lost quorum', () => {
     });
   });
 
-  test('keeps blocking an instance that has just stopped answering', () => {
+  test('of chainfire remains the blocker of a flaredb instance after that instance has refused one poll', () => {
     const afterQuorumLoss = afterPolls(healthyWorld(), 2, chainfireQuorumLost);
     const world = afterPoll(afterQuorumLoss, (target, atMs) =>
       target.instance === 'flaredb@node02'

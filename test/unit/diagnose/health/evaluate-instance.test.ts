@@ -72,7 +72,7 @@ describe('a healthy instance', () => {
     expect(instanceState(afterPoll(world, onlyFor(PLASMAVMC, refused)), PLASMAVMC).verdict).toBe('down');
   });
 
-  test('stays ok without a status field, and its reason says so', () => {
+  test('stays ok, with the reason "no status field", if its response lacks the status field', () => {
     const world = afterPoll(
       healthyWorld(),
       onlyFor(PLASMAVMC, (target, atMs) => passingProbe(target, atMs, { status: undefined })),
@@ -239,7 +239,7 @@ describe('an instance with unhealthy responses', () => {
     }
   });
 
-  test('keeps its vote when a single poll finds it in an election', () => {
+  test('remains a voting follower after one poll that reports the Raft role "candidate", and is a candidate after two', () => {
     const electing = onlyFor('chainfire@node03', (_target, atMs) =>
       unhealthyResponse(atMs, { raft: 'candidate', term: 5 }),
     );
@@ -695,7 +695,7 @@ describe('an instance that refuses connections', () => {
     },
   );
 
-  test('ignores an outdated systemd snapshot', () => {
+  test('is down with the reason "refused", not "failed", once the snapshot that showed its unit as failed is outdated', () => {
     const world = withSnapshot(refusingWorld(), 'node02', [
       makeUnit('plasmavmc', { active: 'failed', sub: 'failed' }),
     ]);

@@ -95,7 +95,7 @@ describe('a member that never joined', () => {
     });
   });
 
-  test('is described in the present tense while systemd retries its step', () => {
+  test('has a headline that says its join step "fails", not "failed", while systemd retries the step', () => {
     const state = evaluateWithStep(worldWithUnjoinedMember(), AWAITING_RETRY);
     expect(state.headline.sentence).toBe(
       'FlareDB has not joined on node03: flaredb-cluster-join fails, exit 1.',
@@ -175,7 +175,7 @@ describe('a failed first-boot step', () => {
     });
   });
 
-  test('comes after a real fault in the headline', () => {
+  test('is listed second among the causes in the headline, after a service that refuses connections', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.instance === 'novanet@node01' ? failingProbe(atMs, 'refused') : undefined,
     );

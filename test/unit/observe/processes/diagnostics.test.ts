@@ -60,7 +60,7 @@ const portsTried = async (exitCode: number) => {
   return diagnostics?.instances[0]?.tries.filter(({ node }) => node === 'node02').map(({ port }) => port);
 };
 
-it('does not probe a dependency port without a health check while sshd on that node is reachable', async () => {
+it('probes only port 22 of the node of a dependency that has no health check, if port 22 is reachable', async () => {
   expect(await portsTried(0)).toEqual([22]);
 });
 

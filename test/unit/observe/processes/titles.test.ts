@@ -58,7 +58,7 @@ test('derives the roles of a healthy primary and standby, and reads process titl
   expect(node.commands).toBe(7);
 });
 
-test('polls a stable node less often only if none of its software has process title rules', () => {
+test('the polling interval for process titles may grow only on a node without software whose titles are monitored, such as PostgreSQL', () => {
   const state = titlesCollector.newState?.();
   const maySlowDown = (readings: unknown[]) =>
     titlesCollector.maySlowDown?.({ ...state, readings } as never, undefined);

@@ -17,7 +17,7 @@ it('finds the non-empty accept queues of watched units on ports and on Unix sock
   ]);
 });
 
-it('polls accept queues less often only while no node serves requests', () => {
+it('the polling interval for accept queues may grow while the cluster is idle, but not while any node serves requests', () => {
   const maySlowDownAt = (perSecond: number) =>
     queuesCollector.maySlowDown?.(new Map(), {
       facts: { traffic: new Map([['node02', [{ perSecond }]]]) },

@@ -101,7 +101,7 @@ describe('a wait for a network peer', () => {
     expect([simulate(60, 2), simulate(60, 2, 'harmful'), simulate(5, 6, 'harmful')]).toEqual([0, 0, 1]);
   });
 
-  it('is not accepted as normal merely because the hang already existed at startup', () => {
+  it('is still reported after 15 minutes if it affects clients, even if it already existed when monitoring began', () => {
     const simulate = createSimulation();
     simulate(15, 5);
     expect(simulate(900, 5, 'harmful')).toBe(1);
@@ -112,14 +112,14 @@ describe('a wait for a network peer', () => {
     expect([simulate(60, 0), simulate(5, 3), simulate(10, 0), simulate(10, 0)]).toEqual([0, 1, 1, 0]);
   });
 
-  it('is still reported without being observed again, as long as clients are affected', () => {
+  it('that was observed once stays reported for as long as clients are affected, and is cleared when they recover', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(5, 1), simulate(60, 0, 'harmful'), simulate(5, 0)]).toEqual([
       0, 1, 1, 0,
     ]);
   });
 
-  it('is accepted as normal within an hour if it is harmless, but only until it ends', () => {
+  it('is no longer reported after an hour without harm to clients, but is reported again if it ends and later returns', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(60, 2, 'unusual'), simulate(3600, 2, 'unusual')]).toEqual([0, 1, 0]);
     expect([simulate(700, 0), simulate(5, 2)]).toEqual([0, 1]);

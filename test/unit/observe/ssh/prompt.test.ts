@@ -8,7 +8,7 @@ import type { SshState } from '../../../../src/model/observation.ts';
 import type { Login } from '../../../../src/observe/ssh/login.ts';
 import { promptEachLogin } from '../../../../src/observe/ssh/prompt.ts';
 
-it('rotates login prompts through all nodes, even if the first nodes always refuse the login', async () => {
+it('each round of login prompts continues with the next node, so that all five nodes get a prompt even if every login is refused', async () => {
   const failure = { kind: 'auth', detail: 'Permission denied (publickey).', remedy: '' } as const;
   const refused: SshState = { state: 'failed', sinceMs: 0, failure };
   let promptOrder = '';

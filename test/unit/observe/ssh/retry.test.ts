@@ -62,7 +62,7 @@ describe('an ssh reconnect', () => {
     expect(delays.at(-1)).toBeUndefined();
   });
 
-  test('is tried soon after a backoff reset, unless the failure needs a manual fix', () => {
+  test('is tried after 1 s again once the backoff from nine timeouts is reset, but a login, host key or configuration failure cannot be reset', () => {
     const timedOutState = { kind: 'timeout', count: 9 } as const;
     const resetState = resetBackoff(timedOutState, 50_000);
     expect(retryDelaysAfter(times(3, 'timeout'), resetState, 50_000)).toEqual([1000, 2000, 3000]);
@@ -85,7 +85,7 @@ describe('a ProxyCommand that may wait for a sign-on', () => {
     expect(delayMinutesFrom(undefined)).toEqual([5, 10, 20, 40, 60, 60, 60]);
   });
 
-  test('is started sooner after a connection has ended, because the host may reboot', () => {
+  test('is retried after 1 minute if an established connection closes, and then after pauses that double up to an hour', () => {
     expect(delayMinutesFrom(recordFailedLogin(undefined, { kind: 'closed' }, 0))).toEqual([
       1, 2, 4, 8, 16, 32, 60,
     ]);

@@ -64,7 +64,7 @@ describe('the check of sudo rights', () => {
     expect(may?.get(rightsKey(rightsCommand('stop', 'iam.service')))).toBe(false);
   });
 
-  it('finds the one command that is allowed', async () => {
+  it('reports only the restart of iam.service as allowed if sudo permits no other command', async () => {
     const restrictedNode = fakeNode((command) => command === 'systemctl restart -- iam.service');
     const may = await restrictedNode.may();
     expect([...(may ?? [])].filter(([, allowed]) => allowed)).toEqual([
@@ -82,11 +82,14 @@ describe('the check of sudo rights', () => {
   it.each([
     ['sudo: sorry, you must have a tty to run sudo', true],
     ['sudo: a terminal is required to read the password', false],
-  ])('decides whether to suggest disabling requiretty after the error "%s"', async (stderr, isCause) => {
-    const rights = await fakeNode(() => false, stderr).rights();
-    const remedy = rights && sudoRemedy('node01', { by: 'sudo', atMs: 0, ...rights });
-    expect(remedy?.includes('"Defaults:ops !requiretty"')).toBe(isCause);
-  });
+  ])(
+    'suggests !requiretty if sudo demands a tty to run at all, but not if it needs one to read a password: "%s"',
+    async (stderr, isCause) => {
+      const rights = await fakeNode(() => false, stderr).rights();
+      const remedy = rights && sudoRemedy('node01', { by: 'sudo', atMs: 0, ...rights });
+      expect(remedy?.includes('"Defaults:ops !requiretty"')).toBe(isCause);
+    },
+  );
 
   it('finds where systemctl is, because a sudo rule must contain its path', async () => {
     const path = '/run/current-system/sw/bin/systemctl';

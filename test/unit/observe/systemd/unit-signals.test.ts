@@ -132,7 +132,7 @@ describe('signals of a real systemd', () => {
     expect(states.get('chainfire.service')).toContain('activating/auto-restart');
   });
 
-  it('yield the same unit facts in batches as one by one, with fewer observations', () => {
+  it('yield the same final unit facts whether they are processed one by one or in batches, and one large batch emits far fewer observations', () => {
     for (const name of ['stop-start', 'dependency'] as const) {
       const often = replay(name, 1);
       fc.assert(
@@ -231,7 +231,7 @@ describe('unit signals', () => {
     ]);
   });
 
-  it('keep a new job when the one that it replaces ends', () => {
+  it('keep job 10 on a unit if JobRemoved for the replaced job 9 arrives after JobNew for job 10', () => {
     const signals = new UnitSignals('node02', ['iam.service']);
     signals.take(jobSignal('JobNew', 10, 'iam.service'));
     signals.take(jobSignal('JobRemoved', 9, 'iam.service', 'canceled'));

@@ -35,7 +35,7 @@ describe('the resource usage of units', () => {
     ]);
   });
 
-  it('is unchanged between sampling intervals and after insignificant changes', () => {
+  it('keeps its previous values if a snapshot arrives only 2 s after the last sample, or if memory only grows from 400 to 405 MiB', () => {
     const sampleAt = createSampler();
     const usageAt = (seconds: number, cpuSeconds: number, mib: number) => {
       const { units, usage } = sampleAt(seconds, {

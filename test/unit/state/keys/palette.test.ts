@@ -59,7 +59,7 @@ describe('the command palette', () => {
   });
 
   it.each([[SELECT_NODE02], [['2']], [['L']]])(
-    'ranks an unbound command first when its ":name" hint is typed, in the view reached by the keys %j',
+    'lists a command that has no key first when its name is typed as shown in the hints (view opened with the keys %j)',
     (keys) => {
       const { store } = openPalette('healthy', keys);
       press(store, ['esc']);

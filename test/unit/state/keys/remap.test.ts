@@ -51,7 +51,7 @@ describe('a command with a configured key', () => {
     expect(availability(state, disabledBinding)).toBe('this has 3 nodes: tab shows them');
   });
 
-  it('may be unbound, in which case hints show its palette command unless the palette is unbound too', () => {
+  it('is shown in hints by its palette name, such as ":logs", if its key list is empty, and has no hint if the palette has no key either', () => {
     const state = sampleStore('healthy', { keys: keyMap({ logs: [] }) }).getState();
     expect(resolve(state, 'L')).toEqual({ kind: 'none' });
     expect(keyLabel(state, 'logs')).toBe(':logs');

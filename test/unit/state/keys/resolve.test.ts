@@ -247,7 +247,7 @@ describe('a repeated cancel key after a confirmation has closed', () => {
     expect(selectedRow(store.getState())).not.toBe(row);
   });
 
-  it('does not block other keys, and has its usual meaning again after one of them', () => {
+  it('works again after another key: n cancels the dialog, j and k move the cursor, and the next n jumps to a problem', () => {
     const { store, row } = cancelConfirmationWith('n');
     press(store, ['j']);
     press(store, ['k']);

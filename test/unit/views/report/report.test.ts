@@ -130,7 +130,7 @@ describe('an incident report', () => {
     `);
   });
 
-  it('gives lower bounds if the start, a part or the end was not recorded', () => {
+  it('gives the duration of an outage as "at least …" if the recording misses its start, its end and a period in between', () => {
     const down = refusingPhase(20, ...QUORUM_MAJORITY);
     const text = markdownOf(incidentOf(down, { seconds: 600, isUnrecorded: true }, down));
     expect(text).toContain('The fault began before the recording.');
@@ -167,7 +167,7 @@ describe('an incident report', () => {
     expect(textWith(false)).toContain('The fault also affected iam@node01.');
   });
 
-  it('names the rollout that preceded the fault, and does not count its steps as a response', () => {
+  it('names a rollout that began just before the fault, and does not list its later steps as the "First known action" against the fault', () => {
     const rollout = restartAction('chainfire on 2 nodes', 38, { targets: QUORUM_MAJORITY });
     const steps = QUORUM_MAJORITY.map((target, index) =>
       restartAction(target, 38 + 8 * index, { partOf: rollout.id }),
