@@ -36,26 +36,26 @@ const afterEsc = (forms: readonly RegExp[]): RegExp =>
 /** A complete escape sequence at the start of the input. */
 const SEQUENCE = afterEsc([
   // An old-style mouse report: `[M` and three bytes.
-  /\[M[\s\S]{3}/u,
+  /\[M[\s\S]{3}/uy,
   // A key with Shift in rxvt: `[3$`.
-  /\[[235678]\$/u,
+  /\[[235678]\$/uy,
   // CSI: `[` (doubled by the Linux console and PuTTY), parameters, intermediate bytes, and a final byte but M or `[`.
-  /\[\[?[0-?]*[ -/]*[@-LN-Z\\-~]/u,
+  /\[\[?[0-?]*[ -/]*[@-LN-Z\\-~]/uy,
   // CSI with the final byte M. Its parameters distinguish it from the mouse report.
-  /\[[0-?]+[ -/]*M/u,
+  /\[[0-?]+[ -/]*M/uy,
   // SS3: `O`, modifiers, and a final byte.
-  /O[0-9;]*[@-~]/u,
+  /O[0-9;]*[@-~]/uy,
   // The response to a terminal query: OSC (`]`) or DCS (`P`), up to BEL or Esc and a backslash.
-  /(?:\]\d|P[\d>!+])[^\u0007\u001b]*(?:\u0007|\u001b\\)/u,
+  /(?:\]\d|P[\d>!+])[^\u0007\u001b]*(?:\u0007|\u001b\\)/uy,
 ]);
 
 /** Input that ends in the middle of a `SEQUENCE`. */
 const INCOMPLETE = afterEsc([
-  /\[M[\s\S]{0,2}$/u, // Mouse report
-  /\[\[?[0-?]*[ -/]*$/u, // CSI
-  /O[0-9;]*$/u, // SS3
-  /\]$/u, // OSC before its number
-  /(?:\]\d|P[\d>!+])[^\u0007\u001b]*\u001b?$/u, // OSC or DCS before its terminator
+  /\[M[\s\S]{0,2}$/uy, // Mouse report
+  /\[\[?[0-?]*[ -/]*$/uy, // CSI
+  /O[0-9;]*$/uy, // SS3
+  /\]$/uy, // OSC before its number
+  /(?:\]\d|P[\d>!+])[^\u0007\u001b]*\u001b?$/uy, // OSC or DCS before its terminator
 ]);
 
 const BY_LETTER: Readonly<Record<string, Chord>> = {
