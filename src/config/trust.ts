@@ -101,7 +101,8 @@ const findRiskySettings = (
       ),
     ),
     ...riskIfSet(['audit', 'file'], audit.file, 'writes to %'),
-    // Older hours are deleted, also those of another cluster on the same nodes. 0 records nothing, and deletes nothing.
+    // Recordings older than `recordHours` are deleted, also those of another cluster on the same nodes, so an untrusted
+    // file could erase history with a low value. 0 is harmless: it records nothing and deletes nothing.
     ...(recordHours > 0 && Object.hasOwn(Object(written), 'recordHours')
       ? riskIfSet(['recordHours'], String(recordHours), 'keeps only % hours of recordings')
       : []),

@@ -29,7 +29,7 @@ const MAX_ROUNDS = 4;
 const SETTLE_SECONDS = 60;
 
 describe.each(SITUATIONS.filter(isFixable))('$name', ({ nodes, scenario, injectFaults }) => {
-  test('leaves the cluster healthy once the commands of the proposed next steps have been run', () => {
+  test('running the commands of the proposed next steps makes the faulty cluster healthy', () => {
     const incident = startIncident(nodes, scenario, 1);
     injectFaults(incident);
     for (let round = 0; round < MAX_ROUNDS && stepsOf(incident).length > 0; round += 1) {

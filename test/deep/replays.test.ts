@@ -43,7 +43,7 @@ const comparableState = ({ cluster, events }: Pick<AppState, 'cluster' | 'events
 
 describe('the replay of a recording', () => {
   test.each(scenarios.map(({ name }) => name))(
-    'shows the same verdicts and events as the live console in the scenario %s',
+    'the replay of a recording shows the same verdicts and events as the live console in the scenario %s',
     (scenario) => {
       const { live: liveStates, files } = recordScenario(scenario);
       expect(liveStates.length).toBeGreaterThan(RECORDED_SECONDS / 2);

@@ -73,7 +73,7 @@ const failEndpoint = (incident: Incident, service: string): void => {
 
 describe('the headline when one service fails', () => {
   test.each(EXPECTED)(
-    'names the failure and its effect on users: %s, %s',
+    'when a service fails, the header names the failure and its effect on users (%s, %s)',
     (service, failure, headline, users) => {
       const incident = startIncident(3);
       if (failure === 'endpoint only') failEndpoint(incident, service);
@@ -96,7 +96,7 @@ describe('the headline for two causes', () => {
     // Pods are evicted, while two more instances of NovaNET run.
     ['novanet', 'k8shost', ['node02'], 'K8sHost is down on node02: failed, exit 3.'],
   ])(
-    'names the failure with the larger user impact when %s and %s both fail',
+    'when two services fail (%s and %s), the headline names the failure with the larger user impact',
     (minorService, majorService, nodes, headline) => {
       const incident = startIncident(3);
       // On different nodes, because services that fail alike on one node are grouped into one cause.

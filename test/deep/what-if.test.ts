@@ -118,7 +118,7 @@ const label = (stop: Stop): string =>
 
 describe.each([1, 2, 3, 4, 5])('the forecast for a healthy cluster of %i nodes', (nodes) => {
   test.each(stopsOf(nodes).map((stop) => [label(stop), stop] as const))(
-    'matches the real effect of stopping %s',
+    'the forecast of a stop matches the units, verdicts and quorums after the real stop (%s)',
     (_, stop) => {
       expectForecastComesTrue(watchHealthyCluster(nodes), stop);
     },

@@ -56,7 +56,7 @@ const startAccount = async (): Promise<{ readonly env: NodeJS.ProcessEnv; readon
 };
 
 describe.skipIf(skipReason !== undefined)('a systemd user service of the ssh account', () => {
-  it('is watched, and restarted without sudo', async () => {
+  it('a killed systemd user service is reported as failed, and plasmatop restart restarts the service without sudo', async () => {
     const { env, sshConfig } = await startAccount();
     const systemctl = async (...args: readonly string[]): Promise<string> =>
       (await execa('systemctl', ['--user', ...args], { env, reject: false })).stdout;

@@ -49,7 +49,7 @@ const startEditableCluster = async (...args: readonly string[]) => {
 };
 
 describe('the console', () => {
-  it('shows a stopped service, restarts it, and restores the terminal', async () => {
+  it('the console shows a stopped service as down, restarts the service on request, and restores the terminal on exit', async () => {
     const cluster = await startEditableCluster('--speed', '20');
     const session = cluster.open();
     // The first frame was drawn before Ink was loaded. Nothing of it may remain.
@@ -72,7 +72,7 @@ describe('the console', () => {
     expect(session.output()).not.toMatch(/\u001b\[\?(?:9|100[0-6]|101[56])h/u);
   });
 
-  it('keeps following a log when the ssh settings change, opens it in the pager, and closes unused ssh clients', async () => {
+  it('an open log continues after the ssh settings change and can be shown in the pager, and unused ssh clients are closed', async () => {
     const cluster = await startEditableCluster('--speed', '20');
     cluster.edit('plasmatop.yaml', 'sudo: true', 'sudo: true, follow: false');
     const session = cluster.open([], { PAGER: 'head -n 1 "$1"; read line; :' });
@@ -98,7 +98,7 @@ describe('the console', () => {
     await expect.poll(() => sshClientsOf(session.pid)).toEqual([]);
   });
 
-  it('offers to continue a rollout that a killed console has recorded', async () => {
+  it('after a console is killed during a rollout, the next console offers to continue the rollout', async () => {
     const cluster = await startEditableCluster();
     const home = newStateHome();
     const env = { XDG_STATE_HOME: home };
@@ -121,7 +121,7 @@ describe('the console', () => {
       .until(/restart chainfire on 3 nodes was interrupted: .* left\. Type :continue/u);
   });
 
-  it('shows the host key prompt of ssh at start-up: SIGTERM exits, "no" skips ssh to the node, "yes" connects', async () => {
+  it('at the host key prompt during start-up, SIGTERM exits, "no" starts the console without ssh to the node, and "yes" connects', async () => {
     const cluster = await startEditableCluster();
     cluster.edit('ssh_config', 'StrictHostKeyChecking yes', 'StrictHostKeyChecking ask');
     cluster.edit('known_hosts', /^node02 .*\n/mu, '');

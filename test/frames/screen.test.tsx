@@ -12,7 +12,7 @@ const VERMILLION = 0xd9480f;
 const ORANGE = 0xc77d00;
 
 describe('keyboard input', () => {
-  it('handles every key when several arrive in one chunk', async () => {
+  it('when several keys arrive in one chunk, every key is handled', async () => {
     const store = sampleStore('healthy');
     const screen = await openScreen(store, 80, 24);
     await screen.press('jj');
@@ -36,7 +36,7 @@ describe('keyboard input', () => {
     screen.close();
   });
 
-  it('ignores keys inside a bracketed paste', async () => {
+  it('keys inside a bracketed paste are ignored', async () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
@@ -48,7 +48,7 @@ describe('keyboard input', () => {
     screen.close();
   });
 
-  it('r opens the restart confirmation, Enter cancels it, and Ctrl-Y confirms it', async () => {
+  it('r opens the restart confirmation, where Enter cancels the restart and Ctrl-Y runs the restart', async () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     const screen = await openScreen(store, 80, 24);
@@ -76,63 +76,72 @@ describe('custom key bindings', () => {
     [120, 40],
     [80, 24],
     [40, 15],
-  ])('work, and are shown in the footer, the tabs and the help, at %ix%i', async (columns, rows) => {
-    const store = sampleStore('quorum-lost', { keys });
-    withPlanner(store);
-    const screen = await openScreen(store, columns, rows);
-    const footer = (): string => screen.lines()[rows - 1] ?? '';
-    expect(footer()).toContain('Z restart');
-    if (columns >= 60) expect(footer()).toContain('tab next problem');
-    expect(footer()).not.toMatch(/ [rn!] /u);
-    if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 units  4 events  5 boot');
-    await screen.press('\u0018');
-    if (columns >= 60) expect(screen.text()).toContain('requires');
-    await screen.press('?');
-    await screen.press('G');
-    await screen.press('g');
-    expect(screen.text()).toMatch(/ Z restart\b/u);
-    expect(screen.text()).not.toMatch(/ r restart\b/u);
-    expect(screen.overflowed()).toBe(false);
-    screen.close();
-  });
+  ])(
+    'custom key bindings work, and are shown in the footer, the tabs and the help (size %ix%i)',
+    async (columns, rows) => {
+      const store = sampleStore('quorum-lost', { keys });
+      withPlanner(store);
+      const screen = await openScreen(store, columns, rows);
+      const footer = (): string => screen.lines()[rows - 1] ?? '';
+      expect(footer()).toContain('Z restart');
+      if (columns >= 60) expect(footer()).toContain('tab next problem');
+      expect(footer()).not.toMatch(/ [rn!] /u);
+      if (columns >= 60) expect(screen.text()).toContain('1 tree  Alt-n nodes  3 units  4 events  5 boot');
+      await screen.press('\u0018');
+      if (columns >= 60) expect(screen.text()).toContain('requires');
+      await screen.press('?');
+      await screen.press('G');
+      await screen.press('g');
+      expect(screen.text()).toMatch(/ Z restart\b/u);
+      expect(screen.text()).not.toMatch(/ r restart\b/u);
+      expect(screen.overflowed()).toBe(false);
+      screen.close();
+    },
+  );
 });
 
 describe('the impact on users', () => {
   it.each([
     [15, 'New VMs, API logins, metrics'],
     [24, 'New VMs, API logins, metrics'],
-  ])('is displayed in a terminal of 40 columns and %i rows', async (rows, impactText) => {
-    const screen = await openScreen(sampleStore('quorum-lost'), 40, rows);
-    expect(screen.text().replaceAll(/\s+/gu, ' ')).toContain(impactText);
-    expect(screen.overflowed()).toBe(false);
-    screen.close();
-  });
+  ])(
+    'the user impact of a lost quorum is displayed in a terminal of 40 columns and %i rows',
+    async (rows, impactText) => {
+      const screen = await openScreen(sampleStore('quorum-lost'), 40, rows);
+      expect(screen.text().replaceAll(/\s+/gu, ' ')).toContain(impactText);
+      expect(screen.overflowed()).toBe(false);
+      screen.close();
+    },
+  );
 });
 
 describe('the theme', () => {
   it.each([
     ['light', 0x00_5f_00, 0xaf_00_00],
     ['colour-blind', 0x5f_af_ff, 0xff_87_87],
-  ] as const)('%s colours the verdicts on the screen', async (name, okColour, downColour) => {
-    const store = sampleStore('quorum-lost');
-    const screen = await openScreen(store, 80, 24, { ascii: false, color: 'truecolor', name });
-    expect(screen.find('✖ down').color).toBe(downColour);
-    expect(screen.find('SERVICE').dim).toBe(false);
-    screen.close();
-    const healthy = await openScreen(sampleStore('healthy'), 80, 24, {
-      ascii: false,
-      color: 'truecolor',
-      name,
-    });
-    expect(healthy.find('● All 9').color).toBe(okColour);
-    healthy.close();
-  });
+  ] as const)(
+    'verdicts are drawn in the colours of the chosen theme (%s)',
+    async (name, okColour, downColour) => {
+      const store = sampleStore('quorum-lost');
+      const screen = await openScreen(store, 80, 24, { ascii: false, color: 'truecolor', name });
+      expect(screen.find('✖ down').color).toBe(downColour);
+      expect(screen.find('SERVICE').dim).toBe(false);
+      screen.close();
+      const healthy = await openScreen(sampleStore('healthy'), 80, 24, {
+        ascii: false,
+        color: 'truecolor',
+        name,
+      });
+      expect(healthy.find('● All 9').color).toBe(okColour);
+      healthy.close();
+    },
+  );
 });
 
 describe('a banner', () => {
   const FLAGS = { readOnly: true, source: 'demo' } as const;
 
-  it('is visible at every size next to the mode flags, and does not move the headline', async () => {
+  it('a configured banner is visible at every terminal size, and does not move the headline', async () => {
     const text = 'PRODUCTION EU-WEST-1';
     /** Draws the screen, checks the banner, and returns the lines that hold the headline. */
     const headlineLines = async (
@@ -161,7 +170,7 @@ describe('a banner', () => {
     }
   });
 
-  it('is inverse without colours, and in brackets in plain ASCII or without escape codes', async () => {
+  it('a banner is drawn in inverse video in monochrome, and in brackets in ASCII mode or without escape codes', async () => {
     const banner = 'PRODUCTION';
     const mono = await openScreen(sampleStore('healthy', { banner }), 40, 15, {
       ascii: false,
@@ -181,7 +190,7 @@ describe('a banner', () => {
 });
 
 describe('a resize', () => {
-  it('keeps the selection and fills the new screen', async () => {
+  it('resizing the terminal keeps the selection and fills the new screen', async () => {
     const store = sampleStore('quorum-lost');
     const screen = await openScreen(store, 120, 40);
     await screen.press('G');
@@ -202,7 +211,7 @@ describe('a resize', () => {
     screen.close();
   });
 
-  it('leaves nothing of the old frame on the screen', async () => {
+  it('resizing the terminal leaves nothing of the old frame on the screen', async () => {
     const freshScreen = await openScreen(sampleStore('quorum-lost'), 80, 24);
     const resizedScreen = await openScreen(sampleStore('quorum-lost'), 200, 60);
     await resizedScreen.resize(80, 24);
@@ -220,7 +229,7 @@ describe('the warning that this host is too busy', () => {
     [40, 24, 'New VMs, API logins, metrics'],
     [30, 10, 'Chainfire'],
   ] as const)(
-    'does not displace the user impact from the header at %i×%i',
+    'the warning "Local host is too busy" does not displace the user impact from the header (size %i×%i)',
     async (columns, rows, impactText) => {
       const store = sampleStore('quorum-lost');
       store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
@@ -237,22 +246,25 @@ describe('the warning that this host is too busy', () => {
     ['healthy', 200, 60],
     ['quorum-lost', 80, 24],
     ['quorum-lost', 200, 60],
-  ] as const)('is on the screen exactly once: %s at %i×%i', async (situation, columns, rows) => {
-    const store = sampleStore(situation);
-    store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
-    const screen = await openScreen(store, columns, rows);
-    expect(
-      screen
-        .lines()
-        .join('\n')
-        .match(/Local host is too busy/gu),
-    ).toHaveLength(1);
-    screen.close();
-  });
+  ] as const)(
+    'the warning "Local host is too busy" appears exactly once on the screen (%s, size %i×%i)',
+    async (situation, columns, rows) => {
+      const store = sampleStore(situation);
+      store.dispatch({ kind: 'tick', nowMs: NOW_MS, load });
+      const screen = await openScreen(store, columns, rows);
+      expect(
+        screen
+          .lines()
+          .join('\n')
+          .match(/Local host is too busy/gu),
+      ).toHaveLength(1);
+      screen.close();
+    },
+  );
 });
 
 describe('redrawing', () => {
-  it('does not happen when nothing visible changed', async () => {
+  it('the screen is not redrawn when nothing visible has changed', async () => {
     const store = sampleStore('healthy');
     const screen = await openScreen(store, 80, 24);
     // A key makes React finish what mounting left over.
@@ -269,7 +281,7 @@ describe('redrawing', () => {
     screen.close();
   });
 
-  it('does not change the body while the screen is paused', async () => {
+  it('while the screen is paused, passing time does not change the rows between the top line and the footer', async () => {
     const store = sampleStore('healthy');
     const screen = await openScreen(store, 80, 24);
     await screen.press('p');
@@ -285,13 +297,13 @@ describe('redrawing', () => {
 });
 
 describe('the screen', () => {
-  it('shows a healthy service in green, and not in bold', async () => {
+  it('the screen shows a healthy service in green, and not in bold', async () => {
     const screen = await openScreen(sampleStore('healthy'), 120, 40);
     expect(screen.find('● ok  42 VMs')).toMatchObject({ color: 0x009e73, bold: false });
     screen.close();
   });
 
-  it('colours the verdicts in every view', async () => {
+  it('the screen colours the verdicts in every view', async () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     const screen = await openScreen(store, 120, 40);
@@ -324,7 +336,7 @@ describe('the screen', () => {
   });
 
   it.each(['mono', 'none'] as const)(
-    'marks the selected row without colour in the colour mode %s',
+    'on a screen without colours, the selected row is marked with an asterisk (colour mode %s)',
     async (color: ColorMode) => {
       const screen = await openScreen(sampleStore('quorum-lost'), 80, 24, { ascii: true, color });
       await screen.press('j');

@@ -142,7 +142,7 @@ testScenes(SCENES, async ({ situation, theme, keys = [] }, columns, rows) => {
 });
 
 describe('the home view of a large terminal', () => {
-  it('keeps the title of each pane on the same row when log lines arrive', async () => {
+  it('when log lines arrive, the title of each pane stays on the same row', async () => {
     const store = sampleStore('healthy');
     addHourOfHostReadings(store);
     const screen = await openScreen(store, ...LARGE);

@@ -20,9 +20,12 @@ const expectOneUnusedShard = ({ task }: { readonly task: Readonly<RunnerTestCase
 it('assigns the first test to exactly one of three shards', expectOneUnusedShard);
 
 describe('sharding inside a describe block', () => {
-  it('assigns the second test of a file to a different shard than the first test', expectOneUnusedShard);
   it(
-    'assigns the third test of a file to the shard that runs neither the first nor the second test',
+    'sharding assigns the second test of a file to a different shard than the first test',
+    expectOneUnusedShard,
+  );
+  it(
+    'sharding assigns the third test of a file to the shard that runs neither the first nor the second test',
     expectOneUnusedShard,
   );
 });

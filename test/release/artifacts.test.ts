@@ -9,12 +9,12 @@ import { missingToolReason } from '../helpers/tool.ts';
 import { packageArchitecture, releasePath, version } from './files.ts';
 
 describe('the release', () => {
-  it('has correct checksums in SHA256SUMS', async () => {
+  it('the release has correct checksums in SHA256SUMS', async () => {
     const { stdout } = await execa('sha256sum', ['--check', 'SHA256SUMS'], { cwd: releasePath('') });
     expect(stdout.match(/: OK$/gmu)).toHaveLength(9);
   });
 
-  it('has an .rpm that rpm checks and installs', async ({ skip }) => {
+  it('the released .rpm passes the checks of rpm and installs a working executable', async ({ skip }) => {
     skip(missingToolReason('rpm') !== undefined);
     const file = releasePath(`plasmatop-${version}-1.${packageArchitecture.rpm}.rpm`);
     await execa('rpm', ['--checksig', '--nosignature', file]);
@@ -30,7 +30,7 @@ describe('the release', () => {
     }
   });
 
-  it('has an executable for arm64', async ({ skip }) => {
+  it('the release has an executable for arm64', async ({ skip }) => {
     skip(process.arch !== 'x64' || missingToolReason('qemu-aarch64-static') !== undefined);
     const run = async (...args: readonly string[]) => {
       const emulator = ['-L', '/usr/aarch64-linux-gnu', releasePath('plasmatop-linux-arm64')];

@@ -50,13 +50,17 @@ describe.skipIf(skipReason !== '').each(['bookworm', 'trixie'])('the package on 
     await rm(root, { recursive: true, force: true });
   });
 
-  it('serves the demo cluster and prints its status', options, async () => {
-    const { all } = await runInChroot('plasmatop', 'status', '--config', demo.configFile);
-    expect(all).toMatch(HEALTHY);
-    expect(all).not.toMatch(/warning|ssh/iu);
-  });
+  it(
+    'the program installed from the .deb serves the demo cluster and prints its status',
+    options,
+    async () => {
+      const { all } = await runInChroot('plasmatop', 'status', '--config', demo.configFile);
+      expect(all).toMatch(HEALTHY);
+      expect(all).not.toMatch(/warning|ssh/iu);
+    },
+  );
 
-  it('opens the console', options, async () => {
+  it('the program installed from the .deb opens the console', options, async () => {
     const session = launch({ args: [], command: chrootArgv('plasmatop', '--config', demo.configFile) });
     await session.until(HEALTHY);
     session.type('q');
@@ -64,7 +68,7 @@ describe.skipIf(skipReason !== '').each(['bookworm', 'trixie'])('the package on 
     session.dispose();
   });
 
-  it('completes commands in bash', options, async () => {
+  it('the bash completion installed from the .deb completes subcommands', options, async () => {
     const session = launch({
       args: [],
       command: chrootArgv('bash', '--norc', '--noprofile', '-i'),
@@ -77,7 +81,7 @@ describe.skipIf(skipReason !== '').each(['bookworm', 'trixie'])('the package on 
     session.dispose();
   });
 
-  it('installs a manual page and a valid example configuration', options, async () => {
+  it('the .deb installs a manual page and a valid example configuration', options, async () => {
     const page = await execa('man', ['-M', join(root, 'usr/share/man'), 'plasmatop'], {
       env: { MANPAGER: 'cat' },
     });

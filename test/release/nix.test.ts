@@ -31,13 +31,13 @@ describe('the Nix files', () => {
   const nix = async (...args: readonly string[]) =>
     execa('nix-instantiate', ['--store', 'dummy://', ...args], { cwd: repository });
 
-  it('have valid syntax', async () => {
+  it('the Nix files have valid syntax', async () => {
     const files = globSync('nix/*.nix', { cwd: repository });
     expect(files).toHaveLength(2);
     await nix('--parse', ...files);
   });
 
-  it('the module writes the configuration, and grants the rights of share/sudoers.all-units', async () => {
+  it('the NixOS module writes the configuration, and grants the rights of share/sudoers.all-units', async () => {
     const settings = `{
       enable = true; package = "plasmatop"; settings.nodes = [ "node01" ];
       sudo = { users = [ "ops" ]; units = [ "*" ]; };

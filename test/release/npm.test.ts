@@ -22,14 +22,14 @@ describe('the npm package', () => {
   });
   afterAll(() => rm(prefix, { recursive: true, force: true }));
 
-  it('is smaller than 1.5 MB, has no dependencies and includes the manual page', async () => {
+  it('the npm package is smaller than 1.5 MB, has no dependencies and includes the manual page', async () => {
     expect((await stat(tarball)).size).toBeLessThan(1_500_000);
     const text = await readFile(join(prefix, 'lib/node_modules/plasmatop/package.json'), 'utf8');
     expect(text).not.toMatch(/dependencies|scripts/iu);
     expect(await readFile(join(prefix, 'share/man/man1/plasmatop.1'), 'utf8')).toContain('.TH PLASMATOP');
   });
 
-  it('runs the demo and its status without any other package', async () => {
+  it('the program installed from npm serves the demo and prints its status without any other package', async () => {
     const demo = await serveDemo(process.execPath, program(), 'demo', '--headless');
     try {
       const { stdout } = await execa(process.execPath, [program(), 'status', '--config', demo.configFile]);
@@ -40,7 +40,7 @@ describe('the npm package', () => {
     }
   });
 
-  it('exits with upgrade advice on an unsupported Node version', async () => {
+  it('the npm package exits with upgrade advice on an unsupported Node version', async () => {
     const oldNodeShim = join(prefix, 'old.cjs');
     await writeFile(
       oldNodeShim,
@@ -58,7 +58,7 @@ describe('the npm package', () => {
     expect(stderr).toContain('Install a newer Node, or use the single executable');
   });
 
-  it('keeps the compile cache in the home directory, not in the shared temporary directory', async () => {
+  it('the npm package keeps the compile cache in the home directory, not in the shared temporary directory', async () => {
     const home = join(prefix, 'home');
     const sharedTmp = await mkdtemp(join(prefix, 'tmp-'));
     await chmod(sharedTmp, 0o1777);

@@ -22,7 +22,7 @@ const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
 describe('the console', () => {
   const SMALL_TERMINAL = { columns: 80, rows: 24 };
 
-  it('opens the first-boot view automatically, shows no false failure, and ends with a summary', async () => {
+  it('during a first boot, the console opens the first-boot view automatically, shows no false failure, and ends with a summary', async () => {
     const { screen } = await openSimulated({ ...SMALL_TERMINAL, scenario: 'first-boot' });
     await screen.until(/Booting 3 nodes: \d+ of 45 steps done, about \d:\d\d left\. +█/u);
     await screen.until(/Waiting for flaredb on node0\d: starting 0:\d\d of about 0:15/u);
@@ -33,7 +33,7 @@ describe('the console', () => {
     expect(screen.output()).not.toMatch(pattern`[✖⊘]|${LOST_QUORUM}|${DOWN_ON}|(?:is|are) down| fail[.s]`);
   });
 
-  it('lets the operator find and rerun a failed step with the documented keys', async () => {
+  it('the console lets the operator find and rerun a failed step with the documented keys', async () => {
     const simulation = simulate({ scenario: 'join-failure' });
     await simulation.clock.advance(200_000);
     const screen = await simulation.open([], SMALL_TERMINAL);
@@ -60,7 +60,7 @@ describe('plasmatop wait', () => {
       ' ',
     );
 
-  it('reports each step in the documented order, until the cluster is ready', async () => {
+  it('plasmatop wait reports each step in the documented order, until the cluster is ready', async () => {
     const { stdout, ...result } = await simulate({ scenario: 'first-boot' }).run('wait', '--for', 'ready');
     expect(result).toEqual({ exitCode: 0, stderr: '' });
     expect(lastLine(stdout)).toMatch(/^ready after \d:\d\d: 3 nodes$/u);
@@ -73,7 +73,7 @@ describe('plasmatop wait', () => {
     expect(stdout).toMatch(/ - +chainfire quorum +held +\d of 3 votes/u);
   });
 
-  it('ends at its timeout with the missing unit, and the unit that blocks it', async () => {
+  it('when plasmatop wait times out, the last line names the missing unit and its blocker', async () => {
     const { run } = simulate({ scenario: 'first-boot' });
     const text = await run('wait', '--for', 'k8shost@node02', '--timeout', '5s');
     expect(lastLine(text.stdout)).toMatch(
@@ -88,7 +88,7 @@ describe('plasmatop wait', () => {
     expect([text.exitCode, json.exitCode]).toEqual([1, 1]);
   });
 
-  it('exits with a working repair command once systemd has stopped retrying a failed step', async () => {
+  it('plasmatop wait exits with a working repair command once systemd has stopped retrying a failed step', async () => {
     const { run, onNode } = simulate({ scenario: 'join-failure' });
     const { stdout, exitCode } = await run('wait');
     expect(exitCode).toBe(2);
@@ -108,12 +108,15 @@ describe('plasmatop wait', () => {
     ['--for iam-initial-setup', 0, /^iam-initial-setup after \d:\d\d: done on 3 nodes$/mu],
     ['--timeout 0', 0, /^ready after \d:\d\d: 3 nodes$/mu],
     ['--for chainfir', EXIT.usage, /did you mean chainfire\?/u],
-  ])('%s exits with %d on a healthy cluster', async (args, code, text) => {
-    const { stdout, stderr, exitCode } = await simulate().run('wait', ...args.split(' '));
-    expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
-  });
+  ])(
+    'on a healthy cluster, plasmatop wait succeeds for a valid goal and rejects a misspelled goal (%s, exit code %d)',
+    async (args, code, text) => {
+      const { stdout, stderr, exitCode } = await simulate().run('wait', ...args.split(' '));
+      expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
+    },
+  );
 
-  it('needs ssh for the goal "ready" but not for "healthy", and names a node skipped for lack of ssh', async () => {
+  it('plasmatop wait needs ssh for the goal "ready" but not for "healthy", and names a node skipped for lack of ssh', async () => {
     const { run, configure } = simulate({ config: { ssh: { enabled: false } } });
     expect(await run('wait', '--for', 'healthy')).toMatchObject({ exitCode: 0 });
     expect(await run('wait')).toMatchObject({
@@ -127,7 +130,7 @@ describe('plasmatop wait', () => {
     });
   });
 
-  it('keeps waiting until a lost ssh connection is restored', async () => {
+  it('plasmatop wait keeps waiting until a lost ssh connection is restored', async () => {
     const { start, fakeSsh, clock } = simulate();
     fakeSsh.failures.set('node03', { kind: 'closed', detail: 'connection closed', remedy: '' });
     const wait = start('wait');

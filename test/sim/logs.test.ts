@@ -21,7 +21,7 @@ const openHealthy = async ({ open }: Simulation) => {
 };
 
 describe('the console', () => {
-  it('keeps following the log on the page of an instance, without duplicate lines, after new ssh settings cause a reconnection', async () => {
+  it('after new ssh settings cause a reconnection, the instance page keeps following the log without duplicate lines', async () => {
     const { screen, onNode, configure } = await openSimulated({ columns: 100, rows: 60 });
     await screen.press('/', 'fiberlb', 'enter', 'g', 'right', 'down', 'down', 'enter');
     await screen.until(/fiberlb on node02.*Log\n.*listening on :9092/su);
@@ -32,7 +32,7 @@ describe('the console', () => {
     expect(page.match(/listening on :9092/gu)).toHaveLength(1);
   });
 
-  it('follows, pauses, filters and searches the log of an instance', async () => {
+  it('the console follows, pauses, filters and searches the log of an instance', async () => {
     const { screen, onNode } = await openSimulated(TERMINAL_SIZE);
     await screen.press('l', 'j', 'j', 'L');
     await screen.until(/LOG chainfire on node02 .*following.*listening on :2379/su);
@@ -55,7 +55,7 @@ describe('the console', () => {
     expect(await screen.press('q')).toMatch(/❯\W+node02/u);
   });
 
-  it('merges the logs of all nodes, and marks a reboot', async () => {
+  it('the console merges the logs of all nodes, and marks a reboot', async () => {
     const simulation = simulate();
     const screen = await openHealthy(simulation);
     await screen.press('j', 'L');
@@ -64,7 +64,7 @@ describe('the console', () => {
     await screen.until('-- node02 rebooted --');
   });
 
-  it('with ssh.follow off, follows the journal only in the logs view', async () => {
+  it('with ssh.follow off, the console does not follow the journal until the logs view is opened', async () => {
     const { screen, fakeSsh, onNode } = await openSimulated({
       columns: 100,
       rows: 50,
@@ -83,7 +83,7 @@ describe('the console', () => {
     expect(followCommands()).toHaveLength(3);
   });
 
-  it('strips escape sequences from log lines, and counts an oversized line as dropped', async () => {
+  it('the console strips escape sequences from log lines, and counts an oversized line as dropped', async () => {
     const attack =
       '\u001b]52;c;RVZJTA==\u0007\u001b[2J\u009b31m\u001b]0;EVIL\u0007\u001b[?1049l\u202eEVIL\u2066\u200b';
     const simulation = simulate({ nodes: 1 });
@@ -105,7 +105,7 @@ describe('the console', () => {
     );
   });
 
-  it('searches all journals from the palette, and from the search of a log', async () => {
+  it('the console searches all journals from the palette, and from the search of a log', async () => {
     const { screen, world } = await openSimulated(TERMINAL_SIZE);
     for (const { name } of world.nodes()) world.request(name, 'stop', 'fiberlb.service');
     await screen.press(':', 'grep', 'enter', 'STOPPING fiberlb', 'enter');
@@ -119,7 +119,7 @@ describe('plasmatop logs', () => {
   it.each([
     ['chainfire --since 90d12h', 6],
     ['--since 999d --grep LISTENING.on.:(2379|8080)', 6],
-  ])('%s prints the lines of all nodes in the order of time', async (args, minLines) => {
+  ])('plasmatop logs prints the lines of all nodes in chronological order: %s', async (args, minLines) => {
     const { stdout, ...result } = await simulate().run('logs', ...args.split(' '));
     expect(result).toEqual({ exitCode: 0, stderr: '' });
     const lines = stdout.split('\n').map((line) => line.split(' '));
@@ -144,12 +144,15 @@ describe('plasmatop logs', () => {
     [['node02', '--grep', "'; reboot; '"], 0, /no line/u],
     [['node02', '--grep', '('], 3, /Bad pattern/u],
     [['--grep', 'a\nb'], EXIT.usage, /--grep/u],
-  ])('with the arguments %j exits with %d', async (args, code, text) => {
-    const { stdout, stderr, exitCode } = await simulate().run('logs', ...args);
-    expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
-  });
+  ])(
+    'plasmatop logs prints the matching lines or explains why there are none (arguments: %j, exit code: %d)',
+    async (args, code, text) => {
+      const { stdout, stderr, exitCode } = await simulate().run('logs', ...args);
+      expect([exitCode, stdout + stderr]).toEqual([code, expect.stringMatching(text)]);
+    },
+  );
 
-  it('-f keeps printing new log lines', async () => {
+  it('plasmatop logs -f keeps printing new log lines', async () => {
     const { start, onNode, clock } = simulate();
     const { stdout } = start('logs', 'fiberlb', '-f');
     await clock.until(() => expect(stdout()).toContain('node01 fiberlb.service listening on :9092'));

@@ -135,22 +135,25 @@ const expectedSections = (facts: ServiceFacts): Readonly<Record<string, string>>
   'Documented unit file': normalizedText(facts.unitFile),
 });
 
-describe('the screen shows the documented facts', () => {
-  it.each(SERVICES)('of $title', async (facts) => {
-    const { screen } = await openSimulated(TALL_TERMINAL);
-    const sections = await pageOf(screen, facts.title.toLowerCase());
-    const expected = expectedSections(facts);
-    const displayed = Object.fromEntries(
-      Object.keys(expected).map((title) => [title, sections[title] ?? '']),
-    );
-    expect(displayed).toEqual(expected);
-    const level = LEVELS.find(({ number }) => number === facts.level);
-    expect(sections[`${facts.title} ● ok`]).toContain(
-      `name ${facts.longName} level ${facts.level} ${level?.title}`,
-    );
-  });
+describe('documented facts on the screen', () => {
+  it.each(SERVICES)(
+    'the page of a service shows the facts of the reference document: $title',
+    async (facts) => {
+      const { screen } = await openSimulated(TALL_TERMINAL);
+      const sections = await pageOf(screen, facts.title.toLowerCase());
+      const expected = expectedSections(facts);
+      const displayed = Object.fromEntries(
+        Object.keys(expected).map((title) => [title, sections[title] ?? '']),
+      );
+      expect(displayed).toEqual(expected);
+      const level = LEVELS.find(({ number }) => number === facts.level);
+      expect(sections[`${facts.title} ● ok`]).toContain(
+        `name ${facts.longName} level ${facts.level} ${level?.title}`,
+      );
+    },
+  );
 
-  it('of each service level', async () => {
+  it('the page of each service level shows the documented description', async () => {
     const { screen } = await openSimulated(TALL_TERMINAL);
     for (const { number, title, description } of LEVELS) {
       const sections = await pageOf(screen, `Level ${number}`);
@@ -158,7 +161,7 @@ describe('the screen shows the documented facts', () => {
     }
   });
 
-  it('of the boot order and the join unit', async () => {
+  it('the node page shows the documented boot order, and the page of the join step shows the documented unit file', async () => {
     const { screen } = await openSimulated(TALL_TERMINAL);
     await screen.press('2');
     expect((await pageOf(screen, 'node01'))['Boot order']).toBe(normalizedText(...BOOT_ORDER.flat()));

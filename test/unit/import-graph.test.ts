@@ -70,18 +70,18 @@ const targetOf = ({ file, specifier }: Import): string | undefined =>
   specifier.startsWith('.') ? normalize(join(dirname(file), specifier)) : undefined;
 
 describe('the source tree', () => {
-  it('is covered by the import graph that these tests check', () => {
+  it('the scan of src/ finds more than 20 files, and more imports than files', () => {
     expect(files.length).toBeGreaterThan(20);
     expect(imports.length).toBeGreaterThan(files.length);
   });
 
-  it('lets each folder import only from lower layers', () => {
+  it('no folder of src/ imports from a higher layer', () => {
     expect(new Set(files.map(folderOf))).toEqual(new Set(FOLDERS));
     const rank = (file: string): number => FOLDERS.indexOf(folderOf(file));
     expect(imports.filter((entry) => rank(targetOf(entry) ?? entry.file) > rank(entry.file))).toEqual([]);
   });
 
-  it('lets each part of diagnose/ import only from lower layers', () => {
+  it('no part of diagnose/ imports from a higher layer', () => {
     const partOf = (file: string): string =>
       folderOf(file) === 'diagnose' ? (file.split('/')[1] ?? '') : '';
     expect(new Set(files.map(partOf))).toEqual(new Set(['', ...DIAGNOSE]));
@@ -92,7 +92,7 @@ describe('the source tree', () => {
     );
   });
 
-  it('keeps I/O out of the pure folders', () => {
+  it('the pure folders import no I/O modules, apart from the keyboard module in use-keys.ts', () => {
     const isImpure = (entry: Import): boolean => {
       const target = targetOf(entry);
       return target === undefined ? entry.specifier.startsWith('node:') : !PURE.test(target);
@@ -101,7 +101,7 @@ describe('the source tree', () => {
     expect(imports.filter((entry) => PURE.test(entry.file) && isImpure(entry))).toEqual([keyboard]);
   });
 
-  it('reads the system time and random numbers only in lib/clock.ts and cli.ts', () => {
+  it('no source file except lib/clock.ts and cli.ts reads the system time or random numbers', () => {
     const offenders = files.filter(
       (file) =>
         file !== 'lib/clock.ts' &&
@@ -112,7 +112,7 @@ describe('the source tree', () => {
     expect(offenders).toEqual([]);
   });
 
-  it("compares systemd's state strings only in unit-state.ts and unit-end.ts", () => {
+  it("outside the demo, no source file except unit-state.ts and unit-end.ts compares systemd's state strings", () => {
     const field = String.raw`\b(?:active|sub|load|result|unitFile|systemState)\b`;
     const comparison = new RegExp(
       [
@@ -131,7 +131,7 @@ describe('the source tree', () => {
   });
 
   // The leak check after each test file does not detect synchronous child processes, so imports are checked here.
-  it('keeps child processes out of the unit and frame tests', () => {
+  it('unit and frame tests import no modules that start child processes', () => {
     const quickTestFiles = globSync('../test/{unit,frames}/**/*.{ts,tsx}', { cwd: src });
     expect(quickTestFiles.length).toBeGreaterThan(20);
     const isSlow = ({ specifier }: Import): boolean =>
@@ -139,7 +139,7 @@ describe('the source tree', () => {
     expect(quickTestFiles.flatMap(importsOf).filter(isSlow)).toEqual([]);
   });
 
-  it('loads the schemas of facts, and zod with them, only to read a recording', () => {
+  it('the zod schemas of facts are loaded by the recording code and by no other source file', () => {
     const schemas =
       /^model\/(?:schema|observation|probe-result|ssh-state|checks\/response-schema|host|log|process-stats|action|\w+-schema|rollout|node-changes|manifest|diagnostics)\.ts$/;
     const schemaImporters = files.filter((file) =>
@@ -153,7 +153,7 @@ describe('the source tree', () => {
     ).toEqual([]);
   });
 
-  it('loads commands lazily, and no command imports Ink statically', () => {
+  it('the entry point loads commands lazily, and no command imports Ink statically', () => {
     const staticImports = (file: string): string[] =>
       [...withoutComments(read(file)).matchAll(/^import (?!type )[^;]*?from '([^']+)'/gmu)].map(
         ([, specifier = '']) => targetOf({ file, specifier }) ?? specifier,
@@ -172,7 +172,7 @@ describe('the source tree', () => {
     expect(loadedWith('commands/table-lines.tsx')).toContain('ink');
   });
 
-  it('has no import cycles', () => {
+  it('the source tree has no import cycles', () => {
     const graph = new Map(
       files.map((file) => [file, importsOf(file).flatMap((entry) => targetOf(entry) ?? [])]),
     );
@@ -188,7 +188,7 @@ describe('the source tree', () => {
     expect(cycles).toEqual([]);
   });
 
-  it('has no file of more than 500 lines', () => {
+  it('the source tree has no file of more than 500 lines', () => {
     const longFiles = files.filter((file) => read(file).split('\n').length > 501);
     expect(longFiles).toEqual([]);
   });

@@ -2,6 +2,14 @@
  * Plans one action, which is one verb on one target, before the operator is asked to confirm it. The plan is plain
  * data: the commands, the planned changes, the forecast for quorums and users, the hazards, and any reasons for a
  * refusal. Pure.
+ *
+ * These sets of units overlap:
+ * - `affected.units`: the units of the target itself, which the commands name.
+ * - `affected.propagatesTo`: further units that stop or restart with them.
+ * - `affected.starts`: further units that are down and start with them.
+ * - `allUnits`: those three together.
+ * - `startingUnits`: `allUnits` if the verb must leave them healthy, otherwise none; used for the expected duration.
+ * - `changeSet.changes`: what happens to each unit, even one that is not polled; used for the forecast and hazards.
  */
 
 import type { Action, ActionRequest, OtherConsoleAction, Plan, SkippedUnit } from '../../model/action.ts';
@@ -160,7 +168,7 @@ const systemctlCommands = (
     context.verb === 'thaw' &&
     affected.units.every((unit) => isOnlySuspended(newestUnitFacts(context, unit)));
   return verbCommands(needsResume ? RESUME : spec, {
-    ...commandUnits(context, affected, changeSet, rights),
+    ...commandUnits(context, affected, changeSet, rights), // names, separately
     resetGroups: resettableUnitGroups(rights, startLimitedUnits),
     sudo: mode,
     account,
@@ -176,9 +184,9 @@ export const guardedAction = (request: PlanInput) => {
   const topology = topologyOn(cluster.topology, clusterNode);
   const snapshot = cluster.facts.units.get(node);
   const context: ActionContext = { verb, target, customCommand, cluster, topology, clusterNode, snapshot };
-  const byTopology = affectedUnitsOf(context);
-  const changeSet = changeSetOf(context, byTopology);
-  const affected = withUnitsToVerify(context, byTopology, changeSet);
+  const affectedByTopology = affectedUnitsOf(context);
+  const changeSet = changeSetOf(context, affectedByTopology);
+  const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
   const { effects, refusals: systemdRefusals } = sideEffectsOf(changeSet);
   const allUnits = touchedUnits(affected);
   const startingUnits = spec.needsHealth ? allUnits : [];
@@ -187,6 +195,7 @@ export const guardedAction = (request: PlanInput) => {
   const commands = customCommand
     ? [customCommandArgv(customCommand, mode)]
     : systemctlCommands(context, affected, changeSet, privileges);
+  // `context` contributes the request and the node's facts, and `affected` the sets of units and their pending jobs.
   const refusals = [
     ...refusalsFor({ ...context, ...affected, commands, rights, running }),
     ...systemdRefusals,
@@ -208,9 +217,12 @@ const assess = (request: PlanInput, changeSet: ChangeSet, running: readonly Acti
   const { cluster, target, stoppedBefore = [] } = request;
   const repairedBefore = repairedInstances(request);
   const scope: ForecastScope = { cluster, node: target.node, running, stoppedBefore, repairedBefore };
-  const costs = forecastChanges(scope, changeSet.changes);
-  const changes = assessChanges({ ...changeSet, ...scope, quorum: costs.quorum });
-  return { ...costs, changes, risk: costs.risk ?? residualRisk({ target, changes }) };
+  const forecast = forecastChanges(scope, changeSet.changes);
+  // `changeSet` contributes the changes and the units' facts and settings, and `scope` the other actions and steps.
+  const changes = assessChanges({ ...changeSet, ...scope, quorum: forecast.quorum });
+  // The residual risk, here a change that is not proved safe, is needed already: `resolveConflicts` compares the risks
+  // with and without waiting. `forecast` contributes `quorum` and `users`.
+  return { ...forecast, changes, risk: forecast.risk ?? residualRisk({ target, changes }) };
 };
 
 /** Returns the ssh command line with which the operator could run the command by hand. */
@@ -236,8 +248,11 @@ export const planAction = (request: PlanInput): Plan => {
   const { topology } = context;
   const { units } = affected;
   const skips = spec.needsHealth ? skippedUnits(request, units, allUnits) : [];
-  const { costs, behind } = resolveConflicts(request, { verb, target, ...affected }, (running) =>
-    assess(request, changeSet, running),
+  // The action may be queued behind others of this console. If that lowers its risk, the assessment assumes the wait.
+  const { costs: assessment, behind: actionsToAwait } = resolveConflicts(
+    request,
+    { verb, target, ...affected },
+    (running) => assess(request, changeSet, running),
   );
   const firstUnit = newestUnitFacts(context, units[0] ?? '');
   const hazards = hazardsOf({ ...changeSet, running: request.running });
@@ -246,8 +261,13 @@ export const planAction = (request: PlanInput): Plan => {
     interruptedUnits(changeSet.changes).length > 0,
     changedUnits(changeSet.changes),
   );
-  const { risk: forecastRisk, ...forecast } = costs;
-  const risk = highestOfRisks([forecastRisk, residualRisk({ ...costs, target, hazards, concurrentActions })]);
+  const { risk: assessedRisk, ...forecast } = assessment;
+  // `residualRisk` runs again because `assess` saw neither the hazards nor the actions of other consoles.
+  // Of the assessment, it reads only `changes`.
+  const risk = highestOfRisks([
+    assessedRisk,
+    residualRisk({ ...assessment, target, hazards, concurrentActions }),
+  ]);
 
   return {
     verb,
@@ -255,19 +275,25 @@ export const planAction = (request: PlanInput): Plan => {
     ...(request.customCommand && { customCommand: request.customCommand }),
     ...(verb === 'rerun' && firstUnit && isRunnableJob(firstUnit) && { isJob: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
-    ...affected,
+    ...affected, // units, propagatesTo, starts, leavesStopped, leftDown, pending
     commands,
     commandLines: commands.map((command) => displayedCommandLine(context, command, mode, ssh)),
     expectedMs: expectedStartupMs(topology, startingUnits),
-    ...forecast,
+    ...forecast, // quorum, users, changes
     refusals,
     ...(skips.length === 0 ? {} : { skips }),
     ...(effects.length === 0 ? {} : { effects }),
     ...(hazards.length === 0 ? {} : { hazards }),
     ...(risk === undefined ? {} : { risk, confirmationText: targetShortName(target) }),
-    ...(behind.length === 0
+    ...(actionsToAwait.length === 0
       ? {}
-      : { precedingActions: behind.map(({ id, plan }) => ({ id, verb: plan.verb, target: plan.target })) }),
+      : {
+          precedingActions: actionsToAwait.map(({ id, plan }) => ({
+            id,
+            verb: plan.verb,
+            target: plan.target,
+          })),
+        }),
     ...(concurrentActions.length === 0 ? {} : { concurrentActions }),
   };
 };

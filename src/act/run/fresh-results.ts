@@ -123,7 +123,8 @@ export const checkWithFreshResults = async (
     const hasTimedOut = clock.activeMs() - startedAtMs >= RESPONSE_TIMEOUT_MS;
     if (!hasTimedOut && unconfirmed.some(({ isPending }) => isPending)) return undefined;
     const currentObjections = objections(cluster);
-    // The target's own node keeps its responses: an instance that seems to work has the most to lose.
+    // The worst case discards unconfirmed responses, but only those of other nodes. Without its responses, the target
+    // could count as down already, and interrupting it would then look harmless.
     const unconfirmedPeers = unconfirmed.filter(({ instance }) => instance.node !== plan.target.node);
     if (currentObjections.length > 0 || unconfirmedPeers.length === 0) return currentObjections;
     const [worstCaseObjection] = objections(evaluateWithout(cluster, unconfirmedPeers));

@@ -31,12 +31,35 @@ const hexEscapes = (text: string): string => Buffer.from(text).toString('hex').r
 /**
  * Returns a pattern for exactly this text, without characters that a command filter refuses. The first character is
  * always hex-escaped, so that the search does not find its own command in the log of sudo.
+ *
+ * The filter is share/plasmatop-read-only, an optional forced command of sshd. It allows only ASCII letters, digits,
+ * spaces and `' ; \ _ . / : , @ % + = * -`, splits commands at `;`, and refuses `\'` and `\;`. So `\(` would be
+ * refused, but `\x28` passes. All of ASCII except letters, digits, spaces and `_ : / -` is escaped here, and
+ * `searchCommand` escapes the characters beyond ASCII. Example: `exit(1)` becomes `\x65xit\x281\x29`.
  */
 export const literalPattern = (text: string): string =>
   text.replace(/^\p{ASCII}|[^\w :/\P{ASCII}-]/gu, hexEscapes);
 
+/** Matches any number of terminal codes that set a colour (`m`) or erase the line (`K`), without backtracking. */
 const COLOURS = String.raw`(?:\x1b\[[0-9;]*[mK])*+`;
-/** The parts of a pattern: a separator between words, a letter beyond ASCII, or syntax that must stay as it is. */
+/**
+ * Finds the parts of a PCRE2 pattern that `tolerantPattern` rewrites or must skip. The alternatives, in order:
+ *
+ * 1. A separator (first capture), next to which a log line may change colour:
+ *    - a space, one of `: = , / " ' -`, or the anchor `^` or `$`;
+ *    - an escaped non-word character such as `\.`, or `\s`;
+ *    - hex-escaped punctuation, as from `literalPattern`: 20-2f is the space and `!"#$%&'()*+,-./`, 3a-3f is `:;<=>?`,
+ *      5b-5e is `[\]^`, and 7b-7e is `{|}~`.
+ * 2. A character beyond ASCII (second capture), which may have another case.
+ *
+ * The rest are matched only so that nothing inside them is rewritten, such as the comma in `{1,3}`:
+ *
+ * 3. Quoted text: `\Q…\E`.
+ * 4. Any other escape, such as `\d`.
+ * 5. A character class, which may contain POSIX classes and escapes: `[[:digit:]a-f\]]`.
+ * 6. Braces, such as `{1,3}`.
+ * 7. `(?` up to the next colon (included) or parenthesis, as in `(?:` and `(?-i)`.
+ */
 const PATTERN_PARTS =
   /([ :=,/"'^$-]|\\[\Ws]|\\x(?:2.|3[a-f]|5[b-e]|7[b-e]))|(\P{ASCII})|\\Q.{0,999}?\\E|\\.|\[(?:\[:\w+:\]|\\.|[^\]\\]){1,999}\]|\{[^{}]*\}|\(\?[^:()]*:?/gu;
 
@@ -44,6 +67,7 @@ const PATTERN_PARTS =
  * Rewrites a pattern so that it ignores colour codes and the case of all letters.
  * journalctl compares bytes, so it folds only the case of ASCII, and a colour code splits a phrase. With `(*UTF)` it
  * would end at the first line that is not UTF-8. A plain word of ASCII stays as it is.
+ * Example, with C for `COLOURS`: `at=é` becomes `at(?:C=C)(?:\xc3\xa9|\xc3\x89)`.
  */
 export const tolerantPattern = (pattern: string): string =>
   pattern.replace(PATTERN_PARTS, (part, separator?: string, letter?: string) => {

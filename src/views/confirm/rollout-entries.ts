@@ -59,7 +59,7 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
     unfixedCauses.length === 0
       ? optionalEntry('result', 'If every step works, nothing is down afterwards.')
       : optionalEntry('result', `This does not fix ${listNames(unfixedCauses)}.`, 'degraded');
-  // The order names the services of a bring-up.
+  // The "order" entry already names the services that a bring-up starts, so "starts" repeats them only in full detail.
   const stepsToDetail = plan.steps.filter((step) => detail === 'full' || step.plan.verb !== 'bring-up');
   const starts = [...new Set(stepsToDetail.flatMap((step) => step.plan.starts))];
   const [manualStep, ...otherManualSteps] = plannedSteps(cluster).filter(

@@ -57,7 +57,7 @@ const openConsole = async (address: string, port: number, poll: string) => {
 describe.skipIf(missingToolReason('sshd') !== undefined)(
   'a console that watches a node behind a jump host',
   () => {
-    it('never reports a healthy service as down, neither at startup nor when the jump host fails', async () => {
+    it('a healthy service behind a jump host is ok or unknown, never down, at start-up and after the jump host fails', async () => {
       const { port } = await servers.tcp((socket) => socket.resume());
       const poll = '{ interval: 300ms, timeout: 200ms }';
       const { sshd, directory, instance, observedVerdicts } = await openConsole('node01.invalid', port, poll);
@@ -68,7 +68,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect([...observedVerdicts].toSorted()).toEqual(['ok', 'unknown']);
     });
 
-    it('switches to checks over ssh when the direct route fails', async () => {
+    it('when the direct route to a node behind a jump host fails, the console switches to checks over ssh', async () => {
       const { port } = await servers.tcp((socket) => socket.resume());
       const direct = await servers.tcp((socket) => socket.resume(), '127.0.0.2', port);
       const { app, instance } = await openConsole('127.0.0.2', port, '{ interval: 1s }');

@@ -18,17 +18,17 @@ describe('generated pages', () => {
   it.each([
     ['docs/commands.md', commandsDocument],
     ['man/plasmatop.1', manPage],
-  ])('%s is up to date', async (name, generate) => {
+  ])('the generated page %s is up to date', async (name, generate) => {
     expect(readRepoFile(name), 'run npm run generate').toBe(await generate());
   });
 
-  it('list each flag once in docs/commands.md', () => {
+  it('docs/commands.md lists each flag exactly once', () => {
     const items = readRepoFile('docs/commands.md').matchAll(/^- `(?:-\w, )?--([a-z-]+)/gmu);
     const flags = new Set([globalFlags, ...commandSpecs.map((spec) => spec.flags)].flatMap(Object.keys));
     expect([...items].map(([, name]) => name).sort()).toEqual([...flags].sort());
   });
 
-  it('list every environment variable that the program reads', () => {
+  it('the documented environment variables are exactly the variables that the program reads', () => {
     const files = globSync(['src/**/*.{ts,tsx}', 'bin/*.js'], { cwd: root })
       .map(readRepoFile.bind(undefined))
       .join('\n');
@@ -47,7 +47,7 @@ describe('generated pages', () => {
 });
 
 describe('text in roff', () => {
-  it('has leading dots, backslashes, hyphens, quotes and non-ASCII characters escaped', () => {
+  it('roff() escapes leading dots, backslashes, hyphens, quotes and non-ASCII characters', () => {
     expect(roff('.SH x')).toBe('\\&.SH x');
     expect(roff("'br")).toBe('\\(aqbr');
     expect(roff('a\\fB --b "c"')).toBe('a\\efB \\-\\-b \\(dqc\\(dq');
@@ -60,7 +60,7 @@ const visibleText = (text: string): string => text.replace(/.\u0008/gu, '').repl
 
 describe('the manual page', () => {
   it.skipIf(missingToolReason('mandoc') !== undefined)(
-    'has no mandoc warnings, and shows every example as typed',
+    'the manual page has no mandoc warnings, and shows every example as typed',
     () => {
       const lint = spawnSync('mandoc', ['-Tlint', `${root}man/plasmatop.1`], { encoding: 'utf8' });
       // The page has a version but no date, which would be out of date with every change.
@@ -81,7 +81,7 @@ describe('the manual page', () => {
     },
   );
 
-  it.skipIf(missingToolReason('man') !== undefined)('is shown by man without a warning', () => {
+  it.skipIf(missingToolReason('man') !== undefined)('man shows the manual page without a warning', () => {
     const env = {
       ...process.env,
       MANWIDTH: '200',

@@ -64,23 +64,26 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node that only ssh r
   it.each<[string, SetupOptions]>([
     ['with "via: ssh" configured', { configLine: VIA_SSH }],
     ['automatically behind a jump host', { options: JUMP }],
-  ])('has its services checked by status and doctor: %s', async (_, setup) => {
-    const file = await configure(setup);
-    const status = JSON.parse((await runInProcess(['status', '--json', '--config', file])).stdout);
-    expect(status).toMatchObject({
-      instances: [{ id: 'store@node01', checks: [{ id: 'store@node01#port', verdict: 'ok' }] }],
-      nodes: [{ via: 'ssh' }],
-    });
-    const text = await runInProcess(['status', '--config', file]);
-    expect(text.stdout.includes('Checked over ssh, as there is no direct route: node01')).toBe(
-      setup.configLine === undefined,
-    );
-    const { stdout } = await runInProcess(['doctor', '--config', file]);
-    expect(stdout).toMatch(/✓ store +port, port \d+, over ssh/u);
-    expect(stdout).toMatch(/✓ name +node01\.invalid is not known here/u);
-  });
+  ])(
+    'status and doctor check services over ssh when there is no direct route to the node (%s)',
+    async (_, setup) => {
+      const file = await configure(setup);
+      const status = JSON.parse((await runInProcess(['status', '--json', '--config', file])).stdout);
+      expect(status).toMatchObject({
+        instances: [{ id: 'store@node01', checks: [{ id: 'store@node01#port', verdict: 'ok' }] }],
+        nodes: [{ via: 'ssh' }],
+      });
+      const text = await runInProcess(['status', '--config', file]);
+      expect(text.stdout.includes('Checked over ssh, as there is no direct route: node01')).toBe(
+        setup.configLine === undefined,
+      );
+      const { stdout } = await runInProcess(['doctor', '--config', file]);
+      expect(stdout).toMatch(/✓ store +port, port \d+, over ssh/u);
+      expect(stdout).toMatch(/✓ name +node01\.invalid is not known here/u);
+    },
+  );
 
-  it('is not reported as unreachable while a slow ssh login is in progress', async () => {
+  it('when the ssh login takes longer than the check timeout, status waits and reports the check over ssh as ok', async () => {
     const file = await configure({ client: SLOW_PROXY, fall: 1 });
     const status = JSON.parse((await runInProcess(['status', '--json', '--config', file])).stdout);
     expect(status).toMatchObject({
@@ -89,7 +92,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node that only ssh r
     });
   });
 
-  it('has services whose state is unknown, not down, if its sshd forbids port forwarding', async () => {
+  it('when sshd forbids the port forwarding that checks need, status and doctor suggest "AllowTcpForwarding local"', async () => {
     const file = await configure({ configLine: VIA_SSH, sshd: ['AllowTcpForwarding no'] });
     const { stdout } = await runInProcess(['status', '--config', file]);
     expect(stdout).toMatch(/ssh does not forward the checks to node01/u);

@@ -13,7 +13,7 @@ const NAME = '<b>demo</b>';
 const REASON = 'ticket <i>4711</i>';
 
 describe.skipIf(missingToolReason('chromium'))('the HTML report', () => {
-  it('is readable and searchable at phone and desktop widths, and escapes markup in names and reasons', async () => {
+  it('the HTML report is readable and searchable at phone and desktop widths, and escapes markup in names and reasons', async () => {
     const { screen, run, clock, directory } = await openSimulated({
       scenario: 'quorum-loss',
       config: { cluster: NAME },
@@ -43,7 +43,7 @@ describe.skipIf(missingToolReason('chromium'))('the HTML report', () => {
     }
   });
 
-  it('does not overflow a phone screen when a table contains a very long name', async () => {
+  it('the HTML report does not overflow a phone screen when a table contains a very long name', async () => {
     const rows = [['03:09:58', 'longname'.repeat(8)]];
     const page = toHtml('incident', [{ kind: 'table', head: ['when', 'where'], rows }]);
     expect(await openInBrowser(page, 360, '03:09:58')).toMatchObject({ overflowPx: 0, isTextFound: true });

@@ -20,7 +20,7 @@ const aliasBomb = (levels: number): string =>
     return `a${level}: &a${level} [${Array.from({ length: 9 }, () => item).join(', ')}]`;
   }).join('\n');
 
-describe('plasmatop refuses', () => {
+describe('hostile configuration', () => {
   let directory: string;
   /** A file that exists only if an injected command has run. */
   let markerFile: string;
@@ -44,7 +44,7 @@ describe('plasmatop refuses', () => {
     return stderr;
   };
 
-  it('configured names that look like options or shell code, and gives the line and a remedy for each', async () => {
+  it('plasmatop refuses configured names that look like options or shell code, and gives the line and a remedy for each', async () => {
     const evil = [
       `cluster: "x\\e]52;c;RVZJTA==\\a"`,
       'nodes:',
@@ -78,7 +78,7 @@ describe('plasmatop refuses', () => {
     expect(stderr).toContain('did you mean readOnly?');
   });
 
-  it('hostile units, paths and names in a topology', async () => {
+  it('plasmatop refuses hostile units, paths and names in a topology', async () => {
     const evil = JSON.stringify(
       {
         name: 'evil',
@@ -122,12 +122,15 @@ describe('plasmatop refuses', () => {
     ['not valid YAML', 'nodes: [a\n\tb: }{', /:\d+:\d+: /],
     ['a self-referencing alias', 'nodes: &a [*a]', /:1:\d+: /],
     ['an alias bomb', aliasBomb(9), /:1:1: .*alias/i],
-  ])('a file that is %s', async (_label, text, expectedError) => {
-    const path = writeFile('odd.yaml', text);
-    expect(expectRefusal(await runInProcess(['status', '--config', path]))).toMatch(expectedError);
-  });
+  ])(
+    'a malformed or oversized configuration file is refused with a reason and a remedy (%s)',
+    async (_label, text, expectedError) => {
+      const path = writeFile('odd.yaml', text);
+      expect(expectRefusal(await runInProcess(['status', '--config', path]))).toMatch(expectedError);
+    },
+  );
 
-  it('devices, missing files, and hostile names on the command line', async () => {
+  it('plasmatop refuses hostile names in --nodes, and a device, a missing file or an overlong path in --config', async () => {
     for (const nodes of ['-oProxyCommand=x', '$(id)', 'x\u001b[2J'])
       expectRefusal(await runInProcess([`--nodes=${nodes}`]));
     expect(expectRefusal(await runInProcess(['--config', '/dev/zero']))).toMatch(/not a regular file/);

@@ -11,7 +11,7 @@ import { seededRandom, topology } from '../../unit/demo/worlds.ts';
 import { acceptsConnections, configOf, httpsGet, portOf, proberOf, runSsh, startTestDemo } from './demos.ts';
 
 describe('a steady demo', () => {
-  test('passes every check of the console, with the configuration that it wrote', async () => {
+  test('a steady demo passes every check in the configuration that the demo wrote', async () => {
     const demo = await startTestDemo();
     const config = configOf(demo);
     expect(config.cluster).toBe('demo');
@@ -29,14 +29,14 @@ describe('a steady demo', () => {
     expect(results.filter(({ result }) => !result.ok)).toEqual([]);
   });
 
-  test('keeps its files private', async () => {
+  test('the directory of a demo has mode 0700, and its files have mode 0600', async () => {
     const demo = await startTestDemo();
     expect(statSync(demo.directory).mode & 0o777).toBe(0o700);
     for (const name of await readdir(demo.directory))
       expect(statSync(join(demo.directory, name)).mode & 0o777).toBe(0o600);
   });
 
-  test('answers 404 for an unknown path and NXDOMAIN for an unknown DNS name', async () => {
+  test('a steady demo answers 404 for an unknown path and NXDOMAIN for an unknown DNS name', async () => {
     const demo = await startTestDemo();
     expect(await httpsGet(demo, 'node01', 2379, '/nosuch')).toMatchObject({ status: 404 });
     const config = configOf(demo);
@@ -50,7 +50,7 @@ describe('a steady demo', () => {
     expect(result).toMatchObject({ ok: false, response: { kind: 'dns', rcode: 'NXDOMAIN' } });
   });
 
-  test('lists the services of each node in its configuration', async () => {
+  test('the configuration of a seven-node demo lists nine services for the first five nodes and six for the others', async () => {
     const demo = await startTestDemo({ nodes: 7 });
     const config = configOf(demo);
     expect(config.inventory.nodes.map((node) => node.services.length)).toEqual([9, 9, 9, 9, 9, 6, 6]);
@@ -59,7 +59,7 @@ describe('a steady demo', () => {
 });
 
 describe('a unit that goes down', () => {
-  test('drops and refuses connections, and listens on the same port after its next start', async () => {
+  test('a stopped demo unit refuses connections, and listens on the same ports after its next start', async () => {
     const demo = await startTestDemo();
     const config = configOf(demo);
     const prober = proberOf(demo);
@@ -84,7 +84,7 @@ describe('a unit that goes down', () => {
     await waitFor(async () => expect((await probeAll()).map(({ ok }) => ok)).toEqual([true, true]));
   });
 
-  test('makes a degraded service answer 503 with the reason', async () => {
+  test('after a quorum loss, the surviving demo member answers 503 with the error "no leader"', async () => {
     const demo = await startTestDemo({ scenario: 'quorum-loss' });
     demo.advanceTo(10_000);
     const reply = await httpsGet(demo, 'node01', 2379, '/health');
@@ -175,7 +175,7 @@ test('simulated time follows the clock at the configured speed', async () => {
 });
 
 describe('stopping a demo', () => {
-  test('leaves no open port, connection or file, even while commands run', async () => {
+  test('stopping a demo leaves no open port, connection or file, even while commands run', async () => {
     const demo = await startTestDemo({ scenario: 'node-loss' });
     const config = configOf(demo);
     const ports = config.inventory.nodes.flatMap((node) => [...node.ports.values()]);

@@ -153,7 +153,7 @@ describe.skipIf(missingToolReason('haproxy'))('the backends of HAProxy', () => {
     return proberWith(credentials).probe(loopbackTarget(spec.port, spec, { service: 'haproxy' }), signal);
   };
 
-  it('are read from the stats page, and backends without a working server are listed first', async () => {
+  it('the discovered HAProxy check reads the stats page, and lists backends without a working server first', async () => {
     const chosen = await waitFor(async () => {
       const checks = await chooseOnPorts(sitePort, statsPort);
       expect(checks.map(({ check, isOff }) => [check.id, check.port, isOff])).toEqual([
@@ -172,7 +172,7 @@ describe.skipIf(missingToolReason('haproxy'))('the backends of HAProxy', () => {
     );
   });
 
-  it('are discovered without sending any data to a database behind a TCP listener', async () => {
+  it('discovery finds the HAProxy stats page without sending any data to a database behind a TCP listener', async () => {
     expect((await chooseOnPorts(tcpProxyPort, sitePort, statsPort)).map(({ check }) => check.port)).toEqual([
       sitePort,
       statsPort,
@@ -180,7 +180,7 @@ describe.skipIf(missingToolReason('haproxy'))('the backends of HAProxy', () => {
     expect(received).toBe('');
   });
 
-  it('are read from a password-protected stats page with the configured credentials', async () => {
+  it('a password-protected HAProxy stats page gets a disabled check, which can read the backends once credentials are configured', async () => {
     const chosen = await chooseOnPorts(sitePort, protectedStatsPort);
     const disabledCheck = chosen.find(({ isOff }) => isOff);
     expect(disabledCheck).toMatchObject({
@@ -196,7 +196,7 @@ describe.skipIf(missingToolReason('haproxy'))('the backends of HAProxy', () => {
     );
   });
 
-  it('get no check in the discovered topology if HAProxy has no stats page', async () => {
+  it('an HAProxy without a stats page gets no backends check in the discovered topology', async () => {
     const chosen = await chooseOnPorts(sitePort);
     const nodes = recordedShopNodes();
     const checks = new Map([['haproxy', chosen]]);

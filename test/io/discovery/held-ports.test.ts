@@ -85,19 +85,19 @@ const connectClient = async (port: number) => {
 };
 
 describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no connections', () => {
-  it('gets one probe and a disabled check from three discoveries, and that probe in its accept queue is not reported as a waiting client', async () => {
+  it('three discoveries probe a never-accepting port once and disable its check, and the queued probe is not reported as a client', async () => {
     const port = await startBlockedListener();
     for (let runs = 0; runs < 3; runs += 1)
       expect(await discoveredChecks(port)).toMatchObject([{ isOff: true, check: { port } }]);
     expect([queueLength(port), await reportedQueues(port)]).toEqual([1, []]);
   });
 
-  it('is distinguished from a working port, which gets an HTTP check', async () => {
+  it('discovery chooses an HTTP check for a port that accepts connections and serves /health', async () => {
     const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
     expect(await discoveredChecks(port)).toMatchObject([{ check: { kind: 'http', path: '/health' } }]);
   });
 
-  it('has its accept queue reported while a client waits, and after that client sends a request and disconnects', async () => {
+  it('the accept queue of a never-accepting port is reported while a client waits, and after the client sends a request and disconnects', async () => {
     const port = await startBlockedListener();
     await discoveredChecks(port);
     const waiting = await connectClient(port);
@@ -106,7 +106,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no c
     expect(await reportedQueues(port)).toMatchObject([{ length: 2 }]);
   });
 
-  it('is not probed again by discovery once clients are queued', async () => {
+  it('when clients are queued at a never-accepting port, a second discovery adds no probe to the accept queue', async () => {
     const port = await startBlockedListener();
     await discoveredChecks(port);
     await connectClient(port);
@@ -115,7 +115,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no c
     expect(await reportedQueues(port)).toMatchObject([{ length: 3 }]);
   });
 
-  it('has its accept queue reported and its check enabled after many clients disconnect without sending data', async () => {
+  it('after many clients leave a never-accepting port without sending data, the accept queue is reported and discovery enables the check', async () => {
     const port = await startBlockedListener();
     for (let clients = 0; clients < 4; clients += 1) await once((await connectClient(port)).end(), 'finish');
     expect(await reportedQueues(port)).toMatchObject([{ length: 4 }]);
@@ -123,7 +123,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a port that accepts no c
     expect((await discoveredChecks(port))?.map(({ isOff }) => isOff)).toEqual([undefined]);
   });
 
-  it('has its accept queue reported if a TCP check is configured for it, even if the queue holds only one empty, closed connection', async () => {
+  it('when a never-accepting port has a TCP check, an accept queue with a single empty, closed connection is reported as stuck', async () => {
     const port = await startBlockedListener();
     (await connectClient(port)).end();
     await expect.poll(() => queueContentOf(linesOf(shell(ABANDONED_COMMAND.join(' '))), port)).toBe('probes');

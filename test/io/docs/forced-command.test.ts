@@ -215,13 +215,13 @@ describe('the forced command', () => {
       /plasmatop:end/,
     ],
     ['the system bus', 'systemd-stdio-bridge', /ran systemd-stdio-bridge/],
-  ])('allows the command that reads %s', async (_, line, output) => {
+  ])('the forced command allows a read-only command of the console (%s)', async (_, line, output) => {
     const result = await runFiltered(line);
     expect(result.output).toMatch(output);
     expect(result.code).toBe(0);
   });
 
-  it('allows reading unit dependencies, both in bulk and per unit', async () => {
+  it('the forced command allows reading unit dependencies, both in bulk and per unit', async () => {
     const results: Awaited<ReturnType<typeof runFiltered>>[] = [];
     const runLine = async (line: string) => {
       results.push(await runFiltered(line));
@@ -232,7 +232,7 @@ describe('the forced command', () => {
     expect(results).toMatchObject([allowed, allowed]);
   });
 
-  it('allows reading the processes and counters of a node', async () => {
+  it('the forced command allows reading the processes and counters of a node', async () => {
     const runLine = async (line: string) => {
       const { code, output } = await runFiltered(line);
       const isListing = output === `ran ${LIST_PROCESSES.join(' ')}\n`;
@@ -253,7 +253,7 @@ describe('the forced command', () => {
     expect(typeof result !== 'string' && result.counters.get(`cpu ${process.pid}`)).toBeGreaterThan(0);
   });
 
-  it('allows hashing the program and configuration files of a unit', async () => {
+  it('the forced command allows hashing the program and configuration files of a unit', async () => {
     const pathOf = (name: string): string => join(directory, name);
     writeFileSync(pathOf('app.conf'), 'port = 1\n');
     const unit = (name: string, argv: string): string =>
@@ -288,7 +288,7 @@ describe('the forced command', () => {
     });
   });
 
-  it('allows reading the versions of services, and what has changed since their start', async () => {
+  it('the forced command allows reading the versions of services, and what has changed since their start', async () => {
     const showOutput =
       'Id=a.service\nMainPID=1\nExecStart={ path=/usr/bin/find ; argv[]=/usr/bin/find ; }\n\n';
     const refused: string[] = [];
@@ -312,7 +312,7 @@ describe('the forced command', () => {
     expect(versions).toMatchObject({ kernel: release(), units: [{ unit: 'a.service' }] });
   });
 
-  it('lists files only below /var/log, and only with the known options', async () => {
+  it('the forced command refuses a file listing that leaves /var/log or has an extra option', async () => {
     const listFilesCommand = (...starts: readonly string[]): string => remoteCommand(listCommand(starts, 1));
     const lines = [
       listFilesCommand('/var/log', '/etc'),
@@ -323,7 +323,7 @@ describe('the forced command', () => {
     for (const line of lines) expect(await runFiltered(line)).toEqual({ code: 126, output: '' });
   });
 
-  it('refuses the request-counting script if it is modified, or reads a file outside /var/log', async () => {
+  it('the forced command refuses a request-counting script that is modified or reads a file outside /var/log', async () => {
     const line = countRequestsCommand('/var/log/a.log');
     const others = [line.replace('shift', 'id; shift'), `${line}; id`, `${line}\nid`];
     for (const variant of [
@@ -338,13 +338,16 @@ describe('the forced command', () => {
     ['nginx -c', 'http { server { listen 81; } }'],
     ['httpd -f', 'Listen 81'],
     ['haproxy -f', 'listen a\nbind :81'],
-  ])('allows reading the configuration of %s', async (command, text) => {
-    const node = configuredNode(systemctlShowOutput(`${command} ROOT/main`), { main: text });
-    const servers = await readServers(node.shellWith(undefined, readFileSync(filter, 'utf8')), [UNIT]);
-    expect(servers?.get(UNIT)?.configuration?.sites).toMatchObject([{ port: 81 }]);
-  });
+  ])(
+    'the forced command allows reading the configuration of a web server or proxy (%s)',
+    async (command, text) => {
+      const node = configuredNode(systemctlShowOutput(`${command} ROOT/main`), { main: text });
+      const servers = await readServers(node.shellWith(undefined, readFileSync(filter, 'utf8')), [UNIT]);
+      expect(servers?.get(UNIT)?.configuration?.sites).toMatchObject([{ port: 81 }]);
+    },
+  );
 
-  it('refuses the script that reads the nginx configuration if it is modified, or if its argument is not a single system unit', async () => {
+  it('the forced command refuses the script that reads the nginx configuration if the script is modified or not given a single system unit', async () => {
     const readConfigCommand = (unit: string): string => remoteCommand(configurationCommand('nginx', unit));
     const line = readConfigCommand(UNIT);
     const changed = [line.replace('BEGIN {', 'BEGIN { print 1;'), `${line}; id`, `${line}\nid`, `${line} b`];
@@ -355,7 +358,7 @@ describe('the forced command', () => {
       expect(await runFiltered(variant)).toEqual({ code: 126, output: '' });
   });
 
-  it('does not expand globs, which would reveal file names', async () => {
+  it('the forced command leaves a glob unexpanded, so that no file names are revealed', async () => {
     expect((await runFiltered('echo plasmatop: /*')).output).toBe('plasmatop: /*\n');
   });
 
@@ -392,7 +395,10 @@ describe('the forced command', () => {
     'id',
     '',
     ' ; id',
-  ])('refuses %j', async (line) => {
-    expect(await runFiltered(line)).toEqual({ code: 126, output: '' });
-  });
+  ])(
+    'the forced command refuses a command line outside its allowlist with exit code 126 (%j)',
+    async (line) => {
+      expect(await runFiltered(line)).toEqual({ code: 126, output: '' });
+    },
+  );
 });

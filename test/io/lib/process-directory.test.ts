@@ -23,14 +23,14 @@ describe('per-process temporary directories', () => {
     return path;
   };
 
-  it('are private, named after their process, and never abandoned while it runs', async () => {
+  it('the temporary directory of a running process is private, has the pid in its name, and is not listed as abandoned', async () => {
     const path = makeProcessDirectory(parent, 'plasmatop');
     expect(basename(path)).toMatch(new RegExp(`^plasmatop-${process.pid}-\\w{6}$`));
     expect(statSync(path).mode & 0o777).toBe(0o700);
     expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
   });
 
-  it('are listed as abandoned once their process has ended, but only for the requested prefix', async () => {
+  it('the directory of an exited process is listed as abandoned for its own prefix, and not for a similar prefix', async () => {
     const pid = deadPid();
     const consoleDirectory = makeDirectory(`plasmatop-${pid}-aB3dE6`);
     const demoDirectory = makeDirectory(`plasmatop-demo-${pid}-aB3dE6`);
@@ -38,7 +38,7 @@ describe('per-process temporary directories', () => {
     expect(await abandonedDirectories(parent, 'plasmatop-demo')).toEqual([demoDirectory]);
   });
 
-  it('are not listed as abandoned if others can read them, if they are symlinks, or if they are not named PREFIX-PID-XXXXXX', async () => {
+  it('symlinks, world-readable directories and names other than PREFIX-PID-XXXXXX are never listed as abandoned', async () => {
     const pid = deadPid();
     makeDirectory(`plasmatop-${pid}-aaaaaa`, 0o755);
     symlinkSync(makeDirectory('elsewhere'), join(parent, `plasmatop-${pid}-bbbbbb`));
@@ -49,14 +49,17 @@ describe('per-process temporary directories', () => {
     expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
   });
 
-  it.runIf(process.getuid?.() === 0)('are left alone when they belong to another user', async () => {
-    const path = makeDirectory(`plasmatop-${deadPid()}-aB3dE6`);
-    expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([path]);
-    chownSync(path, 65_534, 65_534);
-    expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
-  });
+  it.runIf(process.getuid?.() === 0)(
+    'a directory that belongs to another user is not listed as abandoned',
+    async () => {
+      const path = makeDirectory(`plasmatop-${deadPid()}-aB3dE6`);
+      expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([path]);
+      chownSync(path, 65_534, 65_534);
+      expect(await abandonedDirectories(parent, 'plasmatop')).toEqual([]);
+    },
+  );
 
-  it('are not listed, without an error, if the parent directory does not exist', async () => {
+  it('abandonedDirectories returns an empty list if the parent directory does not exist', async () => {
     expect(await abandonedDirectories(join(parent, 'nowhere'), 'plasmatop')).toEqual([]);
   });
 });

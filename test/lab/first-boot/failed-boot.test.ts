@@ -14,7 +14,7 @@ import { BOOT_WAIT, openWithNodeNames } from './watching.ts';
 const SETTINGS = '/etc/cluster/settings';
 
 describe.runIf(process.env.LAB_CLUSTER === 'cloud')('a first boot with a wrong join address', () => {
-  it('shows the error of the join step, and F completes the boot once the address is corrected', {
+  it('a first boot with a wrong join address shows the join error, and the F key completes the boot once the address is corrected', {
     timeout: 3 * BOOT_WAIT.timeout,
   }, async ({ skip }) => {
     skip(inject('whyNoLab') !== '', inject('whyNoLab'));

@@ -25,7 +25,7 @@ const NODE = 'node02';
 const fiberlbState = () => unitProperty(NODE, 'fiberlb', 'ActiveState');
 
 describe('an action', () => {
-  it('restarts a healthy service six times in a row, although its start limit is five', async () => {
+  it('six restarts in a row succeed on a healthy service whose start limit is five', async () => {
     const operator = operatorHost();
     expect(await unitProperty(NODE, 'fiberlb', 'StartLimitBurst')).toBe('5');
     for (let times = 0; times < 6; times += 1) {
@@ -35,7 +35,7 @@ describe('an action', () => {
     expect(await fiberlbState()).toBe('active');
   });
 
-  it('fails and names ConditionPathExists= while the required file is missing, and starts the unit once the file exists', async () => {
+  it('a restart fails and names ConditionPathExists= while the required file is missing, and a bring-up works once the file exists', async () => {
     const file = '/run/fiberlb-may-start';
     await addDropIn(NODE, 'fiberlb', `[Unit]\nConditionPathExists=${file}`);
     const operator = operatorHost();
@@ -61,7 +61,7 @@ describe('an action', () => {
     expect(await fiberlbState()).toBe('active');
   });
 
-  it('brings up a node in rescue mode over the ssh connection that is still open', async () => {
+  it('a node in rescue mode can be brought up over the ssh connection that was opened earlier', async () => {
     const session = await operatorHost().openHealthy();
     await session.press('2', 'j');
     await sh(NODE, 'systemctl isolate --no-block rescue.target');
@@ -73,7 +73,7 @@ describe('an action', () => {
     await untilAllActiveOn(NODE);
   });
 
-  it('succeeds on a node whose sshd allows only two sessions', async () => {
+  it('a restart succeeds on a node whose sshd allows at most two sessions', async () => {
     const file = '/etc/ssh/sshd_config.d/0-sessions.conf';
     await sh(NODE, `echo MaxSessions 2 >${file}; systemctl reload ssh`);
     const operator = operatorHost();
@@ -86,7 +86,7 @@ describe('an action', () => {
     await session.until(pattern`restart fiberlb@node02[\s\S]*${RECOVERED_IN}`);
   });
 
-  it('runs under sudoers.named-units, which permits only the listed units', async () => {
+  it('sudoers.named-units permits the restart of a listed unit, and denies commands on unlisted units', async () => {
     await installSudoers(NODE, namedUnitsRules('fiberlb.service', 'flaredb.service'));
     const allowedCommands = await sh(
       NODE,
@@ -108,7 +108,7 @@ describe('an action', () => {
     await session.until(pattern`restart fiberlb@node02[\s\S]*${RECOVERED_IN}`);
   });
 
-  it('has a confirmation that names a recent sudo user, but ignores a forged sudo log line', async () => {
+  it('the restart confirmation names a recent sudo user, but ignores a forged sudo log line', async () => {
     const runAs = (user: string) => `setpriv --reuid ${user} --regid 65534 --init-groups`;
     const forgedLine = 'alice : PWD=/ ; USER=root ; COMMAND=/usr/bin/systemctl kill fiberlb';
     await sh(
@@ -124,7 +124,9 @@ describe('an action', () => {
     await session.until((text) => /ops reset fiberlb@node02/.test(text) && !text.includes('alice'));
   });
 
-  it('prompts for the sudo password, and neither prints nor audits it', { tags: 'gate' }, async () => {
+  it('when sudo needs a password, a restart prompts for the password and keeps it out of the output and the audit log', {
+    tags: 'gate',
+  }, async () => {
     const sudoers = '/etc/sudoers.d/plasmatop';
     await sh(NODE, `echo ops:hunter2 | chpasswd; sed -i s/NOPASSWD:// ${sudoers}`);
     const operator = operatorHost({ sudoNeedsPassword: true });

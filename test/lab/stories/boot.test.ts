@@ -14,7 +14,7 @@ import {
 } from '../hosts.ts';
 
 describe('a first boot', { tags: 'gate' }, () => {
-  it('displays its progress until all services on three hosts are healthy', async () => {
+  it('the console displays the progress of a first boot until all services on three hosts are healthy', async () => {
     // Chainfire does not become ready before the console has seen the boot.
     await Promise.all(nodes.map((node) => lab('firstboot', node, 'hang', 'chainfire')));
     const operator = operatorHost();
@@ -31,7 +31,7 @@ describe('a first boot', { tags: 'gate' }, () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('names a failed step as the cause, and the console can run it again', async () => {
+  it('a failed first-boot step is named as the cause, and can be rerun from the console', async () => {
     const step = 'flaredb-cluster-join';
     await lab('firstboot', 'node03', 'fail', step, 'no leader');
     await expect.poll(() => unitProperty('node03', step, 'Result')).toBe('exit-code');

@@ -5,7 +5,7 @@ import { throttleProcess } from '../../helpers/throttle-process.ts';
 import { HEALTHY_HEADLINE, onHost, operatorHost } from '../hosts.ts';
 
 describe('a console on a jump host that is too busy', () => {
-  it('reports a healthy cluster as healthy, and names a service that stops', async () => {
+  it('a console on an overloaded host reports a healthy cluster as healthy, and names a service that stops', async () => {
     // The other stories disable the lengthening of poll intervals under load, which this story needs.
     const session = await operatorHost({ env: { PLASMATOP_TEST_NO_STRETCH: '0' } }).openHealthy();
     const stopThrottling = throttleProcess(session.pid);

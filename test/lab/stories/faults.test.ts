@@ -13,7 +13,7 @@ import {
 } from '../hosts.ts';
 
 describe('a service', () => {
-  it('that fails on a full disk has the disk as its cause, and freeing space as the first step', {
+  it('when a service fails on a full disk, the disk is named as the cause and the first advice is to free space', {
     tags: 'gate',
   }, async () => {
     const folder = '/var/lib/plasmavmc';
@@ -41,7 +41,7 @@ describe('a service', () => {
     );
   });
 
-  it('is degraded while it takes long to stop, although it still answers', async () => {
+  it('a service whose stop hangs is degraded, although its health checks pass', async () => {
     await addDropIn('node02', 'fiberlb', '[Service]\nExecStop=sleep infinity\nTimeoutStopSec=infinity');
     const session = await operatorHost().openHealthy();
     await onHost('node02', 'systemctl', 'stop', '--no-block', 'fiberlb');
@@ -49,7 +49,7 @@ describe('a service', () => {
     expect(await unitProperty('node02', 'fiberlb', 'ActiveState')).toBe('deactivating');
   });
 
-  it('behind a slow network link is reported as slow, not as down', async () => {
+  it('a service behind a slow network link is reported as slow, not as down', async () => {
     // The timeout leaves time for a new connection, which takes three round trips.
     const session = await operatorHost({ poll: '{ interval: 4s, timeout: 3900ms }' }).openHealthy();
     await lab('slow', 'node03', '390');

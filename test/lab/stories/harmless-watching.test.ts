@@ -9,7 +9,7 @@ import { IS_HEALTHY, pattern } from '../../helpers/screen-text.ts';
 import { operatorHost, operatorWithConfig, sh, sshConfig, unwrapText } from '../hosts.ts';
 
 describe('watching a cluster', () => {
-  it("prompts once for a jump host's password, causes no failed login, and prompts again on :log in", async () => {
+  it("the console prompts once for a jump host's password without a failed login, and :log in prompts again after a disconnection", async () => {
     const settings = '/etc/ssh/sshd_config.d/00-code.conf';
     const since = await sh(
       'node02',
@@ -53,7 +53,7 @@ describe('watching a cluster', () => {
     expect(log.match(/by authenticating user/g)).toHaveLength(3);
   });
 
-  it('reports a hung mount, still reads the other disks, and starts no further df while one hangs', async () => {
+  it('when df hangs on a mount, plasmatop reports the mount, reads the other disks, and does not pile up df processes', async () => {
     // Like a real df on a hung mount, this fake survives the KILL of `timeout` and keeps its output open.
     await sh(
       'node02',

@@ -53,7 +53,7 @@ const diskFaults = [
 
 describe('a service that cannot start', () => {
   it.each(diskFaults)(
-    'reports that its data mount $mount $fault, and recovers after the advised repair',
+    'a service that cannot write its data is reported with the disk fault, and recovers after the advised repair: $mount $fault',
     async ({ mount, fault, faultScript, remedy, repairScript }) => {
       // The lab hosts have no mkfs.
       await execa('mkfs.ext4', ['-q', join(labDirectory(), 'nodes', node, 'merged', diskImage), '4M']);
@@ -70,14 +70,14 @@ describe('a service that cannot start', () => {
     },
   );
 
-  it('names an ExecStartPre command that fails without output', async () => {
+  it('the console names an ExecStartPre command that fails without output', async () => {
     await addDropIn(node, 'plasmavmc', '[Service]\nExecStartPre=false');
     await sh(node, 'systemctl restart --no-block plasmavmc');
     const session = await operatorHost().open(80, 24);
     await session.until(/ExecStartPre=false: exit 1/);
   });
 
-  it('reports that another process uses its port, and recovers when that process ends', async () => {
+  it('a service whose port is held by another process is reported with that conflict, and recovers once the port is free', async () => {
     await sh(
       node,
       `systemctl stop fiberlb; systemd-run --unit=squatter python3 -m http.server 9092

@@ -1,4 +1,4 @@
-/** Tests actions that lose their connection or their console, and that a console leaves no process on the hosts. */
+/** Tests actions that lose their connection or their console, and that a console that has quit leaves no process on the hosts. */
 import { describe, expect, it } from 'vitest';
 import { confirmDialog } from '../../e2e/confirm.ts';
 import type { ProcessSession } from '../../e2e/driver.ts';
@@ -30,7 +30,9 @@ const restartThatHangs = async (session: ProcessSession): Promise<() => Promise<
 };
 
 describe('an action', () => {
-  it('gets its outcome from the host when its lost ssh connection is back', { tags: 'gate' }, async () => {
+  it('a restart that loses its ssh connection reads its outcome from the host after ssh reconnects', {
+    tags: 'gate',
+  }, async () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     const release = await restartThatHangs(session);
@@ -51,7 +53,7 @@ describe('an action', () => {
     ]);
   });
 
-  it('continues after its console is killed, and the next console lists its outcome as unknown', async () => {
+  it('a restart continues on the host after the console is killed, and the next console lists the outcome as unknown', async () => {
     const operator = operatorHost();
     const killedConsole = await operator.openUnderShell();
     await killedConsole.until(HEALTHY_HEADLINE);
@@ -77,7 +79,9 @@ describe('an action', () => {
 });
 
 describe('a console', () => {
-  it('leaves no process on the hosts, neither log readers nor ssh sessions', { tags: 'gate' }, async () => {
+  it('a console leaves no process on the hosts, neither log readers nor ssh sessions', {
+    tags: 'gate',
+  }, async () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     const countLogReaders = async (): Promise<number> =>

@@ -23,7 +23,7 @@ describe('a service that exceeds its memory limit', () => {
   // Checked for each test, because the quick CI job also loads this file but does not install User-Mode Linux.
   beforeEach(({ skip }) => skip(skipReason() !== ''));
 
-  it('has the limit as its cause on the first screen, with the advice to raise MemoryMax', async () => {
+  it('when a service is killed at its memory limit, the first screen names the limit and advises raising MemoryMax', async () => {
     await lab('kernel', 'on', node);
     // The kernel is slow, and so are the logins there.
     const config = `topology: topology.yaml\nnodes: [${node}]\npoll: { interval: 5s }`;

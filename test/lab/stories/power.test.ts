@@ -15,7 +15,7 @@ import {
 import { expectReport } from '../report.ts';
 
 describe('a host', () => {
-  it('that loses power together with a second host breaks the quorum until both are back', async () => {
+  it('when two of three hosts lose power, the quorum is reported as lost, and the cluster is healthy after both return', async () => {
     const operator = operatorHost();
     const openedMs = Date.now();
     const session = await operator.openHealthy();
@@ -34,7 +34,7 @@ describe('a host', () => {
     });
   });
 
-  it('is displayed as booting during a reboot, then as healthy with its new process id', async () => {
+  it('a rebooting host is displayed as booting, and then as healthy with the new process id of its service', async () => {
     const session = await operatorHost().openHealthy();
     const release = await holdStart('node02', 'chainfire');
     await lab('reboot', 'node02');

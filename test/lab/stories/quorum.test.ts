@@ -19,7 +19,7 @@ const downtimeOn = async (node: Node) => ({
 });
 
 describe('the quorum', { tags: 'gate' }, () => {
-  it('is kept during a rolling restart of chainfire, in which the leader is last', async () => {
+  it('a rolling restart of chainfire stops one member at a time, with the leader last', async () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     await session.press('g');
@@ -38,7 +38,7 @@ describe('the quorum', { tags: 'gate' }, () => {
     expect(downtimes.at(-1)?.node).toBe('node01');
   });
 
-  it('is kept by refusing a restart while another operator is restarting another member', async () => {
+  it('a restart of a quorum member with --yes is refused while another operator is restarting another member', async () => {
     // Each operator has a separate audit file, as on two hosts: only the notes on the nodes reveal the other's action.
     const restart = (node: Node, ...confirmFlags: string[]) =>
       operatorHost().run('restart', `chainfire@${node}`, ...confirmFlags);

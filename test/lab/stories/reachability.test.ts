@@ -13,7 +13,7 @@ import {
 import { expectReport } from '../report.ts';
 
 describe('a host', () => {
-  it('is unreachable, not down, while its packets are lost, and healthy again afterwards', {
+  it('a host is unreachable, not down, while its packets are lost, and healthy again afterwards', {
     tags: 'gate',
   }, async () => {
     const operator = operatorHost();
@@ -39,7 +39,7 @@ describe('a host', () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('that refuses every connection is reported as possibly booting, not as unreachable', async () => {
+  it('a host that refuses every connection is reported as possibly booting, not as unreachable', async () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     await lab('refuse', 'node03');
@@ -56,7 +56,7 @@ describe('a host', () => {
     await session.until(/Connection refused[\s│]+the host is up but its sshd does not answer/);
   });
 
-  it('has no ssh connection after a reinstallation until its new host key is trusted', async () => {
+  it('a host has no ssh connection after a reinstallation until its new host key is trusted', async () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     await session.press('2', 'j', 'j');
@@ -70,7 +70,7 @@ describe('a host', () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('is monitored by an account without sudo rights, but a restart on it is refused', {
+  it('an account without sudo rights can monitor a host, but cannot restart a service there', {
     tags: 'gate',
   }, async () => {
     const operator = operatorHost({ as: 'viewer' });

@@ -18,7 +18,9 @@ import {
 import { expectReport } from '../report.ts';
 
 describe('a service that went down', () => {
-  it('after a SIGTERM recovers when it is restarted from the console', { tags: 'gate' }, async () => {
+  it('a service that exited on SIGTERM recovers through a restart from the console', {
+    tags: 'gate',
+  }, async () => {
     const operator = operatorHost();
     const openedMs = Date.now();
     const session = await operator.openHealthy();
@@ -46,7 +48,7 @@ describe('a service that went down', () => {
     ]);
   });
 
-  it('is restarted by systemd after a SIGKILL', async () => {
+  it('when systemd restarts a service after a SIGKILL, the console shows the kill and then counts one restart', async () => {
     const session = await operatorHost().openHealthy();
     await lab('kill', 'node02', 'chainfire', 'KILL');
     const text = await session.until(pattern`${KILLED}`);
@@ -58,7 +60,7 @@ describe('a service that went down', () => {
     await session.until(/active \(running\) for .* · 1 restart/);
   });
 
-  it('together with its dependency chainfire recovers through the "bring up" action on the node', {
+  it('units that stayed stopped after a stop and start of their dependency recover through the "bring up" action', {
     tags: 'gate',
   }, async () => {
     const operator = operatorHost();
@@ -88,7 +90,7 @@ describe('a service that went down', () => {
     ]);
   });
 
-  it('recovers by a start that first resets its start limit', async () => {
+  it('a service that has hit its start limit recovers through the start action, which runs reset-failed first', async () => {
     const operator = operatorHost();
     const session = await operator.openHealthy();
     await lab('fault', 'node02', 'fail', 'fiberlb', 'no config');

@@ -32,7 +32,7 @@ const installUnits = async (
 const unitPath = (name: string): string => `/etc/systemd/system/${name}.service`;
 
 describe('the plan of an action with side effects', () => {
-  it('predicts the stops, restarts, reboots and refusals that unit settings cause', async () => {
+  it('the plan of an action predicts the stops, restarts, reboots and refusals that unit settings cause', async () => {
     const operator = await installUnits(
       {
         [unitPath('proxy')]: '[Unit]\\nPropagatesStopTo=tunnel.service',

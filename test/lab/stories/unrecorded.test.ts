@@ -12,7 +12,7 @@ const loggedMs = async (message: string): Promise<number> => {
 };
 
 describe('a console opened after an incident', () => {
-  it("lists the times of a unit's earlier failure and restart from the journal", async () => {
+  it("a console opened after an incident lists the times of a unit's earlier failure and restart from the journal", async () => {
     await lab('kill', 'node02', 'fiberlb');
     await expect.poll(() => unitProperty('node02', 'fiberlb', 'NRestarts')).toBe('1');
     await untilAllActiveOn('node02');

@@ -13,7 +13,7 @@ const parseJsonLines = (stdout: string): Record<string, unknown>[] =>
   stdout.split('\n').map((line) => JSON.parse(line));
 
 describe('an action', () => {
-  it('shows what would run with --dry-run, and changes neither the node nor the audit', async () => {
+  it('a restart with --dry-run prints the plan, and changes neither the node nor the audit log', async () => {
     const cluster = simulate();
     const { exitCode, stdout } = await cluster.run('restart', 'chainfire@node02', '--dry-run', '--yes');
     expect(exitCode).toBe(0);
@@ -25,7 +25,7 @@ describe('an action', () => {
     expectNoActionRan(cluster);
   });
 
-  it('runs with --yes, is audited before it is sent, and is tracked until the service is healthy', async () => {
+  it('a restart with --yes is audited before its commands are sent, and is tracked until the service is healthy', async () => {
     const cluster = simulate();
     const before = await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID');
     const auditCountsWhenSent: number[] = [];
@@ -46,7 +46,7 @@ describe('an action', () => {
     ]);
   });
 
-  it('prints the plan, every change and the end as JSON lines with --json', async () => {
+  it('a restart with --json prints the plan, every state change and the result as JSON lines', async () => {
     const lines = parseJsonLines(
       (await simulate().run('restart', 'novanet.service@node01', '--yes', '--json')).stdout,
     );
@@ -98,36 +98,45 @@ describe('an action', () => {
     ['restart iam-initial-setup@node02 iam@node02 --yes', EXIT.usage, /Use one command for each/],
     ['systemctl --yes', EXIT.usage, /systemctl needs a verb/],
     ['restart chainfire@node02 --timeout soon --yes', EXIT.usage, /--timeout soon is not a duration/],
-  ])('is rejected with an explanation for the command line `%s`', async (line, code, expectedOutput) => {
-    const cluster = simulate();
-    const { exitCode, stdout, stderr } = await cluster.run(...line.split(' '));
-    expect(stdout + stderr).toMatch(expectedOutput);
-    expect(exitCode).toBe(code);
-    expectNoActionRan(cluster);
-  });
+  ])(
+    'an invalid, unneeded or unconfirmed action is rejected with an explanation, and nothing runs: `%s`',
+    async (line, code, expectedOutput) => {
+      const cluster = simulate();
+      const { exitCode, stdout, stderr } = await cluster.run(...line.split(' '));
+      expect(stdout + stderr).toMatch(expectedOutput);
+      expect(exitCode).toBe(code);
+      expectNoActionRan(cluster);
+    },
+  );
 
   it.each([
     [{ ssh: { enabled: false } }, EXIT.badConfig, /ssh is off/],
     [{ audit: { file: 'audit.jsonl', reason: true } }, EXIT.usage, /requires a reason/],
-  ])('is rejected with the configuration %j', async (config, exitCode, expectedOutput) => {
-    const result = await simulate({ config }).run('restart', 'iam@node02', '--yes');
-    expect(result).toEqual({ exitCode, stdout: '', stderr: expect.stringMatching(expectedOutput) });
-  });
+  ])(
+    'a restart is rejected if the configuration disables ssh or requires a reason that was not given: %j',
+    async (config, exitCode, expectedOutput) => {
+      const result = await simulate({ config }).run('restart', 'iam@node02', '--yes');
+      expect(result).toEqual({ exitCode, stdout: '', stderr: expect.stringMatching(expectedOutput) });
+    },
+  );
 
   it.each([
     ['', EXIT.notPermitted],
     ['n', EXIT.notPermitted],
     ['y', 0],
-  ])('that gets "%s" at its confirmation prompt exits with %i', async (answer, code) => {
-    const cluster = simulate();
-    const screen = await cluster.open(['restart', 'fiberlb@node03']);
-    await screen.until('Continue? [y/N]');
-    await screen.press(`${answer}\n`);
-    expect(await cluster.clock.resolve(screen.exited)).toBe(code);
-    expect(mutatingCommands(cluster).length > 0).toBe(code === 0);
-  });
+  ])(
+    'a restart runs if the confirmation prompt is answered with y, and not otherwise (answer: "%s", exit code: %i)',
+    async (answer, code) => {
+      const cluster = simulate();
+      const screen = await cluster.open(['restart', 'fiberlb@node03']);
+      await screen.until('Continue? [y/N]');
+      await screen.press(`${answer}\n`);
+      expect(await cluster.clock.resolve(screen.exited)).toBe(code);
+      expect(mutatingCommands(cluster).length > 0).toBe(code === 0);
+    },
+  );
 
-  it('needs the name of the service when it breaks a quorum; --yes is not enough', async () => {
+  it('a restart that breaks a quorum must be confirmed with the service name, not just with --yes', async () => {
     const cluster = simulate({ speed: 10 });
     await cluster.onNode('node03', 'sudo systemctl stop chainfire');
     const restart = ['restart', 'chainfire@node02'];
@@ -151,7 +160,7 @@ describe('an action', () => {
     expect(await cluster.run(...restart, '--confirm', 'chainfire')).toMatchObject({ exitCode: 0 });
   });
 
-  it('runs a failed first-boot step again', async () => {
+  it('plasmatop restart runs a failed first-boot step again', async () => {
     const cluster = simulate({ scenario: 'join-failure', speed: 10 });
     await untilUnitState(cluster, 'node03', 'flaredb-cluster-join', 'failed');
     const { exitCode, stdout } = await cluster.run('restart', 'flaredb-cluster-join@node03', '--yes');
@@ -160,7 +169,7 @@ describe('an action', () => {
     expect(exitCode).toBe(0);
   });
 
-  it('ends with exit code 3 after --timeout, and is recorded as cancelled', async () => {
+  it('a restart that exceeds --timeout exits with code 3, and is audited as cancelled', async () => {
     const { run, audit } = simulate();
     expect(await run('restart', 'plasmavmc@node02', '--yes', '--timeout', '1s')).toMatchObject({
       exitCode: 3,
@@ -169,7 +178,7 @@ describe('an action', () => {
     expect(audit()).toMatchObject([{ phase: 'intent' }, { outcome: 'cancelled' }]);
   });
 
-  it('fails when the unit is stopped during its restart', async () => {
+  it('a restart fails if someone stops the unit while the unit is starting', async () => {
     const cluster = simulate();
     const restart = cluster.start('restart', 'plasmavmc@node02', '--yes');
     await untilUnitState(cluster, 'node02', 'plasmavmc', 'activating');
@@ -182,7 +191,7 @@ describe('an action', () => {
 });
 
 describe('a rolling restart', () => {
-  it('restarts all members, with the leader last', async () => {
+  it('a rolling restart restarts all members, with the leader last', async () => {
     const { run, audit } = simulate({ speed: 10 });
     const dryRun = await run('restart', 'chainfire', '--rolling', '--dry-run');
     expect(dryRun.stdout).toMatch(
@@ -199,7 +208,7 @@ describe('a rolling restart', () => {
     expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'done' });
   });
 
-  it('stops at the first node that does not recover, and lists the finished and the remaining nodes', async () => {
+  it('a rolling restart stops at the first node that does not recover, and lists the finished and the remaining nodes', async () => {
     const { run, audit } = simulate({ scenario: 'stuck-restart', speed: 10 });
     const { exitCode, stdout } = await run('restart', 'chainfire', '--rolling', '--yes');
     expect(stdout).toMatch(/\nincomplete after .*; done node02; node03: .+; not started node01 \(leader\)$/);
@@ -211,7 +220,7 @@ describe('a rolling restart', () => {
     expect(audit().at(-1)).toMatchObject({ phase: 'rollout-end', outcome: 'stopped' });
   });
 
-  it('starts no further node after a signal', async () => {
+  it('a rolling restart that is interrupted by a signal does not go on to the next node', async () => {
     const cluster = simulate();
     const rollout = cluster.start('restart', 'plasmavmc', '--rolling', '--yes');
     await untilUnitState(cluster, 'node01', 'plasmavmc', 'activating');

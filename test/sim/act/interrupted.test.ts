@@ -28,7 +28,7 @@ describe.each([
     return { ...cluster, action, applyOnNode };
   };
 
-  it('reads its outcome from the node after ssh reconnects', async () => {
+  it('an action whose ssh connection drops reads its outcome from the node after ssh reconnects', async () => {
     const { fakeSsh, clock, action, applyOnNode, audit } = await startHangingAction();
     fakeSsh.failures.set('node02', { kind: 'closed', detail: 'the connection ended', remedy: '' });
     await clock.until(() => expect(action.stdout()).toContain('connection lost'));
@@ -49,7 +49,7 @@ describe('the lease note of another operator who restarts a member of the quorum
   const WRITE_NOTE_COMMAND = `ln -sfT -- '${NOTE}' /dev/shm/plasmatop-jump2-7-1`;
   const OTHER_OPERATOR_WARNING = /bob on jump2 has been restarting chainfire@node01 for \d+ s/u;
 
-  it('makes --yes insufficient for restarting another member, until the note expires', async () => {
+  it('while another operator holds a lease on a quorum member, --yes cannot confirm the restart of a second member', async () => {
     const { onNode, run, clock, audit } = simulate();
     await onNode('node01', WRITE_NOTE_COMMAND);
     const restart = () => run('restart', 'chainfire@node02', '--yes');
@@ -62,7 +62,7 @@ describe('the lease note of another operator who restarts a member of the quorum
     expect(await restart()).toMatchObject({ exitCode: 0 });
   });
 
-  it('blocks a restart whose confirmation opened before the note was written', async () => {
+  it('a restart is blocked if another operator takes a lease on another quorum member while the confirmation is open', async () => {
     const { screen, onNode, clock, ...cluster } = await openSimulated();
     await selectOnNode02(screen, 'chainfire');
     await screen.press('r');
@@ -75,7 +75,7 @@ describe('the lease note of another operator who restarts a member of the quorum
     expect(cluster.audit()).toEqual([]);
   });
 
-  it('does not block a restart confirmed by typing the service name, even if the note changes', async () => {
+  it("a restart confirmed by typing the service name runs even if another operator's lease changes during the confirmation", async () => {
     const { screen, onNode } = await openSimulated();
     const writeNoteForNode02 = WRITE_NOTE_COMMAND.replaceAll('node01', 'node02');
     await onNode('node01', writeNoteForNode02);
@@ -91,7 +91,7 @@ describe('the lease note of another operator who restarts a member of the quorum
     await screen.until(RECOVERED_IN);
   });
 
-  it('does not block a rollout with --confirm that is already running', async () => {
+  it('a running rolling restart with --confirm completes even if another operator takes a lease on a member', async () => {
     const { onNode, start, clock } = simulate();
     const restart = start('restart', 'chainfire', '--rolling', '--confirm', 'chainfire');
     await clock.until(() => expect(restart.stdout()).toMatch(/running +sudo/u));

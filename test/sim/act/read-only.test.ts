@@ -212,7 +212,7 @@ const pressAll = async (
 };
 
 describe('pressing every key', () => {
-  it('changes nothing in a read-only console, not even from an open dialog', async () => {
+  it('pressing every key changes nothing in a read-only console, not even from an open dialog', async () => {
     const { app, clock, ...cluster } = await startApp(true);
     expect(await pressAll(app, clock)).toEqual(new Set(KEY_PRESSES.map(({ scope }) => scope)));
     await clock.advance(4000);
@@ -225,7 +225,7 @@ describe('pressing every key', () => {
     );
   });
 
-  it('sends actions to the nodes in a console that is not read-only', async () => {
+  it('pressing every key sends actions to the nodes in a console that is not read-only', async () => {
     const { app, clock, ...cluster } = await startApp(false);
     const isSent = (): boolean =>
       mutatingCommands(cluster).some((line) => line.startsWith('sudo -n systemctl'));
@@ -238,7 +238,7 @@ describe.each([
   ['--read-only', {}, ['--read-only']],
   ['readOnly: true', { readOnly: true }, []],
 ])('with %s', (_how, config, args) => {
-  it('the console shows READ-ONLY, and explains why it refuses the restart key', async () => {
+  it('a read-only console shows READ-ONLY, and explains why the restart key is refused', async () => {
     const { screen, ...cluster } = await openSimulated({ config, args, columns: 100, rows: 24 });
     expect(screen.text()).toMatch(/^.*READ-ONLY/u);
     await selectOnNode02(screen, 'fiberlb');
@@ -247,7 +247,7 @@ describe.each([
     expectNoActionRan(cluster);
   });
 
-  it('every action subcommand is refused, whatever its other flags, and --dry-run still shows the plan', async () => {
+  it('in read-only mode, every action subcommand is refused whatever its flags, but --dry-run shows the plan', async () => {
     const cluster = simulate({ config });
     const run = (...argv: string[]) => cluster.run(...argv, ...args);
     for (const verb of [

@@ -17,7 +17,7 @@ const watchUntil = (toMs: number, options?: Parameters<typeof watchBoot>[0]): Wa
 };
 
 describe('the first-boot view', () => {
-  it('opens automatically during a boot, and does not reopen after the operator leaves it', () => {
+  it('the first-boot view opens automatically during a boot, and does not reopen after the operator leaves it', () => {
     const boot = watchUntil(6000);
     expect(viewOf(boot)).toBe('first-boot');
     press(boot.store, ['1']);
@@ -25,7 +25,7 @@ describe('the first-boot view', () => {
     expect(viewOf(boot)).toBe('tree');
   });
 
-  it('opens in a console that starts in the middle of the boot', () => {
+  it('the first-boot view opens in a console that starts in the middle of the boot', () => {
     const boot = watchBoot();
     boot.world.advance(30_000);
     boot.advanceTo(33_000);
@@ -33,7 +33,7 @@ describe('the first-boot view', () => {
   });
 
   it.each(['2', 'j', '/', ':', '?', ' ', 'p'])(
-    'does not open automatically after the operator has pressed "%s"',
+    'the first-boot view does not open automatically after the operator has pressed a key: "%s"',
     (key) => {
       const boot = watchBoot();
       press(boot.store, [key]);
@@ -45,14 +45,14 @@ describe('the first-boot view', () => {
     },
   );
 
-  it('does not open for the reboot of one node', () => {
+  it('the first-boot view does not open for the reboot of one node', () => {
     const boot = watchUntil(2000, { scenario: 'steady' });
     boot.world.reboot('node02');
     boot.advanceTo(12_000);
     expect(viewOf(boot)).toBe('tree');
   });
 
-  it('does not open for the restart of a service on all nodes', () => {
+  it('the first-boot view does not open for the restart of a service on all nodes', () => {
     const boot = watchUntil(2000, { scenario: 'steady' });
     for (const node of ['node01', 'node02', 'node03'])
       runScriptOn(boot.world, node, 'systemctl restart --no-block k8shost');
@@ -61,7 +61,7 @@ describe('the first-boot view', () => {
     expect(viewOf(boot)).toBe('tree');
   });
 
-  it('does not open while a node is unreachable', () => {
+  it('the first-boot view does not open while a node is unreachable', () => {
     const boot = watchBoot({
       change: { timeline: [{ atMs: 0, fault: { kind: 'vanish', node: 'node03' } }] },
     });
@@ -69,7 +69,7 @@ describe('the first-boot view', () => {
     expect(viewOf(boot)).toBe('tree');
   });
 
-  it('stays open when a boot step fails', () => {
+  it('the first-boot view stays open when a boot step fails', () => {
     expect(viewOf(watchUntil(64_000, { scenario: 'join-failure' }))).toBe('first-boot');
   });
 
@@ -78,7 +78,7 @@ describe('the first-boot view', () => {
     [['j'], 'first-boot'],
     [['r'], 'first-boot'],
   ])(
-    'switches to the tree when a service stops after the boot, unless the operator has pressed a key (keys: %j, view: %s)',
+    'a service stop after the boot switches the first-boot view to the tree, unless a key was pressed (keys: %j, view: %s)',
     (keys, view) => {
       const boot = watchUntil(64_000);
       expect(viewOf(boot)).toBe('first-boot');

@@ -49,27 +49,27 @@ describe('a cluster that refuses every connection', () => {
   const pollFor = (world: World, ms: number, kind: ProbeFailureKind = 'refused', everyMs = 2000): World =>
     repeatFor(world, ms, (current) => afterPoll(current, (_, atMs) => failingProbe(atMs, kind), everyMs));
 
-  it('is down at once without a boot grace period, as in one-shot commands', () => {
+  it('a cluster that refuses every connection is down at once without a boot grace period, as in one-shot commands', () => {
     const { verdict, services } = evaluateWorld(pollFor(withoutGracePeriod(refusingCluster()), 4000));
     expect(verdict).toBe('down');
     expect(services.get('fiberlb')?.verdict).toBe('down');
   });
 
-  it('counts as starting for a minute and then as down, even with frequent polls', () => {
+  it('a cluster that refuses every connection counts as starting for a minute and then as down, even with frequent polls', () => {
     const withinGracePeriod = pollFor(refusingCluster(), 50_000, 'refused', 500);
     expect(evaluateWorld(withinGracePeriod).verdict).toBe('starting');
     expect(evaluateWorld(pollFor(withinGracePeriod, 12_000, 'refused', 500)).verdict).toBe('down');
   });
 
   it.each([2000, 8000])(
-    'is reported as down after a minute, even if %i ms of timeouts interrupted the refusals',
+    'a cluster that refuses every connection is down after a minute, even if brief timeouts interrupt the refusals (%i ms)',
     (silentMs) => {
       const afterTimeouts = pollFor(pollFor(refusingCluster(), 50_000), silentMs, 'timeout');
       expect(evaluateWorld(pollFor(afterTimeouts, 14_000)).verdict).toBe('down');
     },
   );
 
-  it('counts as starting again after more than a minute of timeouts', () => {
+  it('a cluster that refuses every connection counts as starting again after more than a minute of timeouts', () => {
     const afterLongTimeouts = pollFor(pollFor(refusingCluster(), 70_000), 70_000, 'timeout');
     expect(evaluateWorld(pollFor(afterLongTimeouts, 6000)).verdict).toBe('starting');
   });
@@ -94,7 +94,7 @@ describe('a quorum of which two members are dead from the start', () => {
   };
   const ACTIVATING = { active: 'activating', sub: 'start', inactiveExitMs: NODE_UPTIME_MS - 1000 } as const;
 
-  it('is lost if the remaining member has exceeded its start time', () => {
+  it('with two of three members unreachable, the quorum is lost if the third member has exceeded its start time', () => {
     expect(
       survivorAndQuorum(
         pollFor(twoNodesUnreachable(), 12_000, { ...ACTIVATING, inactiveExitMs: NODE_UPTIME_MS - 500_000 }),
@@ -102,13 +102,13 @@ describe('a quorum of which two members are dead from the start', () => {
     ).toEqual(['late', 'lost']);
   });
 
-  it('is lost after a minute if the remaining member is still starting', () => {
+  it('with two of three members unreachable and the third starting, the quorum counts as forming, and a minute later as lost', () => {
     const withinGracePeriod = pollFor(twoNodesUnreachable(), 12_000, ACTIVATING);
     expect(survivorAndQuorum(withinGracePeriod)).toEqual(['starting', 'forming']);
     expect(survivorAndQuorum(pollFor(withinGracePeriod, 60_000, ACTIVATING))).toEqual(['starting', 'lost']);
   });
 
-  it('is lost at once without a boot grace period, as in one-shot commands', () => {
+  it('without a boot grace period, a quorum with two unreachable members and one starting member is lost at once', () => {
     expect(survivorAndQuorum(pollFor(withoutGracePeriod(twoNodesUnreachable()), 6000, ACTIVATING))).toEqual([
       'starting',
       'lost',

@@ -133,20 +133,26 @@ const BOOT_CASES: readonly Omit<BootCase, 'seed'>[] = [
 
 describe('a boot that is watched from before power-on', () => {
   const runs = [1, 2].flatMap((seed) => BOOT_CASES.map((bootCase) => ({ ...bootCase, seed })));
-  it.each(runs.slice(0, caseCount(runs.length, 2)))('raises no false alarm at any time: %j', (bootCase) => {
-    const states = statesOf(bootCase);
-    expect([...new Set(states.flatMap(falseAlarms))]).toEqual([]);
-    expect(states.at(-1)?.verdict).toBe('starting');
-  });
+  it.each(runs.slice(0, caseCount(runs.length, 2)))(
+    'a boot that is watched from before power-on raises no false alarm at any time: %j',
+    (bootCase) => {
+      const states = statesOf(bootCase);
+      expect([...new Set(states.flatMap(falseAlarms))]).toEqual([]);
+      expect(states.at(-1)?.verdict).toBe('starting');
+    },
+  );
 
   it.each([
     ['timeout', 10_000],
     ['refused', 70_000],
-  ] as const)('is reported as down if all connections keep failing with "%s"', (before, earlyMs) => {
-    expect(statesOf({ seed: 1, nodes: 3, earlyMs, before }, 0).at(-1)?.verdict).toBe('down');
-  });
+  ] as const)(
+    'a cluster that is never powered on is reported as down once all connections have kept failing (%s)',
+    (before, earlyMs) => {
+      expect(statesOf({ seed: 1, nodes: 3, earlyMs, before }, 0).at(-1)?.verdict).toBe('down');
+    },
+  );
 
-  it('is reported as down if the ssh login keeps failing and the services do not respond', () => {
+  it('a booting single-node cluster is reported as down if the ssh login keeps failing and the services do not respond', () => {
     const logins = Array.from({ length: 100 }, () => 'host-key-changed' as const);
     const last = statesOf({ seed: 1, nodes: 1, earlyMs: 15_000, before: 'refused', logins }).at(-1);
     expect(last?.verdict).toBe('down');

@@ -27,7 +27,7 @@ describe.each([
   const readyAtMs = readyMoment?.atMs ?? 0;
   const momentsBeforeReady = moments.filter(({ atMs }) => atMs < readyAtMs);
 
-  test('ends ready and stays ready', () => {
+  test('a boot without faults reaches the phase "ready" and stays in that phase', () => {
     expect(readyAtMs).toBeGreaterThan(40_000);
     for (const { progress } of moments.filter(({ atMs }) => atMs >= readyAtMs)) {
       expect(progress).toMatchObject({ phase: 'ready', done: progress.total });
@@ -36,7 +36,7 @@ describe.each([
     }
   });
 
-  test('never loses progress, and no entry is failed, late or left behind', () => {
+  test('during a boot without faults, the count of finished steps never falls, and no step is failed, late or not-started', () => {
     let done = 0;
     for (const { progress } of moments) {
       expect(progress.done).toBeGreaterThanOrEqual(done);
@@ -48,7 +48,7 @@ describe.each([
     }
   });
 
-  test('keeps the documented order on every node', () => {
+  test('the boot steps begin in the documented order on every node', () => {
     for (const { entries } of readyMoment?.progress.nodes ?? []) {
       const begin = (name: string): number => entries.find((entry) => entry.name === name)?.beginMs ?? -1;
       const chain = entries.filter((entry) => entry.inChain && entry.name !== 'flaredb');
@@ -59,7 +59,7 @@ describe.each([
     }
   });
 
-  test('estimates its remaining time to within 20 % after the first third of the boot', () => {
+  test('after the first third of a boot, the estimated remaining time is accurate to within 20 % or 3 s', () => {
     for (const { atMs, progress } of momentsBeforeReady.filter((moment) => moment.atMs >= readyAtMs / 3)) {
       const leftMs = readyAtMs - atMs;
       // Snapshots are one second apart, so no estimate can be more precise.
@@ -69,7 +69,7 @@ describe.each([
     }
   });
 
-  test('always names a starting or waiting unit as the cause of the delay', () => {
+  test('during a boot, the progress always names a starting or waiting unit as the cause of the delay', () => {
     for (const { progress } of momentsBeforeReady.filter((moment) => moment.progress.phase === 'booting')) {
       const { node, unit } = progress.heldBy ?? {};
       const blockingEntry = progress.nodes

@@ -48,7 +48,7 @@ const expectConsistentProgress = (progress: BootProgress): void => {
 };
 
 describe('the boot progress of a random cluster', () => {
-  test('has step counts, times and a phase that agree with each other', () => {
+  test('the boot progress of a random cluster has step counts, times and a phase that agree with each other', () => {
     fc.assert(
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
@@ -132,7 +132,7 @@ describe('a boot without faults', () => {
     stepMs: fc.integer({ min: 700, max: 5000 }),
   });
 
-  test('never loses progress, and ends ready with its real duration', () => {
+  test('a boot without faults never loses progress, and ends ready with its real duration', () => {
     fc.assert(
       fc.property(boots, ({ factors, lags, stepMs }) => {
         let world = worldWithNodes(3);

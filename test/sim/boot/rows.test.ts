@@ -26,7 +26,7 @@ const rows = (store: AppStore) => rowIds(store.getState(), topFrame(store.getSta
 const unfoldedNode = (store: AppStore) => unfoldedBoot(store.getState())?.node;
 
 describe('the rows of the first-boot view', () => {
-  it('list the nodes, and the steps of the node that delays the boot', () => {
+  it('the rows of the first-boot view list the nodes, and the steps of the node that delays the boot', () => {
     const { store } = openBootViewAt(26_000);
     expect(rows(store)).toEqual([
       'node:node01',
@@ -42,7 +42,7 @@ describe('the rows of the first-boot view', () => {
     ]);
   });
 
-  it('keep the steps of the node that the operator has unfolded', () => {
+  it('a node that the operator has unfolded in the first-boot view stays unfolded as the boot goes on', () => {
     const { store, advanceTo } = openBootViewAt(26_000);
     press(store, ['g', 'j', 'enter']);
     advanceTo(64_000);
@@ -51,7 +51,7 @@ describe('the rows of the first-boot view', () => {
     expect(unfoldedNode(store)).toBeUndefined();
   });
 
-  it('keep the cursor on the selected step when the boot finishes', () => {
+  it('the cursor stays on the selected step when the boot finishes', () => {
     const { store, advanceTo } = openBootViewAt(26_000);
     press(store, ['G']);
     advanceTo(64_000);
@@ -59,7 +59,7 @@ describe('the rows of the first-boot view', () => {
     expect(selectedRow(store.getState())).toBe('step:cluster-health-check@node03');
   });
 
-  it('fold many nodes into one row, which unfolds', () => {
+  it('with twelve nodes, the first-boot view folds eleven into one row, which Enter unfolds', () => {
     const { store } = openBootViewAt(6000, { nodes: 12 });
     const nodeRows = () => rows(store).filter((id) => id.startsWith('node:'));
     expect(rows(store).slice(0, 2)).toEqual([`node:${unfoldedNode(store)}`, 'boot-group:rest']);
@@ -68,7 +68,7 @@ describe('the rows of the first-boot view', () => {
     expect(nodeRows()).toHaveLength(12);
   });
 
-  it('do not change while the screen is paused', () => {
+  it('the rows of the first-boot view do not change while the screen is paused', () => {
     const { store, advanceTo } = openBootViewAt(20_000);
     press(store, ['p']);
     const pausedProgress = bootOf(store.getState());
@@ -78,7 +78,7 @@ describe('the rows of the first-boot view', () => {
     expect(bootOf(store.getState()).done).toBeGreaterThan(pausedProgress.done);
   });
 
-  it('can be copied as one line of text', () => {
+  it('the copy command copies the boot progress of the selected node as one line of text', () => {
     const { store } = openBootViewAt(22_000);
     const copied: Effect[] = [];
     store.onEffect((effect) => copied.push(effect));
@@ -98,7 +98,7 @@ describe('the rows of the first-boot view', () => {
 describe('the cursor of the first-boot view', () => {
   const slowestNodeRow = (store: AppStore) => `node:${bootOf(store.getState()).heldBy?.node}`;
 
-  it('follows the node that delays the boot', () => {
+  it('the cursor of the first-boot view follows the node that delays the boot', () => {
     const { store, advanceTo } = openBootViewAt(6000, { nodes: 12 });
     const visitedRows = new Set<string>();
     for (let toMs = 8000; toMs <= 40_000 && visitedRows.size < 2; toMs += 2000) {
@@ -110,7 +110,7 @@ describe('the cursor of the first-boot view', () => {
   });
 
   it.each([':', 'enter'])(
-    'stays on its node after the key "%s", even when another node begins to delay the boot',
+    'after a key press, the cursor stays on its node even when another node begins to delay the boot (key: "%s")',
     (key) => {
       const { store, advanceTo } = openBootViewAt(6000, { nodes: 12 });
       const first = slowestNodeRow(store);
@@ -123,7 +123,7 @@ describe('the cursor of the first-boot view', () => {
 });
 
 describe('the next-problem key in the first-boot view', () => {
-  it('selects the step that failed, even below a folded node', () => {
+  it('the next-problem key in the first-boot view selects the step that failed, even below a folded node', () => {
     const { store } = openBootViewAt(70_000, { scenario: 'join-failure' });
     press(store, ['n']);
     expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node03');
@@ -134,7 +134,7 @@ describe('the next-problem key in the first-boot view', () => {
     });
   });
 
-  it('selects a unit that fails to restart long after the boot', () => {
+  it('the next-problem key in the first-boot view selects a unit that fails to restart long after the boot', () => {
     const { world, store, advanceTo } = openBootViewAt(2000, { scenario: 'stuck-restart' });
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');
@@ -144,7 +144,7 @@ describe('the next-problem key in the first-boot view', () => {
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node03');
   });
 
-  it('reports that nothing is broken during a boot without faults', () => {
+  it('the next-problem key in the first-boot view reports that nothing is broken during a boot without faults', () => {
     const { store } = openBootViewAt(20_000);
     press(store, ['n']);
     expect(store.getState().ui.notice?.text).toBe('nothing is broken here');

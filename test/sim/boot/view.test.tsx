@@ -20,13 +20,13 @@ const viewAfterRestart = (scenario: ScenarioName, node: string, afterMs: number)
 };
 
 describe('the summary after a boot', () => {
-  it('shows restarted units as starting again, not as failed', () => {
+  it('the summary after a boot shows restarted units as starting again, not as failed', () => {
     expect(viewAfterRestart('steady', 'node02', 4000)).toMatch(
       /^ ◌ The boot has ended; 7 of 45 steps are starting again\.\n +chainfire on node02: starting 0:0\d/u,
     );
   });
 
-  it('shows a unit in a crash loop as not done', () => {
+  it('the summary after a boot shows a unit in a crash loop as not done', () => {
     expect(viewAfterRestart('stuck-restart', 'node03', 15_000)).toMatch(
       /^ ✖ The boot has ended, but 7 of 45 steps are not done\.\n +chainfire on node03: exit 3/u,
     );
@@ -73,7 +73,10 @@ describe('the log of a boot', () => {
     [7_200_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 h ahead {2}\S/mu],
     [-95_000, /^ log {2}\d\d:\d\d:\d\d {2}its clock is 2 min behind {2}\S/mu],
     [1_900, /^ log {2}\d\d:\d\d:\d\d {2}Starting/mu],
-  ])('mentions the clock skew of the node only if it is large: %i ms', (offMs, expected) => {
-    expect(viewWithClockSkew(offMs)).toMatch(expected);
-  });
+  ])(
+    'the log line of the first-boot view mentions a large clock skew of the node, but not a small skew: %i ms',
+    (offMs, expected) => {
+      expect(viewWithClockSkew(offMs)).toMatch(expected);
+    },
+  );
 });

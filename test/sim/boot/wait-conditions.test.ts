@@ -55,19 +55,19 @@ const missingOf = (world: World, goal: WaitGoal): string[] => {
 };
 
 describe.each(GOALS)('the wait goal "%s"', (_, goal) => {
-  test('holds when everything is healthy', () => {
+  test('a wait goal is met when the whole cluster is healthy', () => {
     const world = healthyWorldWithSnapshots();
     expect(evaluateGoalIn(world, goal(world)).outcome.kind).toBe('met');
   });
 
-  test('does not hold before there is any data', () => {
+  test('a wait goal is not met before any data has arrived', () => {
     const world = worldWithNodes(3);
     expect(evaluateGoalIn(world, goal(world)).outcome.kind).toBe('not-yet');
   });
 });
 
-describe('the list of items that plasmatop wait still waits for', () => {
-  test('has a starting unit with its progress, and the waiting ready target of its node', () => {
+describe('missing items of a wait goal', () => {
+  test('while a unit starts, plasmatop wait lists that unit with its progress, and the ready target of the node, as missing', () => {
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: 993_000, job: 7 };
     const world = withNextSnapshots(
       healthyWorldWithSnapshots(),
@@ -93,7 +93,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     expect(blocker).toMatchObject({ node: NODE3, name: 'flaredb', message: 'starting 0:07 of about 0:15' });
   });
 
-  test('has a whole node if ssh to it fails, whatever its last snapshot showed', () => {
+  test('when ssh to a node fails, the goal "ready" lists the whole node as missing, despite a healthy last snapshot', () => {
     const withoutNode3 = withObservations(healthyWorldWithSnapshots(), [
       {
         kind: 'connection',
@@ -110,13 +110,13 @@ describe('the list of items that plasmatop wait still waits for', () => {
     expect(evaluateGoalIn(withoutNode3, healthyGoal(healthyWorldWithSnapshots())).outcome.kind).toBe('met');
   });
 
-  test('has a node whose last snapshot is old', () => {
+  test('plasmatop wait lists a node as lost when the last snapshot of that node is too old', () => {
     const world = afterPolls(healthyWorldWithSnapshots(), 13);
     expect(missingOf(world, readyGoal(world))).toContain(`node ${NODE3} node lost`);
     expect(missingOf(afterPolls(healthyWorldWithSnapshots(), 10), readyGoal(world))).toEqual([]);
   });
 
-  test('has an unreachable node, not its nine services', () => {
+  test('plasmatop wait lists an unreachable node as one missing item, not as nine services', () => {
     const world = afterPolls(healthyWorldWithSnapshots(), 3, (target, atMs) =>
       target.node === NODE3 ? failingProbe(atMs, 'timeout') : undefined,
     );
@@ -125,7 +125,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     expect(missing.at(-1)).toBe('cluster - cluster degraded');
   });
 
-  test('has a quorum with two leaders, even if systemd reports the nodes as ready', () => {
+  test('plasmatop wait keeps waiting for a quorum with two leaders, even if systemd reports the nodes as ready', () => {
     const withSecondLeader = (world: World): World =>
       afterPolls(world, 4, (target, atMs) => {
         const isRival = target.service === 'chainfire' && target.node === NODE3;
@@ -139,7 +139,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     expect(missingOf(world, readyGoal(world))).toEqual(['quorum - chainfire down']);
   });
 
-  test('has an instance that still answers while systemd stops its unit, as in a restart', () => {
+  test('plasmatop wait keeps waiting for an instance whose unit is stopping, even though its health checks pass', () => {
     const world = withNextSnapshots(healthyWorldWithSnapshots(), {
       iam: { active: 'deactivating', sub: 'stop-sigterm' },
     });
@@ -148,7 +148,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     ]);
   });
 
-  test('has a service that keeps crashing, although it is up at the moment', () => {
+  test('plasmatop wait keeps waiting for a service in a crash loop, even while the service is up between crashes', () => {
     const crashing = { restarts: 7, activeExitMs: 990_000, activeEnterMs: 995_000 };
     const world = withAllSnapshots(afterPolls(worldWithNodes(3), 3), { iam: crashing });
     expect(missingOf(world, healthyGoal(healthyWorldWithSnapshots()))[0]).toBe(`instance ${NODE3} iam down`);
@@ -162,7 +162,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     ).toBe(`instance ${NODE3} iam settling`);
   });
 
-  test('has a healthy instance whose last poll has failed', () => {
+  test('plasmatop wait keeps waiting for an otherwise healthy instance whose last poll has failed', () => {
     const world = afterPolls(healthyWorldWithSnapshots(), 1, (target, atMs) =>
       target.id.startsWith(`iam@${NODE3}`) ? failingProbe(atMs, 'refused') : undefined,
     );
@@ -172,7 +172,7 @@ describe('the list of items that plasmatop wait still waits for', () => {
     expect(missingOf(afterPolls(world, 1), healthyGoal(healthyWorldWithSnapshots()))).toEqual([]);
   });
 
-  test('omits an awaited join step on a node where its unit is not installed, unless the goal names that node', () => {
+  test('a wait for a join step ignores a node on which the step is not installed, unless the goal names that node', () => {
     const notFound = { load: 'not-found', active: 'inactive', sub: 'dead' };
     const world = withNextSnapshots(healthyWorldWithSnapshots(), { 'flaredb-cluster-join': notFound });
     expect(evaluateGoalIn(world, joinGoal(world)).outcome.kind).toBe('met');
@@ -264,11 +264,14 @@ test('the goal "ready" holds when the first-boot steps are not needed, as in eve
 });
 
 describe('a permanent failure', () => {
-  test.each(PERMANENT_FAILURES)('is reported for $name', ({ goal, changes, failure }) => {
-    expect(evaluateOverTwoSnapshots(changes, goal).outcome).toMatchObject({ kind: 'failed', failure });
-  });
+  test.each(PERMANENT_FAILURES)(
+    'plasmatop wait reports a permanent failure when two snapshots show a unit that will not start by itself: $name',
+    ({ goal, changes, failure }) => {
+      expect(evaluateOverTwoSnapshots(changes, goal).outcome).toMatchObject({ kind: 'failed', failure });
+    },
+  );
 
-  test('is reported for a service whose unit has failed, unless the service still answers', () => {
+  test('a wait for a healthy service fails permanently when the unit has failed, unless the service passes its health checks', () => {
     const first = withAllSnapshots(withRefusingService('iam')(healthyWorldWithSnapshots()), { iam: failed });
     for (const goal of [healthyGoal(first), serviceGoal(first, 'iam'), serviceGoal(first, 'iam', NODE3)]) {
       const { memory, outcome } = evaluateGoalIn(first, goal);
@@ -283,7 +286,7 @@ describe('a permanent failure', () => {
     expect(evaluateOverTwoSnapshots({ iam: failed }, healthyGoal).outcome.kind).toBe('met');
   });
 
-  test('is not reported for a stopped service, because an operator may start it again', () => {
+  test('a stopped service is no permanent failure for the goal "healthy", because an operator may start the service again', () => {
     const first = withAllSnapshots(withRefusingService('iam')(healthyWorldWithSnapshots()), { iam: dead });
     const { memory } = evaluateGoalIn(first, healthyGoal(healthyWorldWithSnapshots()));
     const second = withAllSnapshots(withRefusingService('iam')(first), { iam: dead });
@@ -291,7 +294,7 @@ describe('a permanent failure', () => {
   });
 });
 
-describe('plasmatop wait reports no permanent failure', () => {
+describe('failures that may be temporary', () => {
   test.each<readonly [string, Changes] | readonly [string, Changes, { readonly systemState: string }]>([
     ['a unit that systemd will restart', { iam: autoRestarting }],
     ['a unit that systemd has restarted many times', { iam: { ...autoRestarting, restarts: 40 } }],
@@ -310,11 +313,14 @@ describe('plasmatop wait reports no permanent failure', () => {
     ],
     ['a unit that is being stopped', { iam: { active: 'deactivating', sub: 'stop-sigterm' } }],
     ['an unrecognised unit state', { iam: { active: 'maintenance', sub: 'x' } }],
-  ])('for %s', (...[, changes, snapshotChanges]) => {
-    expect(evaluateOverTwoSnapshots(changes, readyGoal, snapshotChanges).outcome.kind).toBe('not-yet');
-  });
+  ])(
+    'plasmatop wait keeps waiting, without a permanent failure, for a unit that may yet start: %s',
+    (...[, changes, snapshotChanges]) => {
+      expect(evaluateOverTwoSnapshots(changes, readyGoal, snapshotChanges).outcome.kind).toBe('not-yet');
+    },
+  );
 
-  test('for a unit that is failed in only one snapshot, however often that snapshot is evaluated', () => {
+  test('a failed unit in a single snapshot is no permanent failure, however often that snapshot is evaluated', () => {
     const world = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
     let step = evaluateGoalIn(world, readyGoal(world));
     for (let times = 0; times < 3; times += 1) {
@@ -323,7 +329,7 @@ describe('plasmatop wait reports no permanent failure', () => {
     }
   });
 
-  test('for a unit that systemd signals as failed, until two later snapshots confirm the failure', () => {
+  test('a unit failure that systemd signals counts as permanent after two later snapshots confirm the failure, and not before', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code', stateChangeMs: 1_001_900 };
     const healthyStart = healthyWorldWithSnapshots();
     const atEvent = advanceClock(healthyStart, 1900);
@@ -340,7 +346,7 @@ describe('plasmatop wait reports no permanent failure', () => {
     expect(evaluateGoalIn(last, readyGoal(last), second.memory).outcome.kind).toBe('failed');
   });
 
-  test('for a unit that is failed in two snapshots, if it was restarted or its node rebooted between them', () => {
+  test('a failed unit in two snapshots is no permanent failure if a restart or a reboot happened between the snapshots', () => {
     const first = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
     const { memory } = evaluateGoalIn(first, readyGoal(first));
     const newer = withNextSnapshots(first, { iam: { ...failed, stateChangeMs: 900_000 } });
@@ -351,7 +357,7 @@ describe('plasmatop wait reports no permanent failure', () => {
     expect(evaluateGoalIn(same, readyGoal(same), memory).outcome.kind).toBe('failed');
   });
 
-  test('on a node whose snapshots have stopped, even with a failed unit', () => {
+  test('a failed unit is no permanent failure when its node has stopped delivering snapshots', () => {
     const first = withNextSnapshots(healthyWorldWithSnapshots(), { iam: failed });
     const { memory } = evaluateGoalIn(first, readyGoal(first));
     const old = advanceClock(first, 60_000);
@@ -368,7 +374,7 @@ describe('the first poll', () => {
     },
   });
 
-  test('is complete once all checks have results and all nodes with ssh have a snapshot', () => {
+  test('the first poll is complete once all checks have results and all nodes with ssh have a snapshot', () => {
     const probed = afterPolls(worldWithNodes(3), 1);
     expect(isFirstPollComplete(evaluateWorld(worldWithNodes(3)), false)).toBe(false);
     expect(isFirstPollComplete(evaluateWorld(probed), false)).toBe(true);
@@ -377,7 +383,7 @@ describe('the first poll', () => {
     expect(isFirstPollComplete(evaluateWorld(withAllSnapshots(probed)), true)).toBe(true);
   });
 
-  test('stays incomplete if ssh to a node that the command needs times out, but completes if the connection is refused', () => {
+  test('the first poll stays incomplete if ssh to a node that the command needs times out, but completes if the connection is refused', () => {
     const all = withAllSnapshots(afterPolls(worldWithNodes(3), 1));
     const withSshFailureOnNode02 = (kind: SshFailureKind, state: 'failed' | 'connecting') => {
       const failure = { kind, detail: 'no answer in 5 s', remedy: '' };
@@ -417,13 +423,13 @@ describe('a simulated boot', () => {
     });
   };
 
-  test('meets the wait goal exactly when it is ready, with no failure reported earlier', () => {
+  test('during a simulated boot, the goal "ready" is pending until the boot is complete, and is met from then on', () => {
     for (const { outcome, phase } of outcomes('first-boot')) {
       expect(outcome.kind).toBe(phase === 'ready' ? 'met' : 'not-yet');
     }
   });
 
-  deepTest('fails when the last try of the join step has failed, and not before', () => {
+  deepTest('the goal "ready" fails when the last try of the join step has failed, and not before', () => {
     const all = outcomes('join-failure');
     const first = all.findIndex(({ outcome }) => outcome.kind === 'failed');
     expect(all[first]?.outcome).toMatchObject({

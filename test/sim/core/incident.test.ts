@@ -44,7 +44,7 @@ const timingOut = (seconds: number, matches: (instance: string) => boolean): Pha
 });
 
 describe('the period of an incident', () => {
-  it('lasts from the loss of a quorum to its recovery, both in the incident and in the recorded events', () => {
+  it('the period of an incident lasts from the loss of a quorum to its recovery, both in the incident and in the recorded events', () => {
     const { incident, events } = playPhases([
       HEALTHY_PHASE,
       refusingPhase(60, ...QUORUM_MAJORITY),
@@ -81,19 +81,19 @@ describe('the period of an incident', () => {
       'had already removed one quorum member',
       [refusingPhase(80, 'chainfire@node02'), refusingPhase(66, ...QUORUM_MAJORITY)],
     ],
-  ])('covers only the outage, and not a minor fault that %s', (_, phases) => {
+  ])('the period of an incident covers the outage and excludes a minor fault that %s', (_, phases) => {
     const incident = incidentOf(HEALTHY_PHASE, ...phases, HEALTHY_PHASE);
     expect(totalMs([incident])).toBe(64_000);
     expect(incident.faults[0]?.subjects).toEqual(QUORUM_MAJORITY);
   });
 
-  it('stays open if the recording ends before the recovery', () => {
+  it('the period of an incident stays open if the recording ends before the recovery', () => {
     const incident = incidentOf(HEALTHY_PHASE, refusingPhase(20, ...QUORUM_MAJORITY));
     expect(incident).toMatchObject({ toMs: timeAtSecond(40), isOpen: true, healthyMs: undefined });
     expect(incident.faults).toMatchObject([{ isOpen: true, recovery: undefined }]);
   });
 
-  it('ends at the last recorded poll and stays open if the recording pauses for a day during the outage', () => {
+  it('the period of an incident ends at the last recorded poll and stays open if the recording pauses for a day during the outage', () => {
     const incident = incidentOf(
       HEALTHY_PHASE,
       refusingPhase(20, ...QUORUM_MAJORITY),
@@ -105,7 +105,7 @@ describe('the period of an incident', () => {
       expect(period).toMatchObject({ toMs: timeAtSecond(40), isOpen: true });
   });
 
-  it('ends with its outage, even if a minor fault persists until the next outage', () => {
+  it('the period of an incident ends with its outage, even if a minor fault persists until the next outage', () => {
     const withoutOutage = refusingPhase(240, minorInstance);
     const outage = refusingPhase(60, minorInstance, ...QUORUM_MAJORITY);
     const { events } = playPhases([
@@ -125,7 +125,7 @@ describe('the period of an incident', () => {
 describe('the main fault', () => {
   const novanet = ['novanet@node01', ...onNode02And03('novanet')];
 
-  it('is the most severe fault, even if a milder fault lasted longer', () => {
+  it('the main fault of an incident is the most severe fault, even if a milder fault lasted longer', () => {
     expect(
       faultSubjectsOf(
         HEALTHY_PHASE,
@@ -143,11 +143,14 @@ describe('the main fault', () => {
   it.each([
     ['is detected first', [stopped(8, 'flaredb'), stopped(6, 'chainfire', 'flaredb')]],
     ['lasts longer', [stopped(10, 'chainfire', 'flaredb'), stopped(80, 'flaredb')]],
-  ])('is the failed dependency, even if the failure of its dependant %s', (_, phases) => {
-    expect(faultSubjectsOf(HEALTHY_PHASE, ...phases)[0]).toEqual(QUORUM_MAJORITY);
-  });
+  ])(
+    'when a dependency and its dependant both fail, the dependency is the main fault, even if the failure of the dependant %s',
+    (_, phases) => {
+      expect(faultSubjectsOf(HEALTHY_PHASE, ...phases)[0]).toEqual(QUORUM_MAJORITY);
+    },
+  );
 
-  it('is the lost quorum, not the dependants that stayed stopped after its repair', () => {
+  it('a lost quorum is the main fault of an incident, even if dependants stay stopped long after the quorum is repaired', () => {
     const dependants = onNode02And03('flaredb', 'iam');
     const repaired = UNITS_AFTER_STOP.map((unit, index) =>
       unit.unit === 'chainfire.service' ? (runningUnits()[index] ?? unit) : unit,
@@ -158,7 +161,7 @@ describe('the main fault', () => {
     ).toEqual([QUORUM_MAJORITY, expect.arrayContaining(dependants)]);
   });
 
-  it('is a short service failure, not a harmless boot step that stays stopped for longer', () => {
+  it('a short service failure is the main fault of an incident, even if a harmless boot step stays stopped for longer', () => {
     const units = runningUnits({ 'iam-initial-setup': 'stopped', 'cluster-health-check': 'stopped' });
     const withoutOutage = { seconds: 60, units };
     const incident = incidentOf(
@@ -173,7 +176,7 @@ describe('the main fault', () => {
     ]);
   });
 
-  it('is an unreachable node, from the time when all of its checks failed', () => {
+  it('when one service and later its whole node time out, the node is the main fault, dated from when all its checks failed', () => {
     const { faults } = incidentOf(
       HEALTHY_PHASE,
       timingOut(20, (id) => id === 'novanet@node02'),
@@ -188,14 +191,14 @@ describe('the main fault', () => {
 });
 
 describe('a fault', () => {
-  it('has its onset between the last passing poll and the first failing poll', () => {
+  it('a fault has its onset between the last passing poll and the first failing poll', () => {
     const [{ onset } = {}] = incidentOf(HEALTHY_PHASE, refusingPhase(20, IAM), HEALTHY_PHASE).faults;
     expect(onset?.fromMs).toBe(timeAtSecond(20));
     expect(onset?.toMs).toBeGreaterThanOrEqual(timeAtSecond(22));
     expect(onset?.toMs).toBeLessThanOrEqual(timeAtSecond(22) + POLL_MS);
   });
 
-  it('never has an onset later than its detection', () => {
+  it('a fault never has an onset later than its detection', () => {
     const ended = {
       active: 'inactive',
       sub: 'dead',
@@ -209,7 +212,7 @@ describe('a fault', () => {
     expect(stopped?.onset?.toMs).toBeLessThanOrEqual(stopped?.fromMs ?? 0);
   });
 
-  it('such as slow responses or a second leader has an onset that begins at the last healthy poll', () => {
+  it('the onset interval of slow responses or of a second leader begins at the last healthy poll', () => {
     const slow: CheckResponder = (target, atMs) =>
       target.instance === IAM ? passingProbe(target, atMs, {}, 1400) : undefined;
     const secondLeader: CheckResponder = (target, atMs) =>
@@ -221,14 +224,14 @@ describe('a fault', () => {
     }
   });
 
-  it('has no onset if it is older than the recording', () => {
+  it('a fault that began before the recording has no onset time', () => {
     expect(incidentOf(refusingPhase(20, IAM)).faults).toMatchObject([{ onset: undefined, isOlder: true }]);
     expect(incidentOf({ seconds: 2 }, refusingPhase(20, IAM)).faults).toMatchObject([
       { onset: { fromMs: timeAtSecond(2) } },
     ]);
   });
 
-  it('is listed once if it spreads, is repaired in parts, or returns', () => {
+  it('a fault that spreads, is partly repaired and returns is listed once in the incident', () => {
     const first = refusingPhase(10, 'chainfire@node03');
     const both = refusingPhase(10, ...QUORUM_MAJORITY);
     const { faults } = incidentOf(HEALTHY_PHASE, first, both, first, { seconds: 16 }, both, HEALTHY_PHASE);
@@ -237,7 +240,7 @@ describe('a fault', () => {
     ]);
   });
 
-  it('is not listed if another fault explains it, or if it lasted for one poll', () => {
+  it('an incident omits a fault that another fault explains, and a fault that lasted for one poll', () => {
     const symptom = refusingPhase(6, ...onNode02And03('flaredb'));
     const outage = refusingPhase(20, ...onNode02And03('chainfire', 'flaredb'));
     expect(
@@ -245,14 +248,14 @@ describe('a fault', () => {
     ).toEqual([QUORUM_MAJORITY]);
   });
 
-  it('in which an instance times out is listed separately from its refused connections that ended 16 s earlier', () => {
+  it('an instance that refuses connections, recovers for 16 s and then times out is listed with two separate faults', () => {
     const earlier = { ...refusingPhase(40, IAM), log: 'bad magic' };
     const later = timingOut(20, (id) => id === IAM);
     const { faults } = incidentOf(HEALTHY_PHASE, earlier, { seconds: 16 }, later, HEALTHY_PHASE);
     expect(faults).toMatchObject([{ log: 'bad magic' }, { log: undefined }]);
   });
 
-  it('whose exit code changes from 2 to 3 to 4 is listed with the code that lasted longest, while the headlines still include exit 2', () => {
+  it('a fault whose exit code changes is listed with the code that lasted longest, and the headlines keep the first code', () => {
     const exits = (seconds: number, exitCode: number): Phase => ({
       ...refusingPhase(seconds, ...onNode02And03('novanet')),
       units: runningUnits({
@@ -273,7 +276,7 @@ describe('a fault', () => {
       'disappeared again',
       [{ ...refusingPhase(10, ...QUORUM_MAJORITY), log: 'bad magic' }, refusingPhase(20, ...QUORUM_MAJORITY)],
     ],
-  ])('quotes its log line even if that line %s', (_, phases) => {
+  ])('the summary of a fault quotes its log line even if that line %s', (_, phases) => {
     expect(incidentOf(HEALTHY_PHASE, ...phases, HEALTHY_PHASE).faults).toMatchObject([{ log: 'bad magic' }]);
   });
 
@@ -282,21 +285,24 @@ describe('a fault', () => {
     ['automatic-restart', { inactiveExitMs: nodeTimeAtSecond(38), restarts: 1 }],
     ['no-restart', {}],
     [undefined, { inactiveExitMs: nodeTimeAtSecond(55) }],
-  ])('has the recovery kind %s when its unit afterwards reports %j', (recovery, novanet) => {
-    const units = runningUnits();
-    const { faults } = incidentOf(
-      { ...HEALTHY_PHASE, units },
-      { ...refusingPhase(20, 'novanet@node02'), units },
-      { ...HEALTHY_PHASE, units: runningUnits({ novanet }) },
-    );
-    expect(faults).toMatchObject([{ recovery }]);
-  });
+  ])(
+    'the way a fault ended is derived from the later start time and restart count of the unit (recovery: %s, unit: %j)',
+    (recovery, novanet) => {
+      const units = runningUnits();
+      const { faults } = incidentOf(
+        { ...HEALTHY_PHASE, units },
+        { ...refusingPhase(20, 'novanet@node02'), units },
+        { ...HEALTHY_PHASE, units: runningUnits({ novanet }) },
+      );
+      expect(faults).toMatchObject([{ recovery }]);
+    },
+  );
 
   it.each([
     ['second', 'reboot'],
     ['first', undefined],
   ])(
-    'of a node counts as ended by a reboot only if the boot id changed (boot id: %s, recovery: %s)',
+    'a node outage counts as ended by a reboot if the boot id changed, and not otherwise (boot id: %s, recovery: %s)',
     (bootId, recovery) => {
       const before = { ...HEALTHY_PHASE, units: runningUnits() };
       const { faults } = incidentOf(
@@ -310,7 +316,7 @@ describe('a fault', () => {
 });
 
 describe('the impact on users', () => {
-  it('has one period for each time that a capability was lost', () => {
+  it('a capability that is lost twice in an incident is listed with two periods of loss', () => {
     const outage = refusingPhase(20, 'iam@node01', ...onNode02And03('iam'));
     const { losses } = incidentOf(HEALTHY_PHASE, outage, HEALTHY_PHASE, outage, HEALTHY_PHASE);
     expect(losses.filter(({ title }) => title === 'API logins')).toMatchObject([
@@ -323,7 +329,7 @@ describe('the impact on users', () => {
     [IAM, undefined, true],
     ['nginx@node02', shopWithoutCapabilities, false],
   ])(
-    'of the failure of %s, which loses no capability, is rated harmless only if the topology defines capabilities',
+    'a failure that loses no capability is rated harmless, unless the topology defines no capabilities at all: %s',
     (instance, topology, isHarmless) => {
       const { incident } = playPhases(
         [HEALTHY_PHASE, refusingPhase(20, instance)],
@@ -350,7 +356,7 @@ describe('the changes and actions of an incident', () => {
       { ...refusingPhase(40, ...QUORUM_MAJORITY), changes },
     ]);
 
-  it('include the changes of the hour before, although the node reported them later', () => {
+  it('an incident includes a file edit made just before the fault and reported later, but not the boot of the previous day', () => {
     const { incident, cluster } = outageWith({ kind: 'boot', atMs: timeAtSecond(-86_400) }, edit);
     expect(incident.changes).toEqual([{ ...edit, node: 'node02' }]);
     expect(incident.changeSources).toEqual([{ node: 'node02', hasJournal: false }]);
@@ -359,13 +365,13 @@ describe('the changes and actions of an incident', () => {
     );
   });
 
-  it('do not list a node as checked for changes if its changes were last read before the fault began', () => {
+  it('an incident does not list a node as checked for changes if the node was last checked before the fault began', () => {
     expect(
       incidentOf({ ...HEALTHY_PHASE, changes: [edit] }, refusingPhase(10, ...QUORUM_MAJORITY)).changeSources,
     ).toEqual([]);
   });
 
-  it('do not list the commands of an action as changes', () => {
+  it('an incident does not list the sudo commands of a plasmatop action as separate changes', () => {
     const others = [sudo(5, 'systemctl restart iam'), sudo(42, 'vi /etc/chainfire.toml')];
     const { incident } = outageWith(...others, sudo(41, 'systemctl restart -- chainfire.service'));
     expect(withOperatorActions(incident, [restartAction('chainfire@node02', 40)]).changes).toMatchObject(
@@ -374,7 +380,7 @@ describe('the changes and actions of an incident', () => {
     expect(withOperatorActions(incident, [restartAction('chainfire@node03', 40)]).changes).toHaveLength(3);
   });
 
-  it('include the actions that ran from just before the fault until the recovery', () => {
+  it('an incident includes the actions that ran from just before the fault until the recovery', () => {
     const incident = incidentOf(HEALTHY_PHASE, refusingPhase(20, IAM), HEALTHY_PHASE);
     const actions = [
       restartAction('early', -10),

@@ -54,7 +54,7 @@ const initialState = ({ world: { topology, inventory, options, nowMs } }: Histor
 const randomNumbers = (): fc.Arbitrary<fc.Stream<number>> => fc.infiniteStream(fc.nat());
 
 describe('observations of several nodes', () => {
-  test('give the same facts and verdicts in any order between the nodes and in any batches', () => {
+  test('observations of several nodes give the same facts and verdicts in any order between the nodes and in any batches', () => {
     fc.assert(
       fc.property(arbitraryHistories, randomNumbers(), randomNumbers(), (history, picks, sizes) => {
         const observations = history.batches.flat();
@@ -72,7 +72,7 @@ describe('observations of several nodes', () => {
     );
   });
 
-  test('may be reordered, lost or repeated, and the facts still reflect the last one received', () => {
+  test('when observations are reordered, lost or repeated, the facts reflect the last observation received', () => {
     fc.assert(
       fc.property(arbitraryHistories, randomNumbers(), (history, random) => {
         const observations = history.batches.flat().flatMap((observation) => {
@@ -114,7 +114,7 @@ describe('observations of several nodes', () => {
     );
   });
 
-  test('change no verdict when an ssh state or a snapshot is reported twice', () => {
+  test('no verdict changes when an ssh state or a snapshot is reported twice', () => {
     fc.assert(
       fc.property(arbitraryHistories, (history) => {
         const last = replayHistory(history, evaluateWorld).at(-1);

@@ -59,7 +59,7 @@ describe('a fault that only health checks detect', () => {
     ['a refused check', refused, 'fiberlb on node02 · refused, 5 times in 2 min, last 26 s ago'],
     ['an unreachable node', node02TimesOut, '5 times in 2 min, last 2'],
   ])(
-    'is reported as one lasting cause from its third occurrence until it stops recurring: %s',
+    'a recurring health check failure is reported as one lasting cause from the third occurrence until the failures stop: %s',
     (_, fault, expectedCause) => {
       const states = statesDuring(repeated(5, fault));
       const whileRecurring = states.slice(2 * POLLS_PER_CYCLE + 5, 6 * POLLS_PER_CYCLE);
@@ -70,7 +70,7 @@ describe('a fault that only health checks detect', () => {
     },
   );
 
-  test('does not count as recurring after one failure, three different failures, or three manual restarts', () => {
+  test('a single failure, three different failures, or three manual restarts do not count as a recurring fault', () => {
     expect(statesDuring([refused])[10]?.verdict).toBe('ok');
     expect(
       statesDuring([refused, node02TimesOut, refuseConnections('fiberlb@node01')])[2 * POLLS_PER_CYCLE + 10]
@@ -79,7 +79,7 @@ describe('a fault that only health checks detect', () => {
     expect(statesDuring(repeated(3, refused), 3, true)[2 * POLLS_PER_CYCLE + 10]?.verdict).toBe('ok');
   });
 
-  test('does not count as recurring while its node boots', () => {
+  test('repeated health check failures do not count as a recurring fault while the node boots', () => {
     const recurrencesAtUptime = (upMs: number) =>
       repeated(3, refused).reduce(
         (world, fault) => afterPolls(afterPolls(world, 3, fault), 7),
@@ -88,7 +88,7 @@ describe('a fault that only health checks detect', () => {
     expect([recurrencesAtUptime(5000), recurrencesAtUptime(900_000)]).toEqual([undefined, 3]);
   });
 
-  test('causes the same events and alerts for ten occurrences as for five', () => {
+  test('a recurring fault causes the same events and alerts for ten occurrences as for five', () => {
     const alertsAndEvents = (count: number) => {
       const states = statesDuring(repeated(count, refuseConnections('fiberlb@node01')), 1);
       let before = NO_ALERTS;
@@ -108,7 +108,7 @@ describe('a fault that only health checks detect', () => {
 });
 
 describe('a service that systemd starts again after each crash', () => {
-  test('stays one cause, although its instance is ok between the crashes', () => {
+  test('a service that keeps crashing is reported as one lasting cause, although its instance is ok between the crashes', () => {
     const { kill, wait, state } = startIncident();
     const causes = new Set<string>();
     for (let crash = 1; crash <= 3; crash += 1) {
@@ -156,7 +156,7 @@ describe('a service that systemd starts again after each crash', () => {
     return evaluateWorld(withObservations(world, [{ kind: 'log', node: 'node02', lines, dropped: 0 }]));
   };
 
-  test('is healthy after a manual restart, although systemd keeps its restart count', () => {
+  test('a service that kept crashing is healthy after a manual restart, although systemd keeps its restart count', () => {
     const crashes = [240_000, 120_000, 60_000];
     expect(stateAfterCrashes(50_000, crashes, 'fiberlb.service: Scheduled restart job').verdict).toBe(
       'degraded',
@@ -165,7 +165,7 @@ describe('a service that systemd starts again after each crash', () => {
     expect(stateAfterCrashes(5000, crashes, 'Stopping fiberlb.service...').verdict).toBe('ok');
   });
 
-  test('is detected between two crashes, from the restart count and the journal', () => {
+  test('a console opened between two crashes detects the crash loop from the restart count and the journal', () => {
     expect(stateAfterCrashes(50_000, []).headline.cause).toContain('keeps crashing, 3 times, last 50 s ago');
     expect(stateAfterCrashes(200_000, [240_000, 120_000, 0]).headline.cause).toMatch(
       /memory.*3 times in 7 min/u,

@@ -25,7 +25,7 @@ const withTicks = ({ world, batches }: History): readonly Batch[] =>
   });
 
 describe('a replayed recording', () => {
-  test('gives the same states, headline and events as the live console, however it is split into files', () => {
+  test('a replayed recording gives the same states, headline and events as the live console, however it is split into files', () => {
     fc.assert(
       fc.property(arbitraryHistories, fc.subarray([1, 2, 3, 8]), (history, fileStartIndexes) => {
         const { live, files } = recordBatches(history.world, withTicks(history), fileStartIndexes);
@@ -43,7 +43,7 @@ describe('a replayed recording', () => {
     );
   });
 
-  test('gives the same state after a seek as the live console had at that time', () => {
+  test('a replayed recording gives the same state after a seek as the live console had at that time', () => {
     fc.assert(
       fc.property(arbitraryHistories, fc.nat({ max: 12 }), (history, seekIndex) => {
         const { live, files } = recordBatches(history.world, withTicks(history));

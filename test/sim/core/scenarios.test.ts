@@ -50,7 +50,7 @@ test('every scenario has a description and runs with few or many nodes', () => {
 });
 
 describe('the scenario steady', () => {
-  test('gives the documented answer at every endpoint', () => {
+  test('in the steady scenario, every endpoint gives the documented response', () => {
     const world = simulatedWorld('steady');
     for (const service of topology.services) {
       for (const node of nodeNames(3)) {
@@ -63,7 +63,7 @@ describe('the scenario steady', () => {
     expect(world.nextMs()).toBe(Number.POSITIVE_INFINITY);
   });
 
-  test('runs quorum members on only five nodes of a large cluster', () => {
+  test('in the steady scenario with eight nodes, the quorum members run on the first five nodes', () => {
     const world = simulatedWorld('steady', { nodes: 8 });
     expect(world.raft('chainfire')?.joinedNodes.toSorted()).toEqual(nodeNames(5));
     expect(world.endpoint('node08', 'chainfire').kind).toBe('closed');

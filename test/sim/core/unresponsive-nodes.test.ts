@@ -85,7 +85,7 @@ const isAnyQuorumLost = (states: readonly Cluster[]): boolean =>
   states.some(({ services }) => [...services.values()].some(({ quorum }) => quorum?.status === 'lost'));
 
 describe('a network failure', () => {
-  test('of all nodes is reported as unreachable nodes, without first reporting a lost quorum', () => {
+  test('when all nodes time out, the headline reports unreachable nodes without first reporting a lost quorum', () => {
     const { headlines, states } = pollFor(healthyCluster(), 12_000, unreachable);
     expect(headlines).toEqual([
       healthySentence(9, 3),
@@ -100,7 +100,7 @@ describe('a network failure', () => {
     expect(isAnyQuorumLost(before)).toBe(false);
   });
 
-  test('marks no quorum as lost while the nodes return one after the other', () => {
+  test('no quorum is reported as lost while the nodes return one after the other from a network failure', () => {
     const disconnected = pollFor(healthyCluster(), 12_000, unreachable).world;
     const { headlines, states } = pollFor(disconnected, 6000, (target, atMs) =>
       // The other nodes answer 2 s later.
@@ -111,7 +111,7 @@ describe('a network failure', () => {
     expect(isAnyQuorumLost(states.slice(1, 15))).toBe(false);
   });
 
-  test('of one node ends with a service that returns 503 still degraded and a failed unit still down, while other services are rechecked', () => {
+  test('when an unreachable node returns, its faulty services keep their verdicts, and a service not yet polled is shown as rechecking', () => {
     const faultyResponses: Responder = ({ instance }, atMs) => {
       if (instance === 'iam@node02') return unhealthyResponse(atMs, { status: 'degraded' });
       return instance === 'plasmavmc@node02' ? failingProbe(atMs, 'refused') : undefined;
@@ -142,12 +142,12 @@ describe('a network failure', () => {
     expect(instances.get('plasmavmc@node02')).toMatchObject({ verdict: 'down', reason: { kind: 'failed' } });
   });
 
-  test('is reported as a lost quorum when it cuts off two of three nodes', () => {
+  test('when a network failure cuts off two of three nodes, the headline reports a lost quorum', () => {
     const { headlines } = pollFor(healthyCluster(), 12_000, timesOutOn('node02', 'node03'));
     expect(headlines.at(-1)).toContain(LOST_QUORUM);
   });
 
-  test('is not suspected when a single service hangs', () => {
+  test('a single service that times out is reported as down, not as a network failure', () => {
     const { headlines } = pollFor(healthyCluster(), 12_000, (target, atMs) =>
       target.instance === 'iam@node02' ? unreachable(target, atMs) : undefined,
     );
@@ -179,7 +179,7 @@ describe('a host that boots', () => {
     return withSshState(withUnits, { state: 'failed', sinceMs: withUnits.nowMs, failure: REFUSED }, nodes);
   };
 
-  test('is reported as booting, regardless of its last systemd snapshot', () => {
+  test('a host that refuses ssh and all health checks is reported as booting, despite a healthy last systemd snapshot', () => {
     const { headlines, world } = pollFor(withSshRefused(['node02']), 20_000, refuses('node02'));
     expect(headlines).toEqual([
       'The services answer, but ssh does not on node02.',
@@ -203,7 +203,7 @@ describe('a host that boots', () => {
     expect(withUnits.headline.sentence).toContain('starting on node02');
   });
 
-  test('is not reported as down when all hosts boot at once', () => {
+  test('when all hosts refuse connections at once, the headline says that the nodes may be booting, not that services are down', () => {
     const all = ['node01', 'node02', 'node03'];
     const { headlines } = pollFor(withSshRefused(all), 20_000, refuses(...all));
     expect(headlines).toEqual([
@@ -213,18 +213,18 @@ describe('a host that boots', () => {
     ]);
   });
 
-  test('together with a second of the three hosts makes the headline report a lost quorum', () => {
+  test('when two of three hosts boot at once, the headline reports a lost quorum', () => {
     const two = ['node02', 'node03'];
     const { headlines } = pollFor(withSshRefused(two), 20_000, refuses(...two));
     expect(headlines.at(-1)).toContain(LOST_QUORUM);
   });
 
-  deepTest('counts as down when it takes too long', () => {
+  deepTest('the services of a host that has refused connections for 75 s are down, no longer booting', () => {
     const { headlines } = pollFor(withSshRefused(['node02']), 75_000, refuses('node02'));
     expect(headlines.at(-1)).toMatch(pattern`services are ${DOWN_ON} node02: refused\.$`);
   });
 
-  test('is unreachable, not booting, once its connections time out instead of being refused', () => {
+  test('a host is unreachable, not booting, once its connections time out instead of being refused', () => {
     const sshRefused = withSshRefused(['node02']);
     const { headlines } = pollFor(sshRefused, 15_000, (target, atMs) =>
       target.node === 'node02'
@@ -234,14 +234,14 @@ describe('a host that boots', () => {
     expect(headlines.at(-1)).toMatch(pattern`^${unreachableNode('node02')}`);
   });
 
-  test('is not assumed if ssh and most ports refuse connections but one service answers: the other services are reported as down', () => {
+  test('when one service answers on a host that refuses all other connections, the other services are down, not booting', () => {
     const { headlines } = pollFor(withSshRefused(['node02']), 15_000, (target, atMs) =>
       target.node === 'node02' && target.service !== 'novanet' ? failingProbe(atMs, 'refused') : undefined,
     );
     expect(headlines.at(-1)).toMatch(pattern`services are ${DOWN_ON} node02: refused\.$`);
   });
 
-  test('is shutting down when systemd says so and none of its services answers', () => {
+  test('a host is reported as shutting down when systemd is in the state "stopping" and no service on the host answers', () => {
     const world = withSshState(healthyCluster(), { state: 'up', sinceMs: 0 }, ['node02']);
     const units = world.topology.services.map((service) =>
       makeUnit(service.unit, { active: 'deactivating' }),

@@ -54,7 +54,7 @@ const finalWorld = (history: History): World => {
 };
 
 describe('verdicts', () => {
-  test('exist for every instance in the inventory, and their counts add up', () => {
+  test('every instance in the inventory has a verdict, and the verdict counts add up to the number of instances', () => {
     forEveryState((state, world) => {
       const expected = world.inventory.nodes.flatMap((node) =>
         node.services.map((name) => instanceId(name, node.name)),
@@ -69,7 +69,7 @@ describe('verdicts', () => {
     });
   });
 
-  test('of the cluster and of its headline agree, and the headline texts are complete single lines', () => {
+  test('the verdict of the headline agrees with the verdict of the cluster, and each headline text is one complete line', () => {
     forEveryState((state) => {
       const { sentence, users = '', cause = '' } = state.headline;
       expect(sentence).toMatch(/[.…]$/u);
@@ -82,7 +82,7 @@ describe('verdicts', () => {
     });
   });
 
-  test('stay ok while all checks pass, unless the unit is being stopped, keeps crashing or runs twice', () => {
+  test('an instance whose checks all pass is ok, unless its unit is being stopped, keeps crashing or runs twice', () => {
     forEveryState((state) => {
       for (const instance of assessmentOf(state).instances.values()) {
         const allChecksPass = instance.checks.every((check) => check.verdict === 'ok');
@@ -119,7 +119,7 @@ const expectRecentStart = ({ reason, unit, node, service }: InstanceState, world
 };
 
 describe('an instance at start-up', () => {
-  test('is unknown with the reason systemd-not-asked only if it seems unhealthy and the first systemd snapshot of its node is pending', () => {
+  test('every instance with the reason systemd-not-asked is unknown, seems unhealthy, and awaits the first snapshot of its node', () => {
     let awaitingCount = 0;
     forEveryState((state, world) => {
       const withoutGracePeriod = evaluateWorld({ ...world, options: { ...world.options, firstPollMs: 0 } });
@@ -135,7 +135,7 @@ describe('an instance at start-up', () => {
     expect(awaitingCount).toBeGreaterThan(minMatchingCases(3));
   });
 
-  test('is starting only while its unit starts or has just started, within the time limit', () => {
+  test('every instance with the verdict "starting" has a pending start, or a unit that started within the time limit', () => {
     let recentStartCount = 0;
     forEveryState((state, world) => {
       for (const instance of state.instances.values()) {
@@ -157,7 +157,7 @@ describe('blockers', () => {
     return [found?.verdict, found?.blockedBy];
   };
 
-  test('are set on all blocked instances and services, and on no others', () => {
+  test('every blocked instance or service names a blocker, and no other instance or service does', () => {
     forEveryState((state) => {
       for (const one of [...state.instances.values(), ...state.services.values()]) {
         expect(one.blockedBy !== undefined).toBe(one.verdict === 'blocked');
@@ -168,7 +168,7 @@ describe('blockers', () => {
     });
   });
 
-  test('form chains that end at an unhealthy instance or service that is not itself blocked', () => {
+  test('every chain of blockers ends at an unhealthy instance or service that is not itself blocked', () => {
     let chains = 0;
     forEveryState((state) => {
       for (const one of [...state.instances.values(), ...state.services.values()]) {
@@ -187,7 +187,7 @@ describe('blockers', () => {
     expect(chains).toBeGreaterThan(minMatchingCases(50));
   });
 
-  test('never exist while the cluster verdict is ok or unknown', () => {
+  test('a cluster with a blocked instance never has the verdict ok or unknown', () => {
     forEveryState((state) => {
       if (state.counts.blocked > 0) expect(['ok', 'unknown']).not.toContain(state.verdict);
     });
@@ -202,7 +202,7 @@ describe('root causes', () => {
     nowMs - facts.startedAtMs < options.firstPollMs &&
     state.services.get(service)?.quorum?.status === 'unknown';
 
-  test('cover each failing instance once, as a subject or as a symptom', () => {
+  test('root causes cover each failing instance once, as a subject or as a symptom', () => {
     let symptomCount = 0;
     forEveryState((state, world) => {
       const subjects = state.causes.flatMap((cause) => cause.subjects.map(subjectName));
@@ -225,7 +225,7 @@ describe('root causes', () => {
     expect(symptomCount).toBeGreaterThan(minMatchingCases(200));
   });
 
-  test('have a location, a description and a valid onset interval', () => {
+  test('root causes have a location, a description and a valid onset interval', () => {
     forEveryState((state, world) => {
       for (const cause of state.causes) {
         const { where, changeInterval, sinceMs, subjects, nodes, verdict, kind } = cause;
@@ -242,7 +242,7 @@ describe('root causes', () => {
     });
   });
 
-  test('exist whenever the cluster is down or degraded', () => {
+  test('root causes exist whenever the cluster is down or degraded', () => {
     forEveryState((state, world) => {
       if ([...state.services.keys()].some((service) => isQuorumUndecided(service, state, world))) return;
       const isBad = state.verdict === 'down' || state.verdict === 'degraded';
@@ -252,7 +252,7 @@ describe('root causes', () => {
     });
   });
 
-  test('do not depend on the order of observations in a batch', () => {
+  test('root causes do not depend on the order of observations in a batch', () => {
     fc.assert(
       fc.property(arbitraryHistories, fc.infiniteStream(fc.nat()), (history, random) => {
         const before = replayHistory(history, evaluateWorld).at(-2) ?? history.world;
@@ -268,7 +268,7 @@ describe('root causes', () => {
     );
   });
 
-  test('keep their object identity when unchanged facts are evaluated again', () => {
+  test('root causes keep their object identity when unchanged facts are evaluated again', () => {
     forEveryState((_state, world) => {
       const once = evaluateWorld(world);
       const again = evaluateWorld({ ...world, previous: once });
@@ -281,7 +281,7 @@ describe('root causes', () => {
 });
 
 describe('systemd data', () => {
-  test('marks a unit as left stopped only if it is inactive without a job while its required units are active', () => {
+  test('every unit marked as stopped with a dependency is inactive and has no job, while its required units are active', () => {
     const times = fc.integer({ min: 900, max: 1000 }).map((seconds) => seconds * 1000);
     const facts = fc.record({
       active: fc.constantFrom('active', 'inactive', 'failed'),
@@ -319,7 +319,7 @@ describe('systemd data', () => {
     expect(leftStoppedCount).toBeGreaterThan(minMatchingCases(5));
   });
 
-  test('degrades the node and the cluster if a first-boot step has failed or was left behind', () => {
+  test('a first-boot step that failed or was left stopped makes its node and the cluster degraded or worse', () => {
     let failedStepCount = 0;
     forEveryState((state) => {
       for (const node of state.nodes.values()) {
@@ -341,7 +341,7 @@ describe('systemd data', () => {
 });
 
 describe('the aggregation of verdicts', () => {
-  test('gives ok to the cluster or a service only if all its instances are ok', () => {
+  test('the cluster or a service is never ok unless all its instances are ok', () => {
     forEveryState((state) => {
       const services = [...state.services.values()].filter((service) => service.instances.length > 0);
       if (state.headline.verdict === 'ok') {
@@ -363,7 +363,7 @@ describe('the aggregation of verdicts', () => {
     });
   });
 
-  test('gives no service a better verdict than its quorum', () => {
+  test('no service has a better verdict than its quorum', () => {
     forEveryState((state) => {
       for (const { quorum, verdict } of state.services.values()) {
         if (quorum === undefined) continue;
@@ -375,7 +375,7 @@ describe('the aggregation of verdicts', () => {
     });
   });
 
-  test('requires a majority for each quorum, and never counts more votes than expected members', () => {
+  test('every quorum needs a majority, and never counts more votes than expected members', () => {
     let heldCount = 0;
     forEveryState((state) => {
       for (const quorum of [...state.services.values()].flatMap((service) => service.quorum ?? [])) {
@@ -397,7 +397,7 @@ describe('the aggregation of verdicts', () => {
     expect(heldCount).toBeGreaterThan(minMatchingCases(20));
   });
 
-  test('loses a capability only if a service fails everywhere or has lost its quorum', () => {
+  test('every lost capability is explained by a service that fails everywhere or has lost its quorum', () => {
     const observedStates = new Set<string>();
     forEveryState((state, world) => {
       const hasNoData = [...state.nodes.values()].every((node) => !node.reachable);
@@ -438,7 +438,7 @@ describe('the aggregation of verdicts', () => {
     ]);
   });
 
-  test('makes the instances on an unreachable node unknown', () => {
+  test('the instances on an unreachable node have the verdict unknown', () => {
     let unreachable = 0;
     forEveryState((state) => {
       for (const instance of state.instances.values()) {
@@ -511,7 +511,7 @@ test('verdicts never improve without new data, and all become unknown in the end
 });
 
 describe('a repeated evaluation', () => {
-  test('returns the same objects for the same input', () => {
+  test('a repeated evaluation returns the same objects for the same input', () => {
     forEveryState((state, world) => {
       const again = evaluateWorld({ ...world, previous: state });
       expect(again).toEqual(state);
@@ -524,7 +524,7 @@ describe('a repeated evaluation', () => {
     });
   });
 
-  test('replaces only the instance whose check has a new result', () => {
+  test('after one new check result, an evaluation replaces the object of that instance and reuses the other instances', () => {
     const world = afterPolls(worldWithNodes(3), 3);
     const before = evaluateWorld(world);
     const [target] = world.targets;
@@ -540,7 +540,7 @@ describe('a repeated evaluation', () => {
     expect(after.services).toBe(before.services);
   });
 
-  test('keeps the start time of an unchanged verdict', () => {
+  test('a repeated evaluation keeps the start time of an unchanged verdict', () => {
     fc.assert(
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
@@ -558,7 +558,7 @@ describe('a repeated evaluation', () => {
 });
 
 describe('events', () => {
-  test('are numbered in sequence and report every instance whose verdict turns bad', () => {
+  test('events are numbered in sequence and report every instance whose verdict turns bad', () => {
     fc.assert(
       fc.property(arbitraryHistories, (history) => {
         for (const world of replayHistory(history, evaluateWorld)) {
@@ -611,7 +611,7 @@ describe('tree rows', () => {
   const unfoldedRows = (world: World, open: boolean): ReadonlySet<string> =>
     new Set(open ? world.topology.services.map((service) => `service:${service.name}`) : []);
 
-  test('have unique IDs, and indentation guides that match their depth', () => {
+  test('tree rows have unique IDs, and indentation guides that match their depth', () => {
     fc.assert(
       fc.property(arbitraryHistories, treeOptions, (history, { open, ...options }) => {
         const world = finalWorld(history);
@@ -623,7 +623,7 @@ describe('tree rows', () => {
     );
   });
 
-  test('have an order that does not depend on verdicts', () => {
+  test('tree rows have an order that does not depend on verdicts', () => {
     fc.assert(
       fc.property(arbitraryHistories, treeOptions, (history, { open, mode }) => {
         const worlds = replayHistory(history, evaluateWorld);
@@ -639,7 +639,7 @@ describe('tree rows', () => {
     );
   });
 
-  test('keep their order when they are filtered', () => {
+  test('filtering the tree keeps the order of the service rows', () => {
     fc.assert(
       fc.property(arbitraryHistories, treeOptions, (history, { open: _, ...options }) => {
         const world = finalWorld(history);
@@ -654,14 +654,14 @@ describe('tree rows', () => {
     );
   });
 
-  test('include a row for each cause, which the next-problem key reaches', () => {
+  test('every cause has a row in the tree that the next-problem key reaches', () => {
     fc.assert(
       fc.property(arbitraryHistories, (history) => expectCausesReachable(evaluateWorld(finalWorld(history)))),
       { numRuns: caseCount(200) },
     );
   });
 
-  test('with a problem are each visited once, in order, by the next-problem key', () => {
+  test('tree rows with a problem are each visited once, in order, by the next-problem key', () => {
     fc.assert(
       fc.property(arbitraryHistories, (history) => {
         const world = finalWorld(history);

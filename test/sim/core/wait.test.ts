@@ -71,13 +71,13 @@ const forEachEvaluation = (
 };
 
 describe('a wait goal', () => {
-  test('lists each unmet condition as missing', () => {
+  test('a wait goal lists each unmet condition as missing', () => {
     forEachEvaluation((_, __, { conditions, outcome }) => {
       expect(new Set(outcome.missing)).toEqual(new Set(conditions.filter(({ isMet }) => !isMet)));
     });
   });
 
-  test('is met only if the cluster or instances that it names are healthy or ready', () => {
+  test('whenever a wait goal is met, the cluster or the instances named in the goal are healthy or ready', () => {
     let heldCount = 0;
     forEachEvaluation((cluster, goal, { outcome }) => {
       if (outcome.kind !== 'met') return;
@@ -93,7 +93,7 @@ describe('a wait goal', () => {
     expect(heldCount).toBeGreaterThan(0);
   });
 
-  test('fails only for a unit that is down in the newest snapshot, with no job or automatic restart pending', () => {
+  test('whenever a wait goal fails, the reported unit is down in the newest snapshot, with no job or automatic restart pending', () => {
     let failedCount = 0;
     forEachEvaluation((cluster, _, { outcome }, index) => {
       if (outcome.failure === undefined) return;
@@ -108,7 +108,7 @@ describe('a wait goal', () => {
     expect(failedCount).toBeGreaterThan(0);
   });
 
-  test('that is unmet has a blocker with a name, and reports no change when the same conditions are evaluated twice', () => {
+  test('the blocker of an unmet wait goal has a name, and evaluating the same conditions twice reports no change', () => {
     let blockerCount = 0;
     forEachEvaluation((cluster, goal, { conditions, outcome }) => {
       const changesIn = createChangeFilter();

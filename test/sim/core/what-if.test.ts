@@ -82,7 +82,7 @@ const expectDependantsFirst = (units: readonly string[], { topology }: World): v
 };
 
 describe('the forecast of a stop', () => {
-  test('improves no capability and no quorum', () => {
+  test('the forecast of a stop improves no capability and no quorum', () => {
     forAnyStop((moment, stop) => {
       const { during } = forecastStop(moment, stop);
       const before = minimumSeverities(moment.cluster);
@@ -101,7 +101,7 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('changes nothing if its target does not run, and says so', () => {
+  test('when a stop would affect no running unit, the forecast leaves the cluster unchanged and has the severity "nothing" or "unseen"', () => {
     forAnyStop((moment, stop) => {
       const forecast = forecastStop(moment, stop);
       const isNothing = forecast.cascades.length === 0;
@@ -110,7 +110,7 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('is empty when the same stop has already been applied', () => {
+  test('the forecast of a stop is empty when the same stop has already been applied', () => {
     forAnyStop(({ world, cluster }, stop) => {
       const { cascades, during } = forecastStop({ world, cluster }, stop);
       const stoppedUnits = new Set(
@@ -139,7 +139,7 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('of a node or a whole service is at least as bad as a stop of one of its instances', () => {
+  test('the forecast of a stop of a node or a whole service is at least as bad as a stop of one of its instances', () => {
     forAnyStop((moment, stop) => {
       if (stop.kind !== 'instance') return;
       // While nodes are polled again, the current state may be worse than it seems.
@@ -155,7 +155,7 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('lists only running units, each once, with dependants before their dependencies', () => {
+  test('the forecast of a stop lists each unit to be stopped once, omits idle units, and puts dependants before their dependencies', () => {
     forAnyStop((moment, stop) => {
       const { topology } = moment.world;
       for (const { stops, leftDown, stays, idle } of forecastStop(moment, stop).cascades) {
@@ -170,7 +170,7 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('has a complete description, which begins with "Safe" only if it is safe', () => {
+  test('the forecast of a stop is a complete sentence, which begins with "Safe" exactly when the severity is "safe"', () => {
     forAnyStop((moment, stop) => {
       const { sentence, severity } = forecastStop(moment, stop);
       expect(sentence).toMatch(/\.$/u);

@@ -112,7 +112,7 @@ describe('the plan of the fix', () => {
   for (const situation of SITUATIONS)
     deepTest(`runs in the displayed order: ${situation.name}`, () => expectFixRunsInOrder(situation));
 
-  it('starts the stopped members of a quorum in parallel, in one stage', async () => {
+  it('the plan of the fix starts the stopped members of a quorum in parallel, in one stage', async () => {
     const incident = startIncident(5);
     for (const node of ['node02', 'node04']) incident.systemctl(node, 'stop', CHAINFIRE);
     for (const node of ['node01', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
@@ -127,7 +127,7 @@ describe('the plan of the fix', () => {
     });
   });
 
-  it('lists the causes that none of its steps repairs', () => {
+  it('the plan of the fix lists the causes that none of its steps repairs', () => {
     const incident = startIncident();
     incident.systemctl('node02', 'stop', CHAINFIRE);
     incident.wait(30);
@@ -144,7 +144,7 @@ describe('the plan of the fix', () => {
 });
 
 describe('the order of the steps', () => {
-  it('puts a stopped quorum member before a crashing member', () => {
+  it('the next steps put the start of a stopped quorum member before the repair of a crashing member', () => {
     const incident = startIncident();
     incident.crash(CHAINFIRE, ['node02']);
     incident.systemctl('node03', 'stop', CHAINFIRE);
@@ -156,7 +156,7 @@ describe('the order of the steps', () => {
   });
 
   it.each([15, 90])(
-    'for two crashed members puts node03 first, %i s after a restart failed to repair node02',
+    'when a restart fails to repair one of two crashed members, the fix puts the other member first (%i s later)',
     (seconds) => {
       const incident = startIncident();
       incident.crash(CHAINFIRE, ['node02', 'node03']);
@@ -178,26 +178,29 @@ describe('the fix', () => {
     ['quorum-loss', 34],
     ['quorum-loss', 90],
     ['join-failure', 200],
-  ] as const)('repairs the demo scenario %s when requested after %i s', async (scenario, seconds) => {
-    const incident = startIncident(3, scenario);
-    incident.wait(seconds);
-    const result = await runFix(incident);
-    expect(result).toMatchObject({
-      state: 'done',
-      message: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
-    });
-    expect(result.confirmationText).toBeUndefined();
-    expect(incident.state().verdict).toBe('ok');
-    expectPlannedOrder(result);
-  });
+  ] as const)(
+    'the fix makes a broken demo cluster healthy (scenario: %s, requested after %i s)',
+    async (scenario, seconds) => {
+      const incident = startIncident(3, scenario);
+      incident.wait(seconds);
+      const result = await runFix(incident);
+      expect(result).toMatchObject({
+        state: 'done',
+        message: expect.stringMatching(/; nothing is down(?:$|; not started .* \(no longer needed\)$)/u),
+      });
+      expect(result.confirmationText).toBeUndefined();
+      expect(incident.state().verdict).toBe('ok');
+      expectPlannedOrder(result);
+    },
+  );
 
-  it('does not guess which of two leaders to restart', async () => {
+  it('when a quorum has two leaders, the fix restarts neither leader', async () => {
     const incident = startIncident(3, 'split-brain');
     incident.wait(30);
     expect(await runFix(incident)).toMatchObject({ state: 'stopped', sent: [] });
   });
 
-  it('goes on with the other steps after a failure, and is not done while something is down', async () => {
+  it('when one step fails, the fix runs the independent steps and ends with "not fixed"', async () => {
     const incident = startIncident();
     incident.crash(CHAINFIRE, ['node02']);
     incident.systemctl('node03', 'stop', 'fiberlb.service');
@@ -210,7 +213,7 @@ describe('the fix', () => {
     );
   });
 
-  it('reports a skipped step in its progress and in its result', async () => {
+  it('when a step is no longer needed, the fix reports the skipped step in its progress and in its result', async () => {
     const incident = startIncident();
     for (const node of ['node02', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
     incident.wait(30);
@@ -224,7 +227,7 @@ describe('the fix', () => {
     expect(message).toMatch(/; nothing is down; not started restart fiberlb@node02 \(no longer needed\)$/u);
   });
 
-  it('runs only steps that were confirmed and are still needed', async () => {
+  it('the fix restarts neither a service that recovered after the confirmation nor a service that stopped after the confirmation', async () => {
     const incident = startIncident();
     incident.systemctl('node02', 'stop', 'fiberlb.service');
     incident.systemctl('node03', 'stop', 'fiberlb.service');

@@ -15,7 +15,7 @@ import { SITUATIONS } from '../../unit/diagnose/situations/table.ts';
 const stepsOf = (cluster: Cluster): readonly string[] => plannedSteps(cluster).map(({ id }) => id);
 
 describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, causes }) => {
-  test('gets the same next steps from a newly started console as from a long-running console', () => {
+  test('a newly started console proposes the same next steps as a long-running console', () => {
     const incident = startIncident(nodes, scenario);
     injectFaults(incident);
     const previous = evaluateCluster({ ...incident.state(), nowMs: incident.state().atMs });
@@ -29,7 +29,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, causes 
 
   const isRepairable = causes.length > 0 && causes.every((cause) => /^(?:failed|step)/u.test(cause));
   test.runIf(isRepairable)(
-    'never has an unexplained headline during its repair, and then stays healthy',
+    'while the faults are repaired, the headline always has an explanation, and once healthy the cluster stays healthy',
     () => {
       const incident = startIncident(nodes, scenario);
       injectFaults(incident);

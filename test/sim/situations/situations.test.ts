@@ -38,7 +38,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
   const state = incident.state();
   const steps = nextSteps(incident.state());
 
-  test('has the expected headline', () => {
+  test('the headline has the sentence and the user impact that are expected for the injected fault', () => {
     expect(state.headline.sentence).toEqual(
       expected.sentence instanceof RegExp ? expect.stringMatching(expected.sentence) : expected.sentence,
     );
@@ -48,7 +48,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
     );
   });
 
-  test('has the expected capabilities', () => {
+  test('each capability has the state that is expected for the injected fault', () => {
     const states = state.capabilities.map(({ id, state: status }): [string, string] => [id, status]);
     if (expected.capabilities === undefined) {
       for (const [id, status] of states) expect(status, id).toBe('unknown');
@@ -58,17 +58,17 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
     expect(Object.fromEntries(affected)).toEqual(expected.capabilities);
   });
 
-  test('shows the same user impact in the capabilities, the request path and the header', () =>
+  test('the capabilities, the request path and the header show the same user impact', () =>
     expectConsistentUserImpact(state));
 
-  test('has the expected causes', () => {
+  test('the diagnosis lists exactly the causes that are expected for the injected fault', () => {
     expect(state.causes.map(describeCause).sort()).toEqual(expected.causes.map(withSortedSubjects).sort());
   });
 
-  test('has a row for each cause, which the key for the next problem reaches', () =>
+  test('every cause has a row in the tree that the next-problem key reaches', () =>
     expectCausesReachable(state));
 
-  test('offers the first proposed action on a row that the next-problem key reaches', () => {
+  test('the console offers the first proposed action on a row that the next-problem key reaches', () => {
     const firstStepTarget = plannedSteps(state).find(({ action, lastResort }) => action && !lastResort)
       ?.action?.target;
     let appState = incident.appState();
@@ -85,7 +85,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
     else if (firstStepTarget !== undefined) expect(offeredTargets).toContainEqual(firstStepTarget);
   });
 
-  test('has the expected symptoms', () => {
+  test('every failing instance that is not itself a cause is listed as a symptom of a cause', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
     const failing = [...state.instances.values()]
       .map(asObserved)
@@ -101,7 +101,7 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
     }
   });
 
-  test('proposes actions only for causes, not for symptoms, and lists no next step twice', () => {
+  test('the next steps propose actions for causes, never for symptoms, and contain no duplicates', () => {
     const subjects = new Set(state.causes.flatMap((cause) => cause.subjects.map(subjectName)));
     for (const { action } of steps) {
       if (action?.target.kind !== 'instance') continue;
@@ -112,17 +112,17 @@ describe.each(SITUATIONS)('$name', ({ nodes = 3, scenario, injectFaults, ...expe
     expect(new Set(steps.map(({ id }) => id)).size).toBe(steps.length);
   });
 
-  test('has a next step, unless its only causes are starting units', () => {
+  test('a next step is proposed whenever there is a cause other than a starting or late unit', () => {
     if (state.causes.some(({ kind }) => kind !== 'late' && kind !== 'starting'))
       expect(steps).not.toEqual([]);
   });
 
-  test('has no truncated text in the output of status', () => {
+  test('the text and JSON outputs of status contain no truncated text', () => {
     expect(statusText(state)).not.toMatch(/\S…/u);
     expect(statusJson(state)).not.toMatch(/\S…/u);
   });
 
-  test('has a JSON status that matches the published schema exactly', () => {
+  test('the JSON output of status matches the published schema exactly', () => {
     const json: unknown = JSON.parse(statusJson(state));
     // The schema is strict: an undocumented field fails like a missing one.
     expect(() => statusSchema.parse(json)).not.toThrow();

@@ -23,7 +23,7 @@ describe('the debug log', () => {
       .split('\n')
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>);
 
-  it('records the versions, the notes and the exit code, in a file that only its owner can read', async () => {
+  it('the debug log records the versions, the notes and the exit code, in a file that only its owner can read', async () => {
     writeFileSync(join(directory, 'log'), '', { mode: 0o644 });
     const exitCode = await runWithLog(async () => {
       debugNote(() => ({ what: 'command', line: 'true', ms: 3 }));
@@ -39,7 +39,7 @@ describe('the debug log', () => {
     expect(statSync(join(directory, 'log')).mode & 0o777).toBe(0o600);
   });
 
-  it('holds the stack of the error that ended the program', async () => {
+  it('the debug log holds the stack of the error that ended the program', async () => {
     const failingRun = runWithLog(() => Promise.reject(new Error('broken')));
     await expect(failingRun).rejects.toThrow('broken');
     expect(readRecords().at(-1)).toMatchObject({
@@ -48,7 +48,7 @@ describe('the debug log', () => {
     });
   });
 
-  it('rotates to one old file, and keeps both files within the size limit', async () => {
+  it('the debug log rotates to one old file, and keeps both files within the size limit', async () => {
     await runWithLog(
       async () => {
         for (let index = 0; index < 100; index += 1) debugNote(() => ({ what: 'note', index }));
@@ -69,7 +69,7 @@ describe('the debug log', () => {
     expect(keptIndexes).toEqual(keptIndexes.map((_, position) => 100 - keptIndexes.length + position));
   });
 
-  it('prevents the command from running if the file cannot be written', async () => {
+  it('a command does not run if its debug log cannot be written', async () => {
     symlinkSync(join(directory, 'other'), join(directory, 'link'));
     for (const file of ['/dev/null', directory, join(directory, 'no/file'), join(directory, 'link')]) {
       await expect(runWithLog(() => Promise.reject(new Error('it ran')), file)).rejects.toMatchObject({

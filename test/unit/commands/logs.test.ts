@@ -21,7 +21,7 @@ const journalsFor = (
 ) => chooseJournals(targets, nodes, clusterConfig);
 
 describe('the target of plasmatop logs', () => {
-  it('is a service on all nodes, on one node or on the named nodes', () => {
+  it('plasmatop logs selects the journal of a service on all nodes, unless @NODE or --node narrows the selection', () => {
     const unit = ['chainfire.service'];
     expect(journalsFor(['chainfire'])).toMatchObject({
       parts: ['node01', 'node02', 'node03'].map((node) => ({ node, units: unit })),
@@ -34,7 +34,7 @@ describe('the target of plasmatop logs', () => {
     });
   });
 
-  it('is a first-boot step, or all watched units of a node', () => {
+  it('plasmatop logs accepts a first-boot step or a whole node as its target', () => {
     expect(journalsFor(['flaredb-cluster-join@node02'])).toMatchObject({
       parts: [{ node: 'node02', units: ['flaredb-cluster-join.service'] }],
     });
@@ -46,11 +46,11 @@ describe('the target of plasmatop logs', () => {
     [[], /needs a target/],
     [['chainfir'], /is called "chainfir"/],
     [['iam@node09'], /no node is called "node09"/],
-  ] as const)('is refused for %o', (targets, message) => {
+  ] as const)('plasmatop logs refuses a missing or unknown target (arguments: %o)', (targets, message) => {
     expect(resultOrRefusalText(() => journalsFor(targets))).toMatch(message);
   });
 
-  it('leaves out nodes without ssh, and is refused when none is left', () => {
+  it('plasmatop logs leaves out nodes without ssh, and fails if no node remains', () => {
     const withoutSshOn = (nodes: readonly string[]) =>
       buildConfig((original) => ({
         ...original,
@@ -75,13 +75,13 @@ describe('the journal query', () => {
   const part = { node: 'node01', units: ['iam.service'] };
   const twoHoursAgo = (nowMs: number): number => nowMs - 7_200_000;
 
-  it('requests 100 lines by default, and up to 20,000 with --since', () => {
+  it('the journal query requests 100 lines by default, and up to 20,000 with --since', () => {
     expect(journalQueryFromFlags({}, 0).queryFor(part, 0)).toMatchObject({ lines: 100, since: undefined });
     expect(journalQueryFromFlags({ since: twoHoursAgo }, 0).lines).toBe(20_000);
     expect(journalQueryFromFlags({ since: twoHoursAgo, lines: 0 }, 0).lines).toBe(0);
   });
 
-  it('expresses --since as an age that refers to the same moment, however late the query is sent', () => {
+  it('the journal query expresses --since as an age that refers to the same moment, however late the query is sent', () => {
     const { queryFor } = journalQueryFromFlags({ since: twoHoursAgo }, 1e12);
     expect([queryFor(part, 1e12).since, queryFor(part, 1e12 + 4500).since]).toEqual(['-7200s', '-7205s']);
   });

@@ -6,7 +6,7 @@ import { tableLines } from '../../../src/commands/table-lines.tsx';
 import { caseCount } from '../../helpers/cases.ts';
 
 describe('a printed table', () => {
-  it('neither cuts nor wraps, unless it is given a width', () => {
+  it('a long table cell stays on one line by default, and wraps when the table is given a width', () => {
     const longText = 'word '.repeat(200).trim();
     expect(tableLines([['a', longText]])).toEqual([`a  ${longText}`]);
     expect(tableLines([['a', longText]], { columns: 30, indent: 2 }).slice(0, 2)).toEqual([
@@ -15,12 +15,12 @@ describe('a printed table', () => {
     ]);
   });
 
-  it('does not squeeze its last column when the other columns fill the width', () => {
+  it('the last column is not wrapped when the other columns already fill the table width', () => {
     const name = 'n'.repeat(50);
     expect(tableLines([[name, 'is long']], { columns: 40 })).toEqual([`${name}  is long`]);
   });
 
-  it('has one line for each row and no control characters, whatever the cells hold', () => {
+  it('a table with arbitrary cell text prints one line per row and no control characters', () => {
     const cell = fc.oneof(
       fc.string({ unit: 'grapheme' }),
       fc.constantFrom('\u001b[31mred', 'a\nb', '\u001b]0;title\u0007', '\u009b2J', '障害', '👩‍👩‍👧', ''),
@@ -35,7 +35,7 @@ describe('a printed table', () => {
     );
   });
 
-  it('aligns wide characters', () => {
+  it('table columns stay aligned when a cell contains double-width characters', () => {
     const rows = [
       ['障害', '', 'wide'],
       ['a', '0:06', 'recovered in 6 s'],

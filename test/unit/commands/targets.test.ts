@@ -45,7 +45,7 @@ const describeTargets = (...args: Parameters<typeof parseTargets>): string => {
 };
 
 describe('the target parser', () => {
-  it('reads an instance, by short name or unit name', () => {
+  it('a short name or a unit name, given with a node, resolves to one instance', () => {
     expect(describeTargets('restart', ['chainfire@node02'])).toBe('chainfire@node02: chainfire@node02');
     expect(describeTargets('restart', ['chainfire.service@node02'])).toBe(
       'chainfire@node02: chainfire@node02',
@@ -53,7 +53,7 @@ describe('the target parser', () => {
     expect(describeTargets('restart', ['chainfire'], ['node02'])).toBe('chainfire@node02: chainfire@node02');
   });
 
-  it('refuses the name of one unit of a service that has several units', () => {
+  it('a unit name is refused as a target when the service has several units', () => {
     const pool = {
       topology: poolTopology(),
       inventory: { cluster: 'pool', nodes: [node('node01', ['web'])] },
@@ -70,7 +70,7 @@ describe('the target parser', () => {
     expect(parseTargets('restart', ['web'], [], pool)).toMatchObject({ title: 'web@node01' });
   });
 
-  it('resolves a unit name that two services share to the service on the given node', () => {
+  it('a unit name that two services share resolves to the service on the given node', () => {
     const [service] = topology.services;
     const servicesSharingUnit = ['orders', 'users'].map((name) => ({
       ...service,
@@ -89,7 +89,7 @@ describe('the target parser', () => {
     );
   });
 
-  it('reads a service without a node as all nodes that run it', () => {
+  it('a service given without a node resolves to all instances of that service', () => {
     expect(describeTargets('restart', ['chainfire'])).toBe(
       'chainfire on 3 nodes: chainfire@node01 chainfire@node02 chainfire@node03',
     );
@@ -135,7 +135,7 @@ describe('the target parser', () => {
     expect(describeTagged('restart', ['iam'], ['@none'])).toMatch(/^no node has the tag "none"/);
   });
 
-  it('accepts a first-boot step as the target of restart, and a whole node as the target of start', () => {
+  it('restart accepts a first-boot step as a target, and start accepts a whole node', () => {
     expect(parseTargets('restart', ['flaredb-cluster-join.service@node02'])).toMatchObject({
       targets: [{ kind: 'step', step: 'flaredb-cluster-join', node: 'node02' }],
     });
@@ -143,7 +143,7 @@ describe('the target parser', () => {
     expect(parseTargets('start', ['node02'])).toMatchObject({ targets: [{ kind: 'node', node: 'node02' }] });
   });
 
-  it('returns each target once, in the order of the arguments', () => {
+  it('a repeated target is returned once, and targets keep the order of the arguments', () => {
     expect(describeTargets('restart', ['iam@node03', 'chainfire@node01', 'iam@node03'])).toBe(
       '2 targets: iam@node03 chainfire@node01',
     );
@@ -167,17 +167,20 @@ describe('the target parser', () => {
     ['thaw', [], [], /thaw needs a target\. Example: plasmatop systemctl thaw chainfire@node02/],
     ['restart', [], ['node01'], /restart needs a target\. Example: plasmatop restart chainfire@node02/],
     ['restart', ['\u001b[2Jx'], [], /^no service, step or node is called "·x"/],
-  ])('refuses %s %j with --node %j', (verb, targetArgs, nodeFlags, expectedError) => {
-    expect(describeTargets(verb, targetArgs, nodeFlags)).toMatch(expectedError);
-  });
+  ])(
+    'an invalid target is refused with an explanation: %s %j with --node %j',
+    (verb, targetArgs, nodeFlags, expectedError) => {
+      expect(describeTargets(verb, targetArgs, nodeFlags)).toMatch(expectedError);
+    },
+  );
 
-  it('refuses a name that is both a node and a service', () => {
+  it('a target name that is both a node and a service is refused', () => {
     const ambiguousConfig = { ...config, inventory: { cluster: 'x', nodes: [node('iam')] } };
     expect(parseTargets('restart', ['iam'], [], ambiguousConfig)).toContain('is both a node and');
     expect(parseTargets('restart', ['iam@iam'], [], ambiguousConfig)).toMatchObject({ title: 'iam@iam' });
   });
 
-  it('returns only targets that the verb accepts and the inventory has', () => {
+  it('arbitrary arguments never resolve to an unknown node or to a kind of target that the verb rejects', () => {
     const argument = fc.oneof(
       fc.string(),
       fc

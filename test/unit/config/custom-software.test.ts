@@ -40,7 +40,7 @@ const load = (more: Partial<LoadOptions> = { nodes: 'a' }) => {
 };
 
 describe('a custom software definition', () => {
-  it('extends the built-in definition of its unit, and replaces a built-in check with the same id', () => {
+  it('a custom definition extends the built-in definition of the same unit, and replaces a check with the same id', () => {
     writeCustomSoftware(
       'units: [slurmd]\nchecks: [{ id: state, kind: command, run: [mine] }, { id: p, kind: tcp, port: 1 }]',
     );
@@ -52,7 +52,7 @@ describe('a custom software definition', () => {
     });
   });
 
-  it('is refused with the line of each mistake, or if others can change it', () => {
+  it('an invalid or world-writable custom definition is refused, and each mistake is reported with its line', () => {
     const file = writeCustomSoftware(
       'units: [mine.service]\nchecks: [{ id: a, kind: command, run: [mine --check] }]',
     );
@@ -61,14 +61,14 @@ describe('a custom software definition', () => {
     expect(load).toThrow('everybody may write to it');
   });
 
-  it('loads from the minimal example in the documentation', () => {
+  it('the minimal custom definition in the documentation loads', () => {
     const text = readFileSync(new URL('../../../docs/topology.md', import.meta.url), 'utf8');
     writeCustomSoftware(text.slice(text.indexOf('units: [mailer]')).split('```')[0] ?? '');
     load();
     expect(knownSoftware('mailer.service')?.commands).toHaveLength(1);
   });
 
-  it('is refused if its checks would be invalid in a topology', () => {
+  it('a custom definition with invalid checks is refused', () => {
     const command = '{ id: a, kind: command, run: [a] }';
     writeCustomSoftware(
       `units: [mine]\nchecks:\n- ${command}\n- ${command}\n- { id: b, kind: http, port: 1, fields: [{ name: s, role: status }] }`,
@@ -76,14 +76,14 @@ describe('a custom software definition', () => {
     expect(load).toThrow(/mine\.yaml:4:.*twice.*mine\.yaml:5:.*needs "equals"/su);
   });
 
-  it('inherits built-in properties, such as the quorum, of the program that its unit runs', () => {
+  it('a custom definition inherits built-in properties, such as the quorum, of the program that the unit runs', () => {
     writeCustomSoftware('units: [mine]\nchecks: [{ id: a, kind: command, run: [a] }]');
     load();
     expect(knownSoftware('mine.service')?.hasNoChecks).toBe(true);
     expect(knownSoftware('mine.service', 'etcd')).toMatchObject({ quorum: {}, commands: [{ id: 'a' }] });
   });
 
-  it('is not read from the current folder', () => {
+  it('custom definitions are not read from the current folder', () => {
     write('plasmatop.yaml', 'nodes: [a]');
     write('known/mine.yaml', 'units: [mine]');
     load();
@@ -102,7 +102,7 @@ describe('a configuration for discovered services', () => {
     };
   };
 
-  it('overrides the settings of discovered checks without requiring the file to be trusted', () => {
+  it('a configuration needs no trust to override the slow threshold of discovered checks', () => {
     write(
       'plasmatop.yaml',
       'topology: found\nnodes: [node01]\nservices: { etcd: { slow: 5s }, later: { slow: 3s } }',
@@ -114,7 +114,7 @@ describe('a configuration for discovered services', () => {
     ]);
   });
 
-  it('marks the metrics and member list checks as secondary if a health check exists', () => {
+  it('metrics and member list checks are secondary if the service has a health check', () => {
     const paths = ['/metrics', '/health', '/members'];
     const fields = (path: string) =>
       path === '/members' ? ", fields: [{ name: '$[*]', role: cluster-size }]" : '';
@@ -135,7 +135,7 @@ describe('a configuration for discovered services', () => {
     expect(secondaryFlagsOf(['/metrics'], '{ id: port, kind: tcp, port: 2380 }')).toEqual([false, false]);
   });
 
-  it('keeps the settings of each node when discovery rewrites the file', () => {
+  it('the ssh address and tags of a node are kept when discovery rewrites the configuration', () => {
     write('plasmatop.yaml', 'nodes: [{ name: node01, ssh: ops@gate, tags: [r1], services: [iam] }]');
     const [first] = parse(
       configurationText(discoveryResult(), 'topology.yaml', load({}).configuredNodeEntries),
@@ -148,7 +148,7 @@ describe('a configuration for discovered services', () => {
   });
 });
 
-it('requires trust for a built-in command check if it is duplicated or its schedule is changed', () => {
+it('a built-in command check needs trust when duplicated or given a different schedule', () => {
   const ping = (id: string, more = '') => `{ id: ${id}, kind: command, run: [scontrol, ping], ${more} }`;
   const loaderWithChecks =
     (...checks: readonly string[]) =>
@@ -169,13 +169,13 @@ describe('an end-user check under "users"', () => {
     `users: [{ name: Orders, ${from} check: { id: order, kind: command, run: [order] } }]`;
   const loadExplicitFile = (from: string) => load({ nodes: 'a', file: write('mine.yaml', text(from)) });
 
-  it('must name an existing node to run on', () => {
+  it('an end-user command check is refused unless "from" names an existing node', () => {
     expect(loadExplicitFile('from: a,').topology.entryPoints).toMatchObject([{ title: 'Orders', from: 'a' }]);
     expect(() => loadExplicitFile('')).toThrow('does not say where the check runs');
     expect(() => loadExplicitFile('from: b,')).toThrow('there is no node b');
   });
 
-  it('needs trust in a file of the current folder', () => {
+  it('an end-user command check configured in the current folder needs trust', () => {
     write('plasmatop.yaml', text('from: a,'));
     expect(() => load()).toThrow(/order.* is not trusted yet/u);
   });

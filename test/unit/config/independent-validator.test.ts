@@ -39,7 +39,7 @@ const topologies = yamlBlocks
   .map(({ name, value }): Block => ({ name, value: { name: 'part', ...(value as object) } }));
 
 describe('the YAML of this project', () => {
-  it('has no documentation example other than configurations, topologies, software definitions and scrape configurations', () => {
+  it('every documented YAML example is a configuration, topology, software definition or scrape configuration', () => {
     const others = yamlBlocks.filter((block) => !configs.includes(block) && !hasKey(block, 'services'));
     expect(
       others.filter(
@@ -50,19 +50,19 @@ describe('the YAML of this project', () => {
     expect(topologies.length).toBeGreaterThan(0);
   });
 
-  it.each(configs)('includes a valid configuration in $name', ({ value }) => {
+  it.each(configs)('the example configuration in $name matches the published schema', ({ value }) => {
     expect(validators.config(value)).toEqual([]);
   });
 
-  it.each(topologies)('includes a valid topology in $name', ({ value }) => {
+  it.each(topologies)('the example topology in $name matches the published schema', ({ value }) => {
     expect(validators.topology(value)).toEqual([]);
   });
 
-  it('includes a valid built-in topology', () => {
+  it('the built-in topology matches the published schema', () => {
     expect(validators.topology(parse(read('src/config/topology/plasmacloud.yaml')))).toEqual([]);
   });
 
-  it('includes a valid configuration of the demo', () => {
+  it('the demo configuration matches the published schema', () => {
     const nodes = ['node01', 'node02'].map((name, index) => ({
       name,
       services: index === 0 ? builtinTopology().services.map((one) => one.name) : ['chainfire'],
@@ -105,7 +105,7 @@ describe('a wrong configuration', () => {
     'recordHours: -1',
     'readOnly: "yes"',
     'nodez: [a]',
-  ])('is refused by the loader and by the published schema: %s', (text) =>
+  ])('the loader and the published schema both refuse an invalid configuration: %s', (text) =>
     expectRefusedByLoaderAndSchema(text, 'config'),
   );
 });
@@ -117,7 +117,7 @@ describe('a wrong topology', () => {
     ['a check of an unknown kind', 'kind: https', 'kind: http3'],
     ['an unknown key', 'longName:', 'nickname:'],
     ['an unknown severity', /severity: \w+/u, 'severity: awful'],
-  ])('is refused by the loader and by the published schema for %s', (_, from, to) => {
+  ])('the loader and the published schema both refuse an invalid topology: %s', (_, from, to) => {
     const [text = ''] =
       /(?<=```yaml\n)(?:(?!```)[\s\S])*longName:[\s\S]*?(?=```)/u.exec(read('docs/topology.md')) ?? [];
     const broken = text.replace(from, to);

@@ -15,7 +15,7 @@ const configValidator = validatorOf('plasmatop.schema.json');
 const isValidConfig = (value: unknown): boolean => configValidator.safeParse(value).success;
 
 describe('the schema of plasmatop.yaml', () => {
-  it('accepts the documented example', () => {
+  it('the configuration schema accepts the documented example', () => {
     expect(configValidator.safeParse(firstYamlExample('configuration.md')).error).toBeUndefined();
   });
 
@@ -23,7 +23,7 @@ describe('the schema of plasmatop.yaml', () => {
     'nodes: [node01, { name: node02 }]',
     'poll: { interval: 500, timeout: "1.5 s" }',
     'nodes: [{ name: a, ssh: false, ports: { 2379: 12379 } }]',
-  ])('accepts %s', (text) => {
+  ])('the configuration schema accepts the valid setting %s', (text) => {
     expect(isValidConfig(parse(text))).toBe(true);
   });
 
@@ -39,7 +39,7 @@ describe('the schema of plasmatop.yaml', () => {
     'poll:',
     'readOnly: "yes"',
     'ssh: { options: [ServerAliveInterval] }',
-  ])('refuses %s', (text) => {
+  ])('the configuration schema refuses the invalid setting %s', (text) => {
     expect(isValidConfig(parse(text))).toBe(false);
   });
 });
@@ -47,7 +47,7 @@ describe('the schema of plasmatop.yaml', () => {
 describe('the schema of a topology', () => {
   const topologyValidator = validatorOf('topology.schema.json');
 
-  it('accepts the built-in topology and the documented example', () => {
+  it('the topology schema accepts the built-in topology and the documented example', () => {
     const builtin = readFileSync(
       new URL('../../../src/config/topology/plasmacloud.yaml', import.meta.url),
       'utf8',
@@ -57,7 +57,7 @@ describe('the schema of a topology', () => {
     }
   });
 
-  it('refuses a unit name without its suffix', () => {
+  it('the topology schema refuses a unit name without a suffix', () => {
     const broken = readDoc('topology.md').replace('unit: store.service', 'unit: store');
     expect(
       topologyValidator.safeParse(parse(/```yaml\n([\s\S]*?)```/u.exec(broken)?.[1] ?? '')).success,

@@ -19,7 +19,7 @@ describe('the published files', () => {
   it.each([
     ['plasmatop.schema.json', fileSchemas.config],
     ['topology.schema.json', fileSchemas.topology],
-  ] as const)('include an up-to-date %s', (file, schema) => {
+  ] as const)('the published schema %s matches the generated schema', (file, schema) => {
     expect(JSON.parse(readDoc(file)), 'run npm run generate').toEqual(JSON.parse(JSON.stringify(schema())));
   });
 });
@@ -71,33 +71,36 @@ it('the configuration has at most 74 settings, including blocks', () => {
 });
 
 describe('every configuration key', () => {
-  it('has a row or a section in docs/settings.md', () => {
+  it('every configuration key has a row or a section in docs/settings.md', () => {
     const text = readDoc('settings.md');
     const isListed = (path: string) => text.includes(`\n| \`${path}\` |`) || text.includes(`\n## ${path}\n`);
     expect(keys.map(({ path }) => path).filter((path) => !isListed(path))).toEqual([]);
   });
 
-  it('is described in full sentences', () => {
+  it('every configuration key is described in full sentences', () => {
     expect(keys.length).toBeGreaterThan(40);
     expect(keys.filter(({ about }) => !/^[A-Za-z0-9].*\.$/u.test(about)).map(({ path }) => path)).toEqual([]);
   });
 
-  it.each(keys.filter((key) => key.default !== undefined))('$path defaults to $default', (key) => {
-    const base = 'nodes: [node01]\n';
-    expect(loadFromText(`${base}${yamlForKey(key.path, key.default ?? '')}`)).toEqual(
-      loadFromText(`${base}${yamlForKey(key.path)}`),
-    );
-  });
+  it.each(keys.filter((key) => key.default !== undefined))(
+    'omitting the setting $path is the same as giving the documented default $default',
+    (key) => {
+      const base = 'nodes: [node01]\n';
+      expect(loadFromText(`${base}${yamlForKey(key.path, key.default ?? '')}`)).toEqual(
+        loadFromText(`${base}${yamlForKey(key.path)}`),
+      );
+    },
+  );
 
   it.each(keys.filter((key) => key.example !== undefined && !key.path.includes('[]')))(
-    '$path accepts its documented example $example',
+    'the setting $path accepts the documented example $example',
     (key) => {
       expect(configSchema.safeParse(parse(yamlForKey(key.path, key.example ?? ''))).error).toBeUndefined();
     },
   );
 
   it.each(keys.filter((key) => key.example !== undefined && key.path.startsWith('nodes[].')))(
-    'of a node accepts its documented example: $name with $example',
+    'the node setting $name accepts the documented example $example',
     (key) => {
       const name = key.name === 'name' ? '' : 'name: node01, ';
       const text = `nodes: [{ ${name}${key.name}: ${key.example} }]`;

@@ -57,25 +57,28 @@ describe.each([
     write('files/referenced', text);
   });
 
-  it('is refused if others can write to it', () => {
+  it('a world-writable file referenced by the configuration is refused', () => {
     expect(loadOutcome({ file })).toBe('accepted');
     chmodSync(pathOf('files/referenced'), 0o602);
     expect(loadOutcome({ file })).toContain('"../files/referenced" is not used: everybody may write to it');
   });
 
-  it('is refused if others can replace it', () => {
+  it('a referenced file in a world-writable folder is refused, unless the folder is sticky', () => {
     chmodSync(pathOf('files'), 0o777);
     expect(loadOutcome({ file })).toContain(`remedy: chmod o-w ${pathOf('files')}`);
     chmodSync(pathOf('files'), 0o1777);
     expect(loadOutcome({ file })).toBe('accepted');
   });
 
-  it.runIf(isRoot)('is refused if another user owns it, unless that user also owns the --config file', () => {
-    lchownSync(pathOf('files/referenced'), FOREIGN_ID, 0);
-    expect(loadOutcome({ file })).toContain(`is not used: it belongs to another user (uid ${FOREIGN_ID})`);
-    lchownSync(file, FOREIGN_ID, 0);
-    expect(loadOutcome({ file })).toBe('accepted');
-  });
+  it.runIf(isRoot)(
+    'a referenced file of another user is refused, unless that user owns the --config file',
+    () => {
+      lchownSync(pathOf('files/referenced'), FOREIGN_ID, 0);
+      expect(loadOutcome({ file })).toContain(`is not used: it belongs to another user (uid ${FOREIGN_ID})`);
+      lchownSync(file, FOREIGN_ID, 0);
+      expect(loadOutcome({ file })).toBe('accepted');
+    },
+  );
 });
 
 describe('the path to a configuration', () => {
@@ -87,24 +90,30 @@ describe('the path to a configuration', () => {
     symlinkSync('../between/link/real.yaml', pathOf('here/plasmatop.yaml'));
   });
 
-  it.each(['.', 'here', 'between', 'site'])('must not lead through a world-writable folder: %s', (name) => {
-    expect(loadOutcome()).toBe('accepted');
-    chmodSync(pathOf(name), 0o777);
-    expect(loadOutcome()).toContain(`everybody may write to the folder ${pathOf(name)}: not used`);
-  });
+  it.each(['.', 'here', 'between', 'site'])(
+    'a configuration reached through a world-writable folder is refused: %s',
+    (name) => {
+      expect(loadOutcome()).toBe('accepted');
+      chmodSync(pathOf(name), 0o777);
+      expect(loadOutcome()).toContain(`everybody may write to the folder ${pathOf(name)}: not used`);
+    },
+  );
 
   it.runIf(isRoot).each([
     ['link', 'here/plasmatop.yaml'],
     ['link', 'between/link'],
     ['folder', 'here'],
     ['folder', 'site'],
-  ])('must not lead through a %s of another user, unless --config is given: %s', (kind, name) => {
-    lchownSync(pathOf(name), FOREIGN_ID, 0);
-    expect(loadOutcome()).toContain(`the ${kind} ${pathOf(name)} belongs to another user`);
-    expect(loadOutcome({ file: 'plasmatop.yaml' })).toBe('accepted');
-  });
+  ])(
+    'a configuration is refused without --config if another user owns part of the path (%s %s)',
+    (kind, name) => {
+      lchownSync(pathOf(name), FOREIGN_ID, 0);
+      expect(loadOutcome()).toContain(`the ${kind} ${pathOf(name)} belongs to another user`);
+      expect(loadOutcome({ file: 'plasmatop.yaml' })).toBe('accepted');
+    },
+  );
 
-  it('is not checked if no configuration file exists', () => {
+  it('a world-writable current folder without a configuration file is accepted', () => {
     rmSync(pathOf('here/plasmatop.yaml'));
     chmodSync(pathOf('here'), 0o777);
     expect(loadOutcome({ nodes: 'a' })).toBe('accepted');
@@ -123,16 +132,19 @@ it.runIf(isRoot)(
   },
 );
 
-it.runIf(isRoot)('accepts a CA file, but not an ssh_config, in a folder owned by a service account', () => {
-  lchownSync(dirname(write('etcd/ca.pem', client.cert)), 110, 0);
-  write('etcd/ssh_config', 'Port 22');
-  expect(loadOutcome({ file: writeConfig('tls: { ca: ../etcd/ca.pem }') })).toBe('accepted');
-  expect(loadOutcome({ file: writeConfig('ssh: { config: ../etcd/ssh_config }') })).toContain(
-    'another user (uid 110)',
-  );
-});
+it.runIf(isRoot)(
+  'in a folder owned by a service account, a CA file is accepted and an ssh_config is refused',
+  () => {
+    lchownSync(dirname(write('etcd/ca.pem', client.cert)), 110, 0);
+    write('etcd/ssh_config', 'Port 22');
+    expect(loadOutcome({ file: writeConfig('tls: { ca: ../etcd/ca.pem }') })).toBe('accepted');
+    expect(loadOutcome({ file: writeConfig('ssh: { config: ../etcd/ssh_config }') })).toContain(
+      'another user (uid 110)',
+    );
+  },
+);
 
-it('refuses a missing notify program if its folder is world-writable', () => {
+it('a missing notify program in a world-writable folder is refused', () => {
   const file = writeConfig('notify: { command: [../shared/page-me] }');
   mkdirSync(pathOf('shared'));
   expect(load({ file })).toMatchObject({ config: { notify: { command: [pathOf('shared/page-me')] } } });
@@ -172,7 +184,7 @@ describe('a configuration picked up from the current folder', () => {
     ['prometheus: { url: "http://a", headers: headers }', 'prometheus.headers: sends the headers'],
     ['topology: own.yaml', 'topology: sends "SET a b" to a service'],
     ['topology: runs.yaml', 'topology: runs "scontrol shutdown" on the nodes'],
-  ])('needs trust for %s', (setting, message) => {
+  ])('a configuration in the current folder needs trust for the sensitive setting %s', (setting, message) => {
     const file = writeConfig(setting);
     for (const overrides of [{}, { readOnly: true }, { nodes: 'b' }, { found: file }]) {
       expect(loadOutcome(overrides)).toContain(message);
@@ -184,7 +196,7 @@ describe('a configuration picked up from the current folder', () => {
   });
 
   it.each(['', 'tls: { ca: cert.pem }', 'topology: known.yaml', 'ssh: { user: ops, config: /dev/null }'])(
-    'needs no trust for "%s"',
+    'a configuration in the current folder needs no trust for the harmless setting "%s"',
     (setting) => {
       writeConfig(setting);
       expect(loadOutcome()).toBe('accepted');
@@ -196,14 +208,14 @@ describe('a configuration picked up from the current folder', () => {
     ['ssh_config', 'Port 23'],
     ['page', '#!/bin/bash'],
     ['own.yaml', topologyWithCheck('kind: line, send: SET a c')],
-  ])('needs trust again after a change of %s', (name, text) => {
+  ])('a configuration needs trust again after a trusted file changes: %s', (name, text) => {
     writeConfig('topology: own.yaml\nssh: { config: ssh_config }\nnotify: { command: [./page] }');
     trust();
     write(`here/${name}`, text);
     expect(loadOutcome()).toContain('has changed since it was trusted');
   });
 
-  it('needs trust again after a change of a binary notify program', () => {
+  it('a configuration needs trust again after its binary notify program changes', () => {
     writeConfig('notify: { command: [./page] }');
     write('here/page', '\0one');
     trust();
@@ -211,7 +223,7 @@ describe('a configuration picked up from the current folder', () => {
     expect(loadOutcome()).toContain('has changed since it was trusted');
   });
 
-  it('needs trust again when it is copied to another folder', () => {
+  it('a copy of a trusted configuration in another folder is not trusted', () => {
     const text = 'notify: { command: [sh, page] }';
     writeConfig(text);
     trust();
@@ -219,14 +231,14 @@ describe('a configuration picked up from the current folder', () => {
     expect(loadOutcome({ cwd: pathOf('copy') })).toContain('is not trusted yet');
   });
 
-  it('is not trusted if the trust store is world-writable', () => {
+  it('a configuration is not trusted if the trust store is world-writable', () => {
     writeConfig('ssh: { config: ssh_config }');
     trust();
     chmodSync(pathOf('home/.local/state/plasmatop/trusted'), 0o777);
     expect(loadOutcome()).toContain('is not trusted yet');
   });
 
-  it('needs no trust if the current folder is ~/.config/plasmatop', () => {
+  it('a configuration in ~/.config/plasmatop needs no trust, even when that is the current folder', () => {
     const file = write('home/.config/plasmatop/plasmatop.yaml', 'nodes: [a]\nnotify: { command: [page] }');
     expect(loadOutcome({ cwd: dirname(file) })).toBe('accepted');
   });

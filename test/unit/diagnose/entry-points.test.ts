@@ -75,7 +75,7 @@ describe('a balancer', () => {
       onlyNode,
     );
 
-  it('is down if a backend has no server, and no restart is proposed', () => {
+  it('HAProxy is down if a backend has no server, and no restart is proposed', () => {
     expect(diagnose(haproxy, statsPage('MAINT', 'DOWN 1/2', 'DOWN'))).toEqual({
       verdict: 'down',
       sentence: 'HAProxy fails on both nodes: no server for db (1 MAINT, 1 DOWN).',
@@ -84,7 +84,7 @@ describe('a balancer', () => {
     });
   });
 
-  it('is down if a page changes from 200 to 403, but not if it always returned 403', () => {
+  it('HAProxy is down if a page changes from 200 to 403, but not if the page always returned 403', () => {
     const headlineAfter = (first: number) =>
       evaluateWorld(
         afterPolls(
@@ -97,7 +97,7 @@ describe('a balancer', () => {
     expect(headlineAfter(403).verdict).toBe('ok');
   });
 
-  it('is down if its page returns 503, although its statistics are healthy', () => {
+  it('HAProxy is down if its page returns 503, although its statistics are healthy', () => {
     expect(diagnose(haproxy, httpReply('web', 503, ''))).toMatchObject({
       verdict: 'down',
       users: 'Requests through HAProxy fail.',
@@ -109,7 +109,7 @@ describe('a balancer', () => {
     ['a backend has been idle all along', statsPage('MAINT', 'MAINT', 'DOWN'), 'degraded'],
     ['the other balancer still has servers', statsPage('DOWN', 'DOWN', 'DOWN', 'node01'), 'degraded'],
     ['only its statistics page fails', httpReply('backends', 503, ''), 'degraded'],
-  ])('has no outage if %s', (_, responder, verdict) => {
+  ])('a partial HAProxy fault is not an outage: %s', (_, responder, verdict) => {
     expect(diagnose(haproxy, responder).verdict).toBe(verdict);
   });
 });
@@ -123,14 +123,14 @@ describe('a paused Patroni', () => {
   it.each([
     ['is stopped', memberReply('primary', { ...unlocked, state: 'stopped' }, 'node01')],
     ['is gone', memberReply('replica', unlocked)],
-  ])('is down, with the advice to resume it, if its primary %s', (_, first) => {
+  ])('a paused Patroni without a primary is down, with the advice to resume (the primary %s)', (_, first) => {
     const { verdict, steps } = diagnose(patroni, first, memberReply('replica', unlocked));
     expect(verdict).toBe('down');
     expect(steps[0]).toContain('patronictl resume');
     expect(steps.join()).not.toContain('restart');
   });
 
-  it('is healthy with a primary', () => {
+  it('a paused Patroni with a primary is healthy', () => {
     expect(diagnose(patroni, memberReply('primary', {}, 'node01'), memberReply('replica', {})).verdict).toBe(
       'ok',
     );
@@ -174,7 +174,7 @@ describe('an entry point', () => {
   const orders = entryPoint('Orders', 'a');
   const nginxDown = refuseConnections('nginx@node01', 'nginx@node02');
 
-  it('that the operator configured makes the cluster down when it fails, and limits an nginx outage to degraded while it works', () => {
+  it('a failing configured entry point makes the cluster down, and a working entry point reduces an nginx outage to degraded', () => {
     expect(diagnose(siteWithEntryPoints(orders))).toMatchObject({ verdict: 'ok', users: 'Orders work.' });
     expect(diagnose(siteWithEntryPoints(orders), hostAFails())).toMatchObject({
       verdict: 'down',
@@ -187,7 +187,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(orders), hostAFails('not-sent')).verdict).toBe('unknown');
   });
 
-  it('that begins to fail replaces an older nginx failure in the headline, and makes a rollout wait for it', () => {
+  it('a new entry point failure replaces an older nginx failure in the headline, and makes a rollout wait', () => {
     const before = afterPolls(
       worldWithTopology(siteWithEntryPoints(orders), { nodes: 2 }),
       160,
@@ -202,7 +202,7 @@ describe('an entry point', () => {
     );
   });
 
-  it('that works does not suppress the alert about a lost quorum', () => {
+  it('a working entry point does not suppress the alert about a lost quorum', () => {
     const etcd = {
       ...topologyFromYaml(
         '{name: x, services: [{name: etcd, unit: etcd.service, quorum: {}, checks: [{id: port, kind: tcp, port: 1}]}]}',
@@ -221,7 +221,7 @@ describe('an entry point', () => {
     expect(sentences.join()).toMatch(pattern`is ${DOWN_ON} node01.*${LOST_QUORUM}`);
   });
 
-  it('served by the user unit search.service gives the headline "search logs new errors" when that unit begins to log errors', () => {
+  it('new log errors of a user unit that serves an entry point appear in the headline', () => {
     const search = userUnit('search.service');
     const entryPoints = [
       entryPoint('port 80 of search', 'b', { holder: { node: 'node02' }, userUnit: search }),
@@ -244,11 +244,11 @@ describe('an entry point', () => {
     expect(sentenceAfter('postgresql.service', 'TLS handshake failed')).toContain('healthy');
   });
 
-  it('counts as working while another entry point with the same title works', () => {
+  it('the cluster is ok when one of two entry points with the same title fails', () => {
     expect(diagnose(siteWithEntryPoints(orders, entryPoint('Orders', 'b')), hostAFails()).verdict).toBe('ok');
   });
 
-  it('that was discovered makes the cluster unhealthy when it fails, but does not hide a service outage when it works', () => {
+  it('a failing discovered entry point makes the cluster unhealthy, and a working entry point does not hide a service outage', () => {
     const search = entryPoint('port 80 of search', 'a', { holder: { node: 'node02' } });
     expect(diagnose(siteWithEntryPoints(search), hostAFails())).toMatchObject({
       verdict: 'down',
@@ -260,7 +260,7 @@ describe('an entry point', () => {
     expect(diagnose(siteWithEntryPoints(search), nginxDown).verdict).toBe('down');
   });
 
-  it('on a port of nginx leaves the cluster degraded, not down, when it fails together with nginx on one of two nodes', () => {
+  it('the cluster is degraded, not down, when nginx and its entry point fail on one of two nodes', () => {
     const nginxPort = entryPoint('port 81 of nginx', 'a', { holder: { node: 'node02', service: 'nginx' } });
     expect(
       diagnose(siteWithEntryPoints(nginxPort), hostAFails(), refuseConnections('nginx@node02')).verdict,

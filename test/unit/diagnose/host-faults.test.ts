@@ -51,13 +51,13 @@ const faults = (...fileSystems: readonly FileSystem[]) =>
   ]);
 
 describe('the disks of a node', () => {
-  it('have no fault while there is free space or no data about them', () => {
+  it('a node has no disk fault if its disks have free space or have not been read', () => {
     expect(faults(rootDisk, dataDisk)).toEqual([]);
     expect(faults()).toEqual([]);
     expect(diskFaultsOf(undefined, services, 0)).toEqual([]);
   });
 
-  it('are blamed for the services whose data they hold, also through a bind mount', () => {
+  it('a full or read-only disk affects the services that store data there, including through a bind mount', () => {
     expect(faults(rootDisk, { ...dataDisk, freeKib: 0 })).toEqual([['full', '/srv/data', ['flaredb']]]);
     expect(faults({ ...rootDisk, freeInodes: 0 }, dataDisk)).toEqual([['no-inodes', '/', ['iam']]]);
     expect(faults(rootDisk, { ...dataDisk, isReadOnly: true })).toEqual([
@@ -65,13 +65,13 @@ describe('the disks of a node', () => {
     ]);
   });
 
-  it('have no fault if no service keeps data there, such as on a full installation medium', () => {
+  it('a full disk without service data, such as an installation medium, is not a fault', () => {
     expect(
       faults(rootDisk, dataDisk, { mounts: ['/media/cd'], sizeKib: 700, freeKib: 0, isReadOnly: true }),
     ).toEqual([]);
   });
 
-  it('have a fault if a shared location such as /tmp or /var/log is full', () => {
+  it('a full shared location, such as /tmp or /var/log, is a fault', () => {
     const tmp = { mounts: ['/tmp'], sizeKib: 700, freeKib: 0 };
     const log = { mounts: ['/var/log'], sizeKib: 700, freeKib: 300, freeInodes: 0 };
     expect(faults(rootDisk, dataDisk, tmp, log)).toEqual([
@@ -81,7 +81,7 @@ describe('the disks of a node', () => {
     expect(faults({ ...rootDisk, freeKib: 0 }, dataDisk)).toEqual([['full', '/', ['iam']]]);
   });
 
-  it('are blamed for a service whose data folder is a symlink to them', () => {
+  it('a full disk affects a service whose data folder is a symlink to that disk', () => {
     const full = { mounts: ['/mnt/full'], sizeKib: 1000, freeKib: 0 };
     const linkedFolders = [{ folder: '/var/lib/iam', mount: '/mnt/full' }];
     expect(diskFaultsOf({ now: { ...hostFacts(rootDisk, full), linkedFolders } }, services, 0)).toMatchObject(
@@ -92,13 +92,13 @@ describe('the disks of a node', () => {
     expect(diskFaultsOf({ now }, services, 0)).toMatchObject([{ services: ['flaredb'] }]);
   });
 
-  it('are not blamed for data on another host', () => {
+  it('a full local disk does not affect a service whose data is on a remote mount', () => {
     const full = { ...rootDisk, freeKib: 0 };
     const now = { ...hostFacts(full), remoteMounts: ['/var/lib/iam'] };
     expect(diskFaultsOf({ now }, services, 0)).toMatchObject([{ services: ['flaredb'] }]);
   });
 
-  it('count as full when the free space is unusably small, unless the reading is outdated', () => {
+  it('a disk counts as full when its free space is unusably small, unless the reading is outdated', () => {
     const large = { ...dataDisk, sizeKib: 40_000_000 };
     expect(faults(rootDisk, { ...large, freeKib: 100 })).toEqual([['full', '/srv/data', ['flaredb']]]);
     expect(faults(rootDisk, { ...large, freeKib: 100_000 })).toEqual([]);
@@ -111,7 +111,7 @@ describe('the disks of a node', () => {
     expect(diskFaultsOf(full, services, 360_000)).toEqual([]);
   });
 
-  it('get a forecast that counts down from "1 h" to "full" without gaps while they fill at a steady rate', () => {
+  it('a disk that fills at a steady rate gets a forecast that counts down from "1 h" to "full" without gaps', () => {
     const minute = 60_000;
     const forecasts: string[] = [];
     let readings = withReading(undefined, hostFacts(rootDisk, dataDisk));
@@ -139,7 +139,7 @@ describe('a disk that was mounted read-only', () => {
   };
   const stateOf = (world: World) => evaluateWorld(world).nodes.get('node02');
 
-  it('is no fault while all services work, unlike one that an error has made read-only', () => {
+  it('while all services work, a deliberately read-only disk is not a fault, but a disk made read-only by an error degrades its node', () => {
     expect(stateOf(healthyWorldWithDisk(deliberatelyReadOnly))).toMatchObject({
       verdict: 'ok',
       hostFaults: [],
@@ -149,7 +149,7 @@ describe('a disk that was mounted read-only', () => {
     });
   });
 
-  it('is given as the reason when a service fails on it', () => {
+  it('a deliberately read-only disk is given as the reason when a service on that disk fails', () => {
     const down = afterPolls(healthyWorldWithDisk(deliberatelyReadOnly), 3, refuseConnections('iam@node02'));
     const failed = makeUnit('iam', { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 });
     expect(reasonText(instanceStateIn(withSnapshot(down, 'node02', [failed]), 'iam@node02').reason)).toBe(
@@ -159,7 +159,7 @@ describe('a disk that was mounted read-only', () => {
 });
 
 describe('a full disk under a running service', () => {
-  it('is given as the reason for its 503 responses, and no restart is proposed', () => {
+  it('a full data disk is given as the reason for the 503 responses of a service, and no restart is proposed', () => {
     const full: FileSystem = { ...rootDisk, mounts: ['/var/lib/iam'], freeKib: 0 };
     const running = withSnapshot(afterPolls(worldWithNodes(3), 3), 'node02', [makeUnit('iam')]);
     const host = { ...hostFacts(rootDisk, full), atMs: running.nowMs };
@@ -199,7 +199,7 @@ describe('a full disk under a running service', () => {
     ['/', { freeInodes: 0 }, 'node02 · / has no inodes left', 9],
     ['/var/lib/ldap', { freeKib: 0 }, 'node02 · /var/lib/ldap is full', 0],
   ] as const)(
-    'degrades the cluster as a single cause, although all checks pass: %s, %j',
+    'an unwritable disk degrades the cluster as a single cause, although all checks pass: %s, %j',
     (mount, overrides, line, degraded) => {
       const cluster = clusterWithDisk(mount, undefined, overrides);
       expect(cluster).toMatchObject({
@@ -213,7 +213,7 @@ describe('a full disk under a running service', () => {
     },
   );
 
-  it('explains the 503 responses of a dependent service', () => {
+  it('a full disk under a running service explains the 503 responses of a dependent service', () => {
     const { causes } = clusterWithDisk('/var/lib/flaredb', ({ instance }, atMs) =>
       instance === 'iam@node02' ? unhealthyResponse(atMs, { status: 'unhealthy' }) : undefined,
     );
@@ -221,7 +221,7 @@ describe('a full disk under a running service', () => {
   });
 
   it.each(['/sys/firmware/efi/efivars', '/run/user/1000'])(
-    'is not a fault if it is the virtual file system %s',
+    'a full virtual file system is not a fault: %s',
     (mount) => {
       expect(clusterWithDisk(mount).verdict).toBe('ok');
     },
@@ -234,23 +234,26 @@ describe('the memory of a node', () => {
     ['a fault when it is low and memory pressure is high', 8, 60, 1],
     ['not a fault when it is low without memory pressure', 8, 3, 0],
     ['not a fault when half is free, even under high memory pressure', 50, 90, 0],
-  ])('is evaluated by availability and pressure, and is %s', (_, available, memory, count) => {
-    const now = {
-      ...hostFacts(),
-      memoryKib: { total: 100, available },
-      ...(memory !== undefined && { pressure: { memory } }),
-    };
-    expect(memoryFaultsOf(withReading(undefined, now), 0)).toHaveLength(count);
-    expect(memoryFaultsOf(withReading(undefined, now), 360_000)).toEqual([]);
-  });
+  ])(
+    'the memory of a node is evaluated by availability and pressure, and is %s',
+    (_, available, memory, count) => {
+      const now = {
+        ...hostFacts(),
+        memoryKib: { total: 100, available },
+        ...(memory !== undefined && { pressure: { memory } }),
+      };
+      expect(memoryFaultsOf(withReading(undefined, now), 0)).toHaveLength(count);
+      expect(memoryFaultsOf(withReading(undefined, now), 360_000)).toEqual([]);
+    },
+  );
 
-  it('is not a fault with 2 of 128 GiB available, as with a ZFS cache, unless there is memory pressure', () => {
+  it('a node with 2 of 128 GiB available, as with a ZFS cache, has no memory fault unless there is memory pressure', () => {
     const now = { ...hostFacts(), memoryKib: { total: 134_217_728, available: 2_300_000 } };
     expect(memoryFaultsOf(withReading(undefined, now), 0)).toEqual([]);
     expect(memoryFaultsOf(withReading(undefined, { ...now, pressure: { memory: 60 } }), 0)).toHaveLength(1);
   });
 
-  it('is no fault where it is not known', () => {
+  it('a node without memory data has no memory fault', () => {
     expect(memoryFaultsOf(withReading(undefined, hostFacts()), 0)).toEqual([]);
   });
 });
@@ -270,7 +273,7 @@ describe('a memory or CPU overload', () => {
     });
   };
 
-  it('does not flap near the threshold, and ends when the pressure is clearly lower', () => {
+  it('a memory or CPU overload does not flap near the threshold, and ends when the pressure is clearly lower', () => {
     const busy = (readings: HostHistory) => isOverloaded(readings, 0);
     expect(detectedAfterEach([80, 91, 88, 95, 75, 91, 30, 80], busy)).toEqual([
       false,
@@ -294,7 +297,7 @@ describe('a memory or CPU overload', () => {
     ]);
   });
 
-  it('continues if CPU pressure falls from 95 to 80 percent within 30 s, but ends if the two readings are an hour apart', () => {
+  it('a CPU overload continues if CPU pressure falls from 95 to 80 percent within 30 s, but ends if the two readings are an hour apart', () => {
     const cpuReading = (atMs: number, cpu: number) => ({ ...hostFacts(), atMs, pressure: { cpu } });
     const busy = withReading(undefined, cpuReading(0, 95));
     expect(isOverloaded(withReading(busy, cpuReading(30_000, 80)), 30_000)).toBe(true);
@@ -326,7 +329,7 @@ describe('the clock of a node', () => {
       [undefined, undefined, undefined, -60],
     ],
     ['is not a fault if the node did not report it', [undefined, 0, 30], [undefined, undefined, 30]],
-  ])('is checked for skew, and %s', (_, offsets, faults) => {
+  ])('the clock of a node is checked for skew, and %s', (_, offsets, faults) => {
     expect(reportedSkews(...offsets)).toEqual(faults);
   });
 });
@@ -342,15 +345,18 @@ describe('a nearly full file system', () => {
     );
   };
 
-  it.each(['/tmp', '/run', '/dev/shm', '/var/lib/iam'])('is a warning, and no outage: %s', (mount) => {
-    const { headline, causes, counts } = clusterWith({ mounts: [mount] });
-    expect(headline).toMatchObject({
-      verdict: 'degraded',
-      sentence: `${mount} is nearly full on node02.`,
-      remedy: `free space in ${mount} on node02`,
-    });
-    expect([causes, counts.degraded]).toEqual([[], 0]);
-  });
+  it.each(['/tmp', '/run', '/dev/shm', '/var/lib/iam'])(
+    'a nearly full file system is a warning, not an outage: %s',
+    (mount) => {
+      const { headline, causes, counts } = clusterWith({ mounts: [mount] });
+      expect(headline).toMatchObject({
+        verdict: 'degraded',
+        sentence: `${mount} is nearly full on node02.`,
+        remedy: `free space in ${mount} on node02`,
+      });
+      expect([causes, counts.degraded]).toEqual([[], 0]);
+    },
+  );
 
   it.each<[string, Partial<FileSystem>]>([
     ['has more than a tenth free', { freeKib: 10_001 }],
@@ -358,7 +364,10 @@ describe('a nearly full file system', () => {
     ['is read-only', { isReadOnly: true, isDeliberate: true }],
     ['belongs to a login', { mounts: ['/run/user/1000'] }],
     ['is already reported as full', { freeKib: 0 }],
-  ])('is not reported if it %s', (_, overrides) => {
-    expect(clusterWith(overrides).findings.map(({ kind }) => kind)).not.toContain('disk-nearly-full');
-  });
+  ])(
+    'no "nearly full" warning is given for a harmless or already reported file system: the file system %s',
+    (_, overrides) => {
+      expect(clusterWith(overrides).findings.map(({ kind }) => kind)).not.toContain('disk-nearly-full');
+    },
+  );
 });

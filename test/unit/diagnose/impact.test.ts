@@ -82,7 +82,7 @@ describe('a service that is down everywhere', () => {
     k8shost: { pods: 'degraded' },
   };
   test.each(Object.entries(MATRIX))(
-    'affects exactly the capabilities that are documented for the loss of %s',
+    'a service that is down on all nodes affects exactly its documented capabilities: %s',
     (service, expected) => {
       const state = evaluateAfter(refusedBy(service));
       const expectedCause = `${service}: down on all 3 nodes`;
@@ -92,7 +92,7 @@ describe('a service that is down everywhere', () => {
     },
   );
 
-  test('FlareDB: blocks IAM, and the capabilities of both are lost', () => {
+  test('a FlareDB outage blocks IAM, and the capabilities of both services are lost', () => {
     const state = evaluateAfter((target, atMs) => {
       if (target.service === 'iam')
         return unhealthyResponse(atMs, { status: 'degraded', database: 'disconnected' });
@@ -111,7 +111,7 @@ describe('a service that is down everywhere', () => {
     });
   });
 
-  test('Chainfire: blocks FlareDB and IAM, and each lost capability names its mitigation', () => {
+  test('a Chainfire outage blocks FlareDB and IAM, and each lost capability names its mitigation', () => {
     const state = evaluateAfter(refusedBy('chainfire', 'flaredb', 'iam'));
     expect(affectedCapabilities(state)).toEqual({
       'control-plane': ['lost', 'chainfire: quorum lost, 0 of 3 votes'],
@@ -142,7 +142,7 @@ describe('a service that is down everywhere', () => {
     });
   });
 
-  test('loses its capability when its only node is unreachable, though other nodes answer', () => {
+  test('a service loses its capability when its only node is unreachable, though other nodes answer', () => {
     const base = worldWithNodes(3, ['plasmavmc', 'iam']);
     const inventory = {
       ...base.inventory,
@@ -163,7 +163,7 @@ describe('a service that is down everywhere', () => {
 });
 
 describe('a quorum', () => {
-  test('is lost when two of three members are down', () => {
+  test('the control plane is lost when two of three chainfire members are down', () => {
     expect(
       affectedCapabilities(evaluateAfter(refusedBy('chainfire@node02', 'chainfire@node03'))),
     ).toMatchObject({
@@ -171,7 +171,7 @@ describe('a quorum', () => {
     });
   });
 
-  test('puts its capabilities at risk when it has no spare vote', () => {
+  test('a quorum that has lost its last spare vote puts its capabilities at risk', () => {
     const state = evaluateAfter(refusedBy('chainfire@node02'));
     expect(affectedCapabilities(state)).toEqual({
       'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
@@ -185,7 +185,7 @@ describe('a quorum', () => {
     );
   });
 
-  test('keeps its capabilities working while it has a spare vote, and is named as the mitigation', () => {
+  test('a quorum with 4 of 5 votes keeps its capabilities working, and is named as the mitigation', () => {
     const state = evaluateAfter(refusedBy('chainfire@node02'), 5);
     expect(affectedCapabilities(state)).toEqual({});
     expect(mitigationsOf(state)).toMatchObject({ 'create-vms': 'The Raft quorum holds (4 of 5 votes)' });
@@ -196,12 +196,12 @@ describe('a quorum', () => {
     });
   });
 
-  test('is not at risk with one or two members, which never have a spare vote', () => {
+  test('a healthy group of one or two members puts no capability at risk, despite having no spare vote', () => {
     expect(affectedCapabilities(evaluateWorld(healthyWorld(1)))).toEqual({});
     expect(affectedCapabilities(evaluateWorld(healthyWorld(2)))).toEqual({});
   });
 
-  test('is not at risk while a member is starting', () => {
+  test('a quorum member that is starting puts no capability at risk', () => {
     const world = afterPolls(healthyWorld(), 3, refusedBy('chainfire@node02'));
     const starting = withSnapshot(world, 'node02', [
       makeUnit('chainfire', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
@@ -210,7 +210,7 @@ describe('a quorum', () => {
     expect(affectedCapabilities(evaluateWorld(starting))).toEqual({});
   });
 
-  test('is at risk with two leaders, because the two sides may accept different changes', () => {
+  test('a group with two leaders puts its capabilities at risk, because the two sides may accept different changes', () => {
     const state = evaluateAfter((target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03'
         ? passingProbe(target, atMs, { raft: 'leader' })
@@ -224,7 +224,7 @@ describe('a quorum', () => {
     );
   });
 
-  test('is at risk, but still works, when every member claims to lead', () => {
+  test('the capabilities of a group are at risk, not lost, when every member claims to lead', () => {
     const state = evaluateAfter((target, atMs) =>
       target.service === 'chainfire' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined,
     );
@@ -236,7 +236,7 @@ describe('a quorum', () => {
 });
 
 describe('a service without a quorum', () => {
-  test('is at risk with one of three instances left, but not with two', () => {
+  test('a service without a quorum is at risk with one of three instances left, but not with two', () => {
     expect(affectedCapabilities(evaluateAfter(refusedBy('novanet@node01')))).toEqual({});
     expect(mitigationsOf(evaluateAfter(refusedBy('novanet@node01')))).toEqual({
       'create-vms': 'The other instances take over (2 of 3 up)',
@@ -256,7 +256,7 @@ describe('a service without a quorum', () => {
     );
   });
 
-  test('degrades DNS lookups when only its DNS check fails on every node', () => {
+  test('DNS lookups are degraded when the DNS check fails on every node, but not when the check fails on one node', () => {
     const servfail: CheckResponder = (target, atMs) =>
       target.spec.kind === 'dns'
         ? {
@@ -283,7 +283,7 @@ describe('a service without a quorum', () => {
     ).toEqual({});
   });
 
-  test('is degraded by a wrong status field or a 404, and down when it answers 503', () => {
+  test('a service is degraded when all instances return a wrong status field or a 404, and down when all return 503', () => {
     const verdictAndVmCapability = (responder: CheckResponder) => {
       const { services, capabilities } = evaluateAfter(responder);
       return [services.get('plasmavmc')?.verdict, capabilities.find(({ id }) => id === 'create-vms')?.state];
@@ -343,14 +343,14 @@ test('the headline says that running VMs are not affected by a Chainfire outage,
 });
 
 describe('K8sHost on one node', () => {
-  test('degrades pods when it is down', () => {
+  test('pods are degraded when K8sHost is down on one node', () => {
     const state = evaluateAfter(refusedBy('k8shost@node02'));
     expect(affectedCapabilities(state)).toEqual({ pods: ['degraded', 'k8shost: down on node02'] });
     expect(mitigationsOf(state)).toEqual({ pods: 'Pods have replicas on other nodes (2 of 3 up)' });
     expect(state.headline.users).toBe(`Pods are degraded. ${notAffected('Cluster operations')}.`);
   });
 
-  test('degrades pods when its node is unreachable', () => {
+  test('pods are degraded when one K8sHost node is unreachable', () => {
     expect(affectedCapabilities(evaluateAfter(unreachable('node02')))).toEqual({
       'control-plane': ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
       configuration: ['at-risk', 'chainfire: 2 of 3 votes, 2 needed'],
@@ -365,26 +365,26 @@ describe('K8sHost on one node', () => {
 });
 
 describe('a capability', () => {
-  test('is unknown while no node answers', () => {
+  test('a capability is unknown while no node answers', () => {
     const state = evaluateAfter(unreachable('node01', 'node02', 'node03'));
     expect(new Set(state.capabilities.map((one) => one.state))).toEqual(new Set(['unknown']));
     expect(state.capabilities[0]?.causes[0]?.message).toBe('no node answers');
   });
 
-  test('is unknown before the first poll', () => {
+  test('a capability is unknown before the first poll', () => {
     expect(new Set(evaluateWorld(worldWithNodes(3)).capabilities.map((one) => one.state))).toEqual(
       new Set(['unknown']),
     );
   });
 
-  test('is left out if no service in the inventory affects it', () => {
+  test('a capability that no service in the inventory affects is not listed', () => {
     const ids = evaluateWorld(afterPolls(worldWithNodes(2, ['iam']), 3)).capabilities.map(
       (one) => `${one.id} ${one.state}`,
     );
     expect(ids).toEqual(['create-vms unknown', 'authentication works', 'networks works', 'volumes works']);
   });
 
-  test('is starting, not lost, while its service starts', () => {
+  test('a capability is starting, not lost, while its service starts', () => {
     const world = withSnapshot(afterPolls(healthyWorld(1), 3, refusedBy('iam')), 'node01', [
       makeUnit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
@@ -472,7 +472,7 @@ describe('the capabilities, for random instance verdicts', () => {
   ];
   const rank = (one: CapabilityState | undefined): number => WORST_FIRST.indexOf(one?.state ?? 'works');
 
-  test('do not get worse when an instance recovers', () => {
+  test('no capability gets worse when an instance recovers', () => {
     let improvementCount = 0;
     fc.assert(
       fc.property(verdictsFor, fc.nat(), fc.nat(), (verdicts, service, node) => {
@@ -495,7 +495,7 @@ describe('the capabilities, for random instance verdicts', () => {
     expect(improvementCount).toBeGreaterThan(minMatchingCases(30));
   });
 
-  test('are at risk only if some instances work, and lost only if the topology declares that impact', () => {
+  test('a capability at risk always has working instances, and a lost capability always has a "lost" impact in the topology', () => {
     const coveredStatuses = new Set<CapabilityStatus>();
     fc.assert(
       fc.property(verdictsFor, (verdicts) => {

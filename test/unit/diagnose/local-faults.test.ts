@@ -66,7 +66,7 @@ const impairedCapabilities = (world: World) =>
 
 describe("a fault of the console's own host or configuration", () => {
   test.each<ProbeFailureKind>(['dns', 'unreachable'])(
-    'leads to the advice "via: ssh" if ssh works and the checks fail with %s',
+    'the first step advises "via: ssh" if ssh works but the checks cannot reach the nodes (%s)',
     (kind) => {
       const world = newConsoleWith(failing(kind));
       const up = world.inventory.nodes.map(
@@ -132,7 +132,7 @@ describe("a fault of the console's own host or configuration", () => {
       'correct the port of all 3 nodes: "ports"',
     ],
   ])(
-    'gives the verdict unknown and one cause with a manual remedy for: %s',
+    "a fault of the console's host or configuration gives the verdict unknown and one cause with a manual remedy: %s",
     (_, responder, sentence, firstStep) => {
       const world = newConsoleWith(responder);
       const { headline, causes, verdict } = evaluateWorld(world);
@@ -147,7 +147,7 @@ describe("a fault of the console's own host or configuration", () => {
     },
   );
 
-  test('does not hide the other nodes if only one node name does not resolve', () => {
+  test('when one node name does not resolve, the local fault is limited to that node and the quorum holds', () => {
     const world = newConsoleWith(failing('dns', ({ node }) => node === 'node02'));
     expect(evaluateWorld(world)).toMatchObject({
       verdict: 'unknown',
@@ -165,7 +165,7 @@ describe('a service whose checks fail on every node', () => {
       ? unhealthyResponse(atMs, { status: 'degraded', raft: 'follower', chainfire: 'disconnected' })
       : refused(target, atMs);
 
-  test('is assumed to have a misconfigured port if it refuses connections while its dependents are healthy', () => {
+  test('a service that refuses connections on all nodes is assumed to have a misconfigured port if its dependants are healthy', () => {
     const world = newConsoleWith(refused);
     const { headline, services, instances } = evaluateWorld(world);
     expect(headline).toMatchObject({
@@ -181,32 +181,32 @@ describe('a service whose checks fail on every node', () => {
     ]);
   });
 
-  test('has lost its quorum if its dependents fail too, even if its units are active', () => {
+  test('a service that refuses connections on all nodes has lost its quorum if its dependents fail too, even if its units are active', () => {
     expect(evaluateWorld(newConsoleWith(dependantFailsToo)).headline).toMatchObject({
       verdict: 'down',
       sentence: lostQuorumSentence('Chainfire', 0, 3, 2),
     });
   });
 
-  test('is down at first if it worked before, and becomes unknown if its dependents stay healthy', () => {
+  test('a working service that starts refusing on all nodes is down at first, and becomes unknown if its dependants stay healthy', () => {
     const before = withActiveUnits(afterPolls(worldWithNodes(3), 3));
     expect(evaluateWorld(withActiveUnits(afterPolls(before, 3, refused))).headline.verdict).toBe('down');
     expect(evaluateWorld(withActiveUnits(afterPolls(before, 9, refused))).headline.verdict).toBe('unknown');
   });
 
-  test('is down if it answered before and now times out, because its port was right', () => {
+  test('a working service that starts timing out on all nodes is down, even if its dependants stay healthy', () => {
     const before = withActiveUnits(afterPolls(worldWithNodes(3), 3));
     const silent = failing('timeout', isService('chainfire'));
     expect(evaluateWorld(withActiveUnits(afterPolls(before, 9, silent))).headline.verdict).toBe('down');
   });
 
-  test('is down if systemd reports its units as failed, even if its dependents are healthy', () => {
+  test('a service that refuses connections on all nodes is down if systemd reports its units as failed, even if its dependents are healthy', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
     const world = withActiveUnits(afterPolls(worldWithNodes(3), 3, refused), 'chainfire', failed);
     expect(evaluateWorld(world).headline.sentence).toBe(lostQuorumSentence('Chainfire', 0, 3, 2));
   });
 
-  test('is down if no service requires it, because none can show that it works', () => {
+  test('a service that refuses connections on all nodes and has no dependants is down', () => {
     expect(evaluateWorld(newConsoleWith(failing('refused', isService('k8shost')))).headline.verdict).toBe(
       'down',
     );
@@ -216,11 +216,14 @@ describe('a service whose checks fail on every node', () => {
     ['tls-untrusted', 'No certificate is trusted between this host and Chainfire.'],
     ['tls-name', 'The certificates of Chainfire carry other names than expected.'],
     ['no-tls', 'Chainfire cannot be checked: its port answers without TLS on all 3 nodes.'],
-  ] as const)('has a headline about its TLS fault: %s', (kind, sentence) => {
-    expect(evaluateWorld(newConsoleWith(failing(kind, isService('chainfire')))).headline.sentence).toBe(
-      sentence,
-    );
-  });
+  ] as const)(
+    'the headline names the TLS fault when a service fails TLS on all nodes: %s',
+    (kind, sentence) => {
+      expect(evaluateWorld(newConsoleWith(failing(kind, isService('chainfire')))).headline.sentence).toBe(
+        sentence,
+      );
+    },
+  );
 });
 
 describe('slow checks', () => {
@@ -229,7 +232,7 @@ describe('slow checks', () => {
     (target, atMs) =>
       isAffected(target) ? passingProbe(target, atMs, {}, 1200) : undefined;
 
-  test('are blamed on the network of the local host, and the cluster stays healthy, if all services are slow on all nodes', () => {
+  test('when all services are slow on all nodes, the network of the local host is blamed and the cluster stays healthy', () => {
     const { headline, verdict } = evaluateWorld(newConsoleWith(slow(() => true)));
     expect(verdict).toBe('ok');
     expect(headline).toMatchObject({
@@ -239,13 +242,13 @@ describe('slow checks', () => {
     expect(steps(newConsoleWith(slow(() => true)))).toEqual([]);
   });
 
-  test('are a failure of the service if only one service is slow, on every node', () => {
+  test('when a single service is slow on every node, the headline blames that service', () => {
     expect(evaluateWorld(newConsoleWith(slow(isService('iam')))).headline.sentence).toMatch(
       /^IAM is slow on all 3 nodes/u,
     );
   });
 
-  test('degrade the cluster if everything is slow on only one node', () => {
+  test('the cluster is degraded when all checks of a single node are slow', () => {
     expect(evaluateWorld(newConsoleWith(slow(({ node }) => node === 'node02'))).verdict).toBe('degraded');
   });
 });
@@ -276,7 +279,7 @@ describe('unavailable ssh', () => {
   /** All services refuse, for longer than the console waits for a boot of all nodes. */
   const allRefused = (): World => afterPolls(worldWithNodes(3), 6, failing('refused'));
 
-  test('is reported with its cause while the cluster is healthy', () => {
+  test('an ssh failure at the jump host is reported with its cause while the cluster is healthy', () => {
     expect(evaluateWorld(jumpIsDown(afterPolls(worldWithNodes(3), 3))).headline).toEqual({
       verdict: 'ok',
       sentence: healthySentence(9, 3),
@@ -284,7 +287,7 @@ describe('unavailable ssh', () => {
     });
   });
 
-  test('is reported for a subset of the nodes, with their most common reason', () => {
+  test('when ssh fails, the headline names the most common reason and the nodes that fail for that reason', () => {
     const sshFailure = (node: string, kind: SshFailure['kind']) =>
       ({
         ...({ kind: 'connection', node } as const),
@@ -312,7 +315,7 @@ describe('unavailable ssh', () => {
     ['a dead jump host', jumpIsDown, 'fix the jump host: look at the jump host'],
     ['ssh is turned off', withoutSsh, 'turn on ssh to all 3 nodes'],
   ])(
-    'must be fixed first if all services refuse connections, and no restart is proposed: %s',
+    'when ssh is unavailable and all services refuse connections, the single next step is to restore ssh: %s',
     (_, disableSsh, firstStep) => {
       const proposedSteps = steps(disableSsh(allRefused()));
       expect(proposedSteps.map(({ message, action }) => [message, action])).toEqual([[firstStep, undefined]]);

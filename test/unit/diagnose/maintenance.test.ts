@@ -98,7 +98,7 @@ const worldWithFailed = (
 const verdictWithoutMaintenance = (world: World) => evaluateWorld(world).headline.verdictWithoutMaintenance;
 
 describe('a maintenance window', () => {
-  it('suppresses alerts and next steps until it expires, while the verdict stays degraded', async () => {
+  it('a maintenance window suppresses alerts and next steps until it expires, while the verdict stays degraded', async () => {
     const before = worldWithFailed(['fiberlb@node02']);
     expect(statusText(evaluateWorld(before))).toMatch(/\n {2}1 .*\n +plasmatop restart fiberlb@node02\n/u);
     const world = await withWindow(before, NODE02);
@@ -116,13 +116,13 @@ describe('a maintenance window', () => {
     ).toBeUndefined();
   });
 
-  it('keeps the cause and its effect on users in the headline', async () => {
+  it('a maintenance window keeps the cause and its effect on users in the headline', async () => {
     const { headline } = evaluateWorld(await withWindow(worldWithFailed(['chainfire@node02']), NODE02));
     expect(headline.causes).toMatchObject([{ id: 'failed:chainfire@node02' }]);
     expect(headline.users).toBeDefined();
   });
 
-  it('for one failed instance does not suppress the cluster verdict while the same service is still starting on another node', async () => {
+  it('a maintenance window for a failed instance does not suppress the cluster verdict while the service is starting on another node', async () => {
     const silent = afterPolls(
       worldWithFailed(['fiberlb@node02']),
       2,
@@ -138,7 +138,7 @@ describe('a maintenance window', () => {
     expect(cluster.headline.verdictWithoutMaintenance).toBeUndefined();
   });
 
-  it('on node02 puts the fault there last among the causes, and the headline names a fault on node03 instead', async () => {
+  it('a maintenance window on node02 puts the fault there last among the causes, and the headline names a fault on node03 instead', async () => {
     const cluster = evaluateWorld(
       await withWindow(worldWithFailed(['chainfire@node02', 'fiberlb@node03']), NODE02),
     );
@@ -147,7 +147,7 @@ describe('a maintenance window', () => {
     expect(cluster.causes.at(-1)).toMatchObject({ nodes: ['node02'], inMaintenance: true });
   });
 
-  it('excludes its node from the automatic fix of a cause that spans two nodes', async () => {
+  it('a maintenance window excludes its node from the automatic fix of a cause that spans two nodes', async () => {
     const cluster = evaluateWorld(
       await withWindow(worldWithFailed(['fiberlb@node02', 'fiberlb@node03']), NODE02),
     );
@@ -159,7 +159,7 @@ describe('a maintenance window', () => {
     expect(steps.flatMap(({ action }) => action?.target.node ?? [])).toEqual(['node03']);
   });
 
-  it('never covers a lost quorum', async () => {
+  it('a maintenance window never covers a lost quorum', async () => {
     const world = await withWindow(worldWithFailed(['chainfire@node02', 'chainfire@node03']), NODE02);
     const { headline, causes } = evaluateWorld(await withWindow(world, { kind: 'node', node: 'node03' }));
     expect([headline.verdict, headline.verdictWithoutMaintenance, causes[0]?.inMaintenance]).toEqual([
@@ -169,7 +169,7 @@ describe('a maintenance window', () => {
     ]);
   });
 
-  it('covers a unit failure that existed when it was opened, but not a later failure of that unit', async () => {
+  it('a maintenance window covers an existing unit failure, but not a later failure of that unit', async () => {
     const world = await withWindow(worldWithFailed(['fiberlb@node02']), FIBERLB);
     expect(verdictWithoutMaintenance(world)).toBe('ok');
     expect(
@@ -177,7 +177,7 @@ describe('a maintenance window', () => {
     ).toBeUndefined();
   });
 
-  it('is opened by an audited stop, and lasts until the unit has run again', () => {
+  it('a maintenance window is opened by an audited stop, and lasts until the unit has run again', () => {
     const stop = JSON.stringify({
       ...{ id: '1', phase: 'intent', ts: new Date(START_MS).toISOString(), cluster: 'test', verb: 'stop' },
       ...{ target: 'fiberlb@node02', node: 'node02', before: { 'fiberlb.service': 'a' } },
@@ -189,7 +189,7 @@ describe('a maintenance window', () => {
     expect([verdictInInvocation('a'), verdictInInvocation('b')]).toEqual(['ok', undefined]);
   });
 
-  it('is opened only by a successful stop, and ends with a successful start', () => {
+  it('a successful stop opens a maintenance window and a successful start ends the window, while failed actions change nothing', () => {
     const world = worldWithNodes();
     const auditOutcome = (verb: string, outcome: string) =>
       JSON.stringify({
@@ -228,13 +228,13 @@ describe('a maintenance window', () => {
     ).toBeUndefined();
   });
 
-  it('that was opened for a failing check does not cover a later crash of the unit', async () => {
+  it('a maintenance window that was opened for a failing check does not cover a later crash of the unit', async () => {
     const world = await withWindow(worldWithFailed(['fiberlb@node02'], {}), FIBERLB);
     expect(verdictWithoutMaintenance(world)).toBe('ok');
     expect(verdictWithoutMaintenance(worldWithFailed(['fiberlb@node02'], FAILED, world))).toBeUndefined();
   });
 
-  it('is opened and ended with :maintenance, and is shown in the header', async () => {
+  it('a maintenance window is opened and ended with :maintenance, and is shown in the header', async () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));

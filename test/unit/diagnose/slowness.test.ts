@@ -81,7 +81,7 @@ const causeIds = (...observations: readonly Observation[]) =>
   evaluateSiteWith(observations).causes.map(({ id }) => id);
 
 describe('a CPU quota', () => {
-  it('is the root of the evidence chain that leads from slow requests through the waiting services', () => {
+  it('a CPU quota is the root of the evidence chain that leads from slow requests through the waiting services', () => {
     const cluster = evaluateSiteWith([
       slowRequests,
       socketsOn('node02', { waits: [waitingOn('app', '10.0.0.1', 6432)] }),
@@ -97,7 +97,7 @@ describe('a CPU quota', () => {
     ]);
   });
 
-  it('is not a cause unless requests are slow and their service depends on the throttled unit', () => {
+  it('a CPU quota is not a cause unless requests are slow and their service depends on the throttled unit', () => {
     expect([
       causeIds(cpuThrottled('pooler')),
       causeIds(slowRequests, cpuThrottled('proxy')),
@@ -105,7 +105,7 @@ describe('a CPU quota', () => {
     ]).toEqual([[], [], []]);
   });
 
-  it('is read only for a slow service and its dependencies', () => {
+  it('resource limits are read for the dependencies of a slow service, and for no unit while nothing is slow', () => {
     const unitsWith = (...observations: Observation[]) =>
       suspectUnitsOn(assessmentOf(evaluateSiteWith(observations)), 'node01');
     expect(unitsWith()).toEqual([]);
@@ -127,7 +127,7 @@ describe('a client that holds most connections of a server', () => {
   });
   const leak = socketsOn('node02', { pools: [connectionsTo('export', '10.0.0.1', 6432, 90)] });
 
-  it('is the cause only if the server has run out of connections', () => {
+  it('a client that holds most connections of a server is blamed for failing requests once "too many clients" is logged, but not before', () => {
     expect(
       evaluateSiteWith([failedRequests, server, leak, logErrorOf('web', 'FATAL: too many clients')]).headline
         .sentence,
@@ -135,7 +135,7 @@ describe('a client that holds most connections of a server', () => {
     expect(causeIds(failedRequests, server, leak)).toEqual([]);
   });
 
-  it('is blamed if other clients abandon their connections to that server, even if no healthy period was observed', () => {
+  it('a client that holds most connections of a server is blamed if other clients abandon their connections, even without a baseline', () => {
     const mainClients = [{ ...connectionsTo('pooler', '10.0.0.2', 6432, 95), total: 100 }];
     const full = socketsOn('node01', {
       mainClients,
@@ -145,7 +145,7 @@ describe('a client that holds most connections of a server', () => {
     expect(causeIds(full, leak)).toEqual(['connection-hog:pooler@node01']);
   });
 
-  it('is not blamed for slow requests if those connections are waiting for a reply; the stalled server is blamed instead', () => {
+  it('when the many connections of a client all wait for a reply, slow requests are blamed on the stalled server, not on the client', () => {
     const waitingClient = socketsOn('node02', {
       pools: [connectionsTo('app', '10.0.0.1', 6432, 90)],
       waits: [waitingOn('app', '10.0.0.1', 6432, { count: 90 })],
@@ -171,9 +171,12 @@ describe('without any log or failing check', () => {
     ['wait while others are answered', { hasProgress: true }, []],
     ['are those of one idle worker', { connections: 1 }, []],
     ['have only just begun to wait', { lastMs: START_MS }, []],
-  ])('outgoing calls are an anomaly only if they are stalled: calls that %s', (_, overrides, roles) => {
-    expect(rolesWith({ waits: [waitingOn('app', '192.0.2.7', 443, overrides)] })).toEqual(roles);
-  });
+  ])(
+    'stalled outgoing calls are an anomaly, but ordinary waits are not: calls that %s',
+    (_, overrides, roles) => {
+      expect(rolesWith({ waits: [waitingOn('app', '192.0.2.7', 443, overrides)] })).toEqual(roles);
+    },
+  );
 
   it('a URL path that is much slower than on the other node is an anomaly', () => {
     const requestsTaking = (node: string, ms: number) =>

@@ -35,7 +35,7 @@ describe('a service that has just started', () => {
   const flashdnsWithUnit = (world: World, facts: Partial<UnitFacts>) =>
     instanceStateIn(withSnapshot(world, 'node02', [makeUnit('flashdns', facts)]), FLASHDNS);
 
-  test('is starting, whatever its checks showed before the start', () => {
+  test('a newly started service counts as starting, even if its checks failed before the start', () => {
     const before = advanceClock(afterPolls(healthyWorld(), 2, refuseConnections(FLASHDNS)), 1500);
     expect(flashdnsWithUnit(before, activeFor(1000, 90_000))).toMatchObject({
       verdict: 'starting',
@@ -54,7 +54,7 @@ describe('a service that has just started', () => {
     expect(flashdnsWithUnit(returns503, activeFor(5000, 90_000))).toMatchObject({ verdict: 'degraded' });
   });
 
-  test('is still starting when only one of its two checks passes', () => {
+  test('a newly started service counts as starting while one of its two checks has yet to pass', () => {
     const before = afterPolls(healthyWorld(), 2, refuseConnections(FLASHDNS));
     const now = advanceClock(before, 1500);
     const passing = withObservations(
@@ -84,7 +84,7 @@ describe('a service that has just started', () => {
   const chainfireWithUnit = (world: World, facts: Partial<UnitFacts>) =>
     instanceStateIn(withSnapshot(world, 'node02', [makeUnit('chainfire', facts)]), CHAINFIRE);
 
-  test('is starting, not degraded, on a 503 response until twice its start time has passed', () => {
+  test('a newly started service that returns 503 is starting, not degraded, until twice its expected start time has passed', () => {
     const world = afterPolls(healthyWorld(), 2, reportsNoLeader);
     expect(chainfireWithUnit(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
@@ -103,7 +103,7 @@ describe('a service that has just started', () => {
     );
   });
 
-  test('is starting while its unit is still activating, and late after twice its start time', () => {
+  test('a service with an activating unit is starting at first, and late after twice its expected start time', () => {
     const world = afterPolls(healthyWorld(), 2, reportsNoLeader);
     const starting = { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 7000 };
     expect(chainfireWithUnit(world, starting)).toMatchObject({
@@ -116,7 +116,7 @@ describe('a service that has just started', () => {
     });
   });
 
-  test('is starting while it refuses connections, and shows how long the start takes', () => {
+  test('a newly started service that refuses connections is starting, with the elapsed time, until its grace period ends', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     expect(chainfireWithUnit(world, activeFor(2000, 10_000))).toMatchObject({
       verdict: 'starting',
@@ -129,7 +129,7 @@ describe('a service that has just started', () => {
     });
   });
 
-  test('is late, not down, while it refuses connections in a boot, for 90 s at most', () => {
+  test('during a boot, a service that refuses connections past its grace period is late, and is down after 90 s', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     const verdictAfter = (upMs: number) => {
       const units = [makeUnit('chainfire', activeFor(upMs, 10_000))];
@@ -142,7 +142,7 @@ describe('a service that has just started', () => {
     expect([11_000, 81_000].map(verdictAfter)).toEqual(['late', 'down']);
   });
 
-  test('is starting while it refuses connections in a boot, before the clock of its node is known', () => {
+  test('during a boot, a service that refuses connections is starting if the clock of its node is not yet known', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     const snapshot = {
       atMs: world.nowMs,
@@ -155,7 +155,7 @@ describe('a service that has just started', () => {
     ).toBe('starting');
   });
 
-  test('is still starting after its grace period if its only 503 responses date from the start-up, and is degraded once newer checks fail', () => {
+  test('a service whose 503 responses all date from its start-up stays starting past the grace period, until newer checks fail', () => {
     const world = withSnapshot(afterPolls(healthyWorld(), 2, reportsNoLeader), 'node02', [
       makeUnit('chainfire', activeFor(2000, 10_000)),
     ]);
@@ -171,7 +171,7 @@ describe('a service that has just started', () => {
     );
   });
 
-  test('is down at once if its certificate has expired', () => {
+  test('a newly started service is down at once if its certificate has expired', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.instance === CHAINFIRE ? failingProbe(atMs, 'tls-expired') : undefined,
     );
@@ -181,7 +181,7 @@ describe('a service that has just started', () => {
     });
   });
 
-  test('gets no more grace period once it was healthy, until it starts again', () => {
+  test('a service that has been healthy since its start gets no further grace period until its next start', () => {
     const chainfireActiveFor = (upMs: number) => makeUnit('chainfire', activeFor(upMs, 10_000));
     const started = withSnapshot(afterPolls(healthyWorld(), 2, reportsNoLeader), 'node02', [
       chainfireActiveFor(1000),
@@ -212,7 +212,7 @@ describe('a service that has just started', () => {
     expect(instanceStateIn(restarted, CHAINFIRE).verdict).toBe('starting');
   });
 
-  test('is not recorded as having been healthy in this run if its last passing check predates the start', () => {
+  test('a passing check from before a start does not mark the new run as having been healthy', () => {
     const world = withSnapshot(advanceClock(healthyWorld(), 1500), 'node02', [
       makeUnit('chainfire', activeFor(1000, 90_000)),
     ]);
@@ -220,7 +220,7 @@ describe('a service that has just started', () => {
     expect(instanceStateIn(world, CHAINFIRE).healthyRunStartMs).toBeUndefined();
   });
 
-  test('gets no grace period in a crash loop', () => {
+  test('a service gets no grace period in a crash loop', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections(CHAINFIRE));
     expect(chainfireWithUnit(world, activeFor(1000, 3000, { restarts: 1 })).verdict).toBe('starting');
     expect(chainfireWithUnit(world, activeFor(1000, 3000, { restarts: 2 })).verdict).toBe('down');
@@ -235,7 +235,7 @@ describe('a service that has just started', () => {
     ).toBe('degraded');
   });
 
-  test('gets no grace period without systemd data and the clock of the node', () => {
+  test('a failing service gets no grace period if the systemd snapshot or the clock of its node is missing', () => {
     expect(instanceStateIn(afterPolls(healthyWorld(), 2, reportsNoLeader), CHAINFIRE).verdict).toBe(
       'degraded',
     );

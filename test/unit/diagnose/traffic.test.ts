@@ -35,7 +35,7 @@ import {
 } from './world.ts';
 
 describe('failing requests', () => {
-  it('are an outage although every check passes, measured over all nodes', () => {
+  it('the cluster is down when 48 percent of requests across all nodes fail, although every check passes', () => {
     const failing = { failedShare: 0.96, failures: [requestFailure()] };
     const cluster = evaluateSiteWith([trafficOn('node01', {}), trafficOn('node02', failing)]);
     expect(cluster.headline).toMatchObject({
@@ -51,7 +51,7 @@ describe('failing requests', () => {
     trafficOn('node02', { failedShare: 0.6, failures: [requestFailure()] }),
   ];
 
-  it('on one of two instances make the forecast rate a stop of the working instance as harmful, and a stop of the failing one as safe', () => {
+  it('when requests fail on one of two instances, stopping the working instance is rated harmful and stopping the failing instance safe', () => {
     const stopOn = (node: string) =>
       whatIf(evaluateSiteWith(failuresOnNode02), { kind: 'instance', service: 'web', node });
     expect(stopOn('node01')).toMatchObject({
@@ -62,14 +62,14 @@ describe('failing requests', () => {
     expect(stopOn('node02').severity).toBe('safe');
   });
 
-  it('on an instance before a rollout do not exempt it from the health gate: the rollout waits if that instance then refuses connections', () => {
+  it('a rollout waits for an instance that goes down, even if requests to that instance were already failing before the rollout', () => {
     const after = evaluateSiteWith(failuresOnNode02, refuseConnections('web@node02'));
     expect(
       whyGateIsClosed(baselineOf(evaluateSiteWith(failuresOnNode02)), after, 0, new Set(['node02']), []),
     ).toMatch(/^waiting for web on node02: down/u);
   });
 
-  it('are dated "or earlier" if they may predate the part of the log that was read', () => {
+  it('request failures that may predate the sampled part of the log are dated "or earlier"', () => {
     const failing = { failedShare: 0.5, failures: [requestFailure({ mayBeOlder: true })] };
     expect(evaluateSiteWith([trafficOn('node02', failing)]).headline.sentence).toContain(
       'since 20:53 or earlier:',
@@ -82,7 +82,7 @@ describe('failing requests', () => {
     ['the failures have paused', { lastMs: START_MS - 5000 }, 0.2, []],
     ['they are a small part of the traffic', {}, 0.01, []],
   ])(
-    'get an early notice only if they are unusual, ongoing and frequent: %s',
+    'suspected request failures get an early notice exactly when unusual, ongoing and frequent: %s',
     (_, overrides, failedShare, kinds) => {
       const failures = [requestFailure({ novelty: 'suspected', isSurprising: true, ...overrides })];
       const { verdict, findings } = evaluateSiteWith([trafficOn('node02', { failedShare, failures })]);
@@ -95,7 +95,7 @@ describe('failing requests', () => {
     [{ novelty: 'extra' }, 0.1, 'notice'],
     [{ novelty: 'always', outcome: 'abandoned' }, 0.4, 'notice'],
   ] as const)(
-    'are only a notice or an anomaly if they have always failed or come on top of the usual successes (%j, failed share %d: %s)',
+    'request failures that are long-standing or come on top of the usual successes are a notice or an anomaly (%j, share %d: %s)',
     (overrides, failedShare, role) => {
       const { findings } = evaluateSiteWith([
         trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] }),
@@ -104,7 +104,7 @@ describe('failing requests', () => {
     },
   );
 
-  it('are reported for the server, and not again for the proxy before it', () => {
+  it('failing requests are reported for the web server, and not again for the proxy in front', () => {
     const failing = { failedShare: 0.1, failures: [requestFailure()] };
     const { findings } = evaluateSiteWith([
       trafficOn('node01', { ...failing, unit: 'proxy.service' }, failing),
@@ -120,7 +120,7 @@ describe('failing requests', () => {
     ['extra', ['/checkout'], 0.9, 'ok'],
     ['suspected', ['/checkout'], 0.9, 'ok'],
   ] as const)(
-    'not known to be new are a fault only if an untried path works on another node, or most have always failed (%s, working elsewhere: %j, share %d: %s)',
+    'failures not known to be new are a fault if an untried path works elsewhere or most requests always failed (%s, %j, share %d: %s)',
     (novelty, workingPaths, failedShare, verdict) => {
       const failing = { failedShare, failures: [requestFailure({ novelty })] };
       expect(
@@ -134,14 +134,14 @@ describe('after an action', () => {
   const failing = (failedShare: number, overrides: Partial<RequestFailure> = {}) =>
     evaluateSiteWith([trafficOn('node02', { failedShare, failures: [requestFailure(overrides)] })]);
 
-  it('requests count as worse than before if they begin to fail, or if the failed share rises sharply', () => {
+  it('after an action, requests count as worse if failures appear or the failed share rises sharply', () => {
     const before = requestFailuresByService(failing(0.05));
     expect(worsenedRequestsText(failing(0.05))).toContain('/checkout');
     expect(worsenedRequestsText(failing(0.1), before)).toBeUndefined();
     expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
   });
 
-  it('errors count as worse than slow requests, even at a smaller share', () => {
+  it('after an action, errors count as worse than slow requests, even at a smaller share', () => {
     const before = requestFailuresByService(failing(0.9, { outcome: 'slow' }));
     expect(worsenedRequestsText(failing(0.9, { outcome: 'slow' }), before)).toBeUndefined();
     expect(worsenedRequestsText(failing(0.5), before)).toContain('50 %');
@@ -165,7 +165,7 @@ describe('after an action', () => {
     ['web.service', 'restarted; but no request has been logged since'],
     ['proxy.service', 'restarted; requests no longer fail'],
   ])(
-    'requests count as recovered only if the failing service has logged some since (idle: %s, result: "%s")',
+    'requests count as recovered unless the failing service has logged no request since the action (idle: %s, result: "%s")',
     async (silentUnit, message) => {
       let cluster = failing(0.5);
       const clock = { ...systemClock, now: () => 0 };
@@ -184,7 +184,7 @@ describe('after an action', () => {
     expect(worsenedRequestsText(failing(0.5), new Map(), START_MS)).toBeUndefined();
   });
 
-  it('the result waits for a newer traffic reading, and for suspected failures to be confirmed or to end', () => {
+  it('the result of an action waits for a newer traffic reading, and for suspected failures to be confirmed or to end', () => {
     const { atMs } = evaluateSiteWith([]);
     const isWaiting = (overrides: Partial<UnitTraffic>, endedMs = atMs - 10_000) =>
       awaitsRequests(evaluateSiteWith([trafficOn('node02', { atMs, ...overrides })]), endedMs);
@@ -267,7 +267,7 @@ describe('the diagnosis of a stalled service', () => {
   const webHangs: CheckResponder = ({ instance }, atMs) =>
     instance === 'web@node02' ? failingProbe(atMs, 'timeout') : undefined;
 
-  it('blames the outside host for which the workers wait, and not the web server whose check hangs', () => {
+  it('when app workers wait for an outside host, the diagnosis names that host and treats the hanging web check as a symptom', () => {
     expect(siteCausesWith([queue, waitsOn('node02', {})], webHangs)).toEqual([
       {
         kind: 'stalled',
@@ -278,7 +278,7 @@ describe('the diagnosis of a stalled service', () => {
     ]);
   });
 
-  it('treats a backlog in the accept queue as an anomaly while requests succeed', () => {
+  it('an accept queue backlog is an anomaly, not a cause, while requests succeed', () => {
     const cluster = evaluateSiteWith([queue, trafficOn('node02', {})]);
     expect(cluster).toMatchObject({
       verdict: 'ok',
@@ -287,7 +287,7 @@ describe('the diagnosis of a stalled service', () => {
     });
   });
 
-  it('keeps an anomaly for a while after the accept queue has emptied', () => {
+  it('a backlog anomaly stays listed for a while after the accept queue has emptied', () => {
     const stalled = siteWorldWith([queue]);
     const emptied = withObservations({ ...stalled, previous: evaluateWorld(stalled) }, [
       { ...queue, response: [] },
@@ -298,7 +298,7 @@ describe('the diagnosis of a stalled service', () => {
     expect(kindsAfter(20)).not.toContain('stalled anomaly');
   });
 
-  it('keeps the cause after the accept queue has emptied, while requests still fail after waiting for an outside host', () => {
+  it('a stalled service remains the cause after its accept queue has emptied, while requests keep waiting and failing', () => {
     const errors = trafficOn('node02', { failedShare: 0.5, failures: [requestFailure({ outcome: '500' })] });
     const stalled = siteWorldWith([queue, errors, waitsOn('node02', { waitMs: 9000 })]);
     const emptied = withObservations({ ...stalled, previous: evaluateWorld(stalled) }, [
@@ -307,7 +307,7 @@ describe('the diagnosis of a stalled service', () => {
     expect(evaluateWorld(emptied).causes).toMatchObject([{ kind: 'stalled' }]);
   });
 
-  it('shows the same warning for the instance and for its service when the instance has both an accept queue backlog and failing requests', () => {
+  it('an instance with both an accept queue backlog and failing requests shows the same warning as its service', () => {
     const errors = trafficOn('node02', {
       unit: 'app.service',
       failedShare: 0.1,
@@ -318,7 +318,7 @@ describe('the diagnosis of a stalled service', () => {
     expect(cluster.instances.get('app@node02')?.reason).toEqual(cluster.services.get('app')?.reason);
   });
 
-  it('follows waiting connections across nodes to the last service', () => {
+  it('the diagnosis follows waiting connections across nodes and blames the last service in the chain', () => {
     const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
     const toDatabase = waitsOn('node01', { unit: 'pooler.service', host: '127.0.0.1', port: 5432 });
     expect(siteCausesWith([queue, toPooler, toDatabase])).toMatchObject([
@@ -329,7 +329,7 @@ describe('the diagnosis of a stalled service', () => {
     ]);
   });
 
-  it('blames the failing service for which its connections wait, and reports the hanging check as a symptom', () => {
+  it('when the app waits for a failing pooler, the pooler is the cause and the hanging web check is a symptom', () => {
     const toPooler = waitsOn('node02', { host: '10.0.0.1', port: 6432 });
     const responder: CheckResponder = (target, atMs) =>
       target.instance === 'pooler@node01' ? failingProbe(atMs, 'refused') : webHangs(target, atMs);
@@ -338,13 +338,13 @@ describe('the diagnosis of a stalled service', () => {
     ]);
   });
 
-  it('blames the app with an accept queue backlog if only the proxy, and not the app itself, has connections that wait for a reply', () => {
+  it('an app with an accept queue backlog is itself the cause when the waiting connections belong to the proxy', () => {
     expect(siteCausesWith([queue, waitsOn('node02', { unit: 'proxy.service' })])).toMatchObject([
       { subjects: ['app@node02'], advice: undefined },
     ]);
   });
 
-  it('attributes hanging pages to a database lock, even without an accept queue backlog', () => {
+  it('hanging pages are attributed to a database lock, even without an accept queue backlog', () => {
     const fault = { kind: 'lock-wait', message: 'a query waits', remedy: 'end it', sinceMs: START_MS };
     const lock: Observation = {
       kind: 'titles',
@@ -361,7 +361,7 @@ describe('the diagnosis of a stalled service', () => {
     );
   });
 
-  it('finds the cause without an accept queue backlog if pages hang, or if requests fail while outgoing connections hang', () => {
+  it('a stall is diagnosed without an accept queue backlog if pages hang, or if requests fail while connection attempts hang', () => {
     expect(siteCausesWith([waitsOn('node02', {})], webHangs)).toMatchObject([
       { kind: 'stalled', explains: ['web@node02'] },
     ]);
@@ -371,7 +371,7 @@ describe('the diagnosis of a stalled service', () => {
     expect(siteCausesWith([errors, waitsOn('node02', {})])).toEqual([]);
   });
 
-  it('blames waiting connections if requests time out, but reports no fault for waits alone', () => {
+  it('waiting connections are a cause when requests time out, but not on their own', () => {
     const timeouts = trafficOn('node02', {
       failedShare: 0.5,
       failures: [requestFailure({ outcome: '504' })],

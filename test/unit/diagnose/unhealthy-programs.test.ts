@@ -100,14 +100,14 @@ describe('Patroni', () => {
   });
   const strict = { quorum: knownSoftwareNamed('patroni').votesIf?.quorum };
 
-  it('is healthy while its replicas stream, also in strict synchronous mode', async () => {
+  it('Patroni is healthy while its replicas stream, also in strict synchronous mode', async () => {
     expect(
       evaluateWorld(await pollRecorded(clusterOf(3, patroni(strict)), patroniRecordings('three'))).verdict,
     ).toBe('ok');
   });
 
   it.each(['unfed', 'unfed-idle'])(
-    'is degraded while its replicas cannot log in to the primary: %s',
+    'Patroni is degraded while its replicas cannot log in to the primary: %s',
     async (state) => {
       expect(diagnosisOf(await pollRecorded(clusterOf(3, patroni()), patroniRecordings(state)))).toEqual([
         `degraded: ${degradedSentence('Patroni', 'node02 and node03', 'replica lacks writes of node01')}`,
@@ -119,7 +119,7 @@ describe('Patroni', () => {
     },
   );
 
-  it('stays healthy if the replicas are polled again but the only primary response, which lists no streaming replica, is from the previous poll', async () => {
+  it('Patroni stays healthy after a single primary response without streaming replicas, even if the replicas are polled again', async () => {
     const first = await pollRecorded(clusterOf(3, patroni()), patroniRecordings('unfed-idle'), 1);
     const replicas = { ...first, targets: first.targets.slice(1) };
     expect(evaluateWorld(await pollRecorded(replicas, patroniRecordings('unfed-idle'), 1)).verdict).toBe(
@@ -127,7 +127,7 @@ describe('Patroni', () => {
     );
   });
 
-  it('is down in strict synchronous mode if no replica streams', async () => {
+  it('Patroni is down in strict synchronous mode if no replica streams', async () => {
     expect(
       diagnosisOf(await pollRecorded(clusterOf(3, patroni(strict)), patroniRecordings('unfed'))),
     ).toEqual([
@@ -139,7 +139,7 @@ describe('Patroni', () => {
     ]);
   });
 
-  it("is down if it is paused and the primary's PostgreSQL is stopped", async () => {
+  it("a paused Patroni cluster is down when the primary's PostgreSQL is stopped", async () => {
     const world = clusterOf(3, serviceOf('patroni', ['role', 'clients']));
     const recordings = { ...patroniRecordings('paused-stopped'), 'patroni#clients': ['refused'] };
     // As many polls as `status` makes.
@@ -161,7 +161,7 @@ describe('Patroni', () => {
     );
     const noEtcd = { etcd: ['etcd-no-quorum', 'refused', 'refused'] };
 
-    it('is not called read-only in failsafe mode, but restarting a member is a hazard', async () => {
+    it('without etcd, Patroni in failsafe mode is not reported as read-only, but restarting a member is a hazard', async () => {
       const failsafe = await pollRecorded(world, { ...noEtcd, ...patroniRecordings('failsafe') });
       expect(diagnosisOf(failsafe)).toEqual([
         `down: ${lostQuorumSentence('etcd', 1, 3, 2)}`,
@@ -177,7 +177,7 @@ describe('Patroni', () => {
       expect(hazardsOfRestart(healthyWorld, 'patroni', 'node03') ?? []).toEqual([]);
     });
 
-    it('is read-only after a replica has stopped', async () => {
+    it('without etcd, PostgreSQL is reported as possibly read-only once a replica has stopped and the primary is demoted', async () => {
       const patroni = ['patroni-failsafe-demoted', 'patroni-failsafe-replica', 'refused'];
       expect(diagnosisOf(await pollRecorded(world, { ...noEtcd, patroni }))).toEqual([
         `down: ${lostQuorumSentence('etcd', 1, 3, 2)}`,
@@ -200,7 +200,7 @@ describe('Galera', () => {
     mariadb: states.map((state) => `mariadb-galera-${state}`),
   });
 
-  it('names the member for which all writes wait', async () => {
+  it('when one Galera member blocks all writes through flow control, the headline names that member', async () => {
     const stuck = await pollRecorded(world, galeraRecordings('waits', 'waits', 'holds'));
     expect(diagnosisOf(stuck)).toEqual([
       'down: MariaDB fails on node03: all writes wait for it to apply them.',
@@ -210,7 +210,7 @@ describe('Galera', () => {
     expect(evaluateWorld(stuck).causes.map(({ where }) => where)).toEqual(['mariadb on node03']);
   });
 
-  it('reports waiting writes if the member that blocks them is not watched', async () => {
+  it('when an unwatched Galera member blocks writes, the headline says that writes wait for another member', async () => {
     expect(diagnosisOf(await pollRecorded(world, galeraRecordings('waits', 'waits', 'waits')))).toEqual([
       'down: MariaDB fails on all 3 nodes: writes wait for another member.',
       'Programs cannot write to their database, and reads may fail.',
@@ -218,14 +218,14 @@ describe('Galera', () => {
     ]);
   });
 
-  it('stays healthy during a few seconds of flow control', async () => {
+  it('a Galera cluster stays healthy during a few seconds of flow control', async () => {
     const healthyWorld = await pollRecorded(world, galeraRecordings('11', '11', '11'));
     expect(
       evaluateWorld(await pollRecorded(healthyWorld, galeraRecordings('waits', 'waits', 'holds'), 3)).verdict,
     ).toBe('ok');
   });
 
-  it('reports a drained member', async () => {
+  it('a drained Galera member is reported as degraded, with the command that ends the drain', async () => {
     expect(diagnosisOf(await pollRecorded(world, galeraRecordings('11', '11', 'drained')))).toEqual([
       `degraded: ${degradedSentence('MariaDB', 'node03', 'is drained, and rejects all queries')}`,
       'MariaDB works on 2 of 3 nodes.',
@@ -233,7 +233,7 @@ describe('Galera', () => {
     ]);
   });
 
-  it('reports a member that was voted out for inconsistent data', async () => {
+  it('a Galera member that was voted out for inconsistent data is degraded and loses its vote', async () => {
     expect(diagnosisOf(await pollRecorded(world, galeraRecordings('11', '11', 'inconsistent')))).toEqual([
       `degraded: ${degradedSentence('MariaDB', 'node03', 'was voted out, as its data differ')}`,
       'Quorum holds, 2 of 3, 1 needed.',
@@ -241,7 +241,7 @@ describe('Galera', () => {
     ]);
   });
 
-  it('reports a member with replication turned off', async () => {
+  it('a Galera member with replication turned off is degraded and loses its vote', async () => {
     expect(diagnosisOf(await pollRecorded(world, galeraRecordings('11', '11', 'off')))).toEqual([
       `degraded: ${degradedSentence('MariaDB', 'node03', 'keeps its writes to itself, as wsrep_on is off')}`,
       'Quorum holds, 2 of 3, 1 needed.',
@@ -280,7 +280,7 @@ describe('object stores and search indexes', () => {
     ]);
   });
 
-  it('MinIO needs three of four nodes', async () => {
+  it('a four-node MinIO cluster keeps its quorum with one node down, but not with two', async () => {
     const world = clusterOf(4, serviceOf('minio', ['cluster']));
     const one = 'minio-one-down';
     const two = 'minio-two-down';
@@ -343,15 +343,15 @@ describe('object stores and search indexes', () => {
   });
 });
 
-describe('the headline attributes a reason only to the nodes that have it', () => {
-  it('when two nodes refuse connections and the third is unreachable', async () => {
+describe('different faults on the nodes of one service', () => {
+  it('when two nodes refuse connections and the third is unreachable, the headline gives each reason with its own nodes', async () => {
     const world = clusterOf(3, serviceOf('garage', ['health'], { quorum: undefined }));
     expect(diagnosisOf(await pollRecorded(world, { garage: ['refused', 'refused', 'timeout'] }))[0]).toBe(
       `down: ${downSentence('Garage', 'node01 and node02', 'refused')} It is also unavailable on node03: node unreachable.`,
     );
   });
 
-  it('when two members are drained and the third blocks writes', async () => {
+  it('when two members are drained and the third blocks writes, the headline calls just those two members drained', async () => {
     const world = clusterOf(3, serviceOf('mariadb', ['state']));
     const mariadb = ['holds', 'drained', 'drained'].map((state) => `mariadb-galera-${state}`);
     expect(diagnosisOf(await pollRecorded(world, { mariadb }))[0]).toBe(
@@ -365,7 +365,7 @@ describe('etcd', () => {
   const diagnoseAlarm = async (name: string) =>
     diagnosisOf(await pollRecorded(world, { 'etcd#health': [name, name, name] }));
 
-  it('has its CORRUPT and NOSPACE alarms quoted, each with a remedy', async () => {
+  it('an etcd CORRUPT or NOSPACE alarm is quoted in the headline, and the next step gives the remedy', async () => {
     expect(await diagnoseAlarm('etcd-corrupt-health')).toEqual([
       'down: etcd fails on all 3 nodes: rejects writes (ALARM CORRUPT).',
       'Programs that keep their state in etcd stop or become read-only.',
@@ -404,7 +404,7 @@ describe('etcd', () => {
     return diagnosisOf(withObservations(down, [{ kind: 'logSamples', node: 'node03', response: [sample] }]));
   };
 
-  it('gets a membership check before the restart of a member that was removed from the cluster', async () => {
+  it('an etcd member whose log reports its removal from the cluster gets a membership check before the restart step', async () => {
     expect(await diagnoseAfterExit('removed')).toEqual([
       `degraded: ${downSentence('etcd', 'node03', 'its log says that it was removed from its cluster')}`,
       'Quorum holds, 2 of 3: one more failure loses it.',
@@ -413,7 +413,7 @@ describe('etcd', () => {
     ]);
   });
 
-  it('gets a plain restart step for a member that was only stopped', async () => {
+  it('an etcd member whose log shows an ordinary stop gets a plain restart step', async () => {
     expect(await diagnoseAfterExit('stopped')).toEqual([
       `degraded: ${downSentence('etcd', 'node03', 'stopped')}`,
       'Quorum holds, 2 of 3: one more failure loses it.',
@@ -426,7 +426,7 @@ describe('ZooKeeper in read-only mode', () => {
   const world = clusterOf(3, serviceOf('zookeeper', ['state']));
   const readOnly = 'zookeeper-read-only';
 
-  it('is reported as partitioned, and has no vote', async () => {
+  it('a read-only ZooKeeper member is reported as partitioned, and has no vote', async () => {
     const zookeeper = ['zookeeper-leader', 'zookeeper-follower', readOnly];
     expect(diagnosisOf(await pollRecorded(world, { zookeeper }))).toEqual([
       `degraded: ${degradedSentence('ZooKeeper', 'node03', 'is cut off from a majority, and serves only reads')}`,
@@ -440,7 +440,7 @@ describe('ZooKeeper in read-only mode', () => {
     ]);
   });
 
-  it('is not the cause if the other members are down', async () => {
+  it('a read-only ZooKeeper member is not the cause if the other members are down', async () => {
     expect(diagnosisOf(await pollRecorded(world, { zookeeper: [readOnly, 'refused', 'refused'] }))).toEqual([
       `down: ${lostQuorumSentence('ZooKeeper', 0, 3, 2)}`,
       'Programs that keep their state in ZooKeeper stop.',
@@ -455,7 +455,7 @@ describe('ha_cluster_exporter without Corosync', () => {
   const name = 'ha_cluster_exporter';
   const recordings = { [name]: ['hacluster-exporter-no-corosync', 'hacluster-exporter-1.4'] };
 
-  it('names Corosync in the headline and the next step', async () => {
+  it('when ha_cluster_exporter cannot reach Corosync, the headline and the next step name Corosync', async () => {
     expect(diagnosisOf(await pollRecorded(clusterOf(2, serviceOf(name, ['quorum'])), recordings))).toEqual([
       `degraded: ${degradedSentence('Exporter of Pacemaker', 'node01', 'Corosync does not answer it')}`,
       'Exporter of Pacemaker works on 1 of 2 nodes.',
@@ -463,7 +463,7 @@ describe('ha_cluster_exporter without Corosync', () => {
     ]);
   });
 
-  it('is not reported as a second cause if the Corosync unit on its node is stopped', async () => {
+  it('a failing ha_cluster_exporter is not reported as a second cause if the Corosync unit on its node is stopped', async () => {
     const needs = [{ service: 'corosync', sameNode: true, guess: true }];
     const world = clusterOf(2, serviceOf('corosync', []), serviceOf(name, ['quorum'], { needs }));
     expect(diagnosisOf(withStopped(await pollRecorded(world, recordings), 'corosync@node01'))).toEqual([

@@ -39,7 +39,7 @@ const names = (services: readonly { readonly name: string }[]): string =>
 const SERVICES = 'chrony mariadb munge nfs-ganesha slapd slurmctld slurmdbd sssd';
 
 describe('a node that is first seen during an incident', () => {
-  it('lists enabled daemons as main services, and system units and failed jobs separately', () => {
+  it('discovery during an incident lists enabled daemons as main services, and system units and failed jobs separately', () => {
     const { services } = topologyOf();
     expect(names(mainServices({ services }))).toBe(SERVICES);
     expect(names(services.filter(({ system }) => system))).toBe(
@@ -52,7 +52,7 @@ describe('a node that is first seen during an incident', () => {
     ['by hand', 'RequiredBy=', true],
     ['by a target', 'RequiredBy=shop.target', undefined],
   ])(
-    'classifies a running static unit as a job if it was started by hand, but not if a target requires it: started %s',
+    'a running static unit is classified as a job unless a target requires the unit: started %s',
     (_, property, job) => {
       const running = `Id=export.service Type=simple LoadState=loaded ActiveState=active UnitFileState=static WantedBy= ${property} FragmentPath=/etc/systemd/system/export.service`;
       const text = recordedOutput.replace(
@@ -64,7 +64,7 @@ describe('a node that is first seen during an incident', () => {
     },
   );
 
-  it('has its main services distinguished from system units even on NixOS, where all unit files are in /etc', () => {
+  it('discovery distinguishes main services from system units on NixOS, where all unit files are in /etc', () => {
     const nixos = recordedOutput.replaceAll(/^FragmentPath=\/(?:usr\/)?lib/gmu, 'FragmentPath=/etc');
     expect(names(mainServices(topologyOf(nixos)))).toBe(SERVICES.replace('slapd', 'renew slapd'));
   });
@@ -93,7 +93,7 @@ describe('operating system units and one-shot jobs', () => {
     );
   };
 
-  it('are not counted in the headline, which states how the main services are checked', () => {
+  it('the headline of a healthy node counts the main services by type of check, and omits system units and jobs', () => {
     expect(evaluateWorld(worldWith({})).headline).toEqual({
       verdict: 'ok',
       sentence: healthySentence(8, 1),
@@ -109,7 +109,7 @@ describe('operating system units and one-shot jobs', () => {
     });
   });
 
-  it('are reported as causes, but rank below main services', () => {
+  it('a stopped system unit or a failed job is reported as a cause, ranked below faults of main services', () => {
     const failed = { active: 'failed', sub: 'failed', result: 'exit-code' };
     for (const [name, facts] of Object.entries({ cron: STOPPED, migrate: failed })) {
       const { headline } = evaluateWorld(worldWith({ [name]: facts }));
@@ -127,7 +127,7 @@ describe('operating system units and one-shot jobs', () => {
     );
   });
 
-  it('are collapsed into one tree row until one of them fails', () => {
+  it('healthy system units are collapsed into one tree row, and a stopped system unit gets its own row', () => {
     const rowsWith = (changed: Parameters<typeof worldWith>[0]) => {
       const cluster = evaluateWorld(worldWith(changed));
       const state = { ...sampleStore('healthy').getState(), ...cluster, cluster, events: [] };
@@ -137,7 +137,7 @@ describe('operating system units and one-shot jobs', () => {
     expect(rowsWith({ cron: STOPPED })).toContain('service:cron');
   });
 
-  it('are left alone when all services of the node are stopped', () => {
+  it('a plan to stop all services of a node leaves out system units and one-shot jobs', () => {
     const cluster = evaluateWorld(worldWith({}));
     const { units } = planAction({
       cluster,
@@ -182,7 +182,7 @@ describe('the classification of a unit', () => {
     ['rpc-statd', RUNNING, []],
     ['wpa_supplicant@wlan0', RUNNING, []],
   ])(
-    'distinguishes services from system units and finished jobs: %s with %s gives the services %j',
+    'discovery distinguishes services from system units and finished jobs: %s with %s gives the services %j',
     (name, extraProperties, services) => {
       expect(servicesPerNode(enabledUnitText(name, extraProperties))).toEqual([services]);
     },
@@ -192,7 +192,7 @@ describe('the classification of a unit', () => {
     ['systemd-exporter', '/usr/bin/systemd_exporter', ['systemd-exporter']],
     ['systemd-resolved', '/usr/lib/systemd/systemd-resolved', []],
   ])(
-    "uses the executable to recognise systemd's own units: %s, which runs %s, gives the services %j",
+    "discovery uses the executable to recognise systemd's own units: %s, which runs %s, gives the services %j",
     (name, path, services) => {
       expect(
         servicesPerNode(`${enabledUnitText(name, RUNNING)}\nExecStart={ path=${path} ; argv[]=${path} }`),
@@ -205,26 +205,26 @@ describe('the classification of a unit', () => {
     ['has exited', `${RUNNING} ExecMainStartTimestampMonotonic=1 ExecMainExitTimestampMonotonic=2`, []],
     ['is only named by another unit', 'ActiveState=inactive', []],
   ])(
-    'counts a unit without a unit file as a service only while it runs: the unit %s',
+    'a unit without a unit file counts as a service while running, and not otherwise: the unit %s',
     (_, extraProperties, services) => {
       const properties = `Id=gallery.service Type= LoadState=not-found UnitFileState= FragmentPath= ${extraProperties}`;
       expect(servicesPerNode(properties.replaceAll(' ', '\n'))).toEqual([services]);
     },
   );
 
-  it('keeps a running template instance whose unit file is missing', () => {
+  it('discovery keeps a running template instance whose unit file is missing', () => {
     const listed = ['w@1.service not-found active running', 'w@2.service not-found inactive dead'];
     expect(parseInstances(listed, ['w@*.service'])).toEqual(['w@1.service']);
   });
 
-  it('counts an exited unit as a service if it runs on another node', () => {
+  it('a unit that has exited on one node but runs on another counts as a service on both nodes', () => {
     expect(servicesPerNode(enabledUnitText('app', EXITED_CLEANLY), enabledUnitText('app', RUNNING))).toEqual([
       ['app'],
       ['app'],
     ]);
   });
 
-  it('derives the data folder from the process owner if all processes have the same one', () => {
+  it('if one account owns all processes of a unit, discovery derives the data folder from that account', () => {
     const processes = 'openldap   slapd.service\nroot  cron.service\nmysql  cron.service\n';
     const units = parseUnits(recordedOutput.replace('plasmatop:units', `${processes}$&`));
     const folder = (name: string) => units?.find((one) => one.unit === `${name}.service`)?.dataFolder;

@@ -22,13 +22,13 @@ const serviceOf = (name: string, nodes = recordedShopNodes()) =>
   draftOf(nodes).services.find((service) => service.name === name);
 
 describe('discovered services', () => {
-  it('include network servers and exclude units of the operating system', () => {
+  it('discovered services include network servers and exclude units of the operating system', () => {
     expect(draftOf(recordedShopNodes()).services.map(({ name }) => name)).toEqual([
       ...['dnsmasq', 'etcd', 'haproxy', 'nginx', 'patroni', 'prometheus-node-exporter', 'redis-server'],
     ]);
   });
 
-  it('are on the nodes where they run, each with its own ports', () => {
+  it('a discovered service is assigned to the nodes that run the service, with the ports used on each node', () => {
     expect([...(serviceOf('nginx')?.ports ?? [])]).toEqual([
       ['node01', [8080]],
       ['node02', [8081]],
@@ -40,25 +40,25 @@ describe('discovered services', () => {
     });
   });
 
-  it('depend on the services to which they connect, on any node', () => {
+  it('connections from Patroni to etcd become a dependency, while connections between etcd members mark a peer port', () => {
     expect([...(serviceOf('patroni')?.needs.keys() ?? [])]).toEqual(['etcd']);
     expect([...(serviceOf('etcd')?.needs.keys() ?? [])]).toEqual([]);
     expect(serviceOf('etcd')?.peerPorts).toEqual([2380]);
   });
 
-  it('get the impact "lost" for the database and "degraded" for a cache', () => {
+  it('discovery rates the impact of a database outage as "lost", and of a cache outage as "degraded"', () => {
     const text = topologyText(discover(), 'shop');
     expect(text).toContain('- {severity: lost, text: PostgreSQL is read-only, guess: true}');
     expect(text).toMatch(/- \{severity: degraded, text: .?Programs lose their sessions, queues and caches/u);
   });
 
-  it('describe the loss of the database as failing writes, not with the generic impact text of HAProxy', () => {
+  it('discovery describes a database outage as failing writes, not with the generic impact text of HAProxy', () => {
     const text = topologyText(discover(), 'shop');
     expect(text).toContain('- {severity: lost, text: Programs cannot write to their database, guess: true}');
     expect(text).not.toContain('Requests through HAProxy fail');
   });
 
-  it('get the folder owned by their account as data directory, if it is unambiguous', () => {
+  it("a folder in /var/lib owned by a service's account becomes the data directory, unless the choice is ambiguous", () => {
     const folders = [
       'postgres postgresql',
       'postgres postgresql.old',
@@ -83,7 +83,7 @@ describe('discovered services', () => {
     ]);
   });
 
-  it('do not get the data directory of another service with the same account', () => {
+  it('HAProxy is not assigned the data directory of etcd when both run under the same account', () => {
     const nodes = recordedShopNodes((text) =>
       `plasmatop:owners\netcd /var/lib/etcd\n${text}`.replaceAll(
         /^Id=(?:etcd|haproxy)\.service$/gmu,
@@ -94,7 +94,7 @@ describe('discovered services', () => {
     expect(services.find(({ name }) => name === 'haproxy')).not.toHaveProperty('dataDir');
   });
 
-  it('include an HAProxy that depends on nginx because of closed connections to its port, but not on etcd, whose port has other clients', () => {
+  it("closed connections from HAProxy's node imply a dependency on nginx, but not on etcd, whose port has other clients", () => {
     const closedConnections = ['10.77.0.12:8081', '127.0.0.1:2379'].flatMap((to) =>
       Array.from({ length: 10 }, (_, index) => `0 0 10.77.0.11:${50_000 + index} ${to}`),
     );
@@ -109,7 +109,7 @@ describe('discovered services', () => {
     expect([...(serviceOf('haproxy', nodes)?.needs.keys() ?? [])]).toEqual(['nginx']);
   });
 
-  it('include instances that are stopped during discovery', () => {
+  it('discovered services include instances that are stopped during discovery', () => {
     const withEtcdStopped = recordedShopNodes((text, node) =>
       node === 'node01'
         ? text
@@ -132,14 +132,14 @@ describe('discovered services', () => {
     ]);
   });
 
-  it('are listed with a warning about unknown ports if ss cannot show which unit listens', () => {
+  it('if ss cannot show which unit listens, discovery lists the services and warns that their ports are unknown', () => {
     const withoutCgroups = recordedShopNodes((text) => text.replaceAll(/ ?cgroup:\S+/gu, ''));
     const { services, gaps } = draftOf(withoutCgroups);
     expect(services.map(({ name }) => name)).toContain('etcd');
     expect(gaps.join()).toMatch(/^ports and needs of node01, node02, node03: ss there cannot show/u);
   });
 
-  it('with a port check are omitted on a node where ss does not show which unit listens, unless their unit has failed there', () => {
+  it('on a node where ss cannot show which unit listens, discovery omits a running nginx with a port check but keeps a failed nginx', () => {
     const checks = new Map(
       [
         ['nginx', 8080],
@@ -171,7 +171,7 @@ describe('discovered services', () => {
     expect(servicesWith(withFailedNginx)).toContain('nginx');
   });
 
-  it('form a quorum only if their members are connected to each other', () => {
+  it('discovery gives etcd a quorum when the members are connected to each other, and no quorum otherwise', () => {
     const etcdIn = (nodes = recordedShopNodes()) =>
       describeCluster(discover(nodes)).topology.services.find(({ name }) => name === 'etcd');
     expect(etcdIn()?.quorum).toEqual({});
@@ -184,7 +184,7 @@ describe('discovered services', () => {
     expect(etcdIn(withoutPeerConnections)?.quorum).toBeUndefined();
   });
 
-  it('have distinct titles for instances of the same software', () => {
+  it('two Redis instances on one node get distinct titles', () => {
     const nodes = recordedShopNodes((text, node) =>
       node === 'node03'
         ? text.replace(/^plasmatop:units$/mu, (mark) =>
@@ -202,7 +202,7 @@ describe('discovered services', () => {
     ).toEqual(['Redis cart', 'Redis queue']);
   });
 
-  it('are distinguished by address if they share a port, and a bridge address counts as local', () => {
+  it('two services on the same port are distinguished by address, and a Docker bridge address counts as local', () => {
     const sockets = (node: number, listeners: string, connections: string) =>
       parseSockets(
         [
@@ -241,7 +241,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     ]);
   });
 
-  it('include the jobs of timers, but not those of the operating system', () => {
+  it("discovery lists an administrator's timer job as a service, but not a timer job of the operating system", () => {
     const block = (unit: string, file: string, timer = unit): string =>
       [
         ...[`Id=${unit}.service`, `TriggeredBy=${timer}.timer`, `FragmentPath=${file}/${unit}.service`],
@@ -262,7 +262,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     expect(services.map(({ name }) => name)).toEqual(['backup']);
   });
 
-  it('keep only one direction of a Requires= cycle', () => {
+  it('if two services require each other, discovery drops one of the two dependencies', () => {
     const requires = (text: string, unit: string, other: string): string =>
       text
         .split('\n\n')
@@ -279,7 +279,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     expect(topology.services.flatMap(({ requires }) => requires)).toHaveLength(1);
   });
 
-  it('merge template instances named by number or node, and keep other instances separate', () => {
+  it('discovery merges template instances named by number or node into one service, and keeps other instances separate', () => {
     const units = parseUnits(
       `plasmatop:units\n${['worker@1', 'worker@2', 'db@mail', 'db@shop', 'job@1', 'mon@node01']
         .map(
@@ -305,7 +305,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     ]);
   });
 
-  it('include user units installed by the ssh account, with their ports', () => {
+  it('discovered services include user units installed by the ssh account, with their ports', () => {
     const block = (id: string, file: string): string =>
       `Id=${id}.service\nLoadState=loaded\nActiveState=active\nType=simple\nUnitFileState=enabled\nFragmentPath=${file}`;
     const units = parseUserUnits(
@@ -330,7 +330,7 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
     ]);
   });
 
-  it('are assigned to levels by their dependencies', () => {
+  it('a discovered service is placed one level above the service on which it depends', () => {
     const { topology } = describeCluster(discover());
     const levels = Object.fromEntries(topology.services.map(({ name, level }) => [name, level]));
     expect(levels).toMatchObject({ etcd: 1, patroni: 2 });
@@ -351,12 +351,12 @@ tcp LISTEN 0 9 172.17.0.1:5432 0.0.0.0:* ${owner('db')}`;
 });
 
 describe('the discovery output of a node', () => {
-  it('is rejected if it is incomplete', () => {
+  it('incomplete unit or socket output from a node is rejected', () => {
     expect(parseUnits('plasmatop:units\nId=a.service\n')).toBeUndefined();
     expect(parseSockets('')).toBeUndefined();
   });
 
-  it('makes a valid topology, whatever it contains', () => {
+  it('arbitrary text in unit properties yields a valid topology without control characters', () => {
     const lines = ['Id=', 'Description=', 'Requires=', 'FragmentPath=/etc/systemd/system/'];
     const randomEdit = fc.tuple(fc.constantFrom(...lines), fc.string({ unit: 'binary' }));
     fc.assert(

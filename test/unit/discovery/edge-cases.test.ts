@@ -12,7 +12,7 @@ import { listenerLines, syntheticNode, type UnitProperties } from './synthetic-n
 const serviceNamesOn = (...nodes: readonly NodeFindings[]) => draftOf(nodes).services.map(({ name }) => name);
 
 describe('numbered instances of a template', () => {
-  it('are one service if they do the same work, and several if each has a port of its own', () => {
+  it('numbered template instances become one service, unless each instance listens on its own port', () => {
     const workers = { 'worker@1': {}, 'worker@2': {} };
     expect(serviceNamesOn(syntheticNode(1, workers))).toEqual(['worker']);
     const listening = [...listenerLines('worker@1', 8001), ...listenerLines('worker@2', 8002)];
@@ -22,7 +22,7 @@ describe('numbered instances of a template', () => {
     ).toEqual(['worker']);
   });
 
-  it('are several services if they are named by their ports, also while one is down', () => {
+  it('template instances named after their ports become separate services, even if one instance has failed', () => {
     const units = { 'redis-server@6379': {}, 'redis-server@6380': { ActiveState: 'failed' } };
     expect(serviceNamesOn(syntheticNode(1, units, listenerLines('redis-server@6379', 6379)))).toEqual([
       'redis-server-6379',
@@ -38,11 +38,11 @@ describe('a unit that has ended', () => {
     ...{ ExecMainStartTimestampMonotonic: 5e6, ExecMainExitTimestampMonotonic: 6e6 },
   };
 
-  it('is not a service if it exited successfully soon after its start', () => {
+  it('a unit that exited successfully one second after starting is not discovered as a service', () => {
     expect(serviceNamesOn(syntheticNode(1, { setup: ended }))).toEqual([]);
   });
 
-  it('is a service if it ran for longer, failed, or was stopped by a signal', () => {
+  it('an ended unit is discovered as a service after a long run, a failure or a kill signal', () => {
     const later = { ...ended, ExecMainExitTimestampMonotonic: 9e9 };
     expect(
       serviceNamesOn(
@@ -55,19 +55,19 @@ describe('a unit that has ended', () => {
     ).toEqual(['failed', 'killed', 'later']);
   });
 
-  it('is a service if it was stopped soon after its start, or if it controls containers', () => {
+  it('a unit that ran briefly is discovered as a service if the unit was stopped explicitly or controls containers', () => {
     const stopped = { ...ended, ActiveExitTimestampMonotonic: 5.9e6 };
     const stack = { ...ended, Type: 'oneshot', RemainAfterExit: 'yes', ExecStop: '{ path=/bin/docker ; }' };
     expect(serviceNamesOn(syntheticNode(1, { stack, stopped }))).toEqual(['stack', 'stopped']);
   });
 
-  it('is not a service if only D-Bus activation starts it', () => {
+  it('an inactive D-Bus unit is not discovered as a service unless a target wants the unit', () => {
     const idle = { ...ended, ExecMainExitTimestampMonotonic: 9e9, Type: 'dbus', FragmentPath: '/lib/x' };
     const units = { idle: { ...idle, WantedBy: '' }, stopped: { ...idle, WantedBy: 'multi-user.target' } };
     expect(serviceNamesOn(syntheticNode(1, units))).toEqual(['stopped']);
   });
 
-  it('is still listed if a timer triggers it', () => {
+  it('a finished job that a timer triggers is discovered as a service', () => {
     expect(serviceNamesOn(syntheticNode(1, { backup: { ...ended, TriggeredBy: 'backup.timer' } }))).toEqual([
       'backup',
     ]);
@@ -75,7 +75,7 @@ describe('a unit that has ended', () => {
 });
 
 describe('a closed connection', () => {
-  it('implies a dependency of a load balancer on a remote service, but not on a local one', () => {
+  it('closed connections imply that a load balancer depends on a remote service, but not on a service reached over loopback', () => {
     const all = { haproxy: {}, app: {}, job: {} };
     const listeners = [
       ...listenerLines('haproxy', 80),
@@ -92,7 +92,7 @@ describe('a closed connection', () => {
     expect([...(services.find(({ name }) => name === 'haproxy')?.needs.keys() ?? [])]).toEqual(['app']);
   });
 
-  it('implies no dependency if there are only a few, or if they go to a quorum member', () => {
+  it('closed connections imply no dependency if they are few or go to a quorum member', () => {
     const all = { haproxy: {}, store: {}, etcd: {} };
     const listeners = [
       ...listenerLines('haproxy', 80),
@@ -125,19 +125,19 @@ describe('a service with other ports on other nodes', () => {
     return { draft: draftOf(nodes), nodes, checks, silent: [] };
   };
 
-  it('is checked on 8081 on a node where that is its only port, if the first node listens on 8080 and 9443 and is checked on 8080', () => {
+  it('a check of port 8080 is mapped to 8081 on a node where the service listens on 8081 alone', () => {
     const [, second] = nodeEntries(discoverWithPorts(portChecks(8080), [8080, 9443], [8081]));
     expect(second).toMatchObject({ services: ['web'], ports: new Map([[8080, 8081]]) });
   });
 
-  it('is omitted with a note if the corresponding port is ambiguous', () => {
+  it('a service is omitted from a node, with a note, if the checked ports cannot be matched to the ports on that node', () => {
     const ambiguous = discoverWithPorts(portChecks(8080, 9443), [8080, 9443, 9500], [8081]);
     expect(nodeEntries(ambiguous)[1]?.services).toEqual([]);
     expect(describeCluster(ambiguous).topology.missing).toBe('the port of web on node02');
     expect(configurationText(ambiguous, 'topology.yaml')).toContain('# web runs on node02, too');
   });
 
-  it('is checked on its stable ports, not on ephemeral ones', () => {
+  it('discovery prefers the stable ports of a service to ephemeral ports when choosing what to check', () => {
     const ports = (...all: readonly (readonly number[])[]) =>
       stablePorts(new Map(all.map((nodePorts, index) => [`node0${index + 1}`, nodePorts])), 'node01');
     expect(ports([80, 443], [443])).toEqual([443]);
@@ -149,7 +149,7 @@ describe('a service with other ports on other nodes', () => {
 });
 
 describe('a node on which ss does not show the listening units', () => {
-  it('is reported as a gap, whether ss lacks the data or may not run', () => {
+  it("discovery warns that a node's ports are unknown if ss shows no unit names or may not run there", () => {
     const withoutUnitNames = listenerLines('web', 80).map((line) =>
       line.replace(/cgroup:\S+/u, 'cgroup:unreachable:1'),
     );
@@ -170,7 +170,7 @@ describe('services without a network port', () => {
     FragmentPath: `/lib/systemd/system/${name}.service`,
   });
 
-  it('are found if they are enabled or have a locally written unit file', () => {
+  it('a service without a port is discovered if its unit is enabled or locally written', () => {
     const generated = { FragmentPath: '/run/systemd/generator/web.service', UnitFileState: 'generated' };
     expect(
       serviceNamesOn(
@@ -188,7 +188,7 @@ describe('services without a network port', () => {
     ).toEqual(['cloud-sql-proxy', 'grafana-server', 'local', 'network-api', 'other', 'php8.2-fpm', 'web']);
   });
 
-  it('do not include Docker containers, which are not reported as a gap either', () => {
+  it('on a Docker host, discovery lists the Docker daemon as one service and gives no warning about containers', () => {
     const { services, gaps } = draftOf([
       syntheticNode(1, { docker: packaged('docker') }, listenerLines('docker', 8080)),
     ]);

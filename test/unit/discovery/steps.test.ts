@@ -37,7 +37,7 @@ describe('a boot step', () => {
   });
   const secondNode = syntheticNode(2, { db: { ...AT_BOOT, ...requiring('add-member') }, 'add-member': STEP });
 
-  it('is not listed as a service, adds no level, and belongs to the service that requires it', () => {
+  it('a boot step is attached to the service that requires the step, and adds no service or level to the topology', () => {
     const { services, levels } = topologyOf(firstNode, secondNode);
     expect([services.map(({ name }) => name), levels.length]).toEqual([['app', 'db'], 1]);
     expect(stepsOf(firstNode, secondNode)).toEqual([
@@ -46,13 +46,13 @@ describe('a boot step', () => {
     ]);
   });
 
-  it('is ordered in the boot chain even if it is missing on the first node', () => {
+  it('a boot step that is absent from the first node gets its correct position in the boot chain', () => {
     expect(topologyOf(firstNode, secondNode).firstBoot.chain).toEqual(
       ['add-member', 'db', 'migrate', 'app'].map((name) => `${name}.service`),
     );
   });
 
-  it('belongs to the service with a similar name rather than to the one that it requires', () => {
+  it('the boot step shop-schema is attached to the similarly named shop-api, not to the database that the step requires', () => {
     const units = { db: AT_BOOT, 'shop-api': AT_BOOT, 'shop-schema': { ...STEP, ...requiring('db') } };
     expect(stepsOf(syntheticNode(1, units))).toEqual(['shop-schema for shop-api on node01']);
   });
@@ -66,12 +66,12 @@ describe('a boot step', () => {
       { ActiveState: 'inactive', RemainAfterExit: 'no', ExecMainCode: 1, ExecMainStatus: 0 },
     ],
     ['skipped', { ActiveState: 'inactive', ConditionResult: 'no', ConditionTimestampMonotonic: 5e6 }],
-  ])('is discovered as a step of its service when its unit is %s', (_, state) => {
+  ])('a one-shot boot unit is discovered as a step of its service in any state: %s', (_, state) => {
     const node = syntheticNode(1, { db: AT_BOOT, join: { ...STEP, ...requiring('db'), ...state } });
     expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], ['join for db on node01']]);
   });
 
-  it('is not watched if it was enabled for the next boot or for the shutdown', () => {
+  it('a one-shot unit that is enabled for the next boot or for shutdown, and has never run, is not watched', () => {
     const node = syntheticNode(1, {
       db: AT_BOOT,
       restore: { ...NEVER_RUN, ...requiring('db') },
@@ -80,7 +80,7 @@ describe('a boot step', () => {
     expect([servicesOf(node), stepsOf(node)]).toEqual([['db'], []]);
   });
 
-  it('is watched if a failed prerequisite cancelled it, even after the prerequisite is repaired', () => {
+  it('a boot step cancelled by a failed prerequisite is watched, both before and after the prerequisite is repaired', () => {
     const nodeWith = (ActiveState: string) =>
       syntheticNode(1, {
         db: AT_BOOT,
@@ -92,18 +92,18 @@ describe('a boot step', () => {
     expect(stepsOf(replaceNodeFindings(nodeWith('failed'), nodeWith('active'), false))).toEqual(bothSteps);
   });
 
-  it('is a service instead if somebody has stopped it', () => {
+  it('a one-shot unit that was active and has been stopped is discovered as a service', () => {
     const legacy = { ...STEP, ActiveState: 'inactive', ActiveEnterTimestampMonotonic: 6e6 };
     expect(servicesOf(syntheticNode(1, { legacy }))).toEqual(['legacy']);
   });
 
-  it('may come from a package, if it is tied to a service', () => {
+  it('a one-shot unit from a package is discovered as a boot step if a service requires the unit', () => {
     const packaged = { ...STEP, ...PACKAGED };
     const units = { app: { ...AT_BOOT, ...requiring('schema') }, schema: packaged, keymap: packaged };
     expect(stepsOf(syntheticNode(1, units))).toEqual(['schema for app on node01']);
   });
 
-  it('is found on a host that has no service yet', () => {
+  it('a failed boot step is found on a host that has no service yet', () => {
     const node = syntheticNode(1, {
       cron: { ...PACKAGED, ...AT_BOOT },
       install: { ...STEP, ActiveState: 'failed' },
@@ -111,19 +111,19 @@ describe('a boot step', () => {
     expect(topologyOf(node).firstBoot.steps.map(({ name }) => name)).toEqual(['install']);
   });
 
-  it("still requires its service if the two require each other, and the service's dependency on the step is dropped", () => {
+  it("if a boot step and a service require each other, discovery keeps the step's dependency and drops the service's", () => {
     const units = { db: { ...AT_BOOT, Requires: 'join.service' }, join: { ...STEP, ...requiring('db') } };
     const { services, firstBoot } = topologyOf(syntheticNode(1, units));
     expect([services[0]?.requires, firstBoot.steps[0]?.requires]).toEqual([[], ['db.service']]);
   });
 
-  it('is a service instead if it has left processes running', () => {
+  it('a one-shot unit that has left processes running is discovered as a service, not as a boot step', () => {
     const text = `plasmatop:owners\nroot legacy.service\n${unitsText({ legacy: STEP })}`;
     const node = { ...syntheticNode(1, {}), units: parseUnits(text) ?? [] };
     expect([servicesOf(node), stepsOf(node)]).toEqual([['legacy'], []]);
   });
 
-  it('is not mistaken for a service if it finishes while the node is being read', () => {
+  it('a boot step that finishes while discovery reads the node is not mistaken for a service', () => {
     const units = unitsText({ migrate: { ...STEP, ActiveEnterTimestampMonotonic: 20_050_000 } });
     const text = `plasmatop:uptime\n20.00 0.00\nplasmatop:owners\nroot migrate.service\n${units}`;
     expect(servicesOf({ ...syntheticNode(1, {}), units: parseUnits(text) ?? [] })).toEqual([]);
@@ -134,17 +134,17 @@ describe('a static unit without a port', () => {
   const worker = { ...PACKAGED, UnitFileState: 'static', ActiveState: 'inactive' };
   const umbrella = { ...PACKAGED, ...STEP, ExecStart: '{ path=/bin/true ; }', Wants: 'worker.service' };
 
-  it('is a service if an enabled unit pulls it in, even while it is stopped everywhere', () => {
+  it('a stopped static unit that an enabled unit wants is discovered as a service', () => {
     const node = syntheticNode(1, { umbrella, worker });
     expect([servicesOf(node), stepsOf(node)]).toEqual([['worker'], []]);
   });
 
-  it('is a service if an enabled target pulls it in', () => {
+  it('a stopped static unit that an enabled target wants is discovered as a service', () => {
     const jobs = { Id: 'jobs.target', ...AT_BOOT, Wants: 'worker.service' };
     expect(servicesOf(syntheticNode(1, { jobs, worker }))).toEqual(['worker']);
   });
 
-  it('is not a service if only a disabled unit or the operating system pulls it in', () => {
+  it('a stopped static unit wanted by a disabled unit or by an operating system unit is not discovered as a service', () => {
     const disabled = { ...umbrella, UnitFileState: 'disabled', WantedBy: '', ActiveState: 'inactive' };
     expect(servicesOf(syntheticNode(1, { disabled, worker }))).toEqual([]);
     expect(servicesOf(syntheticNode(1, { networking: umbrella, worker }))).toEqual([]);

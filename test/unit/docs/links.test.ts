@@ -33,13 +33,13 @@ const linksOf = (page: string): readonly Link[] =>
 const links = pages.flatMap(linksOf);
 
 describe('the documentation', () => {
-  it('links only to files that exist', () => {
+  it('every relative link in the documentation points to an existing file', () => {
     expect(links.length).toBeGreaterThan(pages.length);
     const brokenLinks = links.filter(({ file }) => !existsSync(join(root, file)));
     expect(brokenLinks.map(({ page, file }) => `${page}: ${file}`)).toEqual([]);
   });
 
-  it('links only to headings that exist', () => {
+  it('every link to a heading in the documentation points to an existing heading', () => {
     const brokenLinks = links.filter(
       ({ file, anchor }) =>
         anchor !== undefined && /\.md$/.test(file) && !anchorsIn(file).includes(decodeURIComponent(anchor)),
@@ -47,7 +47,7 @@ describe('the documentation', () => {
     expect(brokenLinks.map(({ page, file, anchor }) => `${page}: ${file}#${anchor}`)).toEqual([]);
   });
 
-  it('names only files and folders of the project that exist', () => {
+  it('every project path mentioned in CONTRIBUTING.md and docs/architecture.md exists', () => {
     const mentionedPaths = ['CONTRIBUTING.md', 'docs/architecture.md'].flatMap((page) =>
       [...read(page).matchAll(/`([\w.-]+\/(?:[\w/.-]+(?:\.tsx?|\.yaml|\.md|\/))?)`/g)].map(
         ([, path = '']) => path,
@@ -61,7 +61,7 @@ describe('the documentation', () => {
     );
   });
 
-  it('has every page that the program, the manual or the packages refer to', () => {
+  it('the documentation has every page that the program, the manual or the packages refer to', () => {
     const files = ['{src,scripts,known}/**/*.{ts,tsx,mjs,yaml}', '{man,nix}/*', 'docs/*.{json,yaml}'];
     const mentionedPaths = globSync(files, { cwd: root }).flatMap(
       (file) => read(file).match(/(?<=docs\/| |^)[a-z-]+\.md\b/gmu) ?? [],
@@ -70,7 +70,7 @@ describe('the documentation', () => {
     expect(mentionedPaths.filter((page) => !pages.includes(`docs/${page}`))).toEqual([]);
   });
 
-  it('can be reached completely through links from the README', () => {
+  it('every documentation page can be reached by following links from the README', () => {
     const reachablePages = new Set(['README.md']);
     for (const page of reachablePages)
       for (const { file } of links.filter((link) => link.page === page))
@@ -78,7 +78,7 @@ describe('the documentation', () => {
     expect(pages.filter((page) => !reachablePages.has(page))).toEqual([]);
   });
 
-  it('uses every file in docs/pictures', () => {
+  it('the documentation uses every file in docs/pictures', () => {
     const linkedPictures = new Set(
       links.map(({ file }) => file).filter((file) => file.startsWith('docs/pictures/')),
     );

@@ -57,7 +57,7 @@ const crashesAfter = (...states: readonly TimedState[]): CrashSeries | undefined
   );
 
 describe('the crashes of a unit', () => {
-  test('are counted with the time between them and the last exit code', () => {
+  test('repeated crashes of a unit are recorded with their count, first and last times, and last exit code', () => {
     expect(crashesAfter(...FIRST_CRASH)).toMatchObject({ count: 1 });
     expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH)).toMatchObject({
       count: 2,
@@ -67,12 +67,12 @@ describe('the crashes of a unit', () => {
     });
   });
 
-  test('are counted even if no snapshot shows the unit while it is down', () => {
+  test('crashes are counted even if every snapshot shows the unit as running', () => {
     const running = [...FIRST_CRASH, ...SECOND_CRASH].filter(([, { active }]) => active === undefined);
     expect(crashesAfter(...running)).toMatchObject({ count: 2, firstMs: 47_546, lastMs: 51_718 });
   });
 
-  test('are counted once each when systemd pushes the state changes instead of being polled', () => {
+  test('each crash is counted once when systemd pushes the state changes of a unit', () => {
     const [first, ...more] = [...FIRST_CRASH, ...SECOND_CRASH];
     // systemd raises the count before the next run begins.
     const queued = { ...more[2]?.[1], restarts: 2, job: 7, stateChangeMs: 53_800 };
@@ -94,12 +94,20 @@ describe('the crashes of a unit', () => {
   test.each([
     ['keeps the count of restarts (252)', 2],
     ['resets the count of restarts (257)', 0],
-  ])('are forgotten after a restart by hand that %s', (_, restarts) => {
-    const manuallyRestarted = { restarts, invocation: '85dca', activeEnterMs: 60_789, activeExitMs: 60_164 };
-    expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [61_000, manuallyRestarted])).toBeUndefined();
-  });
+  ])(
+    'a manual restart clears the recorded crashes of a unit in any systemd version: systemd %s',
+    (_, restarts) => {
+      const manuallyRestarted = {
+        restarts,
+        invocation: '85dca',
+        activeEnterMs: 60_789,
+        activeExitMs: 60_164,
+      };
+      expect(crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [61_000, manuallyRestarted])).toBeUndefined();
+    },
+  );
 
-  test('are forgotten after a stop, a reboot, and a while without a crash', () => {
+  test('the recorded crashes of a unit are cleared by a stop, a reboot or about 30 s without a crash', () => {
     const [, running] = SECOND_CRASH[1] as TimedState;
     expect(
       crashesAfter(...FIRST_CRASH, ...SECOND_CRASH, [60_000, { active: 'inactive', sub: 'dead' }]),
@@ -117,7 +125,7 @@ describe('the crashes of a unit', () => {
     ).toBeUndefined();
   });
 
-  test('are estimated from the restart counter in the first snapshot', () => {
+  test("if the first snapshot shows several recent restarts, the crash count is taken from systemd's restart counter", () => {
     const running = { restarts: 7, activeEnterMs: 53_000, activeExitMs: 50_000 };
     expect(crashesAfter([54_000, running])).toMatchObject({ count: 7 });
     expect(crashesAfter([90_000, running])).toMatchObject({ isPaused: true });

@@ -17,7 +17,7 @@ const probeObservation = (target: CheckTarget, result: ProbeResult): Observation
 const checkFactsOf = (facts: ClusterFacts, target: CheckTarget = firstCheck) => facts.checks.get(target.id);
 
 describe('the cluster facts', () => {
-  test('count consecutive failures and passes', () => {
+  test('a check that passes and then fails twice is recorded with two consecutive failures and no consecutive passes', () => {
     const facts = applyObservations(world.facts, [
       probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 1)),
       probeObservation(firstCheck, failingProbe(START_MS + 2, 'refused')),
@@ -38,7 +38,7 @@ describe('the cluster facts', () => {
     });
   });
 
-  test('keep the last unit relations of each node, and ignore unknown nodes', () => {
+  test('the cluster facts keep the last unit relations of each node, and ignore unknown nodes', () => {
     const none = { requires: [], bindsTo: [], wants: [] };
     const relations = (node: string, unit: string): Observation => ({
       kind: 'relations',
@@ -54,7 +54,7 @@ describe('the cluster facts', () => {
     expect(applyObservations(facts, [relations('node01', 'flaredb.service')])).toBe(facts);
   });
 
-  test('keep the latest series of failures after a recovery, and begin a new one with the next failure', () => {
+  test('the first and last failure of a check are kept after a recovery, until a new failure replaces both', () => {
     const recovered = applyObservations(world.facts, [
       probeObservation(firstCheck, failingProbe(START_MS + 1, 'refused')),
       probeObservation(firstCheck, failingProbe(START_MS + 2, 'refused')),
@@ -75,7 +75,7 @@ describe('the cluster facts', () => {
     });
   });
 
-  test('ignore unknown checks and nodes', () => {
+  test('observations about unknown checks or nodes leave the cluster facts unchanged', () => {
     const facts = applyObservations(world.facts, [
       probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 10)),
     ]);
@@ -98,7 +98,7 @@ describe('the cluster facts', () => {
     const HOUR = 3_600_000;
     const setBackMs = START_MS + 10 - HOUR;
 
-    test('does not cause new results to be discarded', () => {
+    test('new check results and snapshots are accepted after the wall clock is set back by an hour', () => {
       const before = applyObservations(world.facts, [
         probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 10)),
       ]);
@@ -118,7 +118,7 @@ describe('the cluster facts', () => {
       expect(again.units.get('node01')?.atMs).toBe(setBackMs);
     });
 
-    test('moves stored times back to the present, so that old data ages from there', () => {
+    test('after the wall clock is set back, stored timestamps in the future are moved to the present', () => {
       const before = applyObservations(world.facts, [
         probeObservation(firstCheck, passingProbe(firstCheck, START_MS + 10)),
         probeObservation(secondCheck, passingProbe(secondCheck, START_MS + 10)),
@@ -142,7 +142,7 @@ describe('the cluster facts', () => {
     });
   });
 
-  test('copy only the map that changes, and leave the previous facts untouched', () => {
+  test('a connection change leaves the previous facts untouched and reuses the maps of checks and units', () => {
     const before = world.facts;
     const facts = applyObservations(before, [
       { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: START_MS } },
@@ -153,7 +153,7 @@ describe('the cluster facts', () => {
     expect(facts.units).toBe(before.units);
   });
 
-  test('limit the history and drop its oldest entries', () => {
+  test('a check history that exceeds the length limit loses its oldest entries', () => {
     const facts = applyObservations(
       world.facts,
       Array.from({ length: HISTORY_LENGTH + 5 }, (_, index) =>
@@ -166,7 +166,7 @@ describe('the cluster facts', () => {
     expect(history.at(-1)?.atMs).toBe(START_MS + HISTORY_LENGTH + 4);
   });
 
-  test('do not depend on how the results of different checks are interleaved', () => {
+  test('the cluster facts do not depend on how the results of different checks are interleaved', () => {
     const polls = fc.array(fc.tuple(fc.boolean(), fc.boolean()), { maxLength: 12 });
     fc.assert(
       fc.property(polls, (steps) => {
@@ -186,7 +186,7 @@ describe('the cluster facts', () => {
     );
   });
 
-  test('are equal whether observations are applied in one batch or one at a time', () => {
+  test('the cluster facts are equal whether observations are applied in one batch or one at a time', () => {
     fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 8 }), (outcomes) => {
         const observations = outcomes.map((isPass, index) =>
@@ -205,7 +205,7 @@ describe('the cluster facts', () => {
     );
   });
 
-  test('initially have an entry for every check, and no ssh connection to any node', () => {
+  test('the cluster facts initially have an entry for every check, and no ssh connection to any node', () => {
     const facts = emptyFacts(world.targets, world.inventory.nodes, START_MS);
     expect([...facts.checks.keys()]).toEqual(world.targets.map((target) => target.id));
     expect([...facts.connections.values()]).toEqual([{ state: 'none' }, { state: 'none' }]);

@@ -17,7 +17,7 @@ const hostAtMinute = (minute: number, facts: Partial<HostFacts> = {}): HostFacts
 });
 
 describe('the usage sample of a host', () => {
-  it('has the percentages of used memory and of the fullest disk', () => {
+  it('the usage sample of a host has the percentages of used memory and of the fullest disk', () => {
     const facts = {
       memoryKib: { total: 8 * KIB_PER_GIB, available: 6 * KIB_PER_GIB },
       fileSystems: [disk('/', 6), disk('/srv', 3), { ...disk('/boot', 0), freeKib: 0 }],
@@ -25,11 +25,11 @@ describe('the usage sample of a host', () => {
     expect(sampleOf(hostAtMinute(7, facts))).toEqual({ memory: 25, disk: 70 });
   });
 
-  it('omits values that the host does not report', () => {
+  it('the usage sample of a host omits values that the host does not report', () => {
     expect(sampleOf(hostAtMinute(7))).toEqual({});
   });
 
-  it('shows a disk at 100 percent only if no space is free', () => {
+  it('a disk with 1 KiB free is sampled as 99 percent used, and a full disk as 100 percent', () => {
     const diskPercent = (freeKib: number) =>
       sampleOf(hostAtMinute(1, { fileSystems: [{ ...disk('/', 0), freeKib }] })).disk;
     expect([diskPercent(1), diskPercent(0)]).toEqual([99, 100]);

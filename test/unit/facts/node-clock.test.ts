@@ -13,14 +13,14 @@ const readings: readonly ClockReading[] = [
 ];
 
 describe('the time on a node', () => {
-  test('is interpolated between two readings, and runs like the local clock outside them', () => {
+  test("a node's time is interpolated between clock readings, and advances at the local rate before and after the readings", () => {
     expect([1000, 2000, 3000].map((atMs) => nodeTimeAt(readings, atMs))).toEqual([50_000, 54_000, 58_000]);
     expect(nodeTimeAt(readings, 3500)).toBe(58_500);
     expect(nodeTimeAt(readings, 400)).toBe(49_400);
     expect(nodeTimeAt([], 400)).toBeUndefined();
   });
 
-  test('never runs backwards', () => {
+  test('a later local time never maps to an earlier time on the node', () => {
     const clocks = fc.array(fc.tuple(fc.nat(5000), fc.nat(20_000)), { maxLength: 8 }).map((steps) => {
       let atMs = START_MS;
       let monotonicMs = 1_000_000;
@@ -58,7 +58,7 @@ describe('the clock history of a node', () => {
       snapshots.map((one) => ({ kind: 'units', node: 'node01', snapshot: one }) as const),
     ).clocks.get('node01');
 
-  test('keeps a limited number of readings of the current boot, in order', () => {
+  test('the clock history of a node keeps a limited number of readings of the current boot, in order', () => {
     expect(clockAfter(snapshotAt(1, 10), snapshotAt(2, 11))).toEqual([
       { atMs: 1, monotonicMs: 10 },
       { atMs: 2, monotonicMs: 11 },
@@ -71,7 +71,7 @@ describe('the clock history of a node', () => {
     });
   });
 
-  test('is reset when a new boot id or a lower monotonic time indicates a reboot', () => {
+  test('the clock history of a node is reset when a new boot id or a lower monotonic time indicates a reboot', () => {
     expect(clockAfter(snapshotAt(1, 10), snapshotAt(2, 11, 'b'))).toEqual([{ atMs: 2, monotonicMs: 11 }]);
     expect(clockAfter(snapshotAt(1, 10), snapshotAt(2, 3))).toEqual([{ atMs: 2, monotonicMs: 3 }]);
     expect(clockAfter(snapshotAt(1, 10), snapshotAt(2))).toEqual([]);

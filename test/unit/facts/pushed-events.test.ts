@@ -37,7 +37,7 @@ const activeStateIn = (facts: ClusterFacts): string | undefined => facts.units.g
 const line = (text: string): LogLine => ({ unit: UNIT, atMs: START_MS, priority: 6, text, from: 'unit' });
 
 describe('a pushed unit state', () => {
-  test('replaces the state of the last snapshot', () => {
+  test('a pushed unit state replaces the state of the last snapshot', () => {
     const facts = applyObservations(initialFacts, [
       snapshotAt(START_MS, unitState('active', 10)),
       pushedStateAt(START_MS + 5, unitState('failed', 20)),
@@ -45,7 +45,7 @@ describe('a pushed unit state', () => {
     expect(activeStateIn(facts)).toBe('failed');
   });
 
-  test('wins over a snapshot that began earlier, and loses to a snapshot that began later', () => {
+  test('a pushed unit state wins over a snapshot that began earlier, and loses to a snapshot that began later', () => {
     const before = applyObservations(initialFacts, [
       snapshotAt(START_MS, unitState('active', 10)),
       pushedStateAt(START_MS + 50, unitState('failed', 20)),
@@ -58,7 +58,7 @@ describe('a pushed unit state', () => {
     ).toBe('inactive');
   });
 
-  test('does not replace a newer state from a snapshot', () => {
+  test('a pushed unit state does not replace a newer state from a snapshot', () => {
     const facts = applyObservations(initialFacts, [
       snapshotAt(START_MS, unitState('active', 30)),
       pushedStateAt(START_MS + 5, unitState('failed', 20)),
@@ -66,7 +66,7 @@ describe('a pushed unit state', () => {
     expect(activeStateIn(facts)).toBe('active');
   });
 
-  test('is dropped after a reboot', () => {
+  test('a pushed unit state is dropped after a reboot', () => {
     const facts = applyObservations(initialFacts, [
       snapshotAt(START_MS, unitState('active', 10)),
       pushedStateAt(START_MS + 50, unitState('failed', 20)),
@@ -75,7 +75,7 @@ describe('a pushed unit state', () => {
     expect(activeStateIn(facts)).toBe('activating');
   });
 
-  test('is not dated in the future after the clock was set back', () => {
+  test('a pushed unit state is not dated in the future after the clock was set back', () => {
     const before = applyObservations(initialFacts, [
       snapshotAt(START_MS, unitState('active', 10)),
       pushedStateAt(START_MS + 3_600_000, unitState('failed', 20)),
@@ -89,7 +89,7 @@ describe('a pushed unit state', () => {
     ).toBe(0);
   });
 
-  test('is ignored without a snapshot, and for a unit that is not watched', () => {
+  test('a pushed unit state is ignored if the node has no snapshot yet or the unit is not watched', () => {
     expect(applyObservations(initialFacts, [pushedStateAt(START_MS, unitState('failed', 20))])).toBe(
       initialFacts,
     );
@@ -103,7 +103,7 @@ describe('a pushed unit state', () => {
 });
 
 describe('the pushed events of a node', () => {
-  test('keep the newest log lines of each unit', () => {
+  test('when a unit streams more log lines than the limit, the newest lines are kept', () => {
     const lines = Array.from({ length: LOG_LINES_KEPT + 3 }, (_, index) => line(`line ${index}`));
     const facts = applyObservations(initialFacts, [
       { kind: 'log', node: NODE, lines: lines.slice(0, 10), dropped: 2 },
@@ -114,7 +114,7 @@ describe('the pushed events of a node', () => {
     expect(facts.pushed.get(NODE)?.logsDropped).toBe(3);
   });
 
-  test('put older journal lines before streamed lines, without duplicates', () => {
+  test('backlog lines from the journal are placed before streamed lines, without duplicates', () => {
     const log = (times: readonly number[], isBacklog?: true): Observation => {
       const lines = times.map((atMs) => ({ ...line('the same text'), atMs }));
       return { kind: 'log', node: NODE, lines, dropped: 0, isBacklog };
@@ -128,7 +128,7 @@ describe('the pushed events of a node', () => {
     expect(timesAfter(log([1, 2, 3], true), log([3, 4]))).toEqual([1, 2, 3, 4]);
   });
 
-  test('keep the last job result of each unit and the state of each feed', () => {
+  test('the facts of a node keep the last job result of each unit and the state of each feed', () => {
     const facts = applyObservations(initialFacts, [
       { kind: 'job-end', node: NODE, end: { atMs: START_MS, id: 1, unit: UNIT, result: 'dependency' } },
       { kind: 'job-end', node: NODE, end: { atMs: START_MS, id: 2, unit: UNIT, result: 'done' } },
@@ -140,7 +140,7 @@ describe('the pushed events of a node', () => {
     });
   });
 
-  test('are dropped when the node is not in the inventory', () => {
+  test('log lines pushed by a node outside the inventory are dropped', () => {
     expect(
       applyObservations(initialFacts, [{ kind: 'log', node: 'elsewhere', lines: [line('x')], dropped: 0 }]),
     ).toBe(initialFacts);

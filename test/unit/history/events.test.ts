@@ -43,12 +43,12 @@ const node02TimesOut = (target: CheckTarget, atMs: number) =>
   target.node === 'node02' ? failingProbe(atMs, 'timeout') : undefined;
 
 describe('cluster events', () => {
-  test('are empty when nothing has changed', () => {
+  test('an unchanged cluster produces no events', () => {
     const world = healthy();
     expect(eventsBetween(world, world)).toEqual([]);
   });
 
-  test('start with one line for each quorum and one for the healthy cluster', () => {
+  test('the first results from a healthy cluster produce one event for each quorum and one event for the cluster', () => {
     expect(eventTexts(eventsBetween(undefined, worldWithNodes(3)))).toEqual([]);
     expect(eventTexts(eventsBetween(worldWithNodes(3), healthy()))).toEqual([
       'chainfire unknown → ok: has quorum, 3 of 3 votes, leader node01',
@@ -57,11 +57,11 @@ describe('cluster events', () => {
     ]);
   });
 
-  test('are empty while new checks have no result yet', () => {
+  test('no events are produced while new checks have no result yet', () => {
     expect(eventTexts(eventsBetween(healthy(), worldWithNodes(3)))).toEqual([]);
   });
 
-  test('do not repeat that the cluster is healthy once the new checks have answered', () => {
+  test('a second "cluster is healthy" event counts as a repetition unless an outage came in between', () => {
     const events = eventsBetween(worldWithNodes(3), healthy());
     const repetitionsOf = (earlier: readonly ClusterEvent[]) =>
       eventTexts(events.filter((event) => isRepetition(event, earlier)));
@@ -71,7 +71,7 @@ describe('cluster events', () => {
     expect(repetitionsOf([...outage, ...events])).toEqual([]);
   });
 
-  test('omit an instance until each of its checks has a result', () => {
+  test('a healthy instance whose first check results arrive in different polls produces no events', () => {
     const start = worldWithNodes(3);
     const withoutDnsResults = afterPolls(
       { ...start, targets: start.targets.filter(({ spec }) => spec.kind !== 'dns') },
@@ -84,7 +84,7 @@ describe('cluster events', () => {
     );
   });
 
-  test('report the failure and the recovery of an instance, with consecutive sequence numbers', () => {
+  test('cluster events report the failure and the recovery of an instance, with consecutive sequence numbers', () => {
     const down = afterPolls(healthy(), 2, (target, atMs) =>
       target.instance === 'fiberlb@node02' ? failingProbe(atMs, 'refused') : undefined,
     );
@@ -101,7 +101,7 @@ describe('cluster events', () => {
     ]);
   });
 
-  test('report an unreachable node once, and its return once', () => {
+  test('a node that becomes unreachable and returns produces one node event each time, not an event per instance', () => {
     const nodeDown = afterPolls(healthy(), 2, node02TimesOut);
     expect(eventTexts(eventsBetween(healthy(), nodeDown))).toEqual([
       'node02 ok → down: unreachable, 9 instances affected',
@@ -116,7 +116,7 @@ describe('cluster events', () => {
     ]);
   });
 
-  test('omit an instance whose timeouts are not confirmed yet', () => {
+  test('an instance whose timeouts are not confirmed yet produces no events', () => {
     const healthyCluster = healthy();
     // Nothing has come from the other nodes since.
     const onlyNode02Polled = {
@@ -130,7 +130,7 @@ describe('cluster events', () => {
     expect(eventTexts(eventsBetween(silent, afterPolls(silent, 1))).join()).not.toContain('iam');
   });
 
-  test('report a lost quorum after the changes of its members', () => {
+  test('cluster events report a lost quorum after the changes of its members', () => {
     const quorumLost = afterPolls(healthy(), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return undefined;
       return target.node === 'node01'
@@ -147,7 +147,7 @@ describe('cluster events', () => {
     expect(lines.at(-1)).toBe(`cluster ok → down: ${lostQuorumSentence('Chainfire', 1, 3, 2)}`);
   });
 
-  test('report two leaders even when all members vote', () => {
+  test('cluster events report two leaders even when all members vote', () => {
     const splitBrain = afterPolls(healthy(), 2, (target, atMs) =>
       target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined,
     );
@@ -159,7 +159,7 @@ describe('cluster events', () => {
     ]);
   });
 
-  test('report a member that states a different group size', () => {
+  test('cluster events report a member that states a different group size', () => {
     const sizeMismatch = afterPolls(healthy(), 2, (target, atMs) =>
       target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined,
     );

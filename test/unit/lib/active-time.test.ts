@@ -11,7 +11,7 @@ const blockFor = (ms: number): void => {
 };
 
 describe('the active clock', () => {
-  it('follows real time while heartbeats arrive on time', () => {
+  it('the active clock follows real time while heartbeats arrive on time', () => {
     let nowMs = 1000;
     const clock = createActiveClock(() => nowMs);
     for (let beats = 0; beats < 20; beats += 1) {
@@ -21,7 +21,7 @@ describe('the active clock', () => {
     expect(clock.now()).toBe(2000);
   });
 
-  it('pauses from an overdue heartbeat until the next heartbeat', () => {
+  it('the active clock pauses from an overdue heartbeat until the next heartbeat', () => {
     let nowMs = 0;
     const clock = createActiveClock(() => nowMs);
     nowMs = 40;
@@ -35,7 +35,7 @@ describe('the active clock', () => {
 });
 
 describe('a deadline', () => {
-  it('does not count the time in which this process was blocked', async () => {
+  it('a deadline does not count the time in which this process was blocked', async () => {
     let hasExpired = false;
     const startMs = activeTimeMs();
     const expiry = new Promise<void>((resolve) => {
@@ -53,7 +53,7 @@ describe('a deadline', () => {
     expect(activeTimeMs() - startMs).toBeGreaterThanOrEqual(398);
   });
 
-  it('is never reached after it was cancelled', async () => {
+  it('a cancelled deadline never calls its callback', async () => {
     let hasExpired = false;
     const cancel = afterActiveMs(5, () => {
       hasExpired = true;

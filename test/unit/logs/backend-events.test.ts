@@ -27,9 +27,12 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
     ['web/spare is UP/READY', undefined],
     ['was DOWN and now enters', '2 usable: web1 maintenance'],
     ['is DOWN (leaving', '2 usable: web1 down'],
-  ])('derives the usable and unusable servers after the log line "%s"', (lastLine, expected) => {
-    expect(backendSummary(entriesUpTo(lastLine))).toBe(expected);
-  });
+  ])(
+    'a backend\'s usable and unusable servers are derived from the HAProxy log: after "%s"',
+    (lastLine, expected) => {
+      expect(backendSummary(entriesUpTo(lastLine))).toBe(expected);
+    },
+  );
 
   test('a server that is down has the logged failure reason', () => {
     const reasons = backendsAfter(entriesUpTo('web/web1 is DOWN')).map(({ unusable }) => unusable[0]?.reason);
@@ -40,7 +43,7 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
     ]);
   });
 
-  test('a failed reload keeps the backend state, and a successful reload resets it', () => {
+  test('a failed HAProxy reload keeps the server states, and a successful reload resets the states', () => {
     const all = entriesUpTo('');
     const end = all.findLastIndex(({ text }) => text.includes('web/web2 is DOWN'));
     const beforeLastReload = all.slice(0, end + 1);
@@ -50,7 +53,7 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
   });
 
   test.each([true, false])(
-    'derives the state from the syslog lines or the stdout lines alone (syslog: %s)',
+    'either the syslog lines or the stdout lines of HAProxy suffice to derive the server states (syslog: %s)',
     (isSyslog) => {
       const entries = entriesUpTo('web/spare is UP')
         .slice(0, -1)
@@ -59,7 +62,7 @@ describe.each(HAPROXY_VERSIONS)('HAProxy %s', (version) => {
     },
   );
 
-  test('only log lines about the state of servers are recognised as backend events', () => {
+  test('log lines about server states are recognised as backend events, and other lines are not', () => {
     for (const { text } of entriesUpTo(''))
       expect(isAboutBackend(text), text).toBe(/Server \w+\/|no server/iu.test(text));
   });
@@ -78,14 +81,14 @@ test.each([
 describe.each(['2.6.12', '3.5-dev5'])('HAProxy %s with a server state file', (version) => {
   const afterReload = entriesUntil('web/web1 is UP', `${version}-state-file`).slice(0, -1);
 
-  test('a server stays down after a reload, with its reason', () => {
+  test('with a server state file, a down server keeps its state and failure reason across an HAProxy reload', () => {
     expect(backendsAfter(afterReload).find(({ name }) => name === 'mail')).toMatchObject({
       usable: 0,
       unusable: [{ name: 'mx1', state: 'down', reason: expect.stringContaining('Connection refused') }],
     });
   });
 
-  test('a server in maintenance is still listed as in maintenance after a reload, not as down', () => {
+  test('with a server state file, a server in maintenance is listed as in maintenance, not down, after an HAProxy reload', () => {
     expect(backendSummary(afterReload)).toContain('web1 down, web2 maintenance');
     expect(backendSummary(entriesUntil('', `${version}-state-file`))).toBe('1 usable: web2 maintenance');
   });
@@ -127,7 +130,7 @@ describe('a "server is DOWN" message forged through a request header', () => {
   const stateWith = (entry: Partial<BalancerEntry> & { text: string }) =>
     backendSummary([...healthy, { ...onStdout, ...entry }]);
 
-  test('would be accepted if HAProxy itself had logged it', () => {
+  test('a "server is DOWN" message with HAProxy\'s genuine prefix and process id marks the server as down', () => {
     expect(stateWith({ text: `[WARNING]  (${pid}) : ${forgedMessage}` })).toBe('0 usable: web1 down');
   });
 
@@ -139,7 +142,7 @@ describe('a "server is DOWN" message forged through a request header', () => {
     ['before the other fields', { text: `[WARNING]  (${pid}) : ${forgedMessage} 200 "GET / HTTP/1.1"` }],
     ['after the other fields', { text: `192.0.2.7:4711 200 [WARNING]  (${pid}) : ${forgedMessage}` }],
     ['with padding', { text: `[WARNING]  (${pid}) : ${forgedMessage.replace('Layer4', 'x'.repeat(900))}` }],
-  ])('is ignored %s', (_, entry) => {
+  ])('a "server is DOWN" message forged by a client is ignored: %s', (_, entry) => {
     expect(stateWith(entry)).toBeUndefined();
   });
 });

@@ -33,13 +33,13 @@ const append = (buffer: LogBuffer, batches: readonly LogBatch[], capacity = 1000
   appendBatches(buffer, batches, noClock, capacity);
 
 describe('the merged log', () => {
-  it('is in time order, whichever node sent its lines first', () => {
+  it('the merged log is in time order, whichever node sent its lines first', () => {
     const onlyN2 = append(EMPTY_LOG, [batch('n2', [entry('b', START_US + 2), entry('d', START_US + 4)])]);
     const both = append(onlyN2, [batch('n1', [entry('a', START_US + 1), entry('c', START_US + 3)])]);
     expect(rowTexts(both.rows)).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it("keeps the order of one node's lines even if its clock goes back", () => {
+  it("the merged log keeps the order of a node's lines even if the node's clock goes back", () => {
     const firstBuffer = append(EMPTY_LOG, [
       batch('n1', [entry('a', START_US + 9_000_000), entry('b', START_US)]),
     ]);
@@ -47,7 +47,7 @@ describe('the merged log', () => {
     expect(rowTexts(secondBuffer.rows)).toEqual(['a', 'b', 'c']);
   });
 
-  it('uses the monotonic clock within a boot, because the wall clock may be set', () => {
+  it("log lines of one boot are ordered by the monotonic clock when the node's wall clock jumps", () => {
     // The node's wall clock was years off until it was set.
     const early = entry('early', 1_000_000, { monotonicUs: 5_000_000, boot: BOOT });
     const now = entry('now', START_US + 10_000_000, { monotonicUs: 8_000_000, boot: BOOT });
@@ -56,7 +56,7 @@ describe('the merged log', () => {
     expect(rowTexts(rows)).toEqual(['early', 'between', 'now']);
   });
 
-  it('uses the clock of this host if a snapshot shows that the node clock is wrong', () => {
+  it("if a snapshot shows that a node's clock is a minute ahead, the node's log lines are ordered by the local clock", () => {
     // The node's clock is a minute ahead of this host's.
     const ahead = entry('first', START_US + 60_000_000, { monotonicUs: 5_000_000, boot: BOOT });
     const accurate = entry('second', START_US + 1_000_000);
@@ -74,7 +74,7 @@ describe('the merged log', () => {
     expect(buffer.tallies.get('n2')?.skewMs).toBe(0);
   });
 
-  it('ignores a clock difference that the delay of a snapshot may explain', () => {
+  it('the merged log ignores a clock difference that the delay of a snapshot may explain', () => {
     const near = entry('x', START_US + 500_000, { monotonicUs: 1_000_000, boot: BOOT });
     const clock = { atMs: START_US / 1000, monotonicMs: 1000, bootId: BOOT };
     const buffer = appendBatches(EMPTY_LOG, [batch('n1', [near])], () => clock, 1000);
@@ -82,7 +82,7 @@ describe('the merged log', () => {
     expect(buffer.rows[0]?.keyUs).toBe(START_US + 500_000);
   });
 
-  it('marks reboots, gaps and dropped lines where they occurred', () => {
+  it('the merged log marks reboots, gaps and dropped lines where they occurred', () => {
     const nextBoot = 'b'.repeat(32);
     const first = append(EMPTY_LOG, [batch('n1', [entry('a', START_US, { boot: BOOT })], { gap: true })]);
     const all = append(first, [
@@ -93,7 +93,7 @@ describe('the merged log', () => {
     expect(droppedLineCount(all)).toBe(7);
   });
 
-  it('loses no lines of one node when another node floods it', () => {
+  it('a flood of log lines from one node evicts no lines of another node', () => {
     const quiet = append(EMPTY_LOG, [batch('n1', [entry('keep', START_US)])], 10);
     const flood = Array.from({ length: 100 }, (_, index) => entry(`f${index}`, START_US + 1 + index));
     const after = append(quiet, [batch('n2', flood)], 10);
@@ -114,7 +114,7 @@ describe('any sequence of log batches', () => {
     { maxLength: 40 },
   );
 
-  it('is kept in order and within the capacity, and lines that do not fit are counted', () => {
+  it('for any sequence of batches, the log buffer stays ordered and within capacity, and counts the discarded lines', () => {
     fc.assert(
       fc.property(arrivals, fc.integer({ min: 1, max: 30 }), (batches, capacity) => {
         let buffer = EMPTY_LOG;

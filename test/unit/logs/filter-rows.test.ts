@@ -20,13 +20,13 @@ const rows = [line(1, 'open wal'), line(2, 'cannot open WAL', 3), line(3, 'slow'
 const rowNumbers = (found: readonly LogRow[]): readonly number[] => found.map(({ seq }) => seq);
 
 describe('the log filter', () => {
-  it('keeps lines of the chosen priority or worse, and all marker rows', () => {
+  it('the log filter keeps lines of the chosen priority or worse, and all marker rows', () => {
     expect(filterRows(rows, { priority: 7, search: '', isOnly: true })).toBe(rows);
     expect(rowNumbers(filterRows(rows, { priority: 4, search: '', isOnly: true }))).toEqual([2, 3, 9]);
     expect(rowNumbers(filterRows(rows, { priority: 3, search: '', isOnly: true }))).toEqual([2, 9]);
   });
 
-  it('keeps only lines that contain the text, in any case, and no marker rows', () => {
+  it('a text filter keeps the log lines that match case-insensitively, and hides other lines and marker rows', () => {
     expect(rowNumbers(filterRows(rows, { priority: 7, search: 'wal', isOnly: true }))).toEqual([1, 2]);
     expect(rowNumbers(filterRows(rows, { priority: 3, search: 'wal', isOnly: true }))).toEqual([2]);
     expect(rowNumbers(filterRows(rows, { priority: 7, search: 'wal.', isOnly: true }))).toEqual([]);
@@ -40,24 +40,24 @@ describe('the log filter', () => {
     ['slow !cannot', false, [1, 3, 9]],
     ['wal !', true, [1, 2]],
   ])(
-    'reads the search "%s" as a regular expression, in which !word excludes lines',
+    'the log filter reads the search "%s" as a regular expression, in which !word excludes lines',
     (search, isOnly, expected) => {
       expect(rowNumbers(filterRows(rows, { priority: 7, search, isOnly }))).toEqual(expected);
     },
   );
 
-  it('matches a JSON line by its raw text and by its displayed text', () => {
+  it('the log filter matches a JSON line by its raw text and by its displayed text', () => {
     const json = [line(1, '{"level":"info","msg":"done","status":500}')];
     for (const search of ['"status":5', 'status=5\\d\\d'])
       expect(filterRows(json, { priority: 7, search, isOnly: true })).toHaveLength(1);
   });
 
-  it('ignores a level in JSON that is not a string', () => {
+  it('the log filter ignores a level in JSON that is not a string', () => {
     const json = [line(1, '{"msg":"done","level":{"name":"info"}}')];
     expect(filterRows(json, { priority: 7, search: '^done$', isOnly: true })).toHaveLength(1);
   });
 
-  it('cycles its minimum priority from debug up to error, and then back to debug', () => {
+  it('the log filter cycles its minimum priority from debug up to error, and then back to debug', () => {
     const priorities = [7];
     for (let level = nextPriority(7); level !== 7; level = nextPriority(level)) priorities.push(level);
     expect(priorities).toEqual([7, 6, 5, 4, 3]);
@@ -65,7 +65,7 @@ describe('the log filter', () => {
 });
 
 describe('a log search', () => {
-  it('goes up or down from the current row and stops at the ends', () => {
+  it('a log search goes up or down from the current row and stops at the ends', () => {
     expect(findRow(rows, 'open', 3, -1)).toBe(1);
     expect(findRow(rows, 'open', 0, -1)).toBe(0);
     expect(findRow(rows, 'open', -1, -1)).toBeUndefined();
@@ -73,7 +73,7 @@ describe('a log search', () => {
     expect(findRow(rows, 'nothing', 0, 1)).toBeUndefined();
   });
 
-  it('takes a text literally if it is not a valid regular expression, and never throws', () => {
+  it('a log search matches an invalid regular expression as literal text, and never throws', () => {
     expect(matchRanges('in open(2) failed', 'open(2')).toEqual([[3, 9]]);
     expect(matchRanges('by sshd[123]:', 'sshd[123]')).toEqual([[3, 12]]);
     expect(matchRanges('a != b', 'a != b')).toEqual([[0, 6]]);

@@ -44,7 +44,7 @@ const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode:
 const STOPPED = { active: 'inactive', sub: 'dead', result: 'success', invocation: 'a' };
 
 describe('each known error', () => {
-  it('has a sample message in this test file', () => {
+  it('each known error pattern has a sample message in this test file', () => {
     const found = MESSAGES.map((text) =>
       ERROR_PATTERNS.find(
         ({ pattern, contextPattern }) => pattern.test(text) && (contextPattern?.test(text) ?? true),
@@ -55,7 +55,7 @@ describe('each known error', () => {
       expect(findKnownError([line(text, 'etcd.service', 'systemd')])).toBeDefined();
   });
 
-  it('has no remedy that deletes data, stops a service or weakens security', () => {
+  it('no remedy for a known error deletes data, stops a service or weakens security', () => {
     const remedies = ERROR_PATTERNS.flatMap(({ remedy, remedyForFile }) => [
       remedy,
       remedyForFile?.('/a', '1') ?? remedy,
@@ -79,12 +79,12 @@ describe('each known error', () => {
     '[error] 7#7: *1 open() "/srv/a" failed (%), client: 10.0.0.1, server: _',
     '{"level":"warn","msg":"no such account","name":"%"}',
     'level=warn msg="no such account" name="%"',
-  ])('is not matched in a client-controlled part of a line: %s', (template) => {
+  ])('a known error is not matched in a client-controlled part of a line: %s', (template) => {
     const lines = MESSAGES.map((text) => line(template.replace('%', text), 'etcd.service'));
     expect(lines.filter((one) => findKnownError([one]))).toEqual([]);
   });
 
-  it('is not trusted as the cause of a crash after ten minutes of uptime, because a client may have forged the log line', () => {
+  it('a known error in the log is not trusted as the cause of a crash after ten minutes of uptime, since a client may have forged the line', () => {
     const ranTenMinutes = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
     const crashLooping = makeUnit('db', {
       ...FAILED,

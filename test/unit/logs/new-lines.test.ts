@@ -62,7 +62,7 @@ const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', inactiveE
 const quotedLogLine = (world: World) => evaluateWorld(world).causes[0]?.log;
 
 describe('a unit that fails at its start', () => {
-  test('has its error quoted even if journald recorded no invocation id for the line', () => {
+  test('the error of a failed start is quoted even if journald recorded no invocation id for the line', () => {
     const withoutIds = (text: string) => text.replaceAll('_SYSTEMD_INVOCATION_ID', 'OTHER');
     const agedLines = journalFixture('nginx', 'nginx.service', withoutIds);
     const run = agedLines.at(-1)?.line.invocation;
@@ -112,7 +112,7 @@ describe('a unit that fails at its start', () => {
       'restore its program /usr/bin/redis-server',
     ],
   ])(
-    'has its error quoted, and a manual fix suggested before the restart: %s',
+    'when a unit fails to start, the logged error is quoted and a manual step is suggested before the restart: %s',
     (name, id, exitCode, log, firstStep) => {
       const agedLines = journalFixture(name, `${id}.service`);
       const run = agedLines.at(-1)?.line.invocation;
@@ -128,7 +128,7 @@ describe('a unit that fails at its start', () => {
     },
   );
 
-  test('is not explained by an error that it logs at every start', () => {
+  test('an error that a unit logs at every start is not quoted as the cause of a failed start', () => {
     const agedLines = journalFixture('sssd').filter(({ line }) => !line.text.includes('parsing'));
     const run = agedLines.at(-1)?.line.invocation;
     const failed = worldWithIamDown({ ...FAILED, exitCode: 4, invocation: run });
@@ -173,7 +173,7 @@ describe('a unit that runs and fails its check', () => {
     agedLine('cannot lock the key store', 2000),
   ];
 
-  test('is explained by the error that is new since it was healthy', () => {
+  test('when a running unit fails its check, the quoted error is an error that the unit did not log while healthy', () => {
     expect(
       quotedLogLine(
         withObservations(world, [logSample(world, 'node02', agedLines, { agoMs: 4000, run: 'a' })]),
@@ -181,14 +181,14 @@ describe('a unit that runs and fails its check', () => {
     ).toBe('cannot lock the key store');
   });
 
-  test('is explained by a known error, even if it has logged that before', () => {
+  test('when a running unit fails its check, "No space left on device" is quoted even if the unit logged that error before the fault', () => {
     const twice = [60_000, 2000].map((agoMs) => agedLine('No space left on device', agoMs));
     expect(
       quotedLogLine(withObservations(world, [logSample(world, 'node02', twice, { agoMs: 4000, run: 'a' })])),
     ).toContain('No space');
   });
 
-  test('is explained by the only error in its log, even if no healthy period is known', () => {
+  test('if a failing unit has logged a single error, that error is quoted even when the start of the fault is unknown', () => {
     const only = [agedLine('ERROR licence key was revoked', 30_000)];
     expect(
       quotedLogLine(
@@ -197,7 +197,7 @@ describe('a unit that runs and fails its check', () => {
     ).toBe('licence key was revoked');
   });
 
-  test('is explained by an error that healthy peers do not log, if the start of the fault is unknown', () => {
+  test('if the start of a fault is unknown, an error that healthy peers do not log is quoted as the cause', () => {
     const withUnknownOnset = withObservations(world, [
       logSample(world, 'node02', agedLines, { agoMs: undefined, run: 'a' }),
     ]);

@@ -80,23 +80,23 @@ describe.each(EXPECTED_QUOTES)('the error quoted from the output of %s', (name, 
     errorLine(facts, retainedLines(lines))?.slice(0, quote.length);
   const attempts = [27, 28, 29].map((count) => `${text}attempt ${count} failed, retrying`);
 
-  it('is the message that states the cause', () => {
+  it('the error quoted for a failed program is the message that states the cause', () => {
     expect(quoteOf(failedOneshot(), journalLinesOf(text))).toBe(quote);
   });
 
   it.each(['giving up after 30 tries', 'failed', 'ERROR: could not join the cluster'])(
-    'is the cause of the failed attempts, not the final line "%s" of a retry loop',
+    'when a retry loop gives up, the error of the attempts is quoted instead of the final line "%s"',
     (last) => {
       expect(quoteOf(failedOneshot(), journalLinesOf(...attempts, last))).toBe(quote);
     },
   );
 
-  it('is the latest error, not the connection errors that preceded it', () => {
+  it('when a program fails after earlier connection errors, the latest error is quoted', () => {
     const waits = Array.from({ length: 3 }, () => 'nc: connect to node01 port 22: Connection refused');
     expect(quoteOf(failedOneshot(), journalLinesOf(...waits, text))).toBe(quote);
   });
 
-  it('is the cause of the failed attempts, both while a retry loop runs and after its start timeout', () => {
+  it("the error of a retry loop's attempts is quoted both while the loop runs and after the unit's start times out", () => {
     const running = failedOneshot({ active: 'activating', sub: 'start', result: 'success' });
     expect(quoteOf(running, journalLinesOf(...attempts))).toBe(quote);
     expect(quoteOf(failedOneshot({ result: 'timeout' }), journalLinesOf(...attempts, 'Terminated'))).toBe(
@@ -106,42 +106,45 @@ describe.each(EXPECTED_QUOTES)('the error quoted from the output of %s', (name, 
 });
 
 describe('a stack trace', () => {
-  it.each(['python-prefixed', 'python-chained', 'java', 'php'])('is one record: %s', (name) => {
-    const records = recordsOf(journalLinesOf(readFixture(name)));
-    expect(records.filter(mayExplain)).toMatchObject([{ isTrace: true }]);
-    expect(records.length).toBeLessThanOrEqual(2);
-  });
+  it.each(['python-prefixed', 'python-chained', 'java', 'php'])(
+    'the lines of a stack trace are grouped into one log record: %s',
+    (name) => {
+      const records = recordsOf(journalLinesOf(readFixture(name)));
+      expect(records.filter(mayExplain)).toMatchObject([{ isTrace: true }]);
+      expect(records.length).toBeLessThanOrEqual(2);
+    },
+  );
 
-  it('is quoted by its exception even if its first lines are missing', () => {
+  it('the exception of a stack trace is quoted even if the first lines of the trace are missing', () => {
     const lines = journalLinesOf(readFixture('python-prefixed'));
     const quotes = lines.slice(0, -1).map((_, index) => errorLine(failedOneshot(), lines.slice(index)));
     expect(new Set(quotes)).toEqual(new Set(["RuntimeError: Access denied for user 'app'"]));
   });
 
-  it('of 200 frames does not push its exception message out of the retained lines', () => {
+  it('a stack trace of 200 frames does not push its exception message out of the retained lines', () => {
     const frames = 'at com.example.Join.run(Join.java:12)\n'.repeat(200);
     const lines = journalLinesOf(`java.sql.SQLException: no suitable driver\n${frames}`);
     expect(errorLine(failedOneshot(), retainedLines(lines))).toBe('SQLException: no suitable driver');
   });
 
-  it('is still one record with its exception after the log is reduced to possible errors', () => {
+  it('filtering a log for possible errors keeps a stack trace as one record, including the exception', () => {
     const lines = filterRecords(journalLinesOf(readFixture('python-chained')), mayExplain);
     expect(recordsOf(lines)).toMatchObject([{ text: expect.stringContaining('URLError'), isTrace: true }]);
   });
 
-  it('keeps its exception when it is one journal entry', () => {
+  it('the exception is quoted when a whole stack trace arrives as one journal entry', () => {
     expect(errorLine(failedOneshot(), journalEntry(readFixture('python-chained')))).toContain(
       'Connection refused',
     );
   });
 
-  it('counts as one error', () => {
+  it('a stack trace counts as one error', () => {
     const tally = { errorGroups: new Map(), ordinaryGroups: new Map() };
     countLines(tally, journalLinesOf(readFixture('python-prefixed')));
     expect([...tally.errorGroups.keys()]).toEqual(['*', 'RuntimeError Access denied for user app']);
   });
 
-  it('of Go is quoted with its panic', () => {
+  it('a Go stack trace becomes one record with the panic message as its text', () => {
     const panic = [
       'panic: runtime error: index out of range [3] with length 3',
       'goroutine 1 [running]:',
@@ -156,7 +159,7 @@ describe('a stack trace', () => {
     ]);
   });
 
-  it('does not absorb a line that is logged after a pause or by another unit', () => {
+  it('a stack trace does not absorb a line that is logged after a pause or by another unit', () => {
     const traceStart = 'Traceback (most recent call last):\n  File "/opt/a.py", line 1, in <module>';
     expect(recordsOf(journalLinesOf(traceStart, 'disk is full'))).toMatchObject([{ text: 'disk is full' }]);
     const other = journalEntry('disk is full').map((line) => ({ ...line, unit: 'db.service' }));
@@ -167,7 +170,7 @@ describe('a stack trace', () => {
 describe('the log record quoted for a failed unit', () => {
   const server = failedOneshot({ type: 'notify' });
 
-  it('is the error rather than a startup warning, however many lines follow', () => {
+  it("a failed server's error is quoted in preference to the warnings before and after the error", () => {
     const notes = Array.from({ length: 12 }, () => '[Warning] could not flush a buffer');
     const lines = journalLinesOf(
       '[Warning] failed to open the plugin: not found',
@@ -177,13 +180,13 @@ describe('the log record quoted for a failed unit', () => {
     expect(errorLine(server, lines)).toBe('InnoDB is damaged');
   });
 
-  it('is the last meaningful line if a script reports no error', () => {
+  it('if a failed script logs no error, the last meaningful line is quoted', () => {
     expect(errorLine(failedOneshot(), journalLinesOf('checking', 'node02 has no licence', 'exiting'))).toBe(
       'node02 has no licence',
     );
   });
 
-  it('is the line at which a script hangs, not an earlier error', () => {
+  it('if a script times out, the line at which the script hung is quoted, not an earlier error', () => {
     const lines = journalLinesOf(
       readFixture('psql'),
       readFixture('psql'),
@@ -195,7 +198,7 @@ describe('the log record quoted for a failed unit', () => {
     expect(recordToShow(undefined, lines)?.text).toBe('waiting for the lock on table users');
   });
 
-  it('is the line after an "Error:" that stands alone', () => {
+  it('if a failed unit logs "Error:" alone on a line, the next line is quoted', () => {
     const lines = journalLinesOf('Clustering node a with b\nError:\n{:inconsistent_cluster, :b}', 'failed');
     expect(errorLine(failedOneshot(), lines)).toBe('{:inconsistent_cluster, :b}');
   });

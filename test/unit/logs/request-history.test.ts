@@ -39,7 +39,7 @@ const hasNewFailureAfter = (...phases: readonly Phase[]): boolean =>
   trafficAfter(...phases).failures.some(({ novelty }) => novelty === 'new');
 
 describe('server errors', () => {
-  it('count towards the share of errors, whereas slow requests count only towards the share of failures', () => {
+  it('server errors count towards both the error share and the failure share, and slow requests towards the failure share alone', () => {
     const traffic = trafficAfter(HEALTHY_MINUTE, [
       12,
       { '/ ok': 10, '/checkout slow': 8, '/checkout 502': 2 },
@@ -48,7 +48,7 @@ describe('server errors', () => {
     expect(traffic.paths?.find(({ path }) => path === '/checkout')?.errorShare).toBe(0.2);
   });
 
-  it('are reported as new, with their share and start time, if the path worked before', () => {
+  it('server errors are reported as new, with their share and start time, if the path worked before', () => {
     const traffic = trafficAfter(HEALTHY_MINUTE, [3, FAILING_CHECKOUT]);
     expect(traffic).toMatchObject({ perSecond: 3.2, failedShare: 0.25, workingPaths: ['/'] });
     const sinceMs = START + 13 * INTERVAL_MS;
@@ -57,11 +57,11 @@ describe('server errors', () => {
     );
   });
 
-  it('are still reported as a new failure after they have lasted for hours', () => {
+  it('server errors on a previously working path remain classified as new after four hours', () => {
     expect(failuresAfter(HEALTHY_MINUTE, [3000, FAILING_CHECKOUT])).toEqual(['/checkout 502 new']);
   });
 
-  it('stop being reported when requests succeed, and are reported as new if they return', () => {
+  it('server errors stop being reported when requests succeed, and are reported as new if the errors return', () => {
     expect(
       trafficAfter(HEALTHY_MINUTE, [100, FAILING_CHECKOUT], [2, NORMAL_TRAFFIC]).failures.filter(
         ({ path }) => path,
@@ -73,15 +73,15 @@ describe('server errors', () => {
     ).toBe(true);
   });
 
-  it('are over if the path is no longer requested', () => {
+  it('server errors stop being reported when the failing path is no longer requested', () => {
     expect(failuresAfter(HEALTHY_MINUTE, [6, FAILING_CHECKOUT], [5, { '/ ok': 10 }])).toEqual([]);
   });
 
-  it('are no longer reported once they stop, even if few requests follow', () => {
+  it('server errors that have ended stop being reported, even if few requests follow', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [6, FAILING_CHECKOUT], [5, { '/ ok': 1 }])).toBe(false);
   });
 
-  it('are detected on a site that gets only one request every 45 s', () => {
+  it('server errors are detected on a site that gets only one request every 45 s', () => {
     const sparseRequests = (outcome: string, count: number): Phase[] =>
       Array.from({ length: count }).flatMap((): Phase[] => [
         [8, {}],
@@ -90,32 +90,35 @@ describe('server errors', () => {
     expect(hasNewFailureAfter(...sparseRequests('ok', 40), ...sparseRequests('502', 6))).toBe(true);
   });
 
-  it.each([200, 100, 50, 20])('are not reported as new if one request in %d has always failed', (period) => {
-    const history = newRequestHistory();
-    let seed = 1;
-    const fails = (): boolean => {
-      seed = (seed * 48_271) % 2_147_483_647;
-      return seed % period === 0;
-    };
-    const alarms = Array.from({ length: 1440 }, (_, interval) => {
-      const requests = Array.from({ length: 50 }, (_, index) => ({
-        path: `/${index % 10}`,
-        outcome: fails() ? 'abandoned' : 'ok',
-        count: 1,
-      }));
-      addRequests(history, START + interval * INTERVAL_MS, requests);
-      return trafficOf(history, START + interval * INTERVAL_MS).failures.filter(
-        ({ novelty }) => novelty === 'new',
-      );
-    });
-    expect(alarms.flat()).toEqual([]);
-  });
+  it.each([200, 100, 50, 20])(
+    'a low, constant rate of failed requests is never reported as a new failure: one request in %d',
+    (period) => {
+      const history = newRequestHistory();
+      let seed = 1;
+      const fails = (): boolean => {
+        seed = (seed * 48_271) % 2_147_483_647;
+        return seed % period === 0;
+      };
+      const alarms = Array.from({ length: 1440 }, (_, interval) => {
+        const requests = Array.from({ length: 50 }, (_, index) => ({
+          path: `/${index % 10}`,
+          outcome: fails() ? 'abandoned' : 'ok',
+          count: 1,
+        }));
+        addRequests(history, START + interval * INTERVAL_MS, requests);
+        return trafficOf(history, START + interval * INTERVAL_MS).failures.filter(
+          ({ novelty }) => novelty === 'new',
+        );
+      });
+      expect(alarms.flat()).toEqual([]);
+    },
+  );
 
-  it('are detected when one request in 25 starts to fail on a busy site', () => {
+  it('server errors are detected when one request in 25 starts to fail on a busy site', () => {
     expect(hasNewFailureAfter([12, { '/ ok': 1000 }], [4, { '/ ok': 960, '/ 500': 40 }])).toBe(true);
   });
 
-  it('are flagged as anomalous after one interval only if the usual error rate cannot explain them', () => {
+  it('a single interval of errors is flagged as anomalous unless the usual error rate explains the errors', () => {
     const isSurprising = (...phases: readonly Phase[]) =>
       trafficAfter(...phases).failures.some((one) => one.isSurprising);
     expect(isSurprising(HEALTHY_MINUTE, [1, { '/ 502': 10 }])).toBe(true);
@@ -124,7 +127,7 @@ describe('server errors', () => {
     );
   });
 
-  it('are detected when one request in ten starts to fail', () => {
+  it('server errors are detected when one request in ten starts to fail', () => {
     expect(hasNewFailureAfter([12, { '/ ok': 20 }], [4, { '/ ok': 18, '/ 500': 2 }])).toBe(true);
   });
 
@@ -142,15 +145,18 @@ describe('server errors', () => {
       'a scanner whose requests fail while the usual ones succeed',
       [HEALTHY_MINUTE, [12, { ...NORMAL_TRAFFIC, '/ 500': 30 }]],
     ],
-  ])('are not reported as a new failure in the case of %s', (_, phases) => {
-    expect(hasNewFailureAfter(...phases)).toBe(false);
-  });
+  ])(
+    'brief, long-standing or scanner-induced server errors are not reported as a new failure: %s',
+    (_, phases) => {
+      expect(hasNewFailureAfter(...phases)).toBe(false);
+    },
+  );
 
-  it('are reported as new when a path goes from occasional errors to failing every request', () => {
+  it('server errors are reported as new when a path goes from occasional errors to failing every request', () => {
     expect(hasNewFailureAfter([200, { '/ ok': 9, '/ 500': 1 }], [3, { '/ 500': 10 }])).toBe(true);
   });
 
-  it('are not reported as new on a path that has never been seen to succeed', () => {
+  it('server errors are not reported as new on a path that has never been seen to succeed', () => {
     expect(failuresAfter(HEALTHY_MINUTE, [4, { ...NORMAL_TRAFFIC, '/new 500': 3 }])).toEqual([
       '/new 500 untried',
     ]);
@@ -162,20 +168,20 @@ describe('server errors', () => {
 
 describe('rejected requests', () => {
   it.each(['403', '404', '429', 'slow'])(
-    'are reported as a new failure when all requests for a working path get the outcome %s',
+    'a new failure is reported when all requests for a working path become rejected or slow: %s',
     (outcome) => {
       const rejected = { '/ ok': 10, [`/checkout ${outcome}`]: 4 };
       expect(failuresAfter(HEALTHY_MINUTE, [3, rejected])).toEqual([`/checkout ${outcome} new`]);
     },
   );
 
-  it('are reported for many declined payments, but not for a few', () => {
+  it('many declined payments (HTTP 402) are reported as a new failure, but a few are not', () => {
     const declined = { '/ ok': 10, '/checkout 402': 4 };
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [6, declined])).toBe(false);
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [30, declined])).toBe(true);
   });
 
-  it('are not reported for a path that previously returned only redirects', () => {
+  it('404 responses are not reported as a new failure on a path that previously returned nothing but redirects', () => {
     expect(
       hasNewFailureAfter(
         [12, { ...NORMAL_TRAFFIC, '/go 301': 15 }],
@@ -184,11 +190,11 @@ describe('rejected requests', () => {
     ).toBe(false);
   });
 
-  it('are not reported after an idle period, as when a scanner comes at night', () => {
+  it('404 responses after an idle period, as from a scanner at night, are not reported as a new failure', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [100, {}], [4, { '/checkout 404': 3 }])).toBe(false);
   });
 
-  it('are reported when all paths start to redirect, but not when only one does', () => {
+  it('a new failure is reported when all paths start to redirect, but not when a single path does', () => {
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [3, { '/ 301': 50, '/checkout 301': 20 }])).toBe(true);
     expect(hasNewFailureAfter(HEALTHY_MINUTE, [9, { '/ ok': 10, '/checkout 301': 4 }])).toBe(false);
   });
@@ -196,7 +202,7 @@ describe('rejected requests', () => {
   it.each([
     ['dead links', { '/old 404': 80 }],
     ['guessed passwords', { '/checkout 401': 80 }],
-  ])('are not reported while the usual successes continue: %s', (_, more) => {
+  ])('rejected requests are not reported while the usual successes continue: %s', (_, more) => {
     expect(trafficAfter(HEALTHY_MINUTE, [12, { ...NORMAL_TRAFFIC, ...more }])).toMatchObject({
       failures: [],
       failedShare: 0,
@@ -227,19 +233,19 @@ it('reports new failures from a single interval of a very busy log, and marks th
 });
 
 describe('a stop of all traffic', () => {
-  it('is reported on a quiet site only if requests failed just before', () => {
+  it('a stop of all traffic on a quiet site is reported if requests failed just before, and not otherwise', () => {
     expect(trafficAfter([12, { '/ ok': 4 }], [6, { '/ 502': 4 }], [5, {}]).silence).toBeDefined();
     expect(trafficAfter([18, { '/ ok': 4 }], [5, {}]).silence).toBeUndefined();
   });
 
-  it('is reported after steady traffic', () => {
+  it('25 s without requests after steady traffic is reported as a stop of traffic', () => {
     expect(trafficAfter(HEALTHY_MINUTE, [5, {}]).silence).toEqual({
       sinceMs: START + 12 * INTERVAL_MS,
       perSecond: 3.2,
     });
   });
 
-  it('is not reported after a short pause, or after rare requests', () => {
+  it('a 10 s pause, or silence on a rarely used site, is not reported as a stop of traffic', () => {
     expect(trafficAfter(HEALTHY_MINUTE, [2, {}]).silence).toBeUndefined();
     expect(trafficAfter([1, NORMAL_TRAFFIC], [60, {}]).silence).toBeUndefined();
   });

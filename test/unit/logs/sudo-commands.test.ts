@@ -45,7 +45,7 @@ const journalLine = (message: unknown, more: Record<string, unknown> = {}): stri
   });
 
 describe("sudo's log message", () => {
-  it('names the user, the systemctl command and its units', () => {
+  it('a sudo log message is parsed into the user, the systemctl command and the units', () => {
     expect(parseMessage(sudoMessage('/usr/bin/systemctl restart chainfire'))).toEqual({
       user: 'alice',
       argv: ['systemctl', 'restart', 'chainfire'],
@@ -68,7 +68,7 @@ describe("sudo's log message", () => {
     ['/usr/sbin/reboot', ['reboot']],
     ['/bin/systemctl restart flaredb*', ['restart', 'flaredb*']],
     ['/bin/systemctl restart *a*', ['restart']],
-  ])('is read as an action: %s', (command, expected) => {
+  ])('a state-changing command in the sudo log is parsed into a verb and units: %s', (command, expected) => {
     expect(verbAndUnitsOf(command)).toEqual(expected);
   });
 
@@ -84,7 +84,7 @@ describe("sudo's log message", () => {
     'systemctl restart chainfire',
     '/usr/bin/echo /usr/bin/systemctl restart chainfire',
     '/usr/bin/vi systemctl',
-  ])('contains no action: %s', (command) => {
+  ])("a sudo log entry that is not a valid action on the node's system units is ignored: %s", (command) => {
     expect(parseMessage(sudoMessage(command))).toBeUndefined();
   });
 
@@ -100,11 +100,14 @@ describe("sudo's log message", () => {
     'alice : PWD=/tmp/x ; USER=root ; COMMAND=/bin/systemctl restart y ; HOST=z',
     'al\u202eice : PWD=/ ; USER=root ; COMMAND=/usr/bin/systemctl restart chainfire',
     'pam_unix(sudo:session): session opened for user root(uid=0) by alice(uid=1000)',
-  ])('is ignored when sudo refused the command or the text cannot be trusted: %s', (message) => {
-    expect(parseMessage(message)).toBeUndefined();
-  });
+  ])(
+    'a sudo log message is ignored when sudo refused the command or the text cannot be trusted: %s',
+    (message) => {
+      expect(parseMessage(message)).toBeUndefined();
+    },
+  );
 
-  it('never yields unprintable characters', () => {
+  it('the user, verb and units parsed from a sudo log message never contain unprintable characters', () => {
     const token = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.constantFrom(' ; ', 'USER=root', 'COMMAND=', '*'),
@@ -124,7 +127,7 @@ describe("sudo's log message", () => {
 describe('the parser of sudo entries in the journal', () => {
   const message = sudoMessage('/usr/bin/systemctl restart chainfire');
 
-  it('converts entry times to the local clock if the boot ID is known, and otherwise keeps the time of the node', () => {
+  it('the sudo log parser converts entry times to the local clock if the boot ID is known, and otherwise keeps the time of the node', () => {
     const time = { boot: 'b'.repeat(32), readings: [{ atMs: 100_000, monotonicMs: 9000 }] };
     expect(parseJournalOutput(journalLine(message), 'node02', time)).toMatchObject([
       { node: 'node02', atMs: 96_000 },
@@ -148,11 +151,11 @@ describe('the parser of sudo entries in the journal', () => {
     ['logger -t sudo', journalLine(message, { _COMM: 'logger' })],
     ['systemd-cat -t sudo', journalLine(message, { _TRANSPORT: 'stdout' })],
     ['plain text', '-- No entries --'],
-  ])('skips an invalid entry: %s', (_, text) => {
+  ])('the sudo log parser skips an invalid entry: %s', (_, text) => {
     expect(parseJournalOutput(`${text}\n${journalLine(message)}\n`, 'node02')).toHaveLength(1);
   });
 
-  it('returns at most 100 entries', () => {
+  it('the sudo log parser returns at most 100 entries', () => {
     expect(parseJournalOutput(`${journalLine(message)}\n`.repeat(500), 'node02')).toHaveLength(100);
   });
 });
@@ -174,7 +177,7 @@ describe('recent sudo actions of others', () => {
     sent: readonly SentCommands[] = [],
   ): readonly string[] => recentSudoActions(commands, sent, [plan], WALL_MS).map(({ text }) => text);
 
-  it('include actions on the same unit and on the whole node', () => {
+  it('the recent sudo actions shown before a restart include actions on the same unit and on the whole node', () => {
     expect(recentActionTexts([loggedCommand('/bin/systemctl restart iam fiberlb')])).toEqual([
       'alice restarted fiberlb@node02 1 min ago, with sudo on the node',
     ]);
@@ -186,7 +189,7 @@ describe('recent sudo actions of others', () => {
     ]);
   });
 
-  it('exclude other units, other nodes, old entries and entries from the future', () => {
+  it('the recent sudo actions shown before a restart exclude other units, other nodes, old entries and entries from the future', () => {
     const restart = '/bin/systemctl restart fiberlb';
     expect(
       recentActionTexts([
@@ -198,7 +201,7 @@ describe('recent sudo actions of others', () => {
     ).toEqual([]);
   });
 
-  it('exclude a reset-failed that only prepared a restart', () => {
+  it('the recent sudo actions shown before a restart exclude a reset-failed that only prepared a restart', () => {
     const reset = loggedCommand('/bin/systemctl reset-failed -- fiberlb.service');
     const restart = loggedCommand('/bin/systemctl restart -- fiberlb.service', { atMs: reset.atMs + 200 });
     expect(recentActionTexts([reset, restart])).toEqual([
@@ -207,7 +210,7 @@ describe('recent sudo actions of others', () => {
     expect(recentActionTexts([reset, { ...restart, user: 'bob' }])).toHaveLength(2);
   });
 
-  it('are listed newest first', () => {
+  it('the recent sudo actions shown before a restart are listed newest first', () => {
     const commands = [3, 1, 2].map((minutes) =>
       loggedCommand('/bin/systemctl stop fiberlb', { atMs: WALL_MS - minutes * 60_000 }),
     );
@@ -218,7 +221,7 @@ describe('recent sudo actions of others', () => {
     ]);
   });
 
-  it('exclude a logged command that plasmatop itself had just sent to that node', () => {
+  it('the recent sudo actions shown before a restart exclude a logged command that plasmatop itself had just sent to that node', () => {
     const consoleCommand = loggedCommand('/usr/bin/systemctl restart -- fiberlb.service');
     const sent: SentCommands = { node: 'node02', atMs: consoleCommand.atMs - 2000, commands: plan.commands };
     expect(recentActionTexts([consoleCommand], [sent])).toEqual([]);

@@ -188,18 +188,18 @@ describe('a password in a URL', () => {
     ['text', line],
     ['bytes', [...Buffer.from(line)]],
     ['coloured text', line.replace(':M', ':\x1b[1mM')],
-  ])('is masked in a journal line of %s', (_, MESSAGE) => {
+  ])('a password in a URL is masked in a journal message: the message is %s', (_, MESSAGE) => {
     const entry = JSON.stringify({ MESSAGE, _SYSTEMD_UNIT: 'a.service', __REALTIME_TIMESTAMP: '1' });
     expect(parseJournalLine(entry, new Set(['a.service']))?.line.text).toBe(expectedText);
   });
 
-  it('is masked in the status text of a unit', () => {
+  it('a password in a URL is masked in the status text of a unit', () => {
     const properties = { Id: 'a.service', ActiveState: 'active', SubState: 'running', StatusText: line };
     const text = Object.entries(properties).map(([name, value]) => `${name}=${value}\n`);
     expect(parseShow(text.join(''))[0]?.statusText).toBe(expectedText);
   });
 
-  it('is masked in the output of a check', () => {
+  it('a password in a URL is masked in the output of a check', () => {
     const spec = { run: ['check'], exit: [0] } as unknown as Parameters<typeof readCommand>[0];
     expect(readCommand(spec, 1, '', line)).toMatchObject({
       response: { body: expectedText },
@@ -212,7 +212,7 @@ describe('a secret from a node', () => {
   const command = '/bin/billing --password MARKER5 -password MARKER6';
   const expectedText = '/bin/billing --password *** -password ***';
 
-  it('is masked in a line of the journal or of a log file', () => {
+  it('a secret is masked in a line of the journal or of a log file', () => {
     const MESSAGE = String.raw`ERROR postgres://b:MARKER1@db failed: {"dsn":"postgres:\/\/b:MARKER2@db"} [password] => MARKER3 --db.password MARKER4`;
     const expected = MESSAGE.replace(/MARKER\d/gu, '***');
     const entry = JSON.stringify({ MESSAGE, _SYSTEMD_UNIT: 'a.service', __REALTIME_TIMESTAMP: '1' });
@@ -221,14 +221,14 @@ describe('a secret from a node', () => {
     expect(fileEntries(file, [MESSAGE])[0]?.line.text).toBe(expected);
   });
 
-  it('is masked in the process list', async () => {
+  it('a secret is masked in the process list', async () => {
     const run = async () => ({ ok: true, stdout: `7 S 100 a.service - ${command}\n`, stderr: '' });
     expect(
       JSON.stringify(await readActivity({ run, lines: async () => [] } as unknown as NodeShell, undefined)),
     ).toContain(expectedText);
   });
 
-  it('is masked in the description of a transient unit', async () => {
+  it('a secret is masked in the description of a transient unit', async () => {
     const list = ['run-1.service loaded active running'];
     const details = ['Id=run-1.service', `Description=${command}`, 'MemoryCurrent=1'];
     const parts = async () => ({ result: { ok: true }, parts: { list, details } });
@@ -236,7 +236,7 @@ describe('a secret from a node', () => {
     expect(units[0]?.description).toBe(expectedText);
   });
 
-  it('is masked in a field of a health check, but random IDs in declared fields are kept', () => {
+  it('a secret is masked in a field of a health check, but random IDs in declared fields are kept', () => {
     const fields = scalarFields({ db_password: 'swordfish', token: 'ok', other: TOKEN, leader: TOKEN }, [
       'leader',
     ]);

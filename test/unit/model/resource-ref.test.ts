@@ -13,11 +13,14 @@ describe('a row id', () => {
     ['event:12', undefined],
     ['instance:chainfire', undefined],
     ['', undefined],
-  ])('is parsed into a resource reference, if it names one: %s', (id, ref) => {
-    expect(parseResourceRef(id)).toEqual(ref);
-  });
+  ])(
+    'a row id that names a resource is parsed into a reference, and any other id yields undefined: %s',
+    (id, ref) => {
+      expect(parseResourceRef(id)).toEqual(ref);
+    },
+  );
 
-  test('converts to an action target and back', () => {
+  test('the row id of an instance, a step or a node converts to an action target and back', () => {
     for (const id of ['instance:chainfire@node02', 'step:join@node03', 'node:node01']) {
       const target = targetOf(id);
       expect(target && subjectOf(target)).toBe(id);

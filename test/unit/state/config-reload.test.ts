@@ -22,7 +22,7 @@ const runCommands = (
 };
 
 describe('a new configuration', () => {
-  it('keeps the data of existing nodes, and starts an added node without data', () => {
+  it('a configuration reload keeps the data of existing nodes, and starts an added node without data', () => {
     const store = sampleStore('quorum-lost');
     const before = store.getState();
     reconfigure(store, { inventory: sampleInventory(4) });
@@ -39,7 +39,7 @@ describe('a new configuration', () => {
     );
   });
 
-  it('drops the data and marks of a removed node, and the data of a node with a new address', () => {
+  it('a configuration reload drops the data and marks of a removed node, and the data of a node with a new address', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'unfold', 'move-down', 'move-down', 'move-down', 'mark');
     expect([...store.getState().ui.marks]).toEqual(['chainfire@node03']);
@@ -63,7 +63,7 @@ describe('a new configuration', () => {
     expect(Math.min(...ids.filter((id) => id.includes('@node01')).map(historyLength))).toBeGreaterThan(0);
   });
 
-  it('does not report a healthy cluster until the log of a newly added service has been read', () => {
+  it('after a service is added to the configuration, the cluster is not reported as healthy until the logs have been read again', () => {
     const store = sampleStore('healthy');
     const { topology, inventory, nowMs } = store.getState();
     const observe = (observations: (node: string) => Observation[]) =>
@@ -97,7 +97,7 @@ describe('a new configuration', () => {
     expect(verdict()).toBe('ok');
   });
 
-  it('resumes a paused display when nodes are added, without moving the cursor', () => {
+  it('a configuration reload that adds nodes resumes a paused display without moving the cursor', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-down', 'move-down', 'move-down', 'pause');
     const row = selectedRow(store.getState());
@@ -106,7 +106,7 @@ describe('a new configuration', () => {
     expect(store.getState().pausedData).toBeUndefined();
   });
 
-  it('changes neither facts nor verdicts when only its appearance differs', () => {
+  it('a configuration reload that changes nothing but the banner keeps the facts and verdicts', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'pause');
     const { facts, cluster, options, pausedData } = store.getState();

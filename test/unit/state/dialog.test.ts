@@ -31,7 +31,7 @@ const reasonInputOf = (store: AppStore): unknown => store.getState().ui.dialog?.
 const typeText = (store: AppStore, text: string): void => press(store, [...text]);
 
 describe('a dialog that requires a reason', () => {
-  it('asks for the reason before the confirmation, and passes it on', () => {
+  it('a required reason is entered before the confirmation, and is passed on with the confirmed plan', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     typeText(store, 'new yes man');
     press(store, ['enter']);
@@ -42,7 +42,7 @@ describe('a dialog that requires a reason', () => {
     expect(store.getState().ui.dialog).toBeUndefined();
   });
 
-  it('refuses enter without a reason, and reads y as a letter of the reason', () => {
+  it('the reason prompt refuses Enter while the reason is blank, and treats y as text', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS, 'enter');
     expect(noticeOf(store)).toContain('a reason is required');
     typeText(store, '  ');
@@ -54,7 +54,7 @@ describe('a dialog that requires a reason', () => {
     expect(emittedEffects()).toEqual([]);
   });
 
-  it('is cancelled by Esc while the reason is typed, or by a second Enter after it is submitted', () => {
+  it('a dialog is cancelled by Esc while the reason is typed, or by a second Enter after the reason is submitted', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     typeText(store, 'because');
     press(store, ['enter']);
@@ -67,7 +67,7 @@ describe('a dialog that requires a reason', () => {
     expect(emittedEffects()).toEqual([]);
   });
 
-  it('asks for the service name after the reason if the action breaks a quorum', () => {
+  it('when an action breaks a quorum, the dialog asks for the reason and then for the service name', () => {
     const { store, emittedEffects } = consoleAfterKeys('node-lost', ...RESTART_NODE01_KEYS);
     typeText(store, 'chainfire');
     press(store, ['enter']);
@@ -81,14 +81,14 @@ describe('a dialog that requires a reason', () => {
     expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'chainfire' }]);
   });
 
-  it('is not confirmed by a Ctrl-Y that arrives in the same terminal read as the reason', () => {
+  it('a dialog is not confirmed by a Ctrl-Y that arrives in the same terminal read as the reason', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     press(store, [...'why', 'enter', 'ctrl-y']);
     expect(reasonInputOf(store)).toEqual({ text: 'why', given: true });
     expect(emittedEffects()).toEqual([]);
   });
 
-  it('accepts the first line of pasted text, without invisible characters, up to 200 characters', () => {
+  it('the reason prompt accepts the first line of pasted text, without invisible characters, up to 200 characters', () => {
     const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     paste(store, 'new \u202e\u200bcert\u0007ificate\ny\n');
     expect(reasonInputOf(store)).toEqual({ text: 'new certificate', given: false });
@@ -101,7 +101,7 @@ describe('a dialog that requires a reason', () => {
     expect(reasonInputOf(store)).toEqual({ text: 'a', given: false });
   });
 
-  it('asks once for all marked targets', () => {
+  it('an action on two marked targets asks for a single reason', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', ...MARK_TWO_AND_RESTART_KEYS);
     typeText(store, 'both');
     press(store, ['enter']);
@@ -109,13 +109,13 @@ describe('a dialog that requires a reason', () => {
     expect(emittedEffects()).toMatchObject([{ kind: 'run-plan', reason: 'both' }]);
   });
 
-  it('does not ask when the action is refused anyway', () => {
+  it('the dialog of a refused action does not ask for a reason', () => {
     const { store } = consoleAfterKeys('node-lost', ...RESTART_NODE02_KEYS);
     expect(store.getState().ui.dialog).toBeDefined();
     expect(reasonInputOf(store)).toBeUndefined();
   });
 
-  it('asks for a reason before opening a shell', () => {
+  it('when reasons are required, a shell does not open until a reason is entered and confirmed', () => {
     const { store, emittedEffects } = consoleAfterKeys('healthy', '2', ...':shell', 'enter');
     store.dispatch({ kind: 'command', command: 'confirm' });
     expect(emittedEffects()).toEqual([]);
@@ -143,7 +143,7 @@ it('asks for no reason when none is required', () => {
 });
 
 describe('a refused dialog', () => {
-  it('is closed by every cancel key, even when its plan would require a typed name', () => {
+  it('every cancel key closes the dialog of a refused plan, even if the plan would require a typed name', () => {
     for (const key of ['n', 'enter', 'q', 'esc']) {
       const store = sampleStore('node-lost');
       const effects = withPlanner(store);
@@ -163,7 +163,7 @@ describe('a refused dialog', () => {
 });
 
 describe('the pages of a dialog', () => {
-  it('can be turned while text is typed, and the text stays', () => {
+  it('turning the pages of a dialog keeps the partly typed reason or name', () => {
     const { store } = consoleAfterKeys('node-lost', ...RESTART_NODE01_KEYS);
     typeText(store, 'disk');
     press(store, ['down']);
@@ -178,7 +178,7 @@ describe('the pages of a dialog', () => {
 });
 
 describe('recent actions that arrive while a dialog is open', () => {
-  it('are added to the dialog, and the typed text stays', () => {
+  it('recent actions that arrive while a dialog is open are added to the dialog without clearing the typed text', () => {
     const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS, 'w', 'h', 'y');
     const { dialog } = store.getState().ui;
     if (dialog?.kind !== 'confirm') throw new Error('no dialog');
@@ -190,7 +190,7 @@ describe('recent actions that arrive while a dialog is open', () => {
     expect(store.getState().ui.dialog).toMatchObject({ recent: ['bob restarted it'] });
   });
 
-  it('are ignored when their dialog is not open any more', () => {
+  it('a list of recent actions is ignored if the dialog of its plan is not open', () => {
     const { store } = consoleAfterKeys('healthy', ...RESTART_KEYS);
     const before = store.getState().ui.dialog;
     if (before?.kind !== 'confirm') throw new Error('no dialog');

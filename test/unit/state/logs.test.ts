@@ -44,7 +44,7 @@ const openLogWithLines = (count = 100): { readonly store: AppStore; readonly eff
 };
 
 describe('the log of the selected row', () => {
-  it('covers a service on all of its nodes', () => {
+  it('opening the log of a service requests the journal from all nodes of the service', () => {
     const { store, effects } = openLogWithLines();
     expect(topFrame(store.getState().ui).view).toBe('logs');
     expect(logRequests(effects)).toMatchObject([
@@ -55,7 +55,7 @@ describe('the log of the selected row', () => {
     ]);
   });
 
-  it('covers an instance on its node, or all watched units of a node', () => {
+  it('the log of an instance covers one unit on one node, and the log of a node covers all watched units there', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'unfold', 'move-down', 'move-down');
     expect(logSubjectOf(store.getState())).toMatchObject({
@@ -69,7 +69,7 @@ describe('the log of the selected row', () => {
     expect(subject).toHaveProperty('parts.0.units.length', 13);
   });
 
-  it('is refused with a reason on the heading of a level', () => {
+  it('the logs command is refused with a reason on the heading of a level', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-up');
     const key = liveBindings(store.getState()).find(({ command }) => command === 'logs');
@@ -78,7 +78,7 @@ describe('the log of the selected row', () => {
     expect(store.getState().logs).toBeUndefined();
   });
 
-  it('covers at most 32 nodes, and lists those that it leaves out', () => {
+  it('the log of a service on 200 nodes follows 32 nodes and lists the rest as skipped', () => {
     const store = sampleStore('two-hundred-nodes');
     runCommands(store, 'move-last');
     const subject = logSubjectOf(store.getState());
@@ -88,7 +88,7 @@ describe('the log of the selected row', () => {
     expect(subject.why).toBe('more than 32 at once are not followed');
   });
 
-  it('is closed when its view is left, whichever way', () => {
+  it('going back or switching views closes the log, but opening the help does not', () => {
     for (const leaveCommand of ['back', 'view-tree', 'view-events'] as const) {
       const { store, effects } = openLogWithLines();
       runCommands(store, 'help', 'back');
@@ -99,7 +99,7 @@ describe('the log of the selected row', () => {
     }
   });
 
-  it('ignores lines that arrive late for a log view that was already closed', () => {
+  it('a reopened log view ignores late lines from the previously closed log', () => {
     const { store } = openLogWithLines();
     const { session } = logsOf(store);
     runCommands(store, 'back', 'logs');
@@ -112,7 +112,7 @@ describe('the log of the selected row', () => {
 });
 
 describe('scrolling in a log', () => {
-  it('stops following new lines after a move up, and resumes after a jump to the end', () => {
+  it('the log view stops following new lines after a move up, and resumes after a jump to the end', () => {
     const { store } = openLogWithLines();
     runCommands(store, 'move-up');
     expect(bottomLineText(store)).toBe('line 99');
@@ -124,7 +124,7 @@ describe('scrolling in a log', () => {
     expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
-  it('keeps the screen still while new lines push the shown ones out of the buffer', () => {
+  it('a log that is scrolled up keeps showing the same lines while a flood of new lines overflows the buffer', () => {
     const { store } = openLogWithLines();
     runCommands(store, 'page-up');
     const before = bottomLineText(store);
@@ -136,7 +136,7 @@ describe('scrolling in a log', () => {
     expect(bottomLineText(store)).toBe('flood 19 1000');
   });
 
-  it('stops at the first page and at the last line', () => {
+  it('scrolling in a log stops at the first page and at the last line', () => {
     const { store } = openLogWithLines();
     store.dispatch({ kind: 'measured', lines: 21 });
     runCommands(store, 'move-first');
@@ -149,7 +149,7 @@ describe('scrolling in a log', () => {
     expect(bottomLineText(store)).toBe('line 100');
   });
 
-  it('keeps its place when the level filter hides lines', () => {
+  it('the log view keeps its place when the level filter hides lines', () => {
     const { store } = openLogWithLines(0);
     const entries = Array.from({ length: 90 }, (_, index) =>
       logEntry(index, `line ${index}`, { priority: index % 2 === 0 ? 3 : 6 }),
@@ -175,7 +175,7 @@ describe('a search in a log', () => {
     return row?.kind === 'line' ? row.line.text : undefined;
   };
 
-  it('finds the last matching line first, then goes up and down', () => {
+  it('a log search selects the newest matching line first, and can then step to older and newer matches', () => {
     const { store } = openLogWithLines();
     searchFor(store, 'LINE 3');
     expect(matchedText(store)).toBe('line 39');
@@ -190,14 +190,14 @@ describe('a search in a log', () => {
     expect(bottomRowIndex(logs) - matchIndex).toBeLessThanOrEqual(21);
   });
 
-  it('says when no line matches, and does not scroll', () => {
+  it('a log search without a match shows a notice and does not scroll', () => {
     const { store } = openLogWithLines();
     searchFor(store, 'zebra');
     expect(store.getState().ui.notice?.text).toBe('No line matches zebra');
     expect(logsOf(store).pausedBuffer).toBeUndefined();
   });
 
-  it('hides non-matching lines in matches-only mode, until the search is cleared', () => {
+  it('the log view hides non-matching lines in matches-only mode, until the search is cleared', () => {
     const { store } = openLogWithLines();
     searchFor(store, 'line 10');
     runCommands(store, 'logs-matches-only');
@@ -206,7 +206,7 @@ describe('a search in a log', () => {
     expect(logRows(logsOf(store))).toHaveLength(100);
   });
 
-  it('does not change the filter of the rows', () => {
+  it('a log search does not change the filter of the tree', () => {
     const { store } = openLogWithLines();
     searchFor(store, 'line');
     expect(store.getState().ui.filter.text).toBe('');
@@ -214,7 +214,7 @@ describe('a search in a log', () => {
 });
 
 describe('the content of a log', () => {
-  it('switches to the previous boot and back', () => {
+  it('the log view switches to the previous boot and back', () => {
     const { store, effects } = openLogWithLines();
     runCommands(store, 'logs-previous-boot');
     expect(logsOf(store).buffer.rows).toEqual([]);
@@ -224,7 +224,7 @@ describe('the content of a log', () => {
     expect(new Set(sessions).size).toBe(3);
   });
 
-  it('can be limited to the current invocation, on nodes that report a valid invocation id', () => {
+  it('the log view can be limited to the current invocation, on nodes that report a valid invocation id', () => {
     const store = sampleStore('healthy');
     const effects = recordEffects(store);
     const invocationId = 'ab'.repeat(16);
@@ -253,7 +253,7 @@ describe('the content of a log', () => {
     expect(logRequests(effects).at(-1)?.parts).toHaveLength(1);
   });
 
-  it('is sent to the pager with the level filter applied', () => {
+  it('a log is sent to the pager with the level filter applied', () => {
     const { store, effects } = openLogWithLines(0);
     dispatchLogBatches(store, [
       {

@@ -54,7 +54,7 @@ const restartAction = (store: AppStore, change: Partial<Action>): Action => {
 };
 
 describe('new observations', () => {
-  it('add an event for each change, newest first', () => {
+  it('probe results that take an instance down add an event, and events are listed newest first', () => {
     const store = sampleStore('healthy');
     const before = store.getState().events.length;
     pollAllChecks(store, (service, node) => service === 'iam' && node === 'node02', NOW_MS + 1000);
@@ -69,7 +69,7 @@ describe('new observations', () => {
     );
   });
 
-  deepTest('keep only a limited number of events', () => {
+  deepTest('the event list is capped at EVENTS_KEPT entries, however many changes are observed', () => {
     const store = sampleStore('healthy');
     for (let round = 1; round < 800; round += 1) {
       // Faults that are closer together are one series, which is reported once.
@@ -81,7 +81,7 @@ describe('new observations', () => {
     expect(new Set(events.map((event) => event.seq)).size).toBe(EVENTS_KEPT);
   });
 
-  it('are still evaluated while the display is paused', () => {
+  it('while the display is paused, new observations are evaluated but not shown', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'pause');
     const pausedData = displayedData(store.getState());
@@ -119,7 +119,7 @@ describe('the cursor', () => {
     'pause',
   ];
 
-  it('is on a row of its view after any commands', () => {
+  it('the cursor is on a row of its view after any commands', () => {
     const initialState = sampleStore('quorum-lost').getState();
     fc.assert(
       fc.property(fc.array(fc.constantFrom(...COMMANDS), { maxLength: 40 }), (commands) => {
@@ -136,7 +136,7 @@ describe('the cursor', () => {
     );
   });
 
-  it('stays on its row when verdicts change', () => {
+  it('the cursor stays on its row when verdicts change', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'unfold', 'move-down', 'move-down');
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node02');
@@ -145,7 +145,7 @@ describe('the cursor', () => {
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node02');
   });
 
-  it('returns to its row when the filter that hid it is removed', () => {
+  it('clearing a filter that hid the selected row returns the cursor to that row', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-last');
     const selectedId = selectedRow(store.getState());
@@ -156,7 +156,7 @@ describe('the cursor', () => {
     expect(selectedRow(store.getState())).toBe(selectedId);
   });
 
-  it('keeps its line on the screen when newer events arrive above it', () => {
+  it('the selected event stays on the same screen line when newer events arrive', () => {
     const store = sampleStore('quorum-lost');
     store.dispatch({ kind: 'resized', bodyRows: 5 });
     runCommands(store, 'view-events', 'move-down', 'move-down');
@@ -173,14 +173,14 @@ describe('the cursor', () => {
     expect(lineOf(after)).toBe(lineOf(before));
   });
 
-  it('follows the newest event until it is moved', () => {
+  it('an unmoved cursor in the events view follows the newest event', () => {
     const store = sampleStore('quorum-lost');
     runCommands(store, 'view-events');
     pollAllChecks(store, () => false, NOW_MS + 1000);
     expect(selectedRow(store.getState())).toBe(`event:${store.getState().events[0]?.seq}`);
   });
 
-  it('moves to the next problem, and starts over at the end', () => {
+  it('next-problem moves the cursor to the degraded row, and wraps around at the end of the list', () => {
     const store = sampleStore('degraded-dns');
     runCommands(store, 'next-problem');
     expect(selectedRow(store.getState())).toBe('service:flashdns');
@@ -190,7 +190,7 @@ describe('the cursor', () => {
     expect(selectedRow(store.getState())).toBe('node:node02');
   });
 
-  it('shows a notice when there is no problem to go to', () => {
+  it('next-problem in a healthy cluster shows the notice "nothing is broken"', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'next-problem');
     expect(store.getState().ui.notice?.text).toContain('nothing is broken');
@@ -198,7 +198,7 @@ describe('the cursor', () => {
 });
 
 describe('view navigation', () => {
-  it('opens the what-if forecast of an instance from the nodes view, lets it be copied, and selects the node of the instance on going back', () => {
+  it('the what-if forecast of an instance opens from the nodes view and can be copied, and going back selects the node', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'view-nodes', 'move-down', 'unfold', 'what-if');
     expect(topFrame(store.getState().ui)).toMatchObject({
@@ -220,7 +220,7 @@ describe('view navigation', () => {
     expect(topFrame(store.getState().ui).view).toBe('tree');
   });
 
-  it('restores the selected row of a view on returning to that view', () => {
+  it('returning to a view restores the row that was selected there', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'move-down', 'view-nodes', 'move-down', 'open');
     expect(store.getState().ui.stack.map((frame) => frame.view)).toEqual(['tree', 'nodes', 'detail']);
@@ -231,7 +231,7 @@ describe('view navigation', () => {
     expect(selectedRow(store.getState())).toBe('node:node02');
   });
 
-  it('moves the cursor to the parent row on fold, and to the first child on unfold', () => {
+  it('fold moves the cursor to the parent row, and unfold moves the cursor to the first child', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'unfold', 'unfold');
     expect(selectedRow(store.getState())).toBe('instance:chainfire@node01');
@@ -245,7 +245,7 @@ describe('view navigation', () => {
     expect(selectedRow(store.getState())).toBe('level:1');
   });
 
-  it('stops scrolling at the end of a text', () => {
+  it('a detail page cannot be scrolled past the end of its text', () => {
     const store = sampleStore('healthy');
     runCommands(store, 'open');
     store.dispatch({ kind: 'measured', lines: 15 });
@@ -259,7 +259,7 @@ describe('view navigation', () => {
 describe('a stall of the console process', () => {
   const overload = { lateShare: 0.9, lateMs: 27_000, behindMs: 0, cpuShare: 0.05 };
 
-  it('makes all instances unknown without reporting a fault', () => {
+  it('a 19 s stall of the console process makes all instances unknown without reporting a fault', () => {
     const store = sampleStore('healthy');
     store.dispatch({
       kind: 'tick',
@@ -271,7 +271,7 @@ describe('a stall of the console process', () => {
     expect(store.getState().cluster.headline.localProblem).toBeUndefined();
   });
 
-  it('adds a notice to the headline while it lasts, and leaves the rest of the headline unchanged', () => {
+  it('while the local host is overloaded, the headline gains a notice and is otherwise unchanged', () => {
     const store = sampleStore('quorum-lost');
     const before = store.getState().cluster.headline;
     store.dispatch({ kind: 'tick', nowMs: NOW_MS, load: overload });
@@ -289,7 +289,7 @@ describe('a stall of the console process', () => {
 });
 
 describe('actions', () => {
-  it('include a copy command, which copies the name and state of the selected row', () => {
+  it('the copy command copies the name and state of the selected row', () => {
     const store = sampleStore('quorum-lost');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
@@ -297,7 +297,7 @@ describe('actions', () => {
     expect(effects).toEqual([{ kind: 'copy', text: expect.stringMatching(/^chainfire@node02 down /u) }]);
   });
 
-  it('stay on the screen until the operator has acknowledged their outcome', () => {
+  it('an action stays on the screen until the operator has acknowledged its outcome', () => {
     const store = sampleStore('healthy');
     const openActionMessages = (): readonly string[] =>
       openRollouts(store.getState()).map(({ message }) => message);
@@ -318,7 +318,7 @@ describe('actions', () => {
     expect(openActionMessages()).toEqual([]);
   });
 
-  it('can be cancelled while they run', () => {
+  it('the cancel command aborts a running action after a confirmation, and is refused for an ended action', () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effect.kind !== 'read-journals' && effects.push(effect));

@@ -20,7 +20,7 @@ const restartTargetAfter = (situation: Situation, ...chords: readonly string[]) 
 };
 
 describe('the target of an action', () => {
-  it('is the selected instance', () => {
+  it('a restart on an instance row targets that instance', () => {
     expect(restartTargetAfter('quorum-lost', 'l', 'l')).toEqual({
       targets: [instanceTarget('chainfire@node01')],
     });
@@ -29,14 +29,14 @@ describe('the target of an action', () => {
     });
   });
 
-  it('is the only instance of a service that is not healthy', () => {
+  it('a restart on a service with one degraded instance targets that instance', () => {
     expect(restartTargetAfter('degraded-dns', 'n')).toEqual({
       targets: [instanceTarget('flashdns@node02')],
       note: 'the only one of 3 that is degraded',
     });
   });
 
-  it('is the isolated leader when there are two leaders', () => {
+  it('a restart on a service with two leaders targets the isolated leader', () => {
     const store = sampleStore('healthy');
     const state = store.getState();
     expect(resolveTarget({ ...state, cluster: splitBrain(state.cluster) }, 'restart')).toEqual({
@@ -45,20 +45,20 @@ describe('the target of an action', () => {
     });
   });
 
-  it('is the only service of a node that is down', () => {
+  it('a restart on a node where one instance is down targets that instance', () => {
     expect(restartTargetAfter('quorum-lost', '2', 'j')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
       note: 'the only one of 9 that is down',
     });
   });
 
-  it('is the only instance that a filter leaves', () => {
+  it('when a filter leaves a single instance, a restart targets that instance', () => {
     expect(restartTargetAfter('healthy', '/', ...'iam node02', 'enter')).toMatchObject({
       targets: [instanceTarget('iam@node02')],
     });
   });
 
-  it('includes all candidates, with a note, when several instances qualify', () => {
+  it('a restart on a service with several down instances targets all those instances, with an explanatory note', () => {
     expect(restartTargetAfter('quorum-lost')).toEqual({
       targets: [instanceTarget('chainfire@node02'), instanceTarget('chainfire@node03')],
       note: '2 of 3 are down: node02 and node03',
@@ -70,7 +70,7 @@ describe('the target of an action', () => {
     expect(restartTargetAfter('quorum-lost', 'k')).toEqual({ targets: [] });
   });
 
-  it('is explained in the dialog when it was not selected directly', () => {
+  it('when the target of a restart is inferred from a service row, the dialog explains the choice', () => {
     const store = sampleStore('degraded-dns');
     withPlanner(store);
     press(store, ['n']);
@@ -92,7 +92,7 @@ describe('the target of a rerun', () => {
     return resolveTarget(store.getState(), 'rerun');
   };
 
-  it('is the only failed unit at or below the selected row, and must be chosen if several have failed', () => {
+  it('a rerun targets the single failed unit at or below the selected row, and asks for a choice if several units have failed', () => {
     expect(rerunTargetAfter('quorum-lost', '2', 'j', 'l')).toEqual({
       targets: [instanceTarget('chainfire@node02')],
     });
@@ -110,7 +110,7 @@ describe('the target of a rerun', () => {
 });
 
 describe('the target of a start', () => {
-  it('is never a unit that systemd keeps restarting', () => {
+  it('a start does not target a unit that systemd keeps restarting, and suggests a restart instead', () => {
     const { world, store, advanceTo } = watchBoot({ scenario: 'stuck-restart' });
     advanceTo(5000);
     expect(resolveTarget(store.getState(), 'start')).toEqual({ targets: [], note: 'nothing here is down' });
@@ -126,7 +126,7 @@ describe('the target of a start', () => {
 });
 
 describe('the target of a bring-up', () => {
-  it('is the selected node, or the node of the selected instance', () => {
+  it('a bring-up targets the selected node, or the node of the selected instance', () => {
     const store = sampleStore('healthy');
     const bringUpTarget = () => resolveTarget(store.getState(), 'bring-up');
     expect(bringUpTarget()).toEqual({ targets: [], note: 'no node has anything to bring up' });
@@ -139,7 +139,7 @@ describe('the target of a bring-up', () => {
     });
   });
 
-  it('is the only node whose dependent units were left stopped, if no node is selected', () => {
+  it('with no node selected, a bring-up targets the single node whose dependent units were left stopped', () => {
     const { world, store, advanceTo } = watchBoot({ scenario: 'steady' });
     const leaveDependantsStopped = (node: string): void => {
       runScriptOn(world, node, 'systemctl stop chainfire');

@@ -43,7 +43,7 @@ const startRollout = (store: AppStore, overrides: Partial<Rollout> = {}): Rollou
 };
 
 describe('an action on a service row', () => {
-  it('applies to all nodes of the service while all are healthy', () => {
+  it('a restart on a healthy service targets all three nodes, one node at a time', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['r']);
@@ -51,7 +51,7 @@ describe('an action on a service row', () => {
     expect(targetNodes(dialogPlan(store))).toEqual(['node01', 'node02', 'node03']);
   });
 
-  it('applies to the nodes that are down when there are several', () => {
+  it('a restart on a service that is down on two nodes targets those two nodes', () => {
     const store = sampleStore('quorum-lost');
     withPlanner(store);
     press(store, ['r']);
@@ -60,7 +60,7 @@ describe('an action on a service row', () => {
 });
 
 describe('marks', () => {
-  it('select the targets of the next action, across services and nodes', () => {
+  it('marked instances of different services and nodes become the targets of the next restart', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['2', 'l', ' ', 'l', 'j', ' ']);
@@ -70,7 +70,7 @@ describe('marks', () => {
     expect(dialogPlan(store)?.refusals).toEqual([]);
   });
 
-  it('are toggled by Space for all instances of the selected row', () => {
+  it('Space toggles the marks of all instances of the selected row', () => {
     const store = sampleStore('healthy');
     press(store, [' ']);
     expect(marksOf(store)).toEqual(['chainfire@node01', 'chainfire@node02', 'chainfire@node03']);
@@ -82,7 +82,7 @@ describe('marks', () => {
     expect(marksOf(store)).toEqual([]);
   });
 
-  it('direct an action to the one marked instance instead of the row under the cursor', () => {
+  it('when one instance is marked, a restart targets that instance instead of the row under the cursor', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['l', 'l', ' ', 'j', 'r']);
@@ -92,7 +92,7 @@ describe('marks', () => {
     });
   });
 
-  it('on other rows are ignored by rerun and bring-up, which act on the row under the cursor', () => {
+  it('rerun and bring-up ignore marks and act on the row under the cursor', () => {
     const store = sampleStore('quorum-lost');
     const effects = withPlanner(store);
     press(store, ['2', 'l', ' ', 'j']);
@@ -103,7 +103,7 @@ describe('marks', () => {
     }
   });
 
-  it('are removed by esc, and when their action is confirmed', () => {
+  it('pressing Esc or confirming the action on the marked rows clears the marks', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, [' ', 'esc']);
@@ -117,7 +117,7 @@ describe('marks', () => {
 });
 
 describe('a running rollout', () => {
-  it('is paused, resumed and aborted from any view', () => {
+  it('a running rollout is paused by p at once, but resuming or aborting requires a confirmation', () => {
     const store = sampleStore('healthy');
     const rollout = startRollout(store);
     const controls: string[] = [];
@@ -138,7 +138,7 @@ describe('a running rollout', () => {
     expect(controls).toHaveLength(3);
   });
 
-  it('prevents quitting the console with q', () => {
+  it('a running rollout prevents quitting the console with q', () => {
     const store = sampleStore('healthy');
     const rollout = startRollout(store);
     const quit = BINDINGS.find(({ command, chords }) => command === 'close' && chords.includes('q'));

@@ -14,7 +14,7 @@ const ALL_ROW_IDS = services.flatMap((name) => [
 const visibleRowIds = fc.subarray(ALL_ROW_IDS);
 
 describe('the cursor', () => {
-  it('is always on a row when there is one', () => {
+  it('the cursor is always on a row unless the list is empty', () => {
     fc.assert(
       fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         const position = cursorIndex(ids, { id, index });
@@ -24,7 +24,7 @@ describe('the cursor', () => {
     );
   });
 
-  it('stays on its row wherever that row moves', () => {
+  it('the cursor stays on its row wherever that row moves', () => {
     fc.assert(
       fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         fc.pre(ids.includes(id));
@@ -33,7 +33,7 @@ describe('the cursor', () => {
     );
   });
 
-  it('moves to the service when the row of its instance is gone', () => {
+  it('when the selected instance row disappears, the cursor moves to the row of the service', () => {
     fc.assert(
       fc.property(visibleRowIds, fc.constantFrom(...ALL_ROW_IDS), fc.nat(60), (ids, id, index) => {
         const parent = parentOf(id);
@@ -43,7 +43,7 @@ describe('the cursor', () => {
     );
   });
 
-  it('starts below the heading of a level', () => {
+  it('the cursor starts below the heading of a level', () => {
     expect(cursorIndex(['level:1', 'service:chainfire'], undefined)).toBe(1);
     expect(cursorIndex(['level:1'], undefined)).toBe(0);
   });
@@ -58,7 +58,7 @@ describe('the scroll position', () => {
     fc.nat(40),
   ] as const;
 
-  it('keeps the row visible, and never goes past the end', () => {
+  it('scrollToShow makes the requested row visible, and never scrolls past the end of the list', () => {
     fc.assert(
       fc.property(...scrollCases, (scroll, index, height, rowsBelow) => {
         const count = index + 1 + rowsBelow;
@@ -71,7 +71,7 @@ describe('the scroll position', () => {
     );
   });
 
-  it('does not change when the row is already visible', () => {
+  it('the scroll position does not change when the requested row is already visible', () => {
     fc.assert(
       fc.property(...scrollCases, (scroll, index, height, rowsBelow) => {
         const count = index + 1 + rowsBelow;

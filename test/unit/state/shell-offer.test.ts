@@ -18,22 +18,22 @@ const shellNodeAfter = (situation: Situation, ...chords: readonly string[]) => {
 };
 
 describe('a shell', () => {
-  it('opens on the node of the selected row', () => {
+  it('a shell opens on the node of the selected row', () => {
     expect(shellNodeAfter('healthy', 'l', 'l')).toEqual({ node: 'node01' });
     expect(shellNodeAfter('healthy', '2', 'j')).toEqual({ node: 'node02' });
     expect(shellNodeAfter('healthy', '2', 'j', 'l', 'enter')).toEqual({ node: 'node02' });
   });
 
-  it('opens on the node of the only instance of a service that is not healthy', () => {
+  it('for a service with one degraded instance, a shell opens on the node of that instance', () => {
     expect(shellNodeAfter('degraded-dns', 'n')).toEqual({ node: 'node02' });
   });
 
-  it('is not offered when several nodes are possible', () => {
+  it('a shell is refused on a row that covers several nodes', () => {
     expect(shellNodeAfter('healthy')).toBe('this row has 3 nodes; choose one');
     expect(shellNodeAfter('healthy', 'k')).toBe('choose a node, or what is on it');
   });
 
-  it('makes the console ignore all keys until the shell exits', () => {
+  it('while a shell is open, the console ignores all keys', () => {
     const store = sampleStore('healthy');
     const effects: Effect[] = [];
     store.onEffect((effect) => effects.push(effect));
@@ -54,7 +54,7 @@ describe('a shell', () => {
     expect(resolve(store.getState(), 'j')).toMatchObject({ kind: 'command' });
   });
 
-  it('is refused without a connection, with the reason', () => {
+  it('a shell on a node whose ssh connection has failed is refused with the connection error', () => {
     const store = sampleStore('healthy');
     press(store, ['2']);
     const failure = { kind: 'refused', detail: 'Connection refused', remedy: '' } as const;

@@ -29,14 +29,17 @@ describe('undoing an Esc that was only the first byte of another key', () => {
     ['a filter that is typed', ['/', 'f', 'i']],
     ['the palette', [':', 'f', 'i', 'down']],
     ['marks', ['l', 'l', ' ']],
-  ])('restores %s', (_, keys) => {
-    const { store, before, pressEscAndUndo, newEffects } = consoleAfterKeys(...keys);
-    pressEscAndUndo();
-    expect(store.getState().ui).toEqual(before.ui);
-    expect(newEffects()).toEqual([]);
-  });
+  ])(
+    'undoing an Esc that was really the start of another key restores the previous UI state: %s',
+    (_, keys) => {
+      const { store, before, pressEscAndUndo, newEffects } = consoleAfterKeys(...keys);
+      pressEscAndUndo();
+      expect(store.getState().ui).toEqual(before.ui);
+      expect(newEffects()).toEqual([]);
+    },
+  );
 
-  it('reopens the log that the Esc closed', () => {
+  it('undoing an Esc that closed a log reopens the log', () => {
     const { store, before, pressEscAndUndo, newEffects } = consoleAfterKeys('l', 'l', 'L');
     pressEscAndUndo();
     expect(store.getState().ui.stack).toEqual(before.ui.stack);
@@ -44,7 +47,7 @@ describe('undoing an Esc that was only the first byte of another key', () => {
     expect(newEffects().map(({ kind }) => kind)).toEqual(['close-logs', 'open-logs']);
   });
 
-  it('reopens the dialog that the Esc closed', () => {
+  it('undoing an Esc that closed a dialog reopens the dialog', () => {
     const { store, before, pressEscAndUndo, newEffects } = consoleAfterKeys('l', 'l', 'r');
     store.dispatch({ kind: 'quiet' });
     pressEscAndUndo();

@@ -8,7 +8,7 @@ const numberedEntries = (length: number): readonly Entry[] =>
   Array.from({ length }, (_, index) => ({ label: '', text: `line ${index}`, tone: 'plain' }));
 
 describe('the pages of a confirmation', () => {
-  it('each fit the available rows, and together show every entry', () => {
+  it('the pages of a confirmation each fit the available rows, and together show every entry', () => {
     fc.assert(
       fc.property(
         fc.nat(30),
@@ -26,7 +26,7 @@ describe('the pages of a confirmation', () => {
     );
   });
 
-  it('repeat the pinned entry, count the remaining lines, and wrap around in both directions', () => {
+  it('the pages of a confirmation repeat the pinned entry, count the remaining lines, and wrap around in both directions', () => {
     /** Pages through six entries in four rows. The last entry is pinned, as the command is in a real dialog. */
     const textsOnPage = (page: number) =>
       pageOfEntries(numberedEntries(6), 1, 4, page, '↓').map(({ text }) => text);

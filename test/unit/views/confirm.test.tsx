@@ -33,7 +33,7 @@ const openConfirmation = (situation: Situation, commands: readonly Command[]) =>
 
 describe('a confirmation', () => {
   it.each(['healthy', 'node-lost', 'quorum-lost'] as const)(
-    'shows the command and the question at any size from 80x24 up: %s',
+    'a confirmation shows the command and the question at any size from 80x24 up: %s',
     (situation) => {
       const { state, dialog } = openConfirmation(situation, RESTART_COMMANDS);
       const recent = [
@@ -70,7 +70,7 @@ describe('a confirmation', () => {
     },
   );
 
-  it('of a safe restart shows only user impact, quorum, effect and main command until Tab reveals all commands', () => {
+  it('the confirmation of a safe restart shows user impact, quorum, effect and main command, and Tab reveals the other commands', () => {
     const { text, press } = mount(createStoreFrom(openConfirmation('healthy', RESTART_COMMANDS).state));
     expect([...text().matchAll(/^ │ (.*?) *│$/gmu)].map(([, line]) => line)).toEqual([
       'users   No impact is expected.',
@@ -82,7 +82,7 @@ describe('a confirmation', () => {
     expect(press('\t')).toMatch(/first +ssh node01 .*reset-failed.* runs +ssh node01/su);
   });
 
-  it('keeps the user impact, hazards, votes and command visible at 80×24 despite many side effects', () => {
+  it('a confirmation keeps the user impact, hazards, votes and command visible at 80×24 despite many side effects', () => {
     const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     const effects = Array.from({ length: 20 }, (_, index) => `effect ${index}`);
     const plan = {
@@ -109,7 +109,7 @@ describe('a confirmation', () => {
     return { screen, runs: runEffects };
   };
 
-  it('accepts Ctrl-Y only after every hazard and the command have been displayed', () => {
+  it('a confirmation does not accept Ctrl-Y until every hazard and the command have been displayed', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 40, max: 100 }),
@@ -144,7 +144,7 @@ describe('a confirmation', () => {
     );
   });
 
-  it('asks the operator to scroll if Ctrl-Y is pressed before all hazards were displayed', () => {
+  it('a confirmation asks the operator to scroll if Ctrl-Y is pressed before all hazards were displayed', () => {
     const { screen } = withHazards(
       Array.from({ length: 20 }, (_, index) => `hazard ${index}`),
       80,
@@ -156,13 +156,13 @@ describe('a confirmation', () => {
   it.each([
     [39, 24],
     [80, 14],
-  ])('cannot be confirmed in a terminal of %ix%i, which is too small to show it', (columns, rows) => {
+  ])('Ctrl-Y runs nothing in a terminal that is too small for the confirmation (%ix%i)', (columns, rows) => {
     const { screen, runs: runEffects } = withHazards([], columns, rows);
     expect(screen.press(CTRL_Y)).toContain('too small');
     expect(runEffects).toEqual([]);
   });
 
-  it('is described in full for a screen reader, with one line for each label', () => {
+  it('a confirmation is described in full for a screen reader, with one line for each label', () => {
     const { state, dialog } = openConfirmation('node-lost', RESTART_COMMANDS);
     expect(describeDialog(state, dialog).slice(1, -1)).toEqual([
       'Restart chainfire on node01?',
@@ -176,7 +176,7 @@ describe('a confirmation', () => {
     ]);
   });
 
-  it('uses no failure colours for predicted failures', () => {
+  it('a confirmation uses no failure colours for predicted failures', () => {
     const { state, dialog } = openConfirmation('healthy', ['view-nodes', 'stop']);
     const plain = createTheme({ ascii: false, color: 'none' });
     const red = { color: 'red' };

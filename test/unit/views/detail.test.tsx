@@ -28,7 +28,7 @@ const stopImpactText = (situation: Situation, id: InstanceId): string =>
     ?.replace(/\s+/gu, ' ') ?? '';
 
 describe('the page of an instance', () => {
-  it('still shows the first and the last error after recovery', () => {
+  it('the page of a recovered instance shows the first and the last error of the past failure', () => {
     const store = sampleStore('healthy');
     const { topology, inventory } = store.getState();
     const target = expectedTargets(topology, inventory).find((one) => one.id === 'iam@node02#health');
@@ -56,7 +56,7 @@ describe('the page of an instance', () => {
     expect(text).toContain('last error  connect ECONNREFUSED 10.0.0.2:8080');
   });
 
-  it('notes that a discovered service is partly guessed', () => {
+  it('the page of a discovered service notes that the service is partly guessed', () => {
     const state = sampleStore('healthy').getState();
     const pageOf = (topology: Topology): string =>
       textOf(<SubjectPage id="service:iam" />, { ...state, topology }, { columns: 100 });
@@ -64,7 +64,7 @@ describe('the page of an instance', () => {
     expect(pageOf(state.topology)).not.toContain('found on the nodes');
   });
 
-  it('shows a failed first-boot step', () => {
+  it('a failed first-boot step appears on the page of its own instance, not on the pages of other instances', () => {
     const store = sampleStore('healthy');
     const { facts } = store.getState();
     const snapshot = facts.units.get('node03');
@@ -136,15 +136,18 @@ describe('the page of an instance', () => {
       { memory: { used: 509 * 1024 ** 2, limit: 512 * 1024 ** 2, high: 500 * 1024 ** 2 } },
       /memory +509 MiB used · limit 512 MiB · slowed down by MemoryHigh=/u,
     ],
-  ])('shows an explanation or a repair command for a unit with the properties %j', (facts, expected) => {
-    const text = pageWithUnits('iam@node02', (unit) =>
-      unit.unit === 'iam.service' ? { ...unit, ...facts } : unit,
-    );
-    expect(text).toMatch(expected);
-    expect(instancePage(sampleStore('healthy'), 'iam@node02')).not.toMatch(/^ +(note|repair|load) /mu);
-  });
+  ])(
+    'the page of an instance shows an explanation or a repair command for a unit problem: %j',
+    (facts, expected) => {
+      const text = pageWithUnits('iam@node02', (unit) =>
+        unit.unit === 'iam.service' ? { ...unit, ...facts } : unit,
+      );
+      expect(text).toMatch(expected);
+      expect(instancePage(sampleStore('healthy'), 'iam@node02')).not.toMatch(/^ +(note|repair|load) /mu);
+    },
+  );
 
-  it('shows which units would stop with the instance, and the remaining votes', () => {
+  it('the page of an instance shows which units would stop with the instance, and the remaining votes', () => {
     expect(stopImpactText('healthy', 'fiberlb@node02')).toBe(
       'No other unit would stop. Safe: 2 of 3 FiberLB instances remain, no user impact.',
     );
@@ -164,12 +167,12 @@ describe('the page of a service', () => {
     return textOf(<SubjectPage id={id} />, { ...state, topology, cluster: { ...state.cluster, topology } });
   };
 
-  it('has a "critical" line only if the service is critical', () => {
+  it('the page of a critical service has a "critical" line, which other service pages omit', () => {
     expect(pageWith({})).toMatch(/critical +yes/u);
     expect(pageWith({ critical: { value: false } })).not.toMatch(/^ +critical /mu);
   });
 
-  it('says primary and standby for a replicated database, and leader and follower for a Raft group', () => {
+  it('the page of a service says primary and standby for a replicated database, and leader and follower for a Raft group', () => {
     const database = { replication: 'async' } as const;
     expect(pageWith({})).toMatch(/node01 .* leader\n.*node02 .* follower/u);
     expect(pageWith(database)).toMatch(/node01 .* primary\n.*node02 .* standby/u);
@@ -177,7 +180,7 @@ describe('the page of a service', () => {
     expect(pageWith(database, 'instance:flaredb@node02')).toMatch(/role +standby/u);
   });
 
-  it('shows the vote count and "the quorum holds" while all members are healthy', () => {
+  it('the page of a service shows the vote count and "the quorum holds" while all members are healthy', () => {
     expect(pageWith({})).toMatch(/votes +3 of 3, 2 needed: the quorum holds/u);
   });
 });
@@ -187,7 +190,7 @@ describe('a preview', () => {
     ['service:chainfire', /When Chainfire fails[\s\S]*About Chainfire/u],
     ['instance:chainfire@node02', /If this instance is stopped[\s\S]*When Chainfire fails/u],
   ])(
-    'of %s lists the dependants, but omits sections of the full page such as "When Chainfire fails"',
+    'a preview (%s) lists the dependants, but omits sections of the full page such as "When Chainfire fails"',
     (id, staticSections) => {
       const state = sampleStore('healthy').getState();
       const preview = textOf(
@@ -218,7 +221,7 @@ describe('the quorum on the page of a service', () => {
       .map((line) => line.trim());
   };
 
-  it('is disputed if it has enough votes but two leaders', () => {
+  it('with enough votes but two leaders, the service page says that the votes are "not from one cluster"', () => {
     expect(quorumLinesWithout('node05')).toEqual([
       '',
       'Quorum',
@@ -228,7 +231,7 @@ describe('the quorum on the page of a service', () => {
     ]);
   });
 
-  it('is lost, not disputed, if it has two leaders but too few votes', () => {
+  it('with two leaders and too few votes, the service page says that the quorum is lost', () => {
     expect(quorumLinesWithout('node03', 'node04', 'node05')).toEqual([
       '',
       'Quorum',

@@ -41,20 +41,25 @@ describe('the resource columns of services', () => {
   it.each([
     [80, 24],
     [120, 40],
-  ])('show the sum over all instances, and are blank without data (%i columns)', (columns, rows) => {
-    const text = mount(storeWithUsage('healthy'), columns, rows).text();
-    expect(text).toMatch(/STATE +\w*01 +\w*02 +\w*03 +CPU +MEMORY/u);
-    expect(text).toMatch(/iam .* 0\.9 % +980 MiB/u);
-    expect(text).toMatch(columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +<1 min/u);
-  });
+  ])(
+    'the CPU and memory columns of a service show the sum over all instances, and are blank without data (%i columns)',
+    (columns, rows) => {
+      const text = mount(storeWithUsage('healthy'), columns, rows).text();
+      expect(text).toMatch(/STATE +\w*01 +\w*02 +\w*03 +CPU +MEMORY/u);
+      expect(text).toMatch(/iam .* 0\.9 % +980 MiB/u);
+      expect(text).toMatch(
+        columns === 80 ? /k8shost +● ok(?: +●){3}\n/u : /k8shost +● ok(?: +●){3} +<1 min/u,
+      );
+    },
+  );
 
-  it('remain visible next to the failure reasons in an outage', () => {
+  it('the CPU and memory columns of a service remain visible next to the failure reasons in an outage', () => {
     const { text, press } = mount(storeWithUsage('quorum-lost'));
     expect(text()).toMatch(/iam +⊘ blocked +by flaredb .* 980 MiB/u);
     expect(press('O')).toMatch(/▾MEMORY.*\n❯ +iam@node02 .* 900 MiB/u);
   });
 
-  it('become the sort column in turn with each press of O, until the default order returns', () => {
+  it('repeated presses of O sort by memory, CPU, uptime and restarts, and then restore the default order', () => {
     const store = storeWithUsage('healthy');
     const { text, press } = mount(store);
     const unsortedFrame = text();
@@ -66,7 +71,7 @@ describe('the resource columns of services', () => {
     expect(press('O')).toBe(unsortedFrame);
   });
 
-  it('are skipped by the sort key, with a notice, if they have no data', () => {
+  it('without memory data, O sorts by CPU instead and shows a notice', () => {
     const text = mount(storeWithUsage('healthy', false)).press('O');
     expect(text).toContain('▾CPU');
     expect(text).toContain('no figures for memory');

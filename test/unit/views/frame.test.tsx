@@ -7,7 +7,7 @@ describe('the tabs', () => {
   const tabLineOf = (frame: string): string => frame.split('\n').find((line) => line.startsWith('─')) ?? '';
 
   it.each(['healthy', 'quorum-lost', 'unseen'] as const)(
-    'list the same five views in the sample "%s", even next to a long filter',
+    'the tabs list the same five views in the sample "%s", even next to a long filter',
     (situation) => {
       const screen = mount(sampleStore(situation), 74);
       const tabs = '─ 1 tree  2 nodes  3 units  4 events  5 boot ─';
@@ -18,7 +18,7 @@ describe('the tabs', () => {
     },
   );
 
-  it('leave room for the text of an active filter in a narrow terminal', () => {
+  it('the tabs leave room for the text of an active filter in a narrow terminal', () => {
     expect(tabLineOf(mount(sampleStore('quorum-lost'), 40, 15).press('/', 'dns'))).toContain('filter dns');
   });
 });

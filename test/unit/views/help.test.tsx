@@ -16,7 +16,7 @@ const helpLines = (store: AppStore, columns = COLUMNS): readonly string[] =>
     .map((line) => line.trim());
 
 describe('the key overview', () => {
-  it('is the first help screen, with short labels for the keys of this view, in columns that fit', () => {
+  it('the help opens with an overview of short key labels that fits into 80 columns', () => {
     const store = sampleStore('healthy');
     press(store, ['?']);
     const lines = helpLines(store);
@@ -27,7 +27,7 @@ describe('the key overview', () => {
     expect(narrowLines.join('')).not.toContain('…');
   });
 
-  it('is replaced by full key descriptions after Enter, and is shown again when the help is closed and reopened', () => {
+  it('Enter in the help shows full key descriptions, and reopening the help returns to the overview', () => {
     const store = sampleStore('healthy');
     press(store, ['?', 'enter']);
     expect(helpLines(store).join(' ')).toContain('Follow the journal');

@@ -31,7 +31,7 @@ const poll = (store: AppStore, failingService?: string, latencyMs = 5): void => 
 };
 
 describe('the cursor', () => {
-  it('follows the failing service automatically, and its details appear below the tree', () => {
+  it('when a service fails, the cursor moves to that service, whose details appear below the tree', () => {
     const store = sampleStore('healthy');
     const screen = mount(store, 120, 40);
     expect(cursorRow(screen.text())).toContain('chainfire');
@@ -42,7 +42,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('novanet');
   });
 
-  it('stops following failures once the operator moves it, until Esc is pressed', () => {
+  it('a cursor that the operator has moved stops following failures until Esc is pressed', () => {
     const store = sampleStore('healthy');
     const screen = mount(store);
     poll(store, 'fiberlb');
@@ -55,7 +55,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('novanet');
   });
 
-  it('stays on a failed service after its recovery if the operator had opened its page', () => {
+  it('the cursor stays on a recovered service whose page the operator opened during the failure', () => {
     const store = sampleStore('healthy');
     const screen = mount(store);
     poll(store, 'fiberlb');
@@ -64,7 +64,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toMatch(/fiberlb +● ok/u);
   });
 
-  it('stays on a node that comes back', () => {
+  it('when the selected unreachable node recovers, the cursor stays on that node', () => {
     const store = sampleStore('node-lost');
     const screen = mount(store);
     screen.press('G');
@@ -73,7 +73,7 @@ describe('the cursor', () => {
     expect(cursorRow(screen.text())).toContain('Node node02');
   });
 
-  it('moves to an unreachable node, which the service rows mark with a cross', () => {
+  it('the cursor moves to an unreachable node, which the service rows mark with a cross', () => {
     const screen = mount(sampleStore('node-lost'), 120, 40);
     expect(cursorRow(screen.text())).toMatch(/^❯✖ Node node02/u);
     expect(screen.text()).toMatch(/ iam .* ● +✖ no answer +● /u);
@@ -82,7 +82,7 @@ describe('the cursor', () => {
 });
 
 describe('a dependency level in the tree', () => {
-  it('is identified by its number, in the tree and in the palette, if it has no name', () => {
+  it('a dependency level without a name is identified by its number in the tree and in the palette', () => {
     const state = sampleStore('healthy').getState();
     const withoutTitles = <T extends object>(levels: readonly T[]) =>
       levels.map((one) => ({ ...one, title: '' }));
@@ -97,7 +97,7 @@ describe('a dependency level in the tree', () => {
     expect(screen.press(':', ...'level 2', '\r')).toMatch(/Level 2 +● ok.*Services\s+● iam/su);
   });
 
-  it('shows its verdict when folded, and unfolds when a filter or the palette finds one of its services', () => {
+  it('a folded level shows its verdict, and unfolds when a filter or the palette finds a service in that level', () => {
     const screen = mount(sampleStore('quorum-lost'));
     const folded = screen.press('h', 'h');
     expect(cursorRow(folded)).toBe('❯✖ Level 1 · Foundation ▸ down, 2 services');
@@ -108,7 +108,7 @@ describe('a dependency level in the tree', () => {
 });
 
 describe('a healthy cluster', () => {
-  it('shows the counts that its services report, such as VMs and volumes', () => {
+  it('the tree of a healthy cluster shows the counts that services report, such as VMs and volumes', () => {
     expect(mount(sampleStore('healthy')).text()).toMatch(
       /plasmavmc +● ok {2}42 VMs[\s\S]*● ok {2}15 volumes/u,
     );
@@ -117,7 +117,7 @@ describe('a healthy cluster', () => {
   it.each([
     [80, 24],
     [120, 40],
-  ])('renders the same screen at %i×%i while latencies change', (columns, rows) => {
+  ])('the home view of a healthy cluster stays the same while latencies change (%i×%i)', (columns, rows) => {
     const store = sampleStore('healthy');
     const screen = mount(store, columns, rows);
     // The last of these polls is at a full ten seconds, when the screen is drawn.
@@ -130,7 +130,7 @@ describe('a healthy cluster', () => {
 });
 
 describe('two hundred nodes', () => {
-  it('are summarised as a range of unhealthy nodes, which come first when the service is unfolded', () => {
+  it('a service on 200 nodes shows its unhealthy nodes as a range, and lists those nodes first when unfolded', () => {
     const screen = mount(sampleStore('two-hundred-nodes'));
     expect(cursorRow(screen.text())).toMatch(/flashdns .* ◐ node\[062-065\] {2}● 196 ok$/u);
     expect(cursorRow(screen.press('l', 'j'))).toContain('node062');

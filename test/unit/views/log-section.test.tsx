@@ -49,7 +49,7 @@ const logSectionLines = (store: AppStore, columns = 80): readonly string[] => {
 };
 
 describe('the log of an instance', () => {
-  it('shows the last eight lines with their times, the newest at the end', () => {
+  it('the log of an instance shows the last eight lines with their times, the newest at the end', () => {
     const store = sampleStore('healthy');
     observe(store, logBatch(...Array.from({ length: 20 }, (_, index) => logLine(index))));
     const displayed = logSectionLines(store).slice(2);
@@ -58,7 +58,7 @@ describe('the log of an instance', () => {
     expect(displayed.at(-1)).toBe('  14:02:50  line 19');
   });
 
-  it('colours errors and warnings, and wraps a long error but no ordinary line', async () => {
+  it('the log of an instance colours errors and warnings, and wraps a long error but no ordinary line', async () => {
     const store = sampleStore('healthy');
     const text = 'cannot open the write-ahead log at its end';
     observe(
@@ -93,13 +93,13 @@ describe('the log of an instance', () => {
       { state: 'failed', sinceMs: 0, detail: 'no permission to read the journal', remedy: 'add the user' },
       ['No log: no permission to read the journal', 'add the user'],
     ],
-  ] as const)('says why it has no lines: %o', (state, expected) => {
+  ] as const)('an empty instance log explains why there are no lines: %o', (state, expected) => {
     const store = sampleStore('healthy');
     observe(store, journalState(state));
     expect(logSectionLines(store).slice(2)).toEqual(expected.map((text) => `  ${text}`));
   });
 
-  it('keeps its lines when the journal fails, and says so', () => {
+  it('when the journal stream fails, the log of an instance keeps its lines and adds "The log stopped"', () => {
     const store = sampleStore('healthy');
     observe(
       store,
@@ -123,7 +123,7 @@ describe('the log of an instance', () => {
     ],
     [1_900, 80, []],
   ])(
-    'notes the offset of the node clock only if it is large: %i ms, %i columns',
+    'the log of an instance notes a large offset of the node clock, but not a small offset: %i ms, %i columns',
     (clockOffsetMs, columns, expected) => {
       const store = sampleStore('healthy');
       const original = store.getState().facts.units.get('node01');
@@ -147,7 +147,7 @@ describe('the log of an instance', () => {
     },
   );
 
-  it('shows nothing, not even an error, while ssh is down', () => {
+  it('the log of an instance shows nothing, not even an error, while ssh is down', () => {
     const store = sampleStore('healthy');
     const failure = { kind: 'timeout', detail: 'timed out', remedy: '' } as const;
     observe(store, {
@@ -160,7 +160,7 @@ describe('the log of an instance', () => {
 });
 
 describe('the tail of several logs', () => {
-  it('fills its viewport with the newest lines', () => {
+  it('the log pane fills its viewport with the newest lines', () => {
     const store = sampleStore('healthy');
     const tail = (): string => {
       const state = store.getState();
@@ -184,17 +184,17 @@ describe('the section about the ssh data of a node', () => {
       : linesOf(textOf(<FeedFields node={node} />, state, { columns: 78 })).map((text) => text.trim());
   };
 
-  it('is empty when no data is missing', () => {
+  it('the ssh section of a node page is empty when no data is missing', () => {
     expect(feedFieldLines(sampleStore('healthy'))).toEqual([]);
   });
 
-  it('says that data about units and join steps is missing without ssh', () => {
+  it('the page of a node without ssh says that data about units and join steps is missing', () => {
     const store = sampleStore('healthy');
     observe(store, { kind: 'connection', node: 'node01', connection: { state: 'none' } });
     expect(feedFieldLines(store)).toEqual(['No ssh: no data about units and join steps.']);
   });
 
-  it('lists the current systemd jobs', () => {
+  it('the ssh section of a node page lists the current systemd jobs', () => {
     const store = sampleStore('healthy');
     const snapshot = store.getState().facts.units.get('node01');
     if (snapshot === undefined) throw new Error('the sample has no snapshot');

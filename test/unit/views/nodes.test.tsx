@@ -26,13 +26,13 @@ const rowNames = (state: AppState): readonly string[] =>
   nodeRowsOf(state).map((row) => (row.kind === 'group' ? row.name : row.id.replace('node:', '')));
 
 describe('the row of a node', () => {
-  it('shows no latency while the node is healthy', () => {
+  it('the row of a healthy node shows no latency', () => {
     const text = renderNodes(openNodesView('healthy'));
     expect(text).toMatch(/node02 ● ok +ssh up(?: +●){9}\n/u);
     expect(text).not.toMatch(/\d ms/u);
   });
 
-  it('is red if the node is dead, and green if it is healthy', async () => {
+  it('the row of a dead node has the failure colour, and the row of a healthy node is green', async () => {
     const screen = await openScreen(openNodesView('node-lost'), 80, 24);
     expect(screen.text()).toMatch(/node02 ✖ no reply ssh fails(?: +✖){9}\n/u);
     expect(screen.find('✖ ✖').color).toBe(screen.find('✖ no reply').color);
@@ -42,20 +42,20 @@ describe('the row of a node', () => {
     screen.close();
   });
 
-  it('stays unknown until the node has answered', () => {
+  it('a node that has not answered yet is shown as unknown, not as failed', () => {
     expect(renderNodes(openNodesView('unseen'))).toMatch(/node02 \? unknown/u);
     expect(renderNodes(openNodesView('unseen'))).not.toContain('✖');
   });
 });
 
 describe('the nodes view of a large cluster', () => {
-  it('lists unhealthy nodes first as ranges, and all healthy nodes in one row', () => {
+  it('the nodes view of a large cluster lists unhealthy nodes first as ranges, and all healthy nodes in one row', () => {
     const store = openNodesView('two-hundred-nodes');
     expect(rowNames(store.getState())).toEqual(['node[062-065]', '196 others']);
     expect(rowText(store.getState())).toMatch(/^node\[062-065\] degraded flashdns/u);
   });
 
-  it('unfolds and folds groups, and refuses an action on a group row', () => {
+  it('a group of nodes can be unfolded and folded, but an action on the group row is refused', () => {
     const store = openNodesView('two-hundred-nodes', 'r');
     expect(store.getState().ui.notice?.text).toContain('choose one node');
     press(store, ['enter']);
@@ -71,7 +71,7 @@ describe('the nodes view of a large cluster', () => {
     expect(rowNames(store.getState())).toHaveLength(198);
   });
 
-  it('allows marking a single node, and shows the mark on its folded group', () => {
+  it('a single node in a group can be marked, and the folded group shows the mark', () => {
     const store = openNodesView('forty-nodes', 'enter', 'j', 'j', ' ');
     expect(selectedSubject(store.getState())).toBe('node:node23');
     expect(new Set(markedTargets(store.getState()).map(({ node }) => node))).toEqual(new Set(['node23']));
@@ -79,7 +79,7 @@ describe('the nodes view of a large cluster', () => {
     expect(renderNodes(store)).toMatch(/▸ ✖◆ node\[07,23\]/u);
   });
 
-  it('reveals a node in a folded group through the filter or a jump', () => {
+  it('a filter or a jump reveals and selects a node inside a folded group', () => {
     const store = openNodesView('two-hundred-nodes');
     const afterJump = goTo(store.getState(), 'node:node118');
     expect(rowNames(afterJump)).toEqual(['node[062-065]', '196 others', 'node118']);
@@ -88,7 +88,7 @@ describe('the nodes view of a large cluster', () => {
     expect(selectedSubject(store.getState())).toBe('node:node118');
   });
 
-  it('keeps the cursor on a node that recovers', () => {
+  it('when the selected node of a large cluster recovers, the node keeps its own row and the cursor', () => {
     const state = openNodesView('forty-nodes', 'enter', 'j').getState();
     const healthy = state.cluster.nodes.get('node08');
     if (healthy === undefined) throw new Error('no such node');

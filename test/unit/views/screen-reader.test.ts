@@ -31,7 +31,7 @@ const announcementsAfter = (store: AppStore, ...keys: readonly string[]): readon
 };
 
 describe('the screen-reader mode', () => {
-  it('reads the row and its position after a move', () => {
+  it('the screen-reader mode reads the row and its position after a move', () => {
     const store = sampleStore('quorum-lost');
     expect(announcementsAfter(store, 'j', 'j', 'j').slice(2)).toEqual([
       'flaredb blocked by chainfire; row 5 of 15',
@@ -46,7 +46,7 @@ describe('the screen-reader mode', () => {
     expect(announcementsAfter(store, ' ')[0]).toMatch(/^marked, chainfire on node02 down/);
   });
 
-  it('announces entering the past, changes of the live status, and the return to the present', () => {
+  it('the screen-reader mode announces entering the past, changes of the live status, and the return to the present', () => {
     const store = sampleStore('quorum-lost');
     const healthyStore = sampleStore('healthy');
     const screen = createScreenStore(store);
@@ -66,7 +66,7 @@ describe('the screen-reader mode', () => {
     ]);
   });
 
-  it('reads the rows of a view and the lines of a page, without drawing characters', () => {
+  it('the screen-reader mode reads the rows of a view and the lines of a page, without drawing characters', () => {
     for (const key of ['1', '2', '3', '4', '5', '?', 'enter', ':impact', ':next steps', ':what if']) {
       const store = sampleStore('quorum-lost');
       if (key.startsWith(':')) runPaletteCommand(store, key.slice(1));
@@ -80,7 +80,7 @@ describe('the screen-reader mode', () => {
     expect(nodes.join('\n')).toMatch(/^node02 down/mu);
   });
 
-  it('reads why a changed configuration is invalid', () => {
+  it('the screen-reader mode reads why a changed configuration is invalid', () => {
     const store = sampleStore('healthy');
     const announcements: string[] = [];
     store.subscribe((after, before) => announcements.push(...announce(before, after)));
@@ -103,7 +103,7 @@ describe('the screen-reader mode', () => {
     ]);
   });
 
-  it('reads a confirmation with its exact command and keys, and announces when it closes', () => {
+  it('the screen-reader mode reads a confirmation with the exact command and keys, and says "Closed." after a cancel', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     announcementsAfter(store, 'l', 'j', 'j');
@@ -119,7 +119,7 @@ describe('the screen-reader mode', () => {
     expect(announcementsAfter(store, 'enter')).toEqual(['Closed.']);
   });
 
-  it('echoes the typed text of a filter', () => {
+  it('the screen-reader mode echoes the typed text of a filter', () => {
     const store = sampleStore('healthy');
     expect(announcementsAfter(store, '/', 'i', 'a')).toEqual([
       'typed: ',
@@ -130,7 +130,7 @@ describe('the screen-reader mode', () => {
     expect(announcementsAfter(store, 'enter')[0]).toBe('Tree: 2 rows.');
   });
 
-  it('reads the key overview of the help, and the full descriptions after Enter', () => {
+  it('the screen-reader mode reads the key overview of the help, and the full descriptions after Enter', () => {
     const store = sampleStore('healthy');
     expect(announcementsAfter(store, '?').slice(0, 3)).toEqual([
       'HELP, enter explains keys',
@@ -142,7 +142,7 @@ describe('the screen-reader mode', () => {
     expect(descriptions).not.toMatch(DRAWING_CHARACTERS);
   });
 
-  it('reads the first match in the palette with its key and why it is disabled', () => {
+  it('the screen-reader mode reads the first matching palette command, its key and the reason why the command is disabled', () => {
     const store = sampleStore('healthy', { readOnly: true });
     const announcements = announcementsAfter(store, ':', 'r', 'e', 's', 't');
     expect(announcements[0]).toMatch(/^Palette: type what to look for\. /);
@@ -153,7 +153,7 @@ describe('the screen-reader mode', () => {
     expect(announcementsAfter(store, 'esc')).toEqual(['Closed.']);
   });
 
-  it('announces an outage with the headline first, then failed instances, then blocked ones', () => {
+  it('the screen-reader mode announces an outage with the headline first, then failed instances, then blocked instances', () => {
     const before = sampleStore('healthy').getState();
     const after = sampleStore('quorum-lost').getState();
     const announcements = announce(before, { ...after, ui: before.ui });

@@ -35,7 +35,7 @@ const workerPoolStore = (): AppStore => {
 const renderPage = (id: string): string => textOf(<SubjectPage id={id} />, workerPoolStore().getState());
 
 describe('the page of an instance with several units', () => {
-  it('lists failed units first, and merges the log lines of all units by time', () => {
+  it('the page of an instance with several units lists failed units first, and merges the log lines of all units by time', () => {
     const text = renderPage('instance:worker@node01');
     expect(text).toContain(`1 of 3 units down: worker@2 ${failedWithExit(3)}`);
     expect(text).toMatch(/worker@2 · failed \(failed\).*\n.*worker@1 · active \(running\)/u);

@@ -52,7 +52,7 @@ describe('wrap', () => {
     );
   });
 
-  it('breaks at spaces, and inside a word only when it must', () => {
+  it('wrap breaks lines at spaces, splits a word longer than a line, and keeps a number with its unit', () => {
     expect(wrap('New VMs are down', 9)).toEqual(['New VMs', 'are down']);
     expect(wrap('abcdefgh ij', 5)).toEqual(['abcde', 'fgh', 'ij']);
     expect(wrap('active for 8 s', 12)).toEqual(['active for', '8 s']);

@@ -27,12 +27,12 @@ const renderWithTones = (node: ReactNode, state: AppState) => {
 };
 
 describe('the colours of failures', () => {
-  it('are used on the page of a service that has failed', () => {
+  it('the page of a failed service uses a failure colour', () => {
     const state = sampleStore('quorum-lost').getState();
     expect(renderWithTones(<SubjectPage id="service:chainfire" />, state).failureTones).toContain('down');
   });
 
-  it('are not used in the section that describes the impact if a service fails', () => {
+  it('the section about the impact of a hypothetical service failure uses no failure colours', () => {
     const state = sampleStore('healthy').getState();
     const sections = state.topology.services.map((service) => (
       <ImpactSections key={service.name} service={service} />
@@ -42,7 +42,7 @@ describe('the colours of failures', () => {
     expect(failureTones).toEqual([]);
   });
 
-  it('are not used in the what-if view of a healthy cluster', () => {
+  it('the what-if view of a healthy cluster uses no failure colours', () => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'command', command: 'what-if' });
     const { text, failureTones } = renderWithTones(<WhatIfView />, store.getState());

@@ -76,7 +76,7 @@ const recordsIn = (file: string): Record<string, unknown>[] =>
     .map((line) => JSON.parse(line) as Record<string, unknown>);
 
 describe('the audit writer', () => {
-  it('appends one JSON line per record to a private file in a private directory', async () => {
+  it('the audit writer appends one JSON line per record to a private file in a private directory', async () => {
     const file = join(tempDirectory(), 'state', 'plasmatop', 'audit.jsonl');
     const audit = openAudit(file, user);
     const written = { host: hostname(), pid: process.pid, pidStart: thisProcess().start };
@@ -90,7 +90,7 @@ describe('the audit writer', () => {
     expect(statSync(join(file, '..')).mode & 0o777).toBe(0o700);
   });
 
-  it('keeps existing lines, and does not mix the lines of two writers', async () => {
+  it('two concurrent audit writers keep the existing lines of the file, and do not mix their records', async () => {
     const file = join(tempDirectory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"old"}\n');
     const firstWriter = openAudit(file, user);
@@ -104,7 +104,7 @@ describe('the audit writer', () => {
     expect(new Set(ids)).toEqual(new Set(['old', ...records.map((record) => record.id)]));
   });
 
-  it('starts a new line after a partial line that a crash left', async () => {
+  it('the audit writer starts a new line after a partial line that a crash left', async () => {
     const file = join(tempDirectory(), 'audit.jsonl');
     appendFileSync(file, '{"id":"torn","ve');
     const audit = openAudit(file, user);
@@ -115,7 +115,7 @@ describe('the audit writer', () => {
     expect(lines.slice(1, -1).map((line) => JSON.parse(line).phase)).toEqual(['intent', 'outcome']);
   });
 
-  it('creates the file again after it was removed', async () => {
+  it('after the audit file is removed, the next write creates the file again', async () => {
     const base = tempDirectory();
     const file = join(base, 'audit.jsonl');
     const audit = openAudit(file, user);
@@ -125,7 +125,7 @@ describe('the audit writer', () => {
     expect(recordsIn(file).map((record) => record.phase)).toEqual(['outcome']);
   });
 
-  it('reports a full disk', async () => {
+  it('an audit write to a full disk fails with "no space left on device" and a remedy', async () => {
     const audit = openAudit('/dev/full', user);
     expect(await audit.write(intent)).toEqual({
       ok: false,
@@ -134,7 +134,7 @@ describe('the audit writer', () => {
     });
   });
 
-  it('reports a missing write permission', async () => {
+  it('an audit write to a read-only directory fails with the remedy "make it writable"', async () => {
     const base = tempDirectory();
     chmodSync(base, 0o555);
     const isRoot = process.getuid?.() === 0;
@@ -151,7 +151,7 @@ describe('the audit writer', () => {
     }
   });
 
-  it('reports a path that is a directory', async () => {
+  it('an audit write fails with a remedy if the audit path is a directory', async () => {
     const audit = openAudit(tempDirectory(), user);
     expect(await audit.write(intent)).toMatchObject({
       ok: false,
@@ -159,7 +159,7 @@ describe('the audit writer', () => {
     });
   });
 
-  it('writes again once a missing directory is back', async () => {
+  it('audit writes fail while the audit directory is missing, and succeed once the directory is back', async () => {
     const base = tempDirectory();
     const file = join(base, 'gone', 'audit.jsonl');
     const audit = openAudit(file, user);
@@ -174,7 +174,7 @@ describe('the audit writer', () => {
 describe('an unsafe audit path', () => {
   const isRoot = process.getuid?.() === 0;
 
-  it('is refused when it is a symbolic link, whose target stays unchanged', async () => {
+  it('an audit path that is a symbolic link is refused, and the target of the link stays unchanged', async () => {
     const base = tempDirectory();
     writeFileSync(join(base, 'elsewhere'), 'precious\n');
     symlinkSync(join(base, 'elsewhere'), join(base, 'audit.jsonl'));
@@ -187,7 +187,7 @@ describe('an unsafe audit path', () => {
     expect(readFileSync(join(base, 'elsewhere'), 'utf8')).toBe('precious\n');
   });
 
-  it('is refused when every user can write to the file', async () => {
+  it('a world-writable audit file is refused', async () => {
     const file = join(tempDirectory(), 'audit.jsonl');
     writeFileSync(file, '');
     chmodSync(file, 0o666);
@@ -201,7 +201,7 @@ describe('an unsafe audit path', () => {
     expect(await audit.write(intent)).toEqual({ ok: true });
   });
 
-  it('is refused when every user can replace the file in its directory', async () => {
+  it('an audit file in a world-writable directory is refused unless the directory has the sticky bit', async () => {
     const base = tempDirectory();
     const audit = openAudit(join(base, 'audit.jsonl'), user);
     chmodSync(base, 0o777);
@@ -213,21 +213,24 @@ describe('an unsafe audit path', () => {
     expect(await audit.write(intent)).toEqual({ ok: true });
   });
 
-  it.runIf(isRoot)("is refused when it is another user's file, unless a group can write to it", async () => {
-    const file = join(tempDirectory(), 'audit.jsonl');
-    writeFileSync(file, '', { mode: 0o600 });
-    chownSync(file, 4711, 4711);
-    const audit = openAudit(file, user);
-    expect(await audit.write(intent)).toMatchObject({
-      ok: false,
-      problem: expect.stringContaining('it belongs to another user (uid 4711)'),
-    });
-    chmodSync(file, 0o660);
-    expect(await audit.write(intent)).toEqual({ ok: true });
-  });
+  it.runIf(isRoot)(
+    'an audit file owned by another user is refused unless the file is group-writable',
+    async () => {
+      const file = join(tempDirectory(), 'audit.jsonl');
+      writeFileSync(file, '', { mode: 0o600 });
+      chownSync(file, 4711, 4711);
+      const audit = openAudit(file, user);
+      expect(await audit.write(intent)).toMatchObject({
+        ok: false,
+        problem: expect.stringContaining('it belongs to another user (uid 4711)'),
+      });
+      chmodSync(file, 0o660);
+      expect(await audit.write(intent)).toEqual({ ok: true });
+    },
+  );
 
   it.runIf(isRoot)(
-    "is refused in another user's directory, unless a group can write to the file",
+    "an audit file in another user's directory is refused unless the file is group-writable",
     async () => {
       const base = tempDirectory();
       const audit = openAudit(join(base, 'audit.jsonl'), user);
@@ -253,7 +256,7 @@ describe('a full disk', () => {
     return base;
   };
 
-  it('fails the audit write with a reason, and does not corrupt records written after space is freed', async (context) => {
+  it('an audit write to a full disk fails with a reason, and a record written after space is freed is intact', async (context) => {
     const base = mountSmallDisk();
     if (base === undefined) context.skip('only root can mount a small disk');
     const file = join(base ?? '', 'audit.jsonl');
@@ -292,7 +295,7 @@ describe('the system log', () => {
     return base;
   };
 
-  it('gets each record in order, as arguments without a shell, cut to 1 KiB', async () => {
+  it('audit records are passed to the logger command in order, without a shell, and cut to 1 KiB', async () => {
     const out = join(tempDirectory(), 'out');
     fakeLogger(`for word; do printf '%s\\n' "$word" >> ${out}; done`);
     const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, { syslog: true });
@@ -315,7 +318,7 @@ describe('the system log', () => {
     expect(Buffer.byteLength(lines[11] ?? '')).toBeLessThanOrEqual(1024);
   });
 
-  it('has received every record when settled() resolves', async () => {
+  it('the system log has received every record when settled() resolves', async () => {
     const out = join(tempDirectory(), 'out');
     fakeLogger(`sleep 0.1; echo line >> ${out}`);
     const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, { syslog: true });
@@ -325,7 +328,7 @@ describe('the system log', () => {
     expect(readFileSync(out, 'utf8')).toBe('line\nline\n');
   });
 
-  it('has its errors reported without failing the write to the audit file', async () => {
+  it('when the logger command fails, the error is reported and the write to the audit file succeeds', async () => {
     fakeLogger('echo no socket >&2; exit 1');
     const problems: string[] = [];
     const audit = openAudit(join(tempDirectory(), 'audit.jsonl'), user, {
@@ -336,7 +339,7 @@ describe('the system log', () => {
     await waitFor(() => expect(problems).toEqual(['not in the system log: no socket']));
   });
 
-  it('gets no record that could not be written to the file', async () => {
+  it('a record that could not be written to the audit file is not sent to the system log', async () => {
     const base = fakeLogger('echo "$@" >> "$(dirname "$0")/out"');
     const audit = openAudit('/dev/full', user, { syslog: true });
     expect(await audit.write(intent)).toMatchObject({ ok: false });
@@ -348,7 +351,7 @@ describe('the system log', () => {
 });
 
 describe('a record that must be written once', () => {
-  it('is written by only one of three concurrent writers', async () => {
+  it('when three writers call writeIf at once to add the same missing record, the record is written exactly once', async () => {
     const file = join(tempDirectory(), 'audit.jsonl');
     const audits = await Promise.all([openAudit(file, user), openAudit(file, user), openAudit(file, user)]);
     const isDue = async (): Promise<boolean> =>
@@ -360,7 +363,7 @@ describe('a record that must be written once', () => {
 });
 
 describe('an audit line', () => {
-  it('stays one line of valid JSON, whatever control characters its fields contain', () => {
+  it('an audit line stays one line of valid JSON, whatever control characters its fields contain', () => {
     const text = fc.string({
       unit: fc.oneof(
         fc.constantFrom('\n', '\r', '\u2028', '\u001b', '"', '\\', '}'),
@@ -379,7 +382,7 @@ describe('an audit line', () => {
 });
 
 describe('the current operator', () => {
-  it('includes the sudo user and the SSH connection when they are known', () => {
+  it('currentOperator includes the sudo user and the SSH connection when they are known', () => {
     const operator = currentOperator({ SUDO_USER: 'alice', SSH_CONNECTION: '10.0.0.9 1 10.0.0.1 22' });
     expect(operator).toMatchObject({ sudoUser: 'alice', sshConnection: '10.0.0.9 1 10.0.0.1 22' });
     expect(operator.name).not.toBe('');

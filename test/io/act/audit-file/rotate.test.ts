@@ -120,7 +120,7 @@ const startWriter = (file: string, name: string, count: number, keep = 1000): Wr
 };
 
 describe('a full audit file', () => {
-  it('is renamed to .1, the old .1 to .2, and no file exceeds the size limit', async () => {
+  it('a full audit file is rotated to numbered files, so that all records stay in order and no file exceeds the size limit', async () => {
     const file = tempAuditFile();
     const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 100 });
     const ids = Array.from({ length: 60 }, (_, index) => `j${index}`);
@@ -134,7 +134,7 @@ describe('a full audit file', () => {
     expect(existsSync(`${file}.lock`)).toBe(false);
   });
 
-  it('is rotated with only the configured number of old files kept', async () => {
+  it('with keep: 3, rotation keeps the three newest old audit files and deletes the rest', async () => {
     const file = tempAuditFile();
     const audit = openAudit(file, { name: 'ops' }, { maxSize: MAX_SIZE, keep: 3 });
     const ids = Array.from({ length: 60 }, (_, index) => `j${index}`);
@@ -143,7 +143,7 @@ describe('a full audit file', () => {
     expect(idsIn(file)).toEqual(ids.slice(-idsIn(file).length));
   });
 
-  it('passes its permissions on to the new file', async () => {
+  it('after a rotation, the new audit file has the permissions of the old file', async () => {
     const file = tempAuditFile();
     writeFileSync(file, `${JSON.stringify({ id: 'old', text: 'x'.repeat(MAX_SIZE) })}\n`, { mode: 0o600 });
     chmodSync(file, 0o660);
@@ -154,7 +154,7 @@ describe('a full audit file', () => {
   });
 
   it.runIf(process.getuid?.() === 0)(
-    'keeps its group when another member of the group rotates it',
+    'when a group member other than the owner rotates the audit file, the new file belongs to the same group',
     async () => {
       const file = tempAuditFile();
       const owner = 41_111;
@@ -193,7 +193,7 @@ describe('a full audit file', () => {
     },
   );
 
-  it('loses no record when an earlier rotation was killed half way', async () => {
+  it('after a rotation was killed half way, the next rotation loses no record', async () => {
     const file = tempAuditFile();
     const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
     for (const id of ['a', 'b', 'c', 'd']) await audit.write(intentRecord(id));
@@ -212,7 +212,7 @@ describe('a full audit file', () => {
     expect(existsSync(`${file}.new`)).toBe(false);
   });
 
-  it('is rotated although an ended process has left its lock file', async () => {
+  it('a lock file left by an exited process does not prevent the rotation of a full audit file', async () => {
     const file = tempAuditFile();
     const exitedPid = await new Promise<number>((resolve) => {
       const child = spawn('true');
@@ -225,7 +225,7 @@ describe('a full audit file', () => {
     expect(existsSync(`${file}.lock`)).toBe(false);
   });
 
-  it('is not rotated while another process holds the lock, and still takes records', async () => {
+  it('while a running process holds the rotation lock, records are appended to the full audit file without a rotation', async () => {
     const file = tempAuditFile();
     writeFileSync(`${file}.lock`, `${process.pid}  ${hostname()}\n`);
     const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, keep: 20 });
@@ -237,7 +237,7 @@ describe('a full audit file', () => {
 });
 
 describe('several processes that write at once', () => {
-  it('lose, repeat and split no record', async () => {
+  it('when four processes write and rotate the audit file at once, no record is lost, repeated or split', async () => {
     const file = tempAuditFile();
     const writers = ['a', 'b', 'c', 'd'].map((name) => startWriter(file, name, 80));
     await Promise.all(writers.map(({ done }) => done));
@@ -252,7 +252,7 @@ describe('several processes that write at once', () => {
     expect(filesOf(file).length).toBeGreaterThan(30);
   }, 60_000);
 
-  it('keep every acknowledged record when some are killed with kill -9, and rotation continues', async () => {
+  it('when audit writers are killed with kill -9, every acknowledged record is kept and rotation continues', async () => {
     const file = tempAuditFile();
     const kept = startWriter(file, 'kept', 150);
     const killed: WriterProcess[] = [];

@@ -89,7 +89,7 @@ const ALICE: Writer = { host: 'jump1', pid: 101 };
 const BOB: Writer = { host: 'jump2', pid: 101 };
 
 describe('two concurrent restarts from two hosts', () => {
-  it('result in one refusal, which names the other operator', async () => {
+  it('when two operators restart different quorum members at once, one restart is refused with the name of the other operator', async () => {
     const shm = sharedMemory();
     const [alice, bob] = await Promise.all([
       startConsole(shm, ALICE, 'alice'),
@@ -183,7 +183,7 @@ describe('a forged lease note that has a new id each time it is read', () => {
   };
 
   it.each(['chainfire@node02', 'chainfire@node01'])(
-    'does not block a restart if the operator types the service name (note about %s)',
+    'a restart that was refused because of a forged lease note runs once the operator types the service name (note about %s)',
     async (target) => {
       const bob = await consoleWithForgedNote(target);
       const plan = bob.plan('chainfire@node02');
@@ -228,7 +228,7 @@ describe('a lease note on a node', () => {
   const parseNotes = (...lines: readonly string[]) =>
     readNotes(['1000', ...lines, ''].join('\n'), topology, 'jump1', NOW);
 
-  it('shows who is acting and since when, even when the clocks of the hosts differ', () => {
+  it('a lease note shows who is acting and since when, even when the clocks of the hosts differ', () => {
     const [parsedNote] = parseNotes(note(990, RESTART));
     expect(parsedNote?.action).toMatchObject({
       from: 'bob on jump2',
@@ -241,11 +241,11 @@ describe('a lease note on a node', () => {
     });
   });
 
-  it('expires when it is not renewed, even when the clock of the node was set back', () => {
+  it('a lease note dated 100 s before or 1000 s after the current time of the node is ignored as expired', () => {
     expect(parseNotes(note(900, RESTART), note(2000, RESTART))).toEqual([]);
   });
 
-  it('is untrusted text: invalid notes are ignored, and control characters are replaced', () => {
+  it('malformed lease notes are ignored, and control characters in a valid note are replaced', () => {
     expect(
       parseNotes('', 'x', '990 plasmatop-a b', note(990, 'verb=constructor&node=node01&user=a&unit=b')),
     ).toEqual([]);

@@ -118,7 +118,7 @@ const consoleAfterIncident = async (): Promise<Console> => {
 };
 
 describe('a live console', () => {
-  test('steps back with < to just before each change, and forward with > until the live view', async () => {
+  test('the < key steps back to just before each recorded change, and the > key steps forward until the live view returns', async () => {
     const session = await consoleAfterIncident();
     const changes = [...new Set(session.store.getState().events.map(({ atMs }) => atMs - START_MS))];
     const [last = 0, before = 0] = changes;
@@ -135,7 +135,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('takes one history step at a time when > is held down', async () => {
+  test('twenty rapid presses of > move forward in history without running through to the live view', async () => {
     const session = await consoleAfterIncident();
     for (const key of [':', ...'how it began', 'enter']) session.press(key);
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -146,7 +146,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('jumps to the first change of the incident on ":how it began", and lists the later events', async () => {
+  test('the command ":how it began" jumps to the first change of the incident, and lists the later events', async () => {
     const session = await consoleAfterIncident();
     for (const key of [':', ...'how it began', 'enter']) session.press(key);
     await expect.poll(() => displayedTime(session)).toBeTypeOf('number');
@@ -159,7 +159,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('answers ":how it began" with "node02 changed first: down, unreachable" if node02 was briefly unknown before it became unreachable', async () => {
+  test('for a node that was briefly unknown and then unreachable, ":how it began" reports "down, unreachable" as the first change', async () => {
     const session = openConsole();
     for (let count = 0; count < 3; count += 1) session.poll();
     for (let count = 0; count < 2; count += 1) session.poll('only node02');
@@ -176,7 +176,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('names no first change if the fault is older than the recording', async () => {
+  test('for a fault present since the first poll, ":how it began" reports that the fault is older than the recording', async () => {
     const session = openConsole();
     for (let count = 0; count < 2; count += 1) session.poll('iam@node02', 'flashdns@node03');
     const { nowMs } = session.store.getState();
@@ -189,7 +189,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('keeps updating the live status while showing history, and keeps the open view on returning to live', async () => {
+  test('the live status keeps updating while history is shown, and a view opened in history stays open after ":now"', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -206,7 +206,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('does not quit from the history view while an action runs, and shows the outcome of the action', async () => {
+  test('while history is shown, q warns about a running action instead of quitting, and the outcome of the action appears as a notice', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -230,7 +230,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('leaves history when Esc is pressed in the home view', async () => {
+  test('while history is shown, Esc in the home view returns to the live state', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -242,7 +242,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('returns to history when an Esc turns out to be the start of an escape sequence', async () => {
+  test('the console returns to history when an Esc turns out to be the start of an escape sequence', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -254,7 +254,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('keeps the text typed into the command palette while > is still switching from history to the live view', async () => {
+  test('text typed into the command palette during the switch from history to the live view is kept', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -268,7 +268,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('refuses every action key while showing history', async () => {
+  test('the console refuses every action key while showing history', async () => {
     const session = await consoleAfterIncident();
     session.press('<');
     await expect.poll(() => displayedTime(session)).not.toBe('now');
@@ -290,7 +290,7 @@ describe('a live console', () => {
     await session.close();
   });
 
-  test('finds the last recorded incident, and summarizes it with the same sentence as the report', async () => {
+  test('findLastIncident returns the last recorded incident with the same summary sentence as the report', async () => {
     const session = openConsole();
     const [chainfire, flaredb] = ['chainfire', 'flaredb'].map((name) => [`${name}@node02`, `${name}@node03`]);
     for (let count = 0; count < 3; count += 1) session.poll();
@@ -309,7 +309,7 @@ describe('a live console', () => {
     expect(lastIncident?.sentence).toMatch(pattern`^${lostQuorum('Chainfire')}`);
   });
 
-  test('shows why history is unavailable when there is no recording or recording is off', async () => {
+  test('the console shows why history is unavailable when there is no recording or recording is off', async () => {
     const session = openConsole();
     session.press('<');
     await expect.poll(() => session.screen.getState().ui.notice?.text).toMatch(/there is no recording/u);

@@ -36,7 +36,7 @@ const files = (): string[] => readdirSync(directory).sort();
 const timesOf = (moments: readonly Moment[]): number[] => moments.map(({ nowMs }) => nowMs - START_MS);
 
 describe('a recording on disk', () => {
-  test('has mode 0600, and replays the states and events of the live console, in full or for a given time', async () => {
+  test('a recording has mode 0600, and replays the states and events of the live console, in full or for a given time', async () => {
     const { poll, close, states } = openConsole();
     for (let minute = 0; minute < 25; minute += 1) poll(minute > 12 ? ['iam@node02'] : [], 60_000);
     await close();
@@ -61,7 +61,7 @@ describe('a recording on disk', () => {
     expect(timesOf(selection)).toEqual([600_000, 660_000, 720_000]);
   });
 
-  test('finds the previous and the next change across hours without changes', async () => {
+  test('a recording finds the previous and the next change across hours without changes', async () => {
     const { poll, close } = openConsole();
     const MINUTE = 60_000;
     /** Down for the second and third minute of each of these hours. */
@@ -100,7 +100,7 @@ describe('a recording on disk', () => {
     expect(recording.problems).toEqual([]);
   });
 
-  test('can be read while it is still being written', async () => {
+  test('a recording can be read while the console is writing to the file', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 3; count += 1) poll([], 5000);
     const cache: FileSummaryCache = new Map();
@@ -112,7 +112,7 @@ describe('a recording on disk', () => {
     await close();
   });
 
-  test('is readable up to the point of truncation', async () => {
+  test('a truncated recording file is readable up to the point of truncation', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 5; count += 1) poll();
     await close();
@@ -126,7 +126,7 @@ describe('a recording on disk', () => {
     expect(recording.problems).toEqual([]);
   });
 
-  test('replays the states of only one console for a period that two consoles recorded', async () => {
+  test('when two consoles recorded the same period, the replay uses the states of a single console for that period', async () => {
     const first = openConsole();
     const second = openConsole({ pid: 2 }, worldWithNodes(), START_MS + 3000);
     for (let count = 0; count < 3; count += 1) first.poll();
@@ -136,7 +136,7 @@ describe('a recording on disk', () => {
     expect(timesOf(await toArray(recording.moments()))).toEqual([2000, 4000, 6000, 7000, 9000, 11_000]);
   });
 
-  test('fills the gap of a suspended console with the states that another console recorded', async () => {
+  test('the replay fills the gap of a suspended console with the states that another console recorded', async () => {
     const suspended = openConsole();
     const second = openConsole({ pid: 2 }, worldWithNodes(), START_MS + 1000);
     suspended.poll();
@@ -147,7 +147,7 @@ describe('a recording on disk', () => {
     expect(times).toEqual([2000, 601_000, 1_201_000, 1_801_000, 2_401_000, 3_602_000]);
   });
 
-  test('loses no recorded state when the clock is set back', async () => {
+  test('a recording loses no state when the clock is set back', async () => {
     const { poll, close } = openConsole();
     for (let count = 0; count < 3; count += 1) poll();
     poll([], -1_800_000);
@@ -158,7 +158,7 @@ describe('a recording on disk', () => {
     expect(await toArray(recording.moments())).toHaveLength(5);
   });
 
-  test('keeps all files when the clock jumps years ahead and back, and skips the future ones when reading', async () => {
+  test('when the clock jumps ten years ahead and back, all recording files are kept, and the replay skips the files dated in the future', async () => {
     const TEN_YEARS_MS = 10 * 365 * 24 * 3_600_000;
     const { poll, close } = openConsole();
     const pollIntoNewFile = async (afterMs = 300_000): Promise<void> => {
@@ -188,7 +188,7 @@ describe('a recording on disk', () => {
     );
   });
 
-  test('deletes files beyond the configured number of hours', async () => {
+  test('the recorder deletes files older than the configured number of hours', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 1, megabytes: 200 }) });
     for (let count = 0; count < 40; count += 1) {
       const [newest] = files().slice(-1);
@@ -201,7 +201,7 @@ describe('a recording on disk', () => {
     await close();
   });
 
-  test('deletes files in the order of writing, not by timestamp, when it reaches the size limit after the clock was set back a day', async () => {
+  test('at the size limit, the recorder deletes the files written first, even after the clock was set back a day', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.05 }) });
     for (let count = 0; count < 4; count += 1) poll([], 301_000);
     await expect.poll(() => files().length).toBe(4);
@@ -218,7 +218,7 @@ describe('a recording on disk', () => {
     await close();
   });
 
-  test('deletes old files to stay near the size limit', async () => {
+  test('the recorder deletes old files to stay near the size limit', async () => {
     const { poll, close } = openConsole({ limits: () => ({ hours: 24, megabytes: 0.02 }) });
     for (let count = 0; count < 12; count += 1) {
       poll([], 601_000);
@@ -232,7 +232,7 @@ describe('a recording on disk', () => {
     await expect.poll(() => files().reduce((sum, name) => sum + sizeOf(name), 0)).toBeLessThan(30_000);
   });
 
-  test('stops and reports the reason once if its directory cannot be created', async () => {
+  test('the recorder stops and reports the reason once if its directory cannot be created', async () => {
     const blocked = join(directory, 'file');
     writeFileSync(blocked, '');
     const { poll, close, stopped, states } = openConsole({ directory: join(blocked, 'recordings') });
@@ -256,7 +256,7 @@ describe('a damaged or foreign recording file', () => {
   const writeRecording = (path: string, lines: readonly string[]): void =>
     writeFileSync(path, gzipSync(`${lines.join('\n')}\n`));
 
-  test('is refused with the reason', async () => {
+  test('openRecording rejects a missing, empty, renamed or incompatible recording file with the reason', async () => {
     await expect(openRecording([directory])).rejects.toThrow('there is no recording');
     const { path, lines } = await record();
     const [header = '', ...rest] = lines;
@@ -276,7 +276,7 @@ describe('a damaged or foreign recording file', () => {
     );
   });
 
-  test('is read up to the damage', async () => {
+  test('a recording file with an invalid line is replayed up to that line, and the problem is reported', async () => {
     const { path, lines } = await record();
     writeRecording(path, [...lines.slice(0, 4), '{"t":"soon"}', ...lines.slice(4)]);
     const recording = await openRecording([path]);
@@ -285,7 +285,7 @@ describe('a damaged or foreign recording file', () => {
     expect((await recording.at(START_MS + 8000))?.nowMs).toBe(START_MS + 4000);
   });
 
-  test('has its control characters removed when read', async () => {
+  test('control characters in a recording file are replaced when the file is read', async () => {
     const { path, lines } = await record();
     writeRecording(
       path,
@@ -303,7 +303,7 @@ describe('a damaged or foreign recording file', () => {
     ['another name', { id: 'a', cluster: 'renamed' }, true],
     ['another id', { id: 'b' }, false],
   ])(
-    'is refused as belonging to a different cluster only if the cluster id differs (second file has %s)',
+    'two recording files open together if their cluster names differ, but are refused if their cluster ids differ (second file has %s)',
     async (_, change, isSame) => {
       const world = worldWithNodes();
       for (const [pid, identity] of [{ id: 'a' }, change].entries()) {
@@ -319,7 +319,7 @@ describe('a damaged or foreign recording file', () => {
     },
   );
 
-  test('is refused when it is from another cluster than the rest of the directory', async () => {
+  test('a directory with recordings of two clusters is refused', async () => {
     await record();
     const foreign = worldWithNodes();
     const { poll, close } = openConsole(

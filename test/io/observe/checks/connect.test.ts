@@ -65,7 +65,7 @@ const SERVER_BY_KIND = {
 
 describe('a node whose name has several addresses', () => {
   it.each(Object.entries(SERVER_BY_KIND))(
-    'is reached at the second address if the first refuses (%s)',
+    'when the first address of a host refuses the connection, the check passes at the second address (%s)',
     async (_, serve) => {
       const checkTarget = await serve();
       resolveTo('::1', '127.0.0.1');
@@ -73,7 +73,7 @@ describe('a node whose name has several addresses', () => {
     },
   );
 
-  it('is reached at the next address if the first does not respond, and the first attempt is closed', async () => {
+  it('when the first address of a host does not respond, connectToHost uses the next address and closes the first attempt', async () => {
     resolveTo('2001:db8::1', '192.0.2.1', '192.0.2.2');
     const attempts: string[] = [];
     const closed: string[] = [];
@@ -95,7 +95,7 @@ describe('a node whose name has several addresses', () => {
     expect(closed).toEqual(['2001:db8::1']);
   });
 
-  it('is reached at the first address even if it responds after the second attempt has begun', async () => {
+  it('when the first address of a host responds after the second attempt has begun, connectToHost uses the first address', async () => {
     resolveTo('192.0.2.1', '192.0.2.2');
     let completeFirstAttempt = (): void => {};
     const connectedAddress = await new Promise((resolve, reject) => {
@@ -114,7 +114,7 @@ describe('a node whose name has several addresses', () => {
     expect(connectedAddress).toBe('192.0.2.1');
   });
 
-  it('is reported as refused, not timed out, if one address refuses and the others do not respond', async () => {
+  it('when one address of a host refuses and the other does not respond, the failure is a refusal, not a timeout', async () => {
     resolveTo('192.0.2.1', '192.0.2.2');
     const refused = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' });
     const attempts: string[] = [];
@@ -137,7 +137,7 @@ describe('a node whose name has several addresses', () => {
     pendingConnect.stop();
   });
 
-  it('is reported as refused if one address refuses, whatever the errors of the others', async () => {
+  it('when one address of a host refuses and the others are unreachable, the check reports the refusal', async () => {
     const port = await servers.closedPort();
     resolveTo('255.255.255.255', '127.0.0.1', '255.255.255.255');
     const checkTarget = loopbackTarget(port, { kind: 'tcp', id: 'raft', port: 2380 }, { host: 'node01' });

@@ -38,35 +38,38 @@ const startDnsServer = async (
 afterEach(() => servers.closeAll());
 
 describe('the DNS probe', () => {
-  it.each(['127.0.0.1', '::1', 'localhost'])('finds the address through a server at %s', async (host) => {
-    const ids = new Set<number | undefined>();
-    const port = await startDnsServer(
-      (query) => {
-        const { id, questions } = decode(query);
-        ids.add(id);
-        expect(questions).toEqual([{ type: 'A', class: 'IN', name: 'health.local' }]);
-        return [
-          responseTo(query, [
-            { type: 'CNAME', name: 'health.local', data: 'h.local' },
-            aRecord('10.0.0.1'),
-            aRecord('127.0.0.1'),
-          ]),
-        ];
-      },
-      host === '::1' ? host : '127.0.0.1',
-    );
-    const result = await probe(loopbackTarget(port, dnsSpec(), { host }));
-    expect(result).toMatchObject({
-      ok: true,
-      response: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
-    });
-    expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
-    expect(result.phases.dnsMs === undefined).toBe(host !== 'localhost');
-    for (let i = 0; i < 5; i += 1) await probe(loopbackTarget(port, dnsSpec(), { host }));
-    expect(ids.size).toBeGreaterThan(2);
-  });
+  it.each(['127.0.0.1', '::1', 'localhost'])(
+    'the DNS probe passes when the answer contains the expected address (server at %s)',
+    async (host) => {
+      const ids = new Set<number | undefined>();
+      const port = await startDnsServer(
+        (query) => {
+          const { id, questions } = decode(query);
+          ids.add(id);
+          expect(questions).toEqual([{ type: 'A', class: 'IN', name: 'health.local' }]);
+          return [
+            responseTo(query, [
+              { type: 'CNAME', name: 'health.local', data: 'h.local' },
+              aRecord('10.0.0.1'),
+              aRecord('127.0.0.1'),
+            ]),
+          ];
+        },
+        host === '::1' ? host : '127.0.0.1',
+      );
+      const result = await probe(loopbackTarget(port, dnsSpec(), { host }));
+      expect(result).toMatchObject({
+        ok: true,
+        response: { kind: 'dns', rcode: 'NOERROR', addresses: ['10.0.0.1', '127.0.0.1'] },
+      });
+      expect(result.phases.firstByteMs).toBeGreaterThanOrEqual(0);
+      expect(result.phases.dnsMs === undefined).toBe(host !== 'localhost');
+      for (let i = 0; i < 5; i += 1) await probe(loopbackTarget(port, dnsSpec(), { host }));
+      expect(ids.size).toBeGreaterThan(2);
+    },
+  );
 
-  it('ignores the case of names, and a final dot', async () => {
+  it('the DNS probe ignores the case of names, and a final dot', async () => {
     const port = await startDnsServer((query) => [
       responseTo(query, [aRecord('127.0.0.1')], { questions: [{ type: 'A', name: 'HEALTH.Local' }] }),
     ]);
@@ -79,7 +82,7 @@ describe('the DNS probe', () => {
     [3, 'NXDOMAIN'],
     [5, 'REFUSED'],
     [11, 'RCODE_11'],
-  ])('reports rcode %i as %s', async (rcode, name) => {
+  ])('the DNS probe reports an error rcode by name (%i as %s)', async (rcode, name) => {
     const port = await startDnsServer((query) => [responseTo(query, [], { flags: rcode })]);
     const result = await probe(loopbackTarget(port, dnsSpec()));
     expect(failureOf(result)).toBe(`status: ${name}`);
@@ -90,7 +93,7 @@ describe('the DNS probe', () => {
     expect(failureOf(await probe(loopbackTarget(noQuestionPort, dnsSpec())))).toBe(`status: ${name}`);
   });
 
-  it('reports the returned records when the expected address is missing', async () => {
+  it('the DNS probe reports the returned records when the expected address is missing', async () => {
     const wrongAddressPort = await startDnsServer((query) => [
       responseTo(query, [aRecord('10.0.0.9'), aRecord('10.0.0.8')]),
     ]);
@@ -117,7 +120,7 @@ describe('the DNS probe', () => {
     );
   });
 
-  it('ignores responses whose id or question does not match the query', async () => {
+  it('the DNS probe ignores responses whose id or question does not match the query', async () => {
     const port = await startDnsServer((query) => {
       const id = decode(query).id ?? 0;
       return [
@@ -132,7 +135,7 @@ describe('the DNS probe', () => {
     expect(failureOf(await probe(loopbackTarget(port, dnsSpec())))).toBe('none');
   });
 
-  it('reports a protocol failure if no response matches the query', async () => {
+  it('the DNS probe reports a protocol failure if no response matches the query', async () => {
     const port = await startDnsServer((query) => [
       responseTo(query, [aRecord('127.0.0.1')], { id: ((decode(query).id ?? 0) + 1) & 0xffff }),
       Buffer.from('not DNS at all'),
@@ -142,16 +145,19 @@ describe('the DNS probe', () => {
     );
   });
 
-  it.each([1, 2, 3])('reports an answer whose last %i bytes are missing', async (missing) => {
-    const port = await startDnsServer((query) => [
-      responseTo(query, [aRecord('127.0.0.1')]).subarray(0, -missing),
-    ]);
-    expect(failureOf(await probe(loopbackTarget(port, dnsSpec())))).toBe(
-      `protocol: an answer cut short after ${58 - missing} bytes`,
-    );
-  });
+  it.each([1, 2, 3])(
+    'the DNS probe reports a protocol failure for an answer whose last %i bytes are missing',
+    async (missing) => {
+      const port = await startDnsServer((query) => [
+        responseTo(query, [aRecord('127.0.0.1')]).subarray(0, -missing),
+      ]);
+      expect(failureOf(await probe(loopbackTarget(port, dnsSpec())))).toBe(
+        `protocol: an answer cut short after ${58 - missing} bytes`,
+      );
+    },
+  );
 
-  it('reports a protocol failure for garbage with a matching id, and for an echoed query', async () => {
+  it('the DNS probe reports a protocol failure for garbage with a matching id, and for an echoed query', async () => {
     const garbage = await startDnsServer((query) => [
       Buffer.concat([query.subarray(0, 2), Buffer.alloc(40, 0xff)]),
     ]);
@@ -164,20 +170,20 @@ describe('the DNS probe', () => {
     );
   });
 
-  it('reports a refused connection at once if nothing listens', async () => {
+  it('the DNS probe reports a refused connection at once if nothing listens', async () => {
     const port = await servers.closedPort();
     expect(failureOf(await probe(loopbackTarget(port, dnsSpec()), 600_000))).toMatch(
       /^refused: .*ECONNREFUSED/,
     );
   });
 
-  it('reports why an address is unreachable', async () => {
+  it('the DNS probe reports why an address is unreachable', async () => {
     // Linux does not connect to a broadcast address unless asked for broadcasts; elsewhere there is no route.
     const result = await probe(loopbackTarget(53, dnsSpec(), { host: '255.255.255.255' }), 600_000);
     expect(failureOf(result)).toMatch(/^(?:\w+): .*(?:EACCES|ENETUNREACH|EHOSTUNREACH)/);
   });
 
-  it('gives up after its timeout, and at once when it is stopped', async () => {
+  it('an unanswered DNS probe fails after its timeout, or at once when the probe is aborted', async () => {
     const controller = new AbortController();
     const { port } = await servers.udp(() => controller.abort());
     expect(failureOf(await probe(loopbackTarget(port, dnsSpec()), 300))).toBe(
@@ -194,7 +200,7 @@ describe('the DNS probe', () => {
     expect(failureOf(abortedResult)).toBe('timeout: stopped before it was answered');
   });
 
-  it('fails if the host has no address, or if the question is too long', async () => {
+  it('the DNS probe fails if the name of the server does not resolve, or if the queried name is too long', async () => {
     expect(failureOf(await probe(loopbackTarget(53, dnsSpec(), { host: 'no-such-host.invalid' })))).toMatch(
       /^dns: /,
     );

@@ -112,50 +112,59 @@ const respondWithError =
   };
 
 describe('a gRPC health check', () => {
-  it.each([false, true])('passes on SERVING, and reuses one connection (TLS: %s)', async (tls) => {
-    const { port, requests, sessions } = await startGrpcServer(respondWithMessage('00000000020801'), tls);
-    const checkTarget = loopbackTarget(port, spec({ tls, service: 'shop.Cart' }));
-    for (let polls = 0; polls < 3; polls += 1) {
-      const result = await probe(checkTarget);
-      expect(result).toMatchObject({ ok: true, response: { kind: 'grpc', state: 'SERVING' } });
-      expect(result.certificate?.subject).toBe(tls ? 'CN=localhost' : undefined);
-    }
-    expect(sessions.size).toBe(1);
-    expect(requests[0]).toEqual({
-      path: '/grpc.health.v1.Health/Check',
-      token: 'Bearer s3cr3t-t0k3n',
-      message: `000000000b0a09${Buffer.from('shop.Cart').toString('hex')}`,
-    });
-  });
+  it.each([false, true])(
+    'a gRPC health check passes on SERVING, and reuses one connection (TLS: %s)',
+    async (tls) => {
+      const { port, requests, sessions } = await startGrpcServer(respondWithMessage('00000000020801'), tls);
+      const checkTarget = loopbackTarget(port, spec({ tls, service: 'shop.Cart' }));
+      for (let polls = 0; polls < 3; polls += 1) {
+        const result = await probe(checkTarget);
+        expect(result).toMatchObject({ ok: true, response: { kind: 'grpc', state: 'SERVING' } });
+        expect(result.certificate?.subject).toBe(tls ? 'CN=localhost' : undefined);
+      }
+      expect(sessions.size).toBe(1);
+      expect(requests[0]).toEqual({
+        path: '/grpc.health.v1.Health/Check',
+        token: 'Bearer s3cr3t-t0k3n',
+        message: `000000000b0a09${Buffer.from('shop.Cart').toString('hex')}`,
+      });
+    },
+  );
 
   it.each([
     ['00000000020802', 'NOT_SERVING', true],
     ['0000000000', 'UNKNOWN', false],
     ['00000000020803', 'SERVICE_UNKNOWN', false],
-  ])('fails on the message %s with the state %s', async (hex, state, rejectsRequests) => {
-    const { port } = await startGrpcServer(respondWithMessage(hex));
-    const result = await probe(loopbackTarget(port, spec()));
-    expect(result).toMatchObject({
-      ok: false,
-      response: { kind: 'grpc', state },
-      failure: { kind: 'status', detail: `status ${state}` },
-    });
-    const { reason } = interpretResponse(spec(), result);
-    expect(reasonText(reason)).toBe(`status ${state}`);
-    expect(isRefusal(reason)).toBe(rejectsRequests);
-  });
+  ])(
+    'a gRPC health check fails on a state other than SERVING (message %s, state %s)',
+    async (hex, state, rejectsRequests) => {
+      const { port } = await startGrpcServer(respondWithMessage(hex));
+      const result = await probe(loopbackTarget(port, spec()));
+      expect(result).toMatchObject({
+        ok: false,
+        response: { kind: 'grpc', state },
+        failure: { kind: 'status', detail: `status ${state}` },
+      });
+      const { reason } = interpretResponse(spec(), result);
+      expect(reasonText(reason)).toBe(`status ${state}`);
+      expect(isRefusal(reason)).toBe(rejectsRequests);
+    },
+  );
 
   it.each([
     ['12', 'unknown service', 'status: has no gRPC health service (UNIMPLEMENTED)'],
     ['5', 'unknown', 'status: its health service does not know "shop.Cart" (NOT_FOUND)'],
     ['14', 'no s3cr3t-t0k3n\u001b[31m', 'status: gRPC status 14: no ***'],
-  ])('describes the gRPC error status %s in the failure', async (status, message, failure) => {
-    const { port } = await startGrpcServer(respondWithError(status, encodeURI(message)));
-    const result = await probe(loopbackTarget(port, spec({ service: 'shop.Cart' })));
-    expect(result.ok ? '' : `${result.failure.kind}: ${result.failure.detail}`).toContain(failure);
-  });
+  ])(
+    'a gRPC health check describes the gRPC error status %s in the failure',
+    async (status, message, failure) => {
+      const { port } = await startGrpcServer(respondWithError(status, encodeURI(message)));
+      const result = await probe(loopbackTarget(port, spec({ service: 'shop.Cart' })));
+      expect(result.ok ? '' : `${result.failure.kind}: ${result.failure.detail}`).toContain(failure);
+    },
+  );
 
-  it('fails against non-gRPC servers, malformed messages and closed ports', async () => {
+  it('a gRPC health check fails against non-gRPC servers, malformed messages and closed ports', async () => {
     const detailOf = async (port: number, tls: boolean): Promise<string> => {
       const result = await probe(loopbackTarget(port, spec({ tls })));
       return result.ok ? 'none' : `${result.failure.kind}: ${result.failure.detail}`;

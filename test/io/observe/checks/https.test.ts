@@ -63,7 +63,7 @@ afterEach(async () => {
 });
 
 describe('a healthy endpoint', () => {
-  it('yields the response, its JSON fields, the phase timings and the certificate', async () => {
+  it('a probe of a healthy HTTPS endpoint yields the response, its JSON fields, the phase timings and the certificate', async () => {
     const { port } = await servers.https(validCertificate, (request, response) => {
       response.end(
         request.url === '/health' ? '{"status":"healthy","raft":"leader","cluster_size":3}' : 'lost',
@@ -88,7 +88,7 @@ describe('a healthy endpoint', () => {
     expect(result.insecure).toBeUndefined();
   });
 
-  it('is reached by name, with the name looked up and sent as SNI', async () => {
+  it('an HTTPS probe resolves the host name of its target, and sends the name as SNI', async () => {
     const names: (string | false | null)[] = [];
     const { port } = await servers.https(validCertificate, (request, response) => {
       names.push((request.socket as tls.TLSSocket).servername);
@@ -100,7 +100,7 @@ describe('a healthy endpoint', () => {
     expect(names).toEqual(['localhost']);
   });
 
-  it('gets the same name in TLS and in the Host header', async () => {
+  it('an HTTPS probe sends the configured server name both as SNI and in the Host header', async () => {
     const names: unknown[] = [];
     const { port } = await servers.https(validCertificate, (request, response) => {
       names.push((request.socket as tls.TLSSocket).servername, request.headers.host);
@@ -112,7 +112,7 @@ describe('a healthy endpoint', () => {
     expect(names).toEqual(['localhost', `localhost:${port}`]);
   });
 
-  it('receives 127.0.0.1 instead of the node name in the Host header if the check sets host: 127.0.0.1', async () => {
+  it('a check with host: 127.0.0.1 sends that address in the Host header instead of the node name', async () => {
     const hosts: unknown[] = [];
     const server = createServer(({ headers }, response) => response.end(String(hosts.push(headers.host))));
     const { port } = await servers.tcp((socket) => server.emit('connection', socket));
@@ -121,7 +121,7 @@ describe('a healthy endpoint', () => {
     expect(hosts).toEqual([`node01:${port}`, `127.0.0.1:${port}`]);
   });
 
-  it('passes a text check although white space surrounds the expected text', async () => {
+  it('a text check passes when a newline follows the expected text, and fails on different text', async () => {
     const { port } = await servers.https(validCertificate, (_request, response) => response.end('ok\n'));
     expect(await probe(loopbackTarget(port, textSpec()))).toMatchObject({
       ok: true,
@@ -132,7 +132,7 @@ describe('a healthy endpoint', () => {
     );
   });
 
-  it('is not asked for compression, and its redirects to other hosts are not followed', async () => {
+  it('an HTTPS probe does not ask for compression, and does not follow a redirect to another host', async () => {
     const requestLines: string[] = [];
     const { port } = await servers.https(validCertificate, (request, response) => {
       requestLines.push(
@@ -147,7 +147,7 @@ describe('a healthy endpoint', () => {
 });
 
 describe('connections', () => {
-  it('are kept alive: many probes use one connection, and its certificate stays known', async () => {
+  it('repeated HTTPS probes share one connection, and each result includes the certificate', async () => {
     const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
     const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
@@ -163,7 +163,7 @@ describe('connections', () => {
     }
   });
 
-  it('that the server closed while idle are replaced without a failure', async () => {
+  it('after the server closes an idle connection, the next probe reconnects and passes', async () => {
     const server = await servers.https(validCertificate, (_request, response) => response.end(HEALTHY_BODY));
     const checkTarget = loopbackTarget(server.port, jsonSpec());
     const prober = proberWith();
@@ -173,7 +173,7 @@ describe('connections', () => {
     expect(server.accepted()).toBe(2);
   });
 
-  it('that break during a later request are retried once, because the node may be healthy', async () => {
+  it('when a reused connection breaks during a request, the probe retries on a new connection and passes', async () => {
     let requests = 0;
     const server = await servers.https(validCertificate, (request, response) => {
       requests += 1;
@@ -187,7 +187,7 @@ describe('connections', () => {
     expect([requests, server.accepted()]).toEqual([3, 2]);
   });
 
-  it('that break during their first request are a failure', async () => {
+  it('when a new connection breaks during its first request, the probe fails without a retry', async () => {
     let requests = 0;
     const server = await servers.https(validCertificate, (request) => {
       requests += 1;
@@ -198,7 +198,7 @@ describe('connections', () => {
     expect(requests).toBe(1);
   });
 
-  it('are renewed after ten seconds', async () => {
+  it('a keep-alive connection older than ten seconds is replaced at the next probe', async () => {
     let aheadMs = 0;
     const clock: Clock = {
       ...systemClock,
@@ -218,7 +218,7 @@ describe('connections', () => {
     await until(() => server.open() === 1);
   });
 
-  it('offer only the curve X25519 on renewal, and fall back to other curves if the server rejects it', async () => {
+  it('a reconnecting probe offers X25519 as its sole curve, and falls back to other curves if the server rejects X25519', async () => {
     const reply = `HTTP/1.1 200 OK\r\nconnection: close\r\ncontent-length: ${HEALTHY_BODY.length}\r\n\r\n${HEALTHY_BODY}`;
     const respond = (socket: Socket) => socket.once('data', () => socket.end(reply));
     const first = await servers.tls(validCertificate, respond);
@@ -232,7 +232,7 @@ describe('connections', () => {
     expect(second.accepted()).toBe(4);
   });
 
-  it('are not used after the certificate has expired', async () => {
+  it('when the certificate of a keep-alive connection expires, the next probe reconnects and reports the expiry', async () => {
     const endsAtMs = Math.ceil(Date.now() / 1000) * 1000 + 3000;
     const server = await servers.https(
       await ca.issue({ notAfter: new Date(endsAtMs) }),
@@ -247,7 +247,7 @@ describe('connections', () => {
     expect(server.accepted()).toBe(2);
   });
 
-  it('let two probes of one target run at the same time', async () => {
+  it('two concurrent probes of one target pass on separate connections, and a single connection is kept afterwards', async () => {
     const pendingResponses: (() => void)[] = [];
     const server = await servers.https(validCertificate, (_request, response) => {
       pendingResponses.push(() => response.end(HEALTHY_BODY));
@@ -263,7 +263,7 @@ describe('connections', () => {
     await until(() => server.open() === 1);
   });
 
-  it('are all closed by close(), even that of a running probe', async () => {
+  it('closing the prober closes every connection, including the connection of a running probe', async () => {
     let requests = 0;
     const server = await servers.https(validCertificate, (_request, response) => {
       requests += 1;
@@ -295,7 +295,7 @@ describe('an unhealthy response', () => {
     return probe(loopbackTarget(port, spec));
   };
 
-  it('with status 503 keeps its body and its fields', async () => {
+  it('a 503 response fails the check, and the result keeps the top-level scalar fields of the JSON body', async () => {
     const result = await probeResponse(
       503,
       '{"status":"unhealthy","raft":"candidate","nested":{"a":1},"list":[1]}',
@@ -313,17 +313,20 @@ describe('an unhealthy response', () => {
     ['[1,2]', 'body: JSON, but not an object: [1,2]'],
     ['null', 'body: JSON, but not an object: null'],
     ['"healthy"', 'body: JSON, but not an object: "healthy"'],
-  ])('with the body %j is reported as %j', async (body, expectedFailure) => {
-    expect(failureOf(await probeResponse(200, body))).toBe(expectedFailure);
-  });
+  ])(
+    'a body that is not a JSON object fails a JSON check (%j is reported as %j)',
+    async (body, expectedFailure) => {
+      expect(failureOf(await probeResponse(200, body))).toBe(expectedFailure);
+    },
+  );
 
-  it('is refused if it is not valid UTF-8, but its readable part is shown', async () => {
+  it('a body that is not valid UTF-8 fails the check, and the result keeps the readable part', async () => {
     const result = await probeResponse(200, Buffer.from([0x7b, 0xff, 0xfe, 0x7d]));
     expect(failureOf(result)).toBe('body: not valid UTF-8');
     expect(result.response).toMatchObject({ body: '{\ufffd\ufffd}' });
   });
 
-  it('is reported for a compressed body that exceeds 64 KiB when unpacked, is corrupt, or is not gzip', async () => {
+  it('a compressed body that exceeds 64 KiB when unpacked, is corrupt, or is not gzip fails the check', async () => {
     const bomb = gzipSync(Buffer.alloc(30_000_000));
     const result = await probeResponse(200, bomb, { 'content-encoding': 'gzip' });
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
@@ -336,7 +339,7 @@ describe('an unhealthy response', () => {
     expect(result.response).toMatchObject({ body: '' });
   });
 
-  it('is read only up to 64 KiB', async () => {
+  it('a body larger than 64 KiB fails the check as too-large, and a body of exactly 64 KiB passes', async () => {
     const result = await probeResponse(200, Buffer.alloc(1_000_000, 'x'));
     expect(failureOf(result)).toBe('too-large: body larger than 64 KiB');
     expect(result.response?.kind === 'http' && result.response.body.length).toBe(BODY_KEPT_CHARS);
@@ -348,7 +351,7 @@ describe('an unhealthy response', () => {
     );
   });
 
-  it('is shown without escape codes in its body, status line and headers', async () => {
+  it('escape codes in the body, status line and headers of a response do not reach the probe result', async () => {
     const evil = '\u001b]52;c;cm0gLXJm\u0007\u001b[2J\u202e\u0000';
     const raw = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => {
@@ -376,7 +379,7 @@ describe('an unhealthy response', () => {
     expect(failureOf(plain)).toMatch(/^status: 399 .*strange, redirects to /);
   });
 
-  it('is reported if its body is incomplete', async () => {
+  it('an incomplete body fails the check as "cut short"', async () => {
     const { port } = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => socket.end('HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\n{"status":'));
     });
@@ -398,14 +401,14 @@ describe('an unhealthy response', () => {
     ['HTTP/1.1 two hundred\r\n\r\n'],
     ['HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 2\r\n\r\nxx'],
     ['HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\nzz\r\n'],
-  ])('is reported as a protocol error if it begins with %j', async (text) => {
+  ])('a response that is not valid HTTP is reported as a protocol failure (%j)', async (text) => {
     const { port } = await servers.tls(validCertificate, (socket) =>
       socket.once('data', () => socket.write(text)),
     );
     expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toMatch(/^protocol: .+/);
   });
 
-  it('is refused if its header is larger than 16 KiB', async () => {
+  it('a response header larger than 16 KiB fails the check as too-large', async () => {
     const { port } = await servers.tls(validCertificate, (socket) => {
       socket.once('data', () => socket.write(`HTTP/1.1 200 OK\r\nx-long: ${'y'.repeat(100_000)}\r\n`));
     });
@@ -416,19 +419,19 @@ describe('an unhealthy response', () => {
 });
 
 describe('an unreachable or unresponsive endpoint', () => {
-  it('is reported if it refuses the connection', async () => {
+  it('an HTTPS probe of a closed port reports a refused connection', async () => {
     const port = await servers.closedPort();
     expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toBe(
       `refused: connect ECONNREFUSED 127.0.0.1:${port}`,
     );
   });
 
-  it('is reported if its name does not resolve', async () => {
+  it('an HTTPS probe of a name that does not resolve reports a DNS failure', async () => {
     const result = await probe(loopbackTarget(1, jsonSpec(), { host: 'no-such-host.invalid' }));
     expect(failureOf(result)).toMatch(/^dns: getaddrinfo (ENOTFOUND|EAI_AGAIN) no-such-host\.invalid$/);
   });
 
-  it('is reported if it does not speak TLS', async () => {
+  it('an HTTPS probe of a plaintext server reports no-tls', async () => {
     const { port } = await servers.tcp((socket) =>
       socket.once('data', () => socket.end('HTTP/1.1 400 Bad\r\n\r\n')),
     );
@@ -437,12 +440,12 @@ describe('an unreachable or unresponsive endpoint', () => {
     );
   });
 
-  it('is reported if it closes the connection during the TLS handshake', async () => {
+  it('a connection that the server closes during the TLS handshake is reported as a protocol failure', async () => {
     const { port } = await servers.tcp((socket) => socket.end());
     expect(failureOf(await probe(loopbackTarget(port, jsonSpec())))).toMatch(/^protocol: /);
   });
 
-  it('times out before TLS, before the answer or in the middle of the answer', async () => {
+  it('a timeout message says whether the server stalled before TLS, before the response or during the response', async () => {
     const prober = proberWith({ timeoutMs: 300 });
     const noTlsServer = await servers.tcp((socket) => socket.resume());
     const noResponseServer = await servers.https(validCertificate, () => {});
@@ -462,7 +465,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     await until(() => noTlsServer.open() + noResponseServer.open() + partialResponseServer.open() === 0);
   });
 
-  it("is not reported as timed out when only the console's event loop was blocked", async () => {
+  it("an HTTPS probe passes if the server responds while the console's event loop is blocked past the timeout", async () => {
     const server = await servers.https(validCertificate, (_request, response) => {
       response.end(HEALTHY_BODY);
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1000);
@@ -473,7 +476,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     expect(result.phases.totalMs).toBeLessThan(result.phases.lateMs ?? 0);
   });
 
-  it('times out after the timeout of its check, if the check has one', async () => {
+  it('the timeout of a check overrides the default timeout of the prober', async () => {
     const noResponseServer = await servers.https(validCertificate, () => {});
     const prober = proberWith({ timeoutMs: 600_000 });
     expect(
@@ -481,7 +484,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     ).toBe('timeout: no answer within 250 ms');
   });
 
-  it('cannot extend the timeout by trickling single bytes', async () => {
+  it('a server cannot extend the timeout by trickling single bytes', async () => {
     const timers: NodeJS.Timeout[] = [];
     const { port } = await servers.https(validCertificate, (_request, response) => {
       timers.push(setInterval(() => response.write(' '), 20));
@@ -491,7 +494,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     expect(failureOf(result)).toBe('timeout: answer begun, but unfinished after 400 ms');
   });
 
-  it('is given up at once when the probe is aborted', async () => {
+  it('aborting a probe of a silent server ends the probe at once and closes the connection', async () => {
     let hasRequest = false;
     const server = await servers.https(validCertificate, () => {
       hasRequest = true;
@@ -507,7 +510,7 @@ describe('an unreachable or unresponsive endpoint', () => {
     expect(failureOf(aborted)).toBe('timeout: stopped before it was answered');
   });
 
-  it('fails the check without throwing if its address or path is invalid', async () => {
+  it('a probe with an invalid address or path fails without throwing', async () => {
     expect((await probe(loopbackTarget(1, jsonSpec(), { host: 'not a host' }))).ok).toBe(false);
     expect((await probe(loopbackTarget(1, jsonSpec({ path: 'no slash' })))).ok).toBe(false);
   });
@@ -526,7 +529,7 @@ describe('certificate validation', () => {
   const past = { notBefore: new Date('2020-01-01T00:00:00Z'), notAfter: new Date('2021-02-03T00:00:00Z') };
   const future = { notBefore: new Date('2090-01-01T00:00:00Z'), notAfter: new Date('2091-01-01T00:00:00Z') };
 
-  it('rejects an expired certificate, and returns its details', async () => {
+  it('an HTTPS probe rejects an expired certificate, and returns its details', async () => {
     const result = await probe(await targetWithCertificate(await ca.issue(past)));
     expect(failureOf(result)).toBe('tls-expired: certificate expired on 2021-02-03');
     expect(result.certificate).toMatchObject({
@@ -537,14 +540,14 @@ describe('certificate validation', () => {
     expect(result.phases.tlsMs).toBeGreaterThanOrEqual(0);
   });
 
-  it('rejects a certificate that is not yet valid', async () => {
+  it('an HTTPS probe rejects a certificate that is not yet valid', async () => {
     expect(failureOf(await probe(await targetWithCertificate(await ca.issue(future))))).toBe(
       'tls-expired: certificate is not valid before 2090-01-01',
     );
   });
 
   it.each(['TLSv1.2', 'TLSv1.3'] as const)(
-    'rejects a certificate for another host name at every probe, not only the first (%s)',
+    'a certificate for another host name is rejected at the first probe and at every later probe (%s)',
     async (version) => {
       const other = await ca.issue({ names: ['node07', '10.9.8.7', 'a.example', 'b.example'] });
       const checkTarget = await targetWithCertificate(other, { minVersion: version, maxVersion: version });
@@ -561,7 +564,7 @@ describe('certificate validation', () => {
     },
   );
 
-  it('rejects a certificate from an unknown CA', async () => {
+  it('an HTTPS probe rejects a certificate from an unknown CA', async () => {
     const unknownCa = await createTestCa('Other CA');
     const result = await probe(await targetWithCertificate(await unknownCa.issue()));
     expect(failureOf(result)).toBe('tls-untrusted: certificate of an unknown authority, issuer CN=Other CA');
@@ -573,7 +576,7 @@ describe('certificate validation', () => {
     );
   });
 
-  it('accepts a chain if either the intermediate CA or the root CA is configured', async () => {
+  it('an HTTPS probe accepts a chain if either the intermediate CA or the root CA is configured', async () => {
     const intermediateCa = await ca.issueAuthority('Issuing CA');
     const leaf = await intermediateCa.issue();
     const checkTarget = await targetWithCertificate({
@@ -590,7 +593,7 @@ describe('certificate validation', () => {
     expect(failureOf(await probe(checkTarget, strict))).toMatch(/^tls-untrusted: /);
   });
 
-  it('trusts the system CAs unless a CA is configured', async () => {
+  it('an HTTPS probe trusts the system CAs unless a CA is configured', async () => {
     const systemCa = await createTestCa('Company CA');
     const checkTarget = await targetWithCertificate(await systemCa.issue());
     const spy = vi
@@ -606,7 +609,7 @@ describe('certificate validation', () => {
     }
   });
 
-  it('removes control characters from the certificate subject', async () => {
+  it('an HTTPS probe removes control characters from the certificate subject', async () => {
     const evil = await ca.issue({ subject: 'CN=\u001b]52;c;x\u0007evil', names: ['node07'] });
     const result = await probe(await targetWithCertificate(evil));
     expect(failureOf(result)).toMatch(/^tls-name: /);
@@ -614,7 +617,7 @@ describe('certificate validation', () => {
     expect(result.certificate?.subject).not.toMatch(/[\u0000-\u001f]/u);
   });
 
-  it('can be disabled, and the result is then marked as insecure', async () => {
+  it('with insecure: true, a probe accepts invalid certificates and marks the result as insecure', async () => {
     const unknownCa = await createTestCa('Other CA');
     const insecureProber = proberWith({ tls: { insecure: true } });
     for (const certificate of [
@@ -634,7 +637,7 @@ describe('certificate validation', () => {
     );
   });
 
-  it('passes on a node that requires a client certificate only if one is configured', async () => {
+  it('when a server requires a client certificate, the probe fails without the certificate and passes once the certificate is configured', async () => {
     const requireClientCert = { ca: ca.cert, requestCert: true, rejectUnauthorized: true };
     const checkTarget = await targetWithCertificate(validCertificate, requireClientCert);
     expect(failureOf(await probe(checkTarget))).toBe('tls-untrusted: the node asks for a client certificate');
@@ -650,7 +653,7 @@ describe('certificate validation', () => {
     ).toMatch(/^protocol: the node breaks off the TLS handshake: no client certificate/);
   });
 
-  it('fails with a reason if the configured client certificate is invalid', async () => {
+  it('an HTTPS probe fails with a reason if the configured client certificate is invalid', async () => {
     const broken = proberWith({ tls: { ca: ca.cert, cert: 'not PEM', insecure: false } });
     expect(failureOf(await probe(await targetWithCertificate(validCertificate), broken))).toMatch(
       /^tls-untrusted: configured ca, cert or key cannot be used: /,
@@ -659,7 +662,7 @@ describe('certificate validation', () => {
 });
 
 describe('per-service credentials', () => {
-  it('apply only to that service: headers, CA and client certificate', async () => {
+  it('the headers, CA and client certificate configured for a service are used for that service and for no other', async () => {
     const other = await createTestCa();
     const server = await other.issue();
     const client = await other.issue({ names: ['console'] });
@@ -683,7 +686,7 @@ describe('per-service credentials', () => {
     expect(receivedHeaders[1]).not.toHaveProperty('authorization');
   });
 
-  it('are masked in a response that echoes them', async () => {
+  it('a configured token that the server echoes is masked in the probe result', async () => {
     const { port } = await servers.https(validCertificate, (request, response) => {
       const token = request.headers.authorization?.replace('Bearer ', '');
       response.writeHead(302, `for ${token}`, { location: `/login?token=${token}` });
@@ -700,7 +703,7 @@ describe('per-service credentials', () => {
 });
 
 describe('a body pattern that backtracks catastrophically', () => {
-  it('is aborted after 500 ms', async () => {
+  it('a body pattern that backtracks catastrophically is aborted after 500 ms', async () => {
     const { port } = await servers.https(validCertificate, (_, response) =>
       response.end(`${'a'.repeat(60)}!`),
     );
@@ -712,7 +715,7 @@ describe('a body pattern that backtracks catastrophically', () => {
 });
 
 describe('repeated probing', () => {
-  it('creates only one TLS context for all targets', async () => {
+  it('probes of four HTTPS targets share a single TLS context', async () => {
     const httpsServers = [];
     for (let i = 0; i < 4; i += 1) {
       httpsServers.push(
@@ -734,7 +737,7 @@ describe('repeated probing', () => {
     }
   });
 
-  it('leaves no connection open after failed probes', async () => {
+  it('a hundred failed probes leave no connection open', async () => {
     const server = await servers.https(validCertificate, (request, response) => {
       if (request.url === '/cut') request.socket.destroy();
       else response.end(Buffer.alloc(1_000_000, 'x'));

@@ -117,7 +117,7 @@ const listenOnFreePort = async (host?: string): Promise<number> =>
   (await servers.tcp((socket) => socket.resume(), host)).port;
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump host', () => {
-  it("is checked over ssh from the first probe if the console's host cannot resolve its name", async () => {
+  it("a node behind a jump host is checked over ssh from the first probe if the console's host cannot resolve its name", async () => {
     const checkPort = await setUpPortChecker();
     const port = await listenOnFreePort();
     const passedOverSsh = { ok: true, fromNode: '127.0.0.1' };
@@ -130,7 +130,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     });
   });
 
-  it('is checked over ssh if direct connections are dropped', async () => {
+  it('a node behind a jump host is checked over ssh if direct connections are dropped', async () => {
     const checkPort = await setUpPortChecker();
     const port = await listenOnFreePort();
     await dropConnections('127.0.0.2', port);
@@ -140,7 +140,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     });
   });
 
-  it('is checked at its own address if a service does not listen on loopback', async () => {
+  it('when a service does not listen on loopback, a check over ssh connects to the address of the node', async () => {
     const checkPort = await setUpPortChecker();
     const port = await listenOnFreePort('127.0.0.3');
     expect(await checkPort(port, { host: '127.0.0.3', via: 'ssh' })).toMatchObject({
@@ -149,7 +149,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     });
   });
 
-  it('is checked at its node address after a service stops listening on loopback', async () => {
+  it('when a service moves from loopback to the address of its node, the next check over ssh passes at the new address', async () => {
     const checkPort = await setUpPortChecker();
     const { port, close } = await servers.tcp((socket) => socket.resume());
     const endpoint = { host: '127.0.0.3', via: 'ssh' } as const;
@@ -159,21 +159,21 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     expect(await checkPort(port, endpoint)).toMatchObject({ ok: true, fromNode: '127.0.0.3' });
   });
 
-  it('is not checked over ssh if the configuration says direct', async () => {
+  it('a failing check with via: direct does not fall back to ssh, even behind a jump host', async () => {
     const checkPort = await setUpPortChecker();
     const result = await checkPort(await listenOnFreePort(), { host: UNRESOLVABLE_HOST, via: 'direct' });
     expect(result).toMatchObject({ failure: { kind: 'dns' } });
     expect(result.fromNode).toBeUndefined();
   });
 
-  it('is checked over ssh if direct connections are refused', async () => {
+  it('a node behind a jump host is checked over ssh if direct connections are refused', async () => {
     const checkPort = await setUpPortChecker();
     const passedOverSsh = { ok: true, fromNode: '127.0.0.1' };
     // Nothing listens at this address, so the kernel refuses as a firewall would.
     expect(await checkPort(await listenOnFreePort(), { host: '127.0.0.2' })).toMatchObject(passedOverSsh);
   });
 
-  it('is checked over ssh while all its ports refuse direct connections, and directly once they reopen', async () => {
+  it('a node behind a jump host is checked over ssh while all its ports refuse direct connections, and directly once they reopen', async () => {
     const checkPort = await setUpPortChecker();
     const host = '127.0.0.2';
     const ports = [await listenOnFreePort(), await listenOnFreePort()];
@@ -198,7 +198,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
   });
 
   it.each(['node01', 'node02'])(
-    'reports remote-connections-fail for a port that responds only over ssh, if another port of %s responds directly',
+    'a port that responds over ssh but not directly is reported as remote-connections-fail while another port (on %s) responds directly',
     async (node) => {
       const openProber = await proberFactory();
       const host = '127.0.0.2';
@@ -232,7 +232,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     },
   );
 
-  it('does not switch to ssh when a service accepts the connection but hangs', async () => {
+  it('a direct check does not switch to ssh when a service accepts the connection but hangs', async () => {
     const checkPort = await setUpPortChecker();
     const { port } = await servers.tcp((socket) => socket.resume());
     const spec = jsonSpec({ kind: 'http', timeoutMs: 300 });
@@ -243,7 +243,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     }
   });
 
-  it('is also checked over ssh through a ProxyCommand, and forbidden forwarding is reported', async () => {
+  it('a node behind a ProxyCommand is checked over ssh, and the failure suggests AllowTcpForwarding if sshd forbids forwarding', async () => {
     const port = await listenOnFreePort();
     const checkPort = await setUpPortChecker(PROXY);
     expect(await checkPort(port, { host: UNRESOLVABLE_HOST })).toMatchObject({
@@ -259,7 +259,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     });
   });
 
-  it('gets a /health check from discovery over ssh although its name does not resolve locally, and the check has no host setting', async () => {
+  it('when a node name does not resolve locally, discovery finds /health over ssh and chooses a check without a host setting', async () => {
     const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
     const [templateService] = draftOf(recordedShopNodes()).services;
     if (templateService === undefined) throw new Error('the shop has no services');
@@ -274,7 +274,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
     expect(chosen.map(({ check }) => check)).toEqual([{ id: 'health', kind: 'http', port, path: '/health' }]);
   });
 
-  it('does not switch to ssh when the port is closed on the node too', async () => {
+  it('a direct check does not switch to ssh when the port is closed on the node too', async () => {
     const checkPort = await setUpPortChecker();
     const result = await checkPort(await servers.closedPort(), { host: UNRESOLVABLE_HOST });
     expect(result).toMatchObject({ failure: { kind: 'dns' } });
@@ -285,7 +285,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a node behind a jump h
 describe.skipIf(missingToolReason('sshd') !== undefined)(
   'a node that ssh reaches without a jump host',
   () => {
-    it('is detected as indirect after ProxyJump is added to ssh_config', async () => {
+    it('the connection to a node is detected as indirect after ProxyJump is added to ssh_config', async () => {
       const { connections, configFile } = await createPool([]);
       const connection = connections.connection('node01');
       expect(await connection?.isIndirect()).toBe(false);
@@ -294,7 +294,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(await connection?.isIndirect()).toBe(true);
     });
 
-    it('reports remote-connections-fail instead of a timeout for a firewalled port once the same port responds on another node', async () => {
+    it('a firewalled port is reported as remote-connections-fail instead of a timeout once the same port responds on another node', async () => {
       const checkPort = await setUpPortChecker([]);
       const port = await listenOnFreePort();
       await dropConnections('127.0.0.2', port);
@@ -306,7 +306,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(await checkFilteredPort()).toMatchObject({ failure: { kind: 'remote-connections-fail' } });
     });
 
-    it('reports a timeout without waiting for a login that is still in progress', async () => {
+    it('a direct check that times out is not retried over ssh while the ssh login is in progress', async () => {
       const silentSshd = await listenOnFreePort();
       const { connections } = await createPool([`Port=${silentSshd}`]);
       void connections.connection('node01')?.run(['true'], { timeoutMs: 5000 });
@@ -331,7 +331,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(routes).toEqual([undefined, undefined, undefined]);
     });
 
-    it('gets a check on 127.0.0.1 from discovery for a port that refuses direct connections, unless that port accepts them on another node', async () => {
+    it('discovery sets host: 127.0.0.1 for a port that refuses direct connections, unless the same port is reachable on another node', async () => {
       const prober = (await proberFactory([]))();
       const port = await serveHttpStatus((path) => (path === '/health' ? 200 : 404));
       const [templateService] = draftOf(recordedShopNodes()).services;
@@ -353,7 +353,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)(
       expect(await hostsWith('127.0.0.3')).toEqual(['127.0.0.1']);
     });
 
-    it('does not fall back to ssh when the direct check fails', async () => {
+    it('without a jump host, a direct check that cannot resolve the node name does not fall back to ssh', async () => {
       const checkPort = await setUpPortChecker([]);
       const result = await checkPort(await listenOnFreePort(), { host: UNRESOLVABLE_HOST });
       expect(result).toMatchObject({ failure: { kind: 'dns' } });

@@ -19,17 +19,20 @@ const signal = new AbortController().signal;
 afterEach(() => servers.closeAll());
 
 describe('the TCP probe', () => {
-  it.each(['127.0.0.1', '::1'])('connects to %s and closes again', async (host) => {
-    const server = await servers.tcp((socket) => socket.resume(), host);
-    const result = await prober.probe(loopbackTarget(server.port, spec, { host }), signal);
-    expect(result).toMatchObject({ ok: true, response: { kind: 'tcp' } });
-    expect(result.phases.connectMs).toBeGreaterThanOrEqual(0);
-    expect(result.phases.dnsMs).toBeUndefined();
-    while (server.accepted() !== 1 || server.open() !== 0)
-      await new Promise((resolve) => setImmediate(resolve));
-  });
+  it.each(['127.0.0.1', '::1'])(
+    'the TCP probe passes for an open port and closes its connection (address %s)',
+    async (host) => {
+      const server = await servers.tcp((socket) => socket.resume(), host);
+      const result = await prober.probe(loopbackTarget(server.port, spec, { host }), signal);
+      expect(result).toMatchObject({ ok: true, response: { kind: 'tcp' } });
+      expect(result.phases.connectMs).toBeGreaterThanOrEqual(0);
+      expect(result.phases.dnsMs).toBeUndefined();
+      while (server.accepted() !== 1 || server.open() !== 0)
+        await new Promise((resolve) => setImmediate(resolve));
+    },
+  );
 
-  it('lets a service finish its greeting, instead of resetting the connection', async () => {
+  it('the TCP probe lets a service finish its greeting, instead of resetting the connection', async () => {
     const greetingWrite = Promise.withResolvers<unknown>();
     // The greeting is larger than the buffers of the kernel, so it is only sent completely if the probe reads it.
     const server = await servers.tcp((socket) => socket.write(Buffer.alloc(16 << 20), greetingWrite.resolve));
@@ -46,14 +49,14 @@ describe('the TCP probe', () => {
     expect(await greetingWrite.promise).toBeFalsy();
   });
 
-  it('resolves a host name first', async () => {
+  it('the TCP probe resolves a host name before connecting, and records the lookup time', async () => {
     const server = await servers.tcp((socket) => socket.resume());
     const result = await prober.probe(loopbackTarget(server.port, spec, { host: 'localhost' }), signal);
     expect(result.ok).toBe(true);
     expect(result.phases.dnsMs).toBeGreaterThanOrEqual(0);
   });
 
-  it("does not time out when only the console's event loop was blocked", async () => {
+  it("the TCP probe of an open port passes even if the console's event loop is blocked past the timeout", async () => {
     const server = await servers.tcp((socket) => socket.resume());
     const shortTimeoutProber = createProber({
       tls: { insecure: false },
@@ -67,7 +70,7 @@ describe('the TCP probe', () => {
     expect(await pendingResult).toMatchObject({ ok: true });
   });
 
-  it('reports a refused connection if nothing listens', async () => {
+  it('the TCP probe reports a refused connection if nothing listens', async () => {
     const port = await servers.closedPort();
     expect(await prober.probe(loopbackTarget(port, spec), signal)).toMatchObject({
       ok: false,
@@ -77,17 +80,17 @@ describe('the TCP probe', () => {
     expect(byName).toMatchObject({ ok: false, failure: { kind: 'refused' } });
   });
 
-  it('reports the broadcast address as unreachable, on any network', async () => {
+  it('the TCP probe reports the broadcast address as unreachable, on any network', async () => {
     const result = await prober.probe(loopbackTarget(9, spec, { host: '255.255.255.255' }), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'unreachable' } });
   });
 
-  it('reports a name that does not resolve', async () => {
+  it('the TCP probe reports a DNS failure for a name that does not resolve', async () => {
     const result = await prober.probe(loopbackTarget(1, spec, { host: 'no-such-host.invalid' }), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'dns' } });
   });
 
-  it('returns a failure if it is stopped before it begins', async () => {
+  it('a TCP probe whose signal is already aborted returns a failure', async () => {
     const result = await prober.probe(loopbackTarget(1, spec, { host: '127.0.0.1' }), AbortSignal.abort());
     expect(result).toMatchObject({
       ok: false,

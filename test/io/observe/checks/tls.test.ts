@@ -31,7 +31,7 @@ afterEach(() => servers.closeAll());
 afterEach(() => prober.close());
 
 describe('the TLS probe', () => {
-  it('completes a handshake with a non-HTTP service, reads its certificate, and closes', async () => {
+  it('the TLS probe completes a handshake with a non-HTTP service, reads its certificate, and closes', async () => {
     // This server would refuse a client that offers only HTTP in ALPN.
     const server = await servers.tls({ ...validCertificate, ALPNProtocols: ['mqtt'] }, (socket) =>
       socket.resume(),
@@ -46,12 +46,15 @@ describe('the TLS probe', () => {
     await expect.poll(server.open).toBe(0);
   });
 
-  it.each(['P-384', 'P-521'])('connects to a server that supports only the curve %s', async (ecdhCurve) => {
-    const server = await servers.tls({ ...validCertificate, ecdhCurve }, (socket) => socket.resume());
-    expect(await prober.probe(loopbackTarget(server.port, spec), signal)).toMatchObject({ ok: true });
-  });
+  it.each(['P-384', 'P-521'])(
+    'the TLS probe passes against a server that supports a single curve (%s)',
+    async (ecdhCurve) => {
+      const server = await servers.tls({ ...validCertificate, ecdhCurve }, (socket) => socket.resume());
+      expect(await prober.probe(loopbackTarget(server.port, spec), signal)).toMatchObject({ ok: true });
+    },
+  );
 
-  it('keeps passing when the server restarts with a different ECDH curve', async () => {
+  it('the TLS probe keeps passing when the server restarts with a different ECDH curve', async () => {
     const firstServer = await servers.tls(validCertificate, (socket) => socket.resume());
     expect(await prober.probe(loopbackTarget(firstServer.port, spec), signal)).toMatchObject({ ok: true });
     await firstServer.close();
@@ -63,14 +66,14 @@ describe('the TLS probe', () => {
     expect(await prober.probe(loopbackTarget(firstServer.port, spec), signal)).toMatchObject({ ok: true });
   });
 
-  it('refuses a certificate of another authority', async () => {
+  it('the TLS probe rejects a certificate from an unknown CA', async () => {
     const untrustedCertificate = await (await createTestCa()).issue();
     const { port } = await servers.tls(untrustedCertificate, (socket) => socket.resume());
     const result = await prober.probe(loopbackTarget(port, spec), signal);
     expect(result).toMatchObject({ ok: false, failure: { kind: 'tls-untrusted' } });
   });
 
-  it('rejects a certificate for another host name, and reports the expected name', async () => {
+  it('the TLS probe rejects a certificate for another host name, and reports the expected name', async () => {
     const { port } = await servers.tls(validCertificate, (socket) => socket.resume());
     const result = await prober.probe(loopbackTarget(port, spec, { serverName: 'ldap.example' }), signal);
     expect(result).toMatchObject({
@@ -79,7 +82,7 @@ describe('the TLS probe', () => {
     });
   });
 
-  it('reports no-tls for a plaintext port, and a timeout for a silent port', async () => {
+  it('the TLS probe reports no-tls for a plaintext port, and a timeout for a silent port', async () => {
     const plain = await servers.tcp((socket) => socket.write('220 mail ready\r\n'));
     expect(await prober.probe(loopbackTarget(plain.port, spec), signal)).toMatchObject({
       ok: false,

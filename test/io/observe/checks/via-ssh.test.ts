@@ -78,7 +78,7 @@ const startSshdConfig = async (...settings: readonly string[]): Promise<string> 
 };
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () => {
-  it('forwards the half-close of a line check', async () => {
+  it('a line check over ssh gets the reply of a server that waits for the client to half-close the connection', async () => {
     const { prober } = connect(await startSshdConfig());
     const { port } = await servers.tcp((socket) => {
       socket.resume().on('end', () => socket.end('role:master\r\n'));
@@ -91,7 +91,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     });
   });
 
-  it('passes for an open port, reports a closed port as refused, and leaves no extra ssh process', async () => {
+  it('a check over ssh passes for an open port, reports a closed port as refused, and leaves no extra ssh process', async () => {
     const { prober, sshProcesses } = connect(await startSshdConfig());
     const { port, accepted } = await servers.tcp((socket) => socket.resume());
     expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({
@@ -110,7 +110,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     await waitFor(() => expect(sshProcesses()).toHaveLength(1));
   });
 
-  it('keeps one HTTPS connection open for all polls, and verifies the certificate', async () => {
+  it('a check over ssh keeps one HTTPS connection open for all polls, and verifies the certificate', async () => {
     const ca = await createTestCa();
     const { prober, connections, sshProcesses } = connect(await startSshdConfig('MaxSessions 2'), ca.cert);
     const certificate = await ca.issue({ names: ['127.0.0.1'] });
@@ -135,7 +135,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     await waitFor(() => expect(sshProcesses()).toHaveLength(1));
   });
 
-  it('queries a DNS server over TCP', async () => {
+  it('a check over ssh queries a DNS server over TCP', async () => {
     const { prober } = connect(await startSshdConfig());
     const answer: Answer = { type: 'A', name: 'health.local', ttl: 1, data: '127.0.0.1' };
     const { port } = await servers.tcp((socket) =>
@@ -157,7 +157,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     });
   });
 
-  it('queries a gRPC server over HTTP/2', async () => {
+  it('a check over ssh queries a gRPC server over HTTP/2', async () => {
     const { prober } = connect(await startSshdConfig());
     const server = createServer((_, response) => {
       response.writeHead(200, { 'content-type': 'application/grpc' });
@@ -175,7 +175,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     }
   });
 
-  it('suggests AllowTcpForwarding when sshd forbids port forwarding', async () => {
+  it('a check over ssh suggests AllowTcpForwarding when sshd forbids port forwarding', async () => {
     const { prober } = connect(await startSshdConfig('AllowTcpForwarding no'));
     const { port, accepted } = await servers.tcp((socket) => socket.resume());
     expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({
@@ -189,7 +189,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     expect(accepted()).toBe(0);
   });
 
-  it('reports a host name that the node cannot resolve as an ssh failure, not as a refusal', async () => {
+  it('a check over ssh reports a host name that the node cannot resolve as an ssh failure, not as a refusal', async () => {
     const { prober } = connect(await startSshdConfig());
     const host = 'no-such-host.invalid';
     expect(await prober.probe(sshTarget(80, { ...tcp, host }, host), signal)).toMatchObject({
@@ -200,7 +200,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
     });
   });
 
-  it('works again after the connection has ended', async () => {
+  it('after the ssh master is killed, a check over ssh fails until the connection is reopened, and then passes', async () => {
     const { prober, connections, sshProcesses } = connect(await startSshdConfig());
     const { port } = await servers.tcp((socket) => socket.resume());
     expect(await prober.probe(sshTarget(port, tcp), signal)).toMatchObject({ ok: true });
@@ -215,7 +215,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a check over ssh', () 
 });
 
 describe('a check over ssh of a node without ssh', () => {
-  it('fails with "ssh is off" instead of a service failure', async () => {
+  it('a check over ssh of a node without an ssh connection reports that ssh is off, not that the service has failed', async () => {
     const { prober } = connect('/dev/null');
     const result = await prober.probe(loopbackTarget(1, tcp, { via: 'ssh', node: 'node02' }), signal);
     expect(result).toMatchObject({
@@ -231,7 +231,7 @@ describe('a command as a check', () => {
       signal,
     );
 
-  it('receives its arguments unchanged, waits for a free session, and is killed if it hangs', async () => {
+  it('a check command receives its arguments unchanged, waits for a free ssh session, and is killed after its timeout', async () => {
     const { prober } = connect(await startSshdConfig('MaxSessions 2'));
     const argv = ['a; b', '$(c)', '*', "'"];
     const results = await Promise.all(argv.map((argument) => runCommandCheck(prober, ['echo', argument])));
@@ -247,7 +247,7 @@ describe('a command as a check', () => {
     expect(execFileSync('ps', ['-eo', 'args='], { encoding: 'utf8' })).not.toMatch(/^sleep 61\.25/mu);
   });
 
-  it('is enabled by discovery even if it fails, unless the program is not installed', async () => {
+  it('discovery enables a command check whether the command passes or fails, but disables the check if the program is not installed', async () => {
     const { prober } = connect(await startSshdConfig());
     const commands = ['true', 'false', 'no-such-program'].map(
       (id) => ({ id, kind: 'command', port: 0, run: [id] }) as const,
@@ -263,7 +263,7 @@ describe('a command as a check', () => {
     expect(chosen.map(({ isOff }) => isOff)).toEqual([undefined, undefined, true]);
   });
 
-  it('is reported as not run if ForceCommand in sshd replaces it', async () => {
+  it('a command check is reported as not-run when ForceCommand in sshd replaces the command', async () => {
     const { prober } = connect(await startSshdConfig('ForceCommand true'));
     expect(await runCommandCheck(prober, ['true'])).toMatchObject({ failure: { kind: 'not-run' } });
   });

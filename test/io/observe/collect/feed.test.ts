@@ -114,7 +114,7 @@ describe('a feed', () => {
   });
   const advanceTime = (ms = 0): Promise<unknown> => vi.advanceTimersByTimeAsync(ms);
 
-  it('opens when the connection is up, and reports when it is live', async () => {
+  it('a feed starts its command when the connection comes up, and reports the live state once', async () => {
     const { setSshState, commands, sessions, stateNames } = createTestFeed();
     setSshState({ state: 'connecting', sinceMs: 0 });
     await advanceTime(5000);
@@ -127,7 +127,7 @@ describe('a feed', () => {
     expect(stateNames()).toEqual(['opening', 'live']);
   });
 
-  it('reopens with exponential backoff, and reports repeated failures once', async () => {
+  it('a feed whose command keeps failing reopens with exponential backoff, and reports repeated failures once', async () => {
     const { setSshState, commands, states, stateNames } = createTestFeed();
     setSshState(UP);
     await advanceTime();
@@ -142,7 +142,7 @@ describe('a feed', () => {
     expect(states[1]).toMatchObject({ detail: 'tail ended with 1: broken' });
   });
 
-  it('resets the backoff after it has been live for a while', async () => {
+  it('after a feed has been live for 30 s, its retry delay is reset to one second', async () => {
     const { setSshState, commands, sessions, stateNames } = createTestFeed();
     setSshState(UP);
     await advanceTime();
@@ -158,7 +158,7 @@ describe('a feed', () => {
     expect(stateNames()).toEqual(['opening', 'failed', 'live', 'failed']);
   });
 
-  it('tries a missing command only every five minutes', async () => {
+  it('a feed whose command is not installed waits five minutes before retrying', async () => {
     const { setSshState, commands, states } = createTestFeed();
     setSshState(UP);
     await advanceTime();
@@ -170,7 +170,7 @@ describe('a feed', () => {
     expect(states.at(-1)).toMatchObject({ detail: 'tail is not there', remedy: 'install it' });
   });
 
-  it('tries the fallback command at once after a refusal, and the original command at the next retry', async () => {
+  it('a feed tries the fallback command at once after a refusal, and the original command at the next retry', async () => {
     const { setSshState, commands, sessions, states } = createTestFeed({
       command: ['tail'],
       fallback: (argv) => (argv.length === 1 ? ['sudo', '-n', ...argv] : undefined),
@@ -191,7 +191,7 @@ describe('a feed', () => {
     expect(JSON.stringify(states)).not.toContain('\\u001b');
   });
 
-  it('waits while the connection is down, and opens as soon as it is up', async () => {
+  it('a feed waits while the connection is down, and reopens as soon as the connection is up', async () => {
     const { setSshState, commands, stateNames } = createTestFeed();
     setSshState(UP);
     await advanceTime();
@@ -206,7 +206,7 @@ describe('a feed', () => {
     expect(stateNames()).toEqual(['opening', 'failed']);
   });
 
-  it('does not retry until reconnection if the connection fails before the command ends', async () => {
+  it('a feed does not retry until reconnection if the connection fails before the command ends', async () => {
     const { setSshState, commands, openAttempts } = createTestFeed();
     setSshState(UP);
     await advanceTime();
@@ -219,7 +219,7 @@ describe('a feed', () => {
     expect(openAttempts()).toBe(2);
   });
 
-  it('runs one command at a time, however often the connection is reported as up', async () => {
+  it('a feed runs one command at a time, however often the connection is reported as up', async () => {
     const { setSshState, commands } = createTestFeed();
     setSshState(UP);
     setSshState(UP);
@@ -229,7 +229,7 @@ describe('a feed', () => {
     expect(commands).toHaveLength(1);
   });
 
-  it('closes its command, cleans up once and reports nothing more after it was closed', async () => {
+  it('closing a feed closes its command, runs the cleanup once, and ends all state reports', async () => {
     const { setSshState, feed, commands, sessions, cleanupCount, stateNames } = createTestFeed();
     setSshState(UP);
     await advanceTime();
@@ -242,7 +242,7 @@ describe('a feed', () => {
     expect(stateNames()).toEqual(['opening']);
   });
 
-  it('closes a command that opens after the feed was closed', async () => {
+  it('a feed closes a command that opens after the feed was closed', async () => {
     const { setSshState, feed, commands, sessions } = createTestFeed();
     setSshState(UP);
     feed.close();
@@ -251,7 +251,7 @@ describe('a feed', () => {
     expect(sessions).toHaveLength(0);
   });
 
-  it('closes its command and cleans up once if its output reader fails immediately', async () => {
+  it('a feed closes its command and cleans up once if its output reader fails immediately', async () => {
     let cleanupCount = 0;
     const { setSshState, commands } = createTestFeed({
       read: ({ fail }) => {
@@ -268,7 +268,7 @@ describe('a feed', () => {
 });
 
 describe('the wait before a feed is opened again', () => {
-  it('is between a second and a minute, and five minutes after a refusal', () => {
+  it('the retry delay of a feed is between a second and a minute, and five minutes after a refusal', () => {
     fc.assert(
       fc.property(fc.nat(), (tries) => {
         const waitMs = feedRetryMs('ended', tries);
@@ -294,7 +294,7 @@ describe('problemOfCommandEnd', () => {
 });
 
 describe('a feed over ssh', () => {
-  it('delivers the output of its command, and opens again with the connection', async () => {
+  it('a feed over ssh delivers the output of its command, and reopens after a dropped connection is restored', async () => {
     const server = await startSshServer({
       exec: (command, channel) =>
         command === 'missing' ? finishCommand(channel, 127, '', 'not found') : channel.write('hello'),

@@ -57,7 +57,7 @@ const haproxyLine = (
 ): string =>
   `203.0.113.9:4711 [${commonLogTime(atMs).replace(' +0000', '.120')}] web web/a ${timers} ${status} 77 - - ${flags} 1/1/0/0/0 0/0 "GET ${path} HTTP/1.1"\n`;
 
-describe('an outage is found', () => {
+describe('outage detection', () => {
   it.each([
     ['the usual file', plainNginx, ACCESS_LOG],
     ['a file outside /var/log', nginxWith('access_log /srv/shop/visits.txt;'), '/srv/shop/visits.txt'],
@@ -76,7 +76,7 @@ describe('an outage is found', () => {
       { command: '/opt/shop', service: 'logs: [/srv/shop/visits.txt]' },
       '/srv/shop/visits.txt',
     ],
-  ])('in %s', async (_, setup, path) => {
+  ])('an outage is detected wherever the access log is configured to be (%s)', async (_, setup, path) => {
     const node = loggingNode(setup);
     expect(await afterOutage(node, (text) => node.write(path, text))).toMatchObject({
       ...OUTAGE,
@@ -84,7 +84,7 @@ describe('an outage is found', () => {
     });
   });
 
-  it('in a log folder that is a link to another disk', async () => {
+  it('an outage is detected in a log folder that is a link to another disk', async () => {
     const node = loggingNode(plainNginx);
     mkdirSync(`${node.root}/srv/logs`, { recursive: true });
     symlinkSync(`${node.root}/srv/logs`, `${node.root}/var/log/nginx`);
@@ -94,7 +94,7 @@ describe('an outage is found', () => {
     });
   });
 
-  it('in a custom log format that the server configuration defines', async () => {
+  it('an outage is detected in a custom log format that the server configuration defines', async () => {
     const format = `log_format own '[$time_local] $remote_addr $status "$request" $request_time';`;
     const node = loggingNode(nginxWith('access_log /var/log/shop.example.log own;', format));
     const line: LineFormatter = (atMs, path, status) =>
@@ -104,19 +104,19 @@ describe('an outage is found', () => {
     ).toMatchObject(OUTAGE);
   });
 
-  it('in a log whose timestamps have the wrong time zone', async () => {
+  it('an outage is detected in a log whose timestamps have the wrong time zone', async () => {
     const node = loggingNode(plainNginx);
     const line: LineFormatter = (atMs, path, status) => combinedLogLine(atMs - 7_200_000, path, status);
     expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text), line)).toMatchObject(OUTAGE);
   });
 
-  it('in the journal of a load balancer that has no front page check', async () => {
+  it('an outage is detected in the journal of a load balancer that has no front page check', async () => {
     const node = loggingNode(haproxy);
     const log = (text: string) => text.trimEnd().split('\n').map(node.journal);
     expect(await afterOutage(node, log, haproxyLine)).toMatchObject({ ...OUTAGE, blindSpots: [] });
   });
 
-  it('despite a file with a line break in its name, which is reported as a blind spot', async () => {
+  it('a log file with a line break in its name is reported as a blind spot, and does not hide an outage in the access log', async () => {
     const node = loggingNode(plainNginx);
     node.write('/var/log/nginx/a\nplasmatop:end\n.log', 'text\n');
     expect(await afterOutage(node, (text) => node.write(ACCESS_LOG, text))).toMatchObject({
@@ -125,7 +125,7 @@ describe('an outage is found', () => {
     });
   });
 
-  it('when all requests of a single proxy fail, although the requests of a monitor succeed', async () => {
+  it('an outage is detected when all requests of a single proxy fail, although the requests of a monitor succeed', async () => {
     const node = loggingNode(plainNginx);
     const log = (status: number) => (atMs: number) =>
       node.write(
@@ -136,7 +136,7 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(503))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
-  it('when half of the requests of a single proxy fail, although the requests of a monitor succeed', async () => {
+  it('an outage is detected when half of the requests of a single proxy fail, although the requests of a monitor succeed', async () => {
     const node = loggingNode(plainNginx);
     const log = (status: number) => (atMs: number) =>
       node.write(
@@ -148,7 +148,7 @@ describe('an outage is found', () => {
     expect((await node.watch(20, log(500))).at(-1)).toMatchObject({ verdict: 'down' });
   });
 
-  it('when /cart has returned 500 since the log began and only /robots.txt has succeeded, and is reported as "unfamiliar paths return 500"', async () => {
+  it('a path that has returned 500 since the log began is reported as an outage with "unfamiliar paths return 500"', async () => {
     const node = loggingNode(plainNginx);
     node.pass(30, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/cart', 500).repeat(4)));
     node.pass(1, (atMs) => node.write(ACCESS_LOG, combinedLogLine(atMs, '/robots.txt', 200, 'robot')));
@@ -159,7 +159,7 @@ describe('an outage is found', () => {
   });
 
   it.each(['/var/log/central/web01/2026-12-31.log', '/var/log/syslog'])(
-    'in %s, which syslog writes',
+    'when nginx logs requests to syslog, an outage is detected in the file that syslog writes (%s)',
     async (path) => {
       const format = String.raw`log_format ltsv "time:$time_local\treq:$request\tstatus:$status";`;
       const node = loggingNode(nginxWith('access_log syslog:server=127.0.0.1:5140,tag=web01 ltsv;', format));
@@ -172,7 +172,7 @@ describe('an outage is found', () => {
     },
   );
 
-  it('in the journal after nginx has switched to syslog, although its old access log file still exists', async () => {
+  it('after nginx switches to syslog, an outage is detected in the journal despite the leftover access log file', async () => {
     const node = loggingNode(nginxWith('access_log syslog:server=unix:/dev/log;'));
     node.pass(5, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.pass(3600, () => {});
@@ -180,7 +180,7 @@ describe('an outage is found', () => {
     expect(await afterOutage(node, log)).toMatchObject(OUTAGE);
   });
 
-  it('in an application log file that no configuration refers to', async () => {
+  it('an outage is detected in an application log file that no configuration refers to', async () => {
     const node = loggingNode({ command: '/usr/bin/uwsgi-core --ini /etc/store.ini' });
     expect(await afterOutage(node, (text) => node.write('/var/log/webapps/store.log', text))).toMatchObject({
       ...OUTAGE,
@@ -188,7 +188,7 @@ describe('an outage is found', () => {
     });
   });
 
-  it('when nginx logs successful and failed requests to separate files', async () => {
+  it('an outage is detected when nginx logs successful and failed requests to separate files', async () => {
     const node = loggingNode(
       nginxWith('access_log /srv/ok.log combined if=$ok; access_log /srv/failed.log combined if=$failed;'),
     );
@@ -199,7 +199,7 @@ describe('an outage is found', () => {
     expect(await afterOutage(node, log)).toMatchObject({ ...OUTAGE, blindSpots: [] });
   });
 
-  it('without double counting when a second log repeats the errors', async () => {
+  it('an outage is detected without double counting when a second log repeats the errors', async () => {
     const node = loggingNode(
       nginxWith(`access_log ${ACCESS_LOG}; access_log /srv/failed.log combined if=$failed;`),
     );
@@ -210,7 +210,7 @@ describe('an outage is found', () => {
     expect(await afterOutage(node, log)).toMatchObject({ ...OUTAGE, blindSpots: [] });
   });
 
-  it('after the server has moved on to the file of the next day', async () => {
+  it('an outage is detected after the server has moved on to the file of the next day', async () => {
     const node = loggingNode(
       apacheWith('CustomLog "|/usr/bin/rotatelogs /var/log/www/access_log.%Y%m%d 86400" combined'),
     );
@@ -227,7 +227,7 @@ describe('delayed access log lines', () => {
     ['that the configuration states', nginxWith(`access_log ${ACCESS_LOG} combined buffer=64k flush=30s;`)],
     ['that is only observed', { command: '/opt/shop' }],
   ])(
-    'raise a steady alarm during an outage, and clear it afterwards, with a 30 s log buffer %s',
+    'the verdict stays down throughout an outage and recovers afterwards, despite a 30 s log buffer %s',
     async (_, setup) => {
       const node = loggingNode(setup);
       const buffer: string[] = [];
@@ -246,7 +246,7 @@ describe('delayed access log lines', () => {
     ['among successful requests', true],
     ['without other requests', false],
   ])(
-    'reveal an outage when timed-out requests are logged with their start time, %s',
+    'an outage is detected when timed-out requests are logged 30 s late with their start time (%s)',
     async (_, hasOthers) => {
       const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} combined`));
       const others = (atMs: number): string => (hasOthers ? combinedLogLine(atMs, '/news', 200) : '');
@@ -262,7 +262,7 @@ describe('delayed access log lines', () => {
     },
   );
 
-  it('do not prevent the warning "has logged no request since" when traffic stops just after a 5-minute download was logged', async () => {
+  it('when traffic stops just after a 5-minute download was logged, the headline warns "has logged no request since" within 30 s', async () => {
     const node = loggingNode(plainNginx);
     await node.watch(35, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)));
     node.write(ACCESS_LOG, combinedLogLine(Date.now() - 290_000, '/film', 200));
@@ -270,7 +270,7 @@ describe('delayed access log lines', () => {
     expect((await node.watch(30, () => {})).at(-1)?.sentence).toContain('has logged no request since');
   });
 
-  it('raise no alarm if their failed requests are an hour old, even though the log file was just modified', async () => {
+  it('failed requests that are an hour old raise no alarm, even if the log file was just modified', async () => {
     const node = loggingNode({ command: '/opt/shop' });
     node.pass(20, (atMs) => node.write('/var/log/nginx/app.log', trafficLines(atMs - 3_600_000, 200)));
     node.pass(25, (atMs) => node.write('/var/log/nginx/app.log', trafficLines(atMs - 3_600_000, 500)));
@@ -290,7 +290,7 @@ describe('server-specific log interpretation', () => {
       status,
     });
 
-  it("treats Caddy's status 0 as a timeout", async () => {
+  it('slow requests that Caddy logs with status 0 are reported as timeouts', async () => {
     const node = loggingNode(caddy);
     const log = (status: number, seconds: number) => () =>
       node.journal(caddyLine('http.log.access', '/orders', status, seconds));
@@ -302,7 +302,7 @@ describe('server-specific log interpretation', () => {
     });
   });
 
-  it("does not mistake Caddy's error log for a complete access log", async () => {
+  it('when Caddy has an error log but no access log, its requests are reported as a blind spot, not as an outage', async () => {
     const node = loggingNode(caddy);
     node.pass(60, () => node.journal(caddyLine('http.log.error', '/orders', 502, 0.01)));
     expect(await node.read()).toMatchObject({
@@ -316,7 +316,7 @@ describe('server-specific log interpretation', () => {
     [200, '0/0/0/0/201', 'SD--', '/orders breaks off during the response'],
     [400, '0/0/0/-1/6000', 'CD--', '/orders times out (clients give up)'],
   ])(
-    'treats HAProxy status %d with timers %s and flags %s as a failure',
+    'requests that HAProxy logs as aborted count as failures (status %d, timers %s, flags %s)',
     async (status, timers, flags, text) => {
       const node = loggingNode(haproxy);
       node.pass(30, (atMs) => node.journal(haproxyLine(atMs, '/orders', 200)));
@@ -328,15 +328,18 @@ describe('server-specific log interpretation', () => {
   it.each([
     ['its errors', { level: 'error', path: '/export', status: 500 }],
     ['the calls that it makes', { url: 'https://customer.example/hook', status: 503 }],
-  ])('does not count JSON lines in which an application logs %s as incoming requests', async (_, fields) => {
-    const node = loggingNode({ command: '/opt/shop' });
-    node.pass(60, (atMs) =>
-      node.write('/var/log/nginx/app.log', `${JSON.stringify({ time: new Date(atMs), ...fields })}\n`),
-    );
-    expect(await node.read()).toMatchObject({ verdict: 'ok', traffic: undefined });
-  });
+  ])(
+    'JSON lines in an application log do not count as incoming requests when the application logs %s',
+    async (_, fields) => {
+      const node = loggingNode({ command: '/opt/shop' });
+      node.pass(60, (atMs) =>
+        node.write('/var/log/nginx/app.log', `${JSON.stringify({ time: new Date(atMs), ...fields })}\n`),
+      );
+      expect(await node.read()).toMatchObject({ verdict: 'ok', traffic: undefined });
+    },
+  );
 
-  it('reports a blind spot instead of successful requests while nginx logs 103 Early Hints as the status', async () => {
+  it('requests that nginx logs with status 103 Early Hints are reported as a blind spot, not as successes', async () => {
     const node = loggingNode(plainNginx);
     expect(
       (await node.watch(10, (atMs) => node.write(ACCESS_LOG, trafficLines(atMs, 200)))).at(-1)?.claim,
@@ -353,7 +356,7 @@ describe('server-specific log interpretation', () => {
     ['milliseconds', 25, 'ok'],
     ['milliseconds', 9000, 'degraded'],
   ])(
-    'reads request durations in %s if the log format says so: a duration of %d gives the verdict %s',
+    'request durations are read in the unit that the log format specifies (%s: a duration of %d gives the verdict %s)',
     async (_, ms, verdict) => {
       const format = String.raw`"{\"time\":\"%{%FT%T%z}t\",\"uri\":\"%U\",\"status\":%>s,\"duration\":%{ms}T}"`;
       const node = loggingNode(apacheWith(`CustomLog ${ACCESS_LOG} ${format}`));
@@ -369,7 +372,7 @@ describe('server-specific log interpretation', () => {
   );
 });
 
-describe('a single misbehaving client raises no alarm', () => {
+describe('a single misbehaving client', () => {
   /** People use the site for 20 s. Then the visitor's lines of each phase are added for 20 s. */
   const watchVisitor = async (
     hasNormalTraffic: boolean,
@@ -393,17 +396,22 @@ describe('a single misbehaving client raises no alarm', () => {
     ['a redirect and then 503', true, 301, 503],
     ['a page that a catch-all serves, and then 404', true, 200, 404],
     ['a page that a catch-all serves, and then an odd method, as the only client', false, 200, 405],
-  ])('with %s', async (_, hasNormalTraffic, firstStatus, secondStatus) => {
-    const results = await watchVisitor(
-      hasNormalTraffic,
-      singleClientRequests('/call-me', firstStatus),
-      singleClientRequests('/call-me', secondStatus),
-    );
-    expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
-    expect(JSON.stringify(results.map(({ sentence, cause }) => [sentence, cause]))).not.toContain('call-me');
-  });
+  ])(
+    'errors on a path that a single client requests raise no alarm (%s)',
+    async (_, hasNormalTraffic, firstStatus, secondStatus) => {
+      const results = await watchVisitor(
+        hasNormalTraffic,
+        singleClientRequests('/call-me', firstStatus),
+        singleClientRequests('/call-me', secondStatus),
+      );
+      expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
+      expect(JSON.stringify(results.map(({ sentence, cause }) => [sentence, cause]))).not.toContain(
+        'call-me',
+      );
+    },
+  );
 
-  it('by changing its user agent with each request', async () => {
+  it('404 responses to a single client that changes its user agent with each request raise no alarm', async () => {
     const rotatingAgentRequests = (status: number) => (atMs: number) =>
       [1, 2, 3]
         .map((number) =>
@@ -414,7 +422,7 @@ describe('a single misbehaving client raises no alarm', () => {
     expect(new Set(results.map(({ verdict }) => verdict))).toEqual(new Set(['ok']));
   });
 
-  it('when it is a rate-limited crawler, whose errors are attributed to one client', async () => {
+  it('503 responses to a rate-limited crawler raise no alarm, and are attributed to a single client', async () => {
     const results = await watchVisitor(
       true,
       (atMs) => singleClientRequests('/news', 200)(atMs) + singleClientRequests('/news', 503)(atMs),

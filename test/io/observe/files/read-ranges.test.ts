@@ -89,23 +89,26 @@ describe('access log format detection', () => {
       '/cart',
       'ok',
     ],
-  ])('parses a request line: %s', (_, line, path, outcome) => {
-    const content = readLog(line.repeat(2), { isDated: true });
-    expect(content).toMatchObject({ requests: [{ path, outcome, count: 2 }], text: [] });
-    expect(content?.requests[0]?.loggedMs).toBe(Date.parse('2026-01-05T10:00:07.500Z'));
-  });
+  ])(
+    'the path, outcome and time of a request are parsed without a configured log format (%s)',
+    (_, line, path, outcome) => {
+      const content = readLog(line.repeat(2), { isDated: true });
+      expect(content).toMatchObject({ requests: [{ path, outcome, count: 2 }], text: [] });
+      expect(content?.requests[0]?.loggedMs).toBe(Date.parse('2026-01-05T10:00:07.500Z'));
+    },
+  );
 
-  it("does not parse a malformed request that resembles HAProxy's format as an HAProxy line", () => {
+  it("a combined log line whose request text imitates HAProxy's format is counted with its real status, 400", () => {
     const line = combinedLine('/cart', 400).replace('HTTP/1.1', '0/0/0/0/0 503 x');
     expect(readLog(line)).toMatchObject({ requests: [{ outcome: '400' }], text: [] });
   });
 
-  it('treats a format with the size directly after the request as unknown', () => {
+  it('a log line with the size instead of the status after the request is counted as an unknown format', () => {
     const line = '203.0.113.9 [05/Jan/2026:11:00:07 +0100] 502 "GET /cart HTTP/1.1" 157 "-"\n';
     expect(readLog(line, { hidesText: true })).toMatchObject({ requests: [], text: [], unknown: 1 });
   });
 
-  it('does not count an error line that quotes a request as a request', () => {
+  it('an error line that quotes a request is returned as text, and is not counted as a request', () => {
     const error =
       '[error] 7#7: *1 connect() failed, request: "GET /cart HTTP/1.1", upstream: "http://app/cart"';
     expect(readLog(`${error}\n`)).toMatchObject({ requests: [], text: [error] });
@@ -151,7 +154,7 @@ describe('a configured access log format', () => {
       9004,
     ],
   ] as const)(
-    'is used to parse the status and duration of a request (%s: %s)',
+    'a configured access log format is used to parse the status and duration of a request (%s: %s)',
     (syntax, format, line, meanMs) => {
       const content = readLog(`${line}\n`, { formats: configuredFormats(syntax, format) });
       expect(content?.requests).toMatchObject([{ path: '/cart', outcome: '500', meanMs }]);
@@ -161,14 +164,17 @@ describe('a configured access log format', () => {
   it.each([
     ['a WebSocket', '101 60.002'],
     ['a client that left at once', '499 0.050'],
-  ])('counts %s neither as a success nor as a failure', (_, line) => {
-    const formats = configuredFormats('nginx', '$uri $status $request_time');
-    expect(readLog(`/chat ${line}\n`, { formats })).toMatchObject({
-      requests: [],
-      understood: 1,
-      unknown: 0,
-    });
-  });
+  ])(
+    'a request logged with status 101 or a quick 499 counts neither as a success nor as a failure (%s)',
+    (_, line) => {
+      const formats = configuredFormats('nginx', '$uri $status $request_time');
+      expect(readLog(`/chat ${line}\n`, { formats })).toMatchObject({
+        requests: [],
+        understood: 1,
+        unknown: 0,
+      });
+    },
+  );
 });
 
 it('counts a JSON error line with request fields as a request, and also returns its text', () => {

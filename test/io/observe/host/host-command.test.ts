@@ -205,7 +205,7 @@ describe('the host collector in a real shell', () => {
     return result?.kind === 'host' ? result.host : undefined;
   };
 
-  it('reports the mount behind a symlinked data folder, and omits plain or missing folders', async () => {
+  it('the host collector reports the mount behind a symlinked data folder, and omits plain or missing folders', async () => {
     const linked = join(directory, 'linked data');
     const plain = join(directory, 'data');
     symlinkSync('/dev/shm', linked);
@@ -216,7 +216,7 @@ describe('the host collector in a real shell', () => {
   });
 
   it.skipIf(missingToolReason('busybox'))(
-    'reads disks and symlinked folders with busybox df, using one command from the second poll on',
+    'the host collector reads disks and symlinked folders with busybox df, using one command from the second poll on',
     async () => {
       const bin = join(directory, 'busybox');
       mkdirSync(bin);

@@ -89,12 +89,15 @@ describe('a refusal to show the journal', () => {
     ['ops is not in the sudoers file.', 'no permission to read the journal'],
     ['No journal files were found.', 'no journal is kept there'],
     ["journalctl: unrecognized option '--output-fields=MESSAGE'", 'its journalctl is too old'],
-  ])('is recognised from: %s', (stderr, detail) => {
-    expect(refusalOf(stderr)).toMatchObject({ kind: 'refused', detail });
-  });
+  ])(
+    'an error message that means the journal cannot be read is classified as a refusal (%s)',
+    (stderr, detail) => {
+      expect(refusalOf(stderr)).toMatchObject({ kind: 'refused', detail });
+    },
+  );
 
   it.each(['', 'sudo: unable to resolve host node01: Name or service not known', '-- Boot 1234 --'])(
-    'is not assumed from: %s',
+    'empty or harmless stderr output of journalctl is not classified as a refusal (%s)',
     (stderr) => {
       expect(refusalOf(stderr)).toBeUndefined();
     },
@@ -102,7 +105,7 @@ describe('a refusal to show the journal', () => {
 });
 
 describe('a journal over ssh', () => {
-  it('delivers old and new lines once, even across a broken connection', async () => {
+  it('the journal feed delivers old and new lines once, even across a broken connection', async () => {
     const channels: ServerChannel[] = [];
     const server = await startServer((_, channel) => {
       channels.push(channel);
@@ -121,7 +124,7 @@ describe('a journal over ssh', () => {
     expect(received.counts.dropped).toBe(0);
   });
 
-  it('is queried by the real name of an aliased unit, and labels its lines with the alias', async () => {
+  it('the journal feed queries an aliased unit by its real name, and labels the lines with the alias', async () => {
     const server = await startServer((command, channel) => {
       if (command.includes('--unit=a.service')) channel.write(journalLine(1));
     });
@@ -132,7 +135,7 @@ describe('a journal over ssh', () => {
     await waitFor(() => expect(received.lines).toMatchObject([{ unit: 'alias.service', text: 'line 1' }]));
   });
 
-  it('reports missing permissions even though journalctl keeps running', async () => {
+  it('the journal feed reports missing permissions even though journalctl keeps running', async () => {
     const server = await startServer((_, channel) => void channel.stderr.write(PERMISSION_HINT));
     const received = await followJournal('node01', server.configFile, ['a.service']);
     await waitFor(() =>
@@ -145,7 +148,7 @@ describe('a journal over ssh', () => {
     expect(server.commands()).toHaveLength(1);
   });
 
-  it('uses sudo only if the user alone may not read it', async () => {
+  it('the journal feed tries journalctl without sudo first, and retries with sudo when permission is denied', async () => {
     const server = await startServer((command, channel) => {
       if (command.startsWith('sudo -n journalctl ')) channel.write(journalLine(1));
       else finishCommand(channel, 0, '-- No entries --\n', PERMISSION_HINT);
@@ -156,7 +159,7 @@ describe('a journal over ssh', () => {
     expect(received.states.map(({ state }) => state)).toEqual(['opening', 'live']);
   });
 
-  it('names the required groups even if sudo answers in another language', async () => {
+  it('when sudo refuses journalctl in French, the journal feed reports missing permission and suggests the group systemd-journal', async () => {
     const server = await startServer((command, channel) =>
       command.startsWith('sudo')
         ? finishCommand(channel, 1, '', 'sudo : il est nécessaire de saisir un mot de passe\n')
@@ -172,7 +175,7 @@ describe('a journal over ssh', () => {
     );
   });
 
-  it('drops most lines of a flood and counts them', async () => {
+  it('in a flood of 20,000 lines, the journal feed drops most lines and reports how many were dropped', async () => {
     const server = await startServer((_, channel) => {
       for (let from = 0; from < 20_000; from += 1000) {
         channel.write(Array.from({ length: 1000 }, (_, index) => journalLine(from + index)).join(''));
@@ -188,7 +191,7 @@ describe('a journal over ssh', () => {
 });
 
 describe('the journal of a simulated node', () => {
-  it('reports the failure of a unit as it happens', async () => {
+  it('when a unit on a demo node is killed, the journal feed delivers the failure message of systemd', async () => {
     const demo = await startTestDemo({ clock: systemClock });
     const received = await followJournal('node02', demo.sshConfigFile, ['chainfire.service', 'iam.service']);
     await waitFor(() => expect(texts(received)).toContain('listening on :8080'));

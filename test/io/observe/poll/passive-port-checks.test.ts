@@ -58,7 +58,7 @@ const pollFiveTimes = async (node: SshServerOptions = {}, intervalMs?: number) =
 };
 
 describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () => {
-  it('opens no further connection while ss lists the port as listening, until the reconnect interval (RENEW_MS) has passed', async () => {
+  it('while ss lists a port as listening, a TCP check opens no further connection until the reconnect interval has passed', async () => {
     const { poll, connectCount } = await pollFiveTimes();
     expect(await poll()).toMatchObject({ response: { isListed: true } });
     expect(connectCount()).toBe(1);
@@ -66,7 +66,7 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () =
     expect(connectCount()).toBe(2);
   });
 
-  it('skips ss in the periodic poll that really connects to the port, and uses the ss listing again in the next poll', async () => {
+  it('after the reconnect interval, a TCP check skips ss for one poll, and uses the ss listing again in the next poll', async () => {
     const { poll, runLineSpy } = await pollFiveTimes();
     runLineSpy.mockClear();
     await poll(RENEW_MS);
@@ -74,18 +74,18 @@ describe.skipIf(missingToolReason('ss') !== undefined)('a plain TCP check', () =
     expect(await poll()).toMatchObject({ response: { isListed: true } });
   });
 
-  it('fails at the next poll when the port is closed', async () => {
+  it('a plain TCP check fails at the next poll when the port is closed', async () => {
     const { service, poll } = await pollFiveTimes();
     await service.close();
     expect(await poll()).toMatchObject({ failure: { kind: 'refused' } });
   });
 
-  it('connects at every poll if the node refuses to list its sockets', async () => {
+  it('a plain TCP check connects at every poll if the node refuses to list its sockets', async () => {
     const { connectCount } = await pollFiveTimes({ exec: (_, channel) => finishCommand(channel, 126) });
     expect(connectCount()).toBe(5);
   });
 
-  it('connects at every poll if it has a custom interval', async () => {
+  it('a TCP check with a custom interval connects at every poll', async () => {
     expect((await pollFiveTimes({}, 2000)).connectCount()).toBe(5);
   });
 });

@@ -44,26 +44,31 @@ describe.skipIf(missingToolReason('promtool'))('the Prometheus queries', () => {
   it.each([
     ['instance', ''],
     ['host', 'cluster="prod",region=~"eu-.*"'],
-  ])('are valid PromQL with nodes named by %s and the selector %j', (node, select) => {
-    const fleet = fleetWith(node, select);
-    const hosts = ['node07', '10.0.0.7', 'fe80::7', 'a"b\\c'];
-    const queries = [
-      ...Object.values(queriesOf(fleet)),
-      ageQuery(fleet, true),
-      ageQuery(fleet, false),
-      membersQuery(fleet, { unit: 'iam.service' }),
-      membersQuery(fleet, { unit: 'ceph-mon@*.service' }),
-      unlabelledNodesQuery(fleet),
-      probesQuery(fleet, hosts),
-      probesQuery(fleet, hosts, 1),
-      recordedQuery(fleet, ['nodes', 'units']),
-      scrapeQuery(fleet),
-      statesQuery(fleet, hosts),
-      unmatchedProbesQuery(fleet),
-      unitsQuery(fleet, 'fe80::7'),
-    ];
-    const rules = queries.map((expr, index) => ({ record: `question:${index}`, expr }));
-    expect(promtoolErrors(stringify({ groups: [{ name: 'questions', rules }] }, { lineWidth: 0 }))).toBe('');
-    expect(promtoolErrors(recordingRules(fleet))).toBe('');
-  });
+  ])(
+    'promtool accepts every generated query and recording rule (node label %s, selector %j)',
+    (node, select) => {
+      const fleet = fleetWith(node, select);
+      const hosts = ['node07', '10.0.0.7', 'fe80::7', 'a"b\\c'];
+      const queries = [
+        ...Object.values(queriesOf(fleet)),
+        ageQuery(fleet, true),
+        ageQuery(fleet, false),
+        membersQuery(fleet, { unit: 'iam.service' }),
+        membersQuery(fleet, { unit: 'ceph-mon@*.service' }),
+        unlabelledNodesQuery(fleet),
+        probesQuery(fleet, hosts),
+        probesQuery(fleet, hosts, 1),
+        recordedQuery(fleet, ['nodes', 'units']),
+        scrapeQuery(fleet),
+        statesQuery(fleet, hosts),
+        unmatchedProbesQuery(fleet),
+        unitsQuery(fleet, 'fe80::7'),
+      ];
+      const rules = queries.map((expr, index) => ({ record: `question:${index}`, expr }));
+      expect(promtoolErrors(stringify({ groups: [{ name: 'questions', rules }] }, { lineWidth: 0 }))).toBe(
+        '',
+      );
+      expect(promtoolErrors(recordingRules(fleet))).toBe('');
+    },
+  );
 });

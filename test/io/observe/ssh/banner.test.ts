@@ -23,7 +23,7 @@ describe('a login banner', () => {
   const banner = '# One more check is needed.\n# Please open https://login.example/a/0123\n';
 
   it.each(['node', 'jump host'])(
-    'that contains an approval URL is shown while the login to a %s awaits approval',
+    'a login banner that contains an approval URL is shown while the login to a %s awaits approval',
     async (host) => {
       const { promise: approval, resolve: approve } = Promise.withResolvers<void>();
       const { connection } =
@@ -39,7 +39,7 @@ describe('a login banner', () => {
     },
   );
 
-  it('that says "timed out" does not hide the authentication failure of a node behind a jump host', async () => {
+  it('a login banner that says "timed out" does not hide the authentication failure of a node behind a jump host', async () => {
     const node = { banner: 'Idle sessions are timed out.\n', refusal: 'Closed until 5 pm.\n' };
     const { connection } = openSshPool(
       (await startNodeBehindJumpHost({}, 'ProxyJump jump', node)).configFile,
@@ -47,7 +47,7 @@ describe('a login banner', () => {
     expect(await connection.run(['true'], RUN_OPTIONS)).toMatchObject({ failure: { kind: 'auth' } });
   });
 
-  it('is quoted in a refused login, and does not change the failure kind', async () => {
+  it('a refused login is reported as an authentication failure that quotes the banner, even if the banner resembles a host key error', async () => {
     const { connection } = await connectTo({
       wrongKey: true,
       banner: 'Host key verification failed? Ask the help desk.\n',
@@ -65,7 +65,7 @@ describe('a forced command that only prints a message', () => {
     remedy: expect.stringContaining('ssh.user') as unknown,
   };
 
-  it('has its message quoted in the failure', async () => {
+  it('when a forced command prints a message and exits, the snapshot fails and quotes the message', async () => {
     const { connection } = await connectTo({
       exec: (_, channel) => finishCommand(channel, 142, `${message}\n\n`),
     });
@@ -74,7 +74,7 @@ describe('a forced command that only prints a message', () => {
     });
   });
 
-  it('has its message quoted even if it then hangs past the timeout', async () => {
+  it('when a forced command prints a message and hangs past the timeout, the snapshot fails and quotes the message', async () => {
     const { connection } = await connectTo({ exec: (_, channel) => channel.write(`${message}\n\n`) });
     const snapshot = () => takeSnapshot(connection, [], { clock: systemClock, timeoutMs: 1500 });
     await expect.poll(snapshot).toMatchObject({ failure });

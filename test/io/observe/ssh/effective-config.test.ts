@@ -11,7 +11,7 @@ const directory = mkdtempSync(join(tmpdir(), 'plasmatop-effective-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
 describe('the effective ssh configuration', () => {
-  it('is read from the ssh client itself', async () => {
+  it('effectiveSsh returns the host name, port, jump host and key files that the ssh client resolves for a target', async () => {
     const configFile = join(directory, 'ssh_config');
     writeFileSync(
       configFile,
@@ -42,24 +42,27 @@ describe('the effective ssh configuration', () => {
   it.each([
     ['/usr/bin/ssh -W %h:%p bastion', true],
     ['/usr/bin/sss_ssh_knownhostsproxy -p %p %h', false],
-  ])('marks a ProxyCommand as proxied only if it goes through another host: %s', async (command, proxied) => {
-    const options = [`ProxyCommand=${command}`];
-    const result = await effectiveSsh({ target: 'far', configFile: '/dev/null', options }, systemClock);
-    expect(result).toMatchObject({ ok: true, ssh: { proxied } });
-  });
+  ])(
+    'a ProxyCommand through another host marks the target as proxied, but a local wrapper does not (%s)',
+    async (command, proxied) => {
+      const options = [`ProxyCommand=${command}`];
+      const result = await effectiveSsh({ target: 'far', configFile: '/dev/null', options }, systemClock);
+      expect(result).toMatchObject({ ok: true, ssh: { proxied } });
+    },
+  );
 
-  it('fails to load, with the error message of ssh, if ssh_config is invalid', async () => {
+  it('effectiveSsh fails with the error message of ssh if ssh_config is invalid', async () => {
     const configFile = join(directory, 'wrong');
     writeFileSync(configFile, 'NoSuchOption yes\n');
     const result = await effectiveSsh({ target: 'far', configFile }, systemClock);
     expect(result).toMatchObject({ ok: false, reason: expect.stringContaining('wrong') as unknown });
   });
 
-  it('is never changed by a host name that looks like an option', () => {
+  it('a host name that looks like an option is passed to ssh after "--"', () => {
     expect(effectiveArgv({ target: '-oProxyCommand=x' }).slice(-2)).toEqual(['--', '-oProxyCommand=x']);
   });
 
-  it('is undefined if the output of ssh is incomplete', () => {
+  it('parseEffective returns undefined if the output of ssh is incomplete', () => {
     expect(parseEffective('hostname a\n')).toBeUndefined();
     expect(parseEffective('')).toBeUndefined();
   });

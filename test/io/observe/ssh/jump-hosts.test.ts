@@ -27,7 +27,7 @@ const forEveryNode = (state: object): readonly object[] => NODES.map(() => state
 
 describe('a jump host that prompts for a one-time code', () => {
   it.each(['ProxyJump jump', 'ProxyJump ops@outer,jump', 'ProxyCommand ssh -q -F CONFIG -W %h:%p jump'])(
-    'is tried once for all nodes, and its prompt is left unanswered in non-interactive mode: %s',
+    'in non-interactive mode, a jump host that prompts for a code is tried once for all nodes and is sent no code (%s)',
     async (proxyLine) => {
       const { configFile, jump } = await startNodeBehindJumpHost({ code: '123456' }, proxyLine);
       const { connections } = openSshPool(configFile, NODES);
@@ -42,7 +42,7 @@ describe('a jump host that prompts for a one-time code', () => {
   );
 
   it.each(['ProxyCommand ssh -F CONFIG jump nc %h %p', 'ProxyCommand env ssh -F CONFIG -W %h:%p jump'])(
-    'has its prompt left unanswered even with a ProxyCommand that cannot be shared: %s',
+    'a jump host that prompts for a code is sent no code, even through a ProxyCommand that nodes cannot share (%s)',
     async (proxyLine) => {
       const { configFile, jump } = await startNodeBehindJumpHost({ code: '123456' }, proxyLine);
       expect(await connectAll(openSshPool(configFile).connections)).toMatchObject([
@@ -74,7 +74,7 @@ it('a ProxyCommand is not started if the askpass script is not executable', asyn
 });
 
 describe('a jump host', () => {
-  it('carries all nodes over one connection, and reconnects after an outage', async () => {
+  it('all nodes share one connection to their jump host, and reconnect after an outage of the jump host', async () => {
     const { configFile, jump } = await startNodeBehindJumpHost({});
     const { connections } = openSshPool(configFile, NODES);
     const states = () => [...connections.states().values()];
@@ -87,7 +87,7 @@ describe('a jump host', () => {
     expect(jump.connections()).toBe(2);
   });
 
-  it('is reached over the connection that the operator has open', async () => {
+  it('when the operator has a ControlMaster open to the jump host, the pool reuses that connection', async () => {
     const { configFile, jump } = await startNodeBehindJumpHost({});
     const socket = join(jump.directory, 'own');
     appendFileSync(configFile, `  ControlPath ${socket}\n`);
@@ -104,7 +104,7 @@ describe('a jump host', () => {
     expect(jump.connections()).toBe(1);
   });
 
-  it('in a ProxyJump cycle is reported as a configuration failure', async () => {
+  it('a ProxyJump cycle is reported as a configuration failure', async () => {
     const { configFile } = await startNodeBehindJumpHost({});
     appendFileSync(configFile, 'Host jump\n  ProxyJump far\nHost far\n  ProxyJump jump\n');
     expect(await connectAll(openSshPool(configFile).connections)).toMatchObject([
@@ -113,7 +113,7 @@ describe('a jump host', () => {
   });
 
   it.skipIf(missingToolReason('sshd') !== undefined)(
-    'is not blamed for a node that refuses its connection',
+    'when a node refuses the connection from its jump host, the failure is attributed to the node, not to the jump host',
     async () => {
       const sshd = await startSshd();
       onTestFinished(sshd.close);

@@ -76,7 +76,7 @@ const startEchoServer = async (port: number) => {
 };
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMaster', () => {
-  it('carries commands, feeds and forwarded ports without a second ssh process', async () => {
+  it('an ssh ControlMaster carries commands, feeds and forwarded ports without a second ssh process', async () => {
     const { connection, open, processes } = await connect();
     const port = await freePort();
     await startEchoServer(port);
@@ -91,7 +91,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     expect(forwarded.ok && (await text(forwarded.socket.end('there and back')))).toBe('there and back');
   });
 
-  it('transfers more data than the channel window in both directions', async () => {
+  it('an ssh ControlMaster transfers more data than the channel window in both directions', async () => {
     const { connection } = await connect();
     const input = randomBytes(4 * MIB).toString('base64');
     const result = await connection.runLine('cat', { ...RUN_OPTIONS, input, maxBytes: 8 * MIB });
@@ -99,7 +99,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     expect(result.ok && hash(result.stdout)).toBe(hash(input));
   });
 
-  it('applies backpressure only to the command whose output is not read', async () => {
+  it('a command whose output is not read is paused after 1 MiB, while other commands keep running', async () => {
     const { connection, open } = await connect();
     const { stdout, ended } = await open('head', '-c', String(20 * MIB), '/dev/zero');
     await expect.poll(() => stdout.readableLength).toBe(MIB);
@@ -109,7 +109,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     expect(await ended).toMatchObject({ kind: 'exited', exitCode: 0 });
   });
 
-  it('distinguishes a refused session from a command that prints the same error and exits with 255', async () => {
+  it('the multiplexing client distinguishes a refused session from a command that prints the same error and exits with 255', async () => {
     const { connection, open } = await connect(['MaxSessions 2']);
     for (const _ of ['one session', 'the other']) {
       const feed = await open('cat');
@@ -121,13 +121,13 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     expect(await connection.runLine(commandLine, RUN_OPTIONS)).toMatchObject({ ok: true, exitCode: 255 });
   });
 
-  it('runs one command after the other where sshd allows a single session', async () => {
+  it('when sshd allows a single session, twenty consecutive commands each return their exit code', async () => {
     const { connection } = await connect(['MaxSessions 1']);
     for (let code = 0; code < 20; code += 1)
       expect(await connection.runLine(`exit ${code}`, RUN_OPTIONS)).toMatchObject({ exitCode: code });
   });
 
-  it('is replaced by a new ssh process after sshd has refused 2100 port forwarding requests', async () => {
+  it('an ssh ControlMaster is replaced by a new ssh process after sshd has refused 2100 port forwarding requests', async () => {
     const { connection, processes } = await connect(['AllowTcpForwarding no']);
     const originalPids = processes();
     await Promise.all(
@@ -140,7 +140,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     await expect.poll(() => processes().filter((pid) => !originalPids.includes(pid))).toHaveLength(1);
   });
 
-  it('passes the command line and the SetEnv variables to a forced command', async () => {
+  it('an ssh ControlMaster passes the command line and the SetEnv variables to a forced command', async () => {
     const forced = 'ForceCommand echo "$SSH_ORIGINAL_COMMAND|$SITE|$LC_ALL"; exit 126';
     const { connection } = await connect([forced, 'AcceptEnv SITE LC_*'], ['SetEnv=SITE=tokyo']);
     expect(await connection.runLine('uname -r', { ...RUN_OPTIONS, isShared: true })).toMatchObject({
@@ -149,7 +149,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     });
   });
 
-  it('never runs a command that was cancelled before its session opened', async () => {
+  it('the multiplexing client never runs a command that was cancelled before its session opened', async () => {
     const { connection, open } = await connect();
     const file = join(tempDirectory(), 'ran');
     (await open('touch', file)).close();
@@ -157,13 +157,13 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     expect(await connection.run(['test', '-e', file], RUN_OPTIONS)).toMatchObject({ exitCode: 1 });
   });
 
-  it('responds to the ClientAlive requests of sshd', async () => {
+  it('the multiplexing client responds to the ClientAlive requests of sshd', async () => {
     const { connection } = await connect(['ClientAliveInterval 1', 'ClientAliveCountMax 1']);
     // Without a response, sshd would disconnect after two seconds.
     expect(await connection.run(['sleep', '4'], RUN_OPTIONS)).toMatchObject({ ok: true, exitCode: 0 });
   });
 
-  it('ends all its channels when it dies, and is replaced', async () => {
+  it('when the ControlMaster is killed, its running commands fail as closed, and a new connection is opened', async () => {
     const { connection, open, processes } = await connect();
     const { ended, stdout } = await open('sh', '-c', 'echo up; exec cat');
     await once(stdout, 'data');
@@ -176,7 +176,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a real ssh ControlMast
     await expect.poll(() => connection.run(['true'], RUN_OPTIONS)).toMatchObject({ ok: true });
   });
 
-  it('is not used directly for forwarding to a port that refused the last connection: an extra ssh process forwards until one succeeds', async () => {
+  it('after a port refuses a forwarded connection, forwarding to that port uses an extra ssh process until a connection succeeds', async () => {
     const { connection, processes } = await connect();
     const endpoint = { host: '127.0.0.1', port: await freePort() };
     for (const _ of ['by a channel', 'by a client'])
@@ -228,21 +228,24 @@ describe('a socket that breaks the protocol', () => {
       [...GREETING, CONFIRMED, message(CHANNEL.openFailure, u32(1), lengthPrefixed())],
     ],
     ['the node ignores the window', [...GREETING, CONFIRMED, ...Array(33).fill(DATA)]],
-  ])('is abandoned with the reason "%s"', async (reason, parts) => {
-    const { mux, channel } = await muxOver(Buffer.concat(parts));
-    expect(await mux.ended).toBe(reason);
-    // Neither an exit code, nor a refusal, which would prove that the command has not begun.
-    expect(await channel.ended).toEqual({});
-    expect(await mux.open({ type: 'session' }).ended).toEqual({});
-  });
+  ])(
+    'a control socket that violates the protocol is abandoned with the reason "%s"',
+    async (reason, parts) => {
+      const { mux, channel } = await muxOver(Buffer.concat(parts));
+      expect(await mux.ended).toBe(reason);
+      // Neither an exit code, nor a refusal, which would prove that the command has not begun.
+      expect(await channel.ended).toEqual({});
+      expect(await mux.open({ type: 'session' }).ended).toEqual({});
+    },
+  );
 
-  it('still yields the exit code of a command if it arrived before the connection ended', async () => {
+  it('an exit code that arrives before the control socket closes unexpectedly is returned as the result of the command', async () => {
     const exit = message(CHANNEL.request, lengthPrefixed(Buffer.from('exit-status')), Buffer.of(0), u32(3));
     const { channel } = await muxOver(Buffer.concat([...GREETING, CONFIRMED, message(CHANNEL.eof), exit]));
     expect(await channel.ended).toEqual({ exitCode: 3 });
   });
 
-  it('yields exit code 126 when the node rejects the exec request', async () => {
+  it('a command yields exit code 126 when the node rejects the exec request', async () => {
     const { channel } = await muxOver(
       Buffer.concat([...GREETING, CONFIRMED, message(CHANNEL.failure), message(CHANNEL.close)]),
     );
@@ -250,7 +253,7 @@ describe('a socket that breaks the protocol', () => {
     expect(await text(channel.stderr)).toContain('refuses');
   });
 
-  it('causes no exception for any channel message type or length', async () => {
+  it('channel messages of any type and length cause no exception in the multiplexing client', async () => {
     for (let type = 89; type <= 101; type += 1) {
       for (const length of [0, 3, 4, 9, 40]) {
         const bytes = Buffer.concat([...GREETING, CONFIRMED, message(type, Buffer.alloc(length, length))]);

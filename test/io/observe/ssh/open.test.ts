@@ -61,7 +61,7 @@ const collectText = (stdout: Readable): (() => string) => {
 };
 
 describe('a streaming command', () => {
-  it('has its arguments quoted, and exchanges data while other commands run', async () => {
+  it('a streaming command has its arguments quoted, and exchanges data while other commands run', async () => {
     const { server, connection } = await connect((command, channel) =>
       command === 'true' ? finishCommand(channel, 0) : echo(command, channel),
     );
@@ -76,7 +76,7 @@ describe('a streaming command', () => {
     expect(server.commands()[0]).toBe(String.raw`cat 'it'\''s'`);
   });
 
-  it('ends when it is closed, and its connection stays', async () => {
+  it('closing a streaming command ends its session on the server, and leaves the connection up', async () => {
     let isClosedOnServer = false;
     const { connection } = await connect((_command, channel) => {
       channel.resume().write('up');
@@ -92,7 +92,7 @@ describe('a streaming command', () => {
     expect(connection.state()).toMatchObject({ state: 'up' });
   });
 
-  it('returns its exit code and its stderr without escape codes', async () => {
+  it('a streaming command returns its exit code and its stderr without escape codes', async () => {
     const { connection } = await connect((_command, channel) =>
       finishCommand(channel, 127, '', 'not\u001b[31m found'),
     );
@@ -103,21 +103,21 @@ describe('a streaming command', () => {
     expect(JSON.stringify(end)).not.toContain('\\u001b');
   });
 
-  it('ends with its connection', async () => {
+  it('when the connection drops, a streaming command fails as closed', async () => {
     const { server, connection } = await connect(echo);
     const { ended } = await openCommand(connection);
     server.drop();
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'closed' } });
   });
 
-  it('is reported as busy if sshd allows no further session', async () => {
+  it('a streaming command is reported as busy if sshd allows no further session', async () => {
     const { server, connection } = await connect(echo);
     server.refuseSessions(true);
     const { ended } = await openCommand(connection);
     expect(await ended).toMatchObject({ kind: 'failed', failure: { kind: 'busy' } });
   });
 
-  it('does not start without a connection', async () => {
+  it('a streaming command does not start without a connection', async () => {
     const { server, connection } = await connect(echo);
     server.drop();
     await waitFor(() => expect(connection.state().state).not.toBe('up'));

@@ -84,7 +84,7 @@ const sshProcessesUsing = (text: string): string[] =>
     .filter((line) => line.includes(text) && /\bssh\b/u.test(line));
 
 describe('a multiplexed connection', () => {
-  it('runs concurrent commands over one TCP connection, and quotes every argument', async () => {
+  it('a multiplexed connection runs concurrent commands over one TCP connection, and quotes every argument', async () => {
     const server = await startServer();
     const { connection, states } = createTestPool(server.configFile);
     const argv = ['printf', '%s|', 'a b', "it's", '$HOME', '`id`', '; false', ''];
@@ -103,7 +103,7 @@ describe('a multiplexed connection', () => {
     expect(states.map((state) => state.state)).toEqual(['connecting', 'up']);
   });
 
-  it('returns exit codes and stderr, and 255 for a command that was ended by a signal', async () => {
+  it('a multiplexed connection returns exit codes and stderr, and 255 for a command that was ended by a signal', async () => {
     const server = await startServer();
     const { connection } = createTestPool(server.configFile);
     const run = (line: string) => connection.runLine(line, { timeoutMs: 8000 });
@@ -118,7 +118,7 @@ describe('a multiplexed connection', () => {
     expect(server.connections()).toBe(1);
   });
 
-  it('reads both outputs to their end, but keeps no more than maxBytes', async () => {
+  it('a command with 5 MB on both stdout and stderr runs to its end, and stdout is truncated to maxBytes', async () => {
     const server = await startServer();
     const { connection } = createTestPool(server.configFile);
     const line = 'head -c 5000000 /dev/zero | tr "\\0" x >&2; head -c 5000000 /dev/zero | tr "\\0" y; exit 7';
@@ -126,7 +126,7 @@ describe('a multiplexed connection', () => {
     expect(result).toMatchObject({ ok: true, exitCode: 7, stdout: 'y'.repeat(1000), truncated: true });
   });
 
-  it('removes control characters from stderr, and accepts bytes that are not UTF-8', async () => {
+  it('a multiplexed connection removes control characters from stderr, and accepts bytes that are not UTF-8', async () => {
     const server = await startServer();
     const { connection } = createTestPool(server.configFile);
     const result = await connection.runLine(`printf 'a\\377b'; printf '\\033]52;c;AAAA\\007x' >&2`, {
@@ -135,7 +135,7 @@ describe('a multiplexed connection', () => {
     expect(result).toMatchObject({ ok: true, stdout: 'a\ufffdb', stderr: '·x' });
   });
 
-  it('runs at most maxChannels commands at once, and reports busy if the queue does not move', async () => {
+  it('while maxChannels commands are running, a further command waits and fails as busy after its timeout', async () => {
     const server = await startServer();
     const release: (() => void)[] = [];
     server.handle((_command, channel) => void release.push(() => finishCommand(channel, 0)));
@@ -156,7 +156,7 @@ describe('a multiplexed connection', () => {
 });
 
 describe("an operator's own settings in ssh_config", () => {
-  it('do not send a connection to the background or take the input from commands', async () => {
+  it('ForkAfterAuthentication and StdinNull in ssh_config neither send the connection to the background nor discard command input', async () => {
     const config = ['ForkAfterAuthentication yes', 'StdinNull yes', 'SessionType none'];
     const server = await startServer({ config });
     const { connections, connection, runtimeDir } = createTestPool(server.configFile);
@@ -171,7 +171,7 @@ describe("an operator's own settings in ssh_config", () => {
     await waitFor(() => expect(server.open()).toBe(0));
   });
 
-  it('are not overridden with options that an old ssh client rejects', async () => {
+  it('the pool connects with an old ssh client that rejects the option ForkAfterAuthentication', async () => {
     const server = await startServer();
     const oldClientDirectory = tempDirectory();
     const rejectOptionCase = '*ForkAfterAuthentication*) echo Bad configuration option >&2; exit 255';
@@ -191,7 +191,7 @@ describe("an operator's own settings in ssh_config", () => {
 });
 
 describe('a change of the configured nodes', () => {
-  it('keeps the connections of remaining nodes, and closes those of removed nodes', async () => {
+  it('a change of the configured nodes keeps the connections of remaining nodes, and closes those of removed nodes', async () => {
     const server = await startServer();
     const { connections, connection, runtimeDir } = createTestPool(server.configFile);
     await connection.run(['true'], { timeoutMs: 8000 });
@@ -219,17 +219,17 @@ describe('a change of the configured nodes', () => {
 });
 
 describe('a connection by the real ssh client', () => {
-  it('fails with an unknown host key', async () => {
+  it('a connection to a server with an unknown host key fails as host-key-unknown', async () => {
     const { connection } = createTestPool((await startServer({ known: 'nothing' })).configFile);
     expect(await failureOf(connection)).toMatchObject({ kind: 'host-key-unknown' });
   });
 
-  it('fails with a changed host key', async () => {
+  it('a connection to a server whose host key has changed fails as host-key-changed', async () => {
     const { connection } = createTestPool((await startServer({ known: 'wrong' })).configFile);
     expect(await failureOf(connection)).toMatchObject({ kind: 'host-key-changed' });
   });
 
-  it('fails with a wrong key', async () => {
+  it('a login with a key that the server rejects is reported as an authentication failure', async () => {
     const { connection, states } = createTestPool((await startServer({ wrongKey: true })).configFile);
     const failure = await failureOf(connection);
     expect(failure).toMatchObject({ kind: 'auth', detail: 'ops@127.0.0.1: Permission denied (publickey).' });
@@ -249,22 +249,25 @@ describe('a connection by the real ssh client', () => {
     ],
     ['Your account has expired; please contact your system administrator.', 'expired', /chage -l/],
     ['Closed until 5 pm.', 'auth', /rejects this account/],
-  ])('classifies and quotes the login refusal: %s', async (refusal, kind, remedy) => {
-    const server = await startServer({
-      refusal: `${refusal}\n\n`,
-      banner: 'Sessions that timed out are closed.',
-    });
-    const { connection } = createTestPool(server.configFile);
-    expect(await failureOf(connection)).toMatchObject({
-      kind,
-      detail: refusal,
-      remedy: expect.stringMatching(remedy) as unknown,
-    });
-    // The login itself, and one to find out why it has ended.
-    if (kind === 'auth') expect(server.connections()).toBe(2);
-  });
+  ])(
+    'when a server refuses a login with a message, the failure quotes the message and gives a matching remedy (%s)',
+    async (refusal, kind, remedy) => {
+      const server = await startServer({
+        refusal: `${refusal}\n\n`,
+        banner: 'Sessions that timed out are closed.',
+      });
+      const { connection } = createTestPool(server.configFile);
+      expect(await failureOf(connection)).toMatchObject({
+        kind,
+        detail: refusal,
+        remedy: expect.stringMatching(remedy) as unknown,
+      });
+      // The login itself, and one to find out why it has ended.
+      if (kind === 'auth') expect(server.connections()).toBe(2);
+    },
+  );
 
-  it('reports an expired password, which keeps the node from running commands', async () => {
+  it('when the password of the account has expired, a command fails as expired with a remedy', async () => {
     const server = await startServer();
     const lines = 'WARNING: Your password has expired.\nPassword change required but no TTY available.\n';
     server.handle((_command, channel) => finishCommand(channel, 1, '', lines));
@@ -275,7 +278,7 @@ describe('a connection by the real ssh client', () => {
     });
   });
 
-  it('reports an expired certificate when the node refuses it', async () => {
+  it('when a login with an expired ssh certificate is refused, the failure names the certificate and its expiry date', async () => {
     const server = await startServer({ wrongKey: true });
     const authority = join(server.directory, 'authority');
     const key = join(server.directory, 'id');
@@ -297,26 +300,26 @@ describe('a connection by the real ssh client', () => {
     );
   });
 
-  it('fails at a port that refuses it', async () => {
+  it('an ssh connection to a closed port fails as refused', async () => {
     const server = await startSshServer();
     const { connection } = createTestPool(server.configFile, { options: ['Port=1'] });
     cleanups.push(() => server.close());
     expect(await failureOf(connection)).toMatchObject({ kind: 'refused' });
   });
 
-  it('fails with a name that does not resolve', async () => {
+  it('an ssh connection to a name that does not resolve is reported as a DNS failure', async () => {
     const server = await startServer();
     const { connection } = createTestPool(server.configFile, { options: ['HostName=nowhere.invalid'] });
     expect(await failureOf(connection, 15_000)).toMatchObject({ kind: 'dns' });
   });
 
-  it('fails with an option that ssh does not know', async () => {
+  it('an option that ssh does not know is reported as a configuration failure', async () => {
     const server = await startServer();
     const { connection } = createTestPool(server.configFile, { options: ['NoSuchOption=1'] });
     expect(await failureOf(connection)).toMatchObject({ kind: 'config' });
   });
 
-  it('fails if the server accepts it and stays silent', async () => {
+  it('an ssh login times out if the server accepts the TCP connection and stays silent', async () => {
     const server = await startServer();
     const sockets = new Set<Socket>();
     const silent = createServer((socket) => sockets.add(socket.on('error', () => {})));
@@ -335,7 +338,7 @@ describe('a connection by the real ssh client', () => {
     expect(sockets.size).toBe(1);
   });
 
-  it('is reported as busy if the server refuses more sessions', async () => {
+  it('a command is reported as busy if the server refuses more sessions', async () => {
     const server = await startServer();
     const { connection } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
@@ -348,7 +351,7 @@ describe('a connection by the real ssh client', () => {
     expect(server.connections()).toBe(1);
   });
 
-  it('closes the journal feed, then the bus feed, to free sessions for commands when sshd allows only two', async () => {
+  it('when sshd limits a connection to two sessions, the journal feed and then the bus feed are closed to make room for commands', async () => {
     const server = await startServer({ maxSessions: 2 });
     const { connection } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
@@ -380,25 +383,28 @@ describe('a connection by the real ssh client', () => {
     expect(connection.spareChannels()).toBe(1);
   });
 
-  it.each([1, 2])('runs commands at the same time where sshd allows %i sessions', async (maxSessions) => {
-    const server = await startServer({ maxSessions });
-    const { connection } = createTestPool(server.configFile);
-    const results = await Promise.all(
-      Array.from({ length: 6 }, (_, index) =>
-        connection.run(['echo', String(index % 3)], { timeoutMs: 20_000, isShared: index % 3 === 0 }),
-      ),
-    );
-    expect(results.map((result) => result.ok && result.stdout)).toEqual([
-      '0\n',
-      '1\n',
-      '2\n',
-      '0\n',
-      '1\n',
-      '2\n',
-    ]);
-  });
+  it.each([1, 2])(
+    'six commands submitted at once all succeed despite a low session limit in sshd (%i)',
+    async (maxSessions) => {
+      const server = await startServer({ maxSessions });
+      const { connection } = createTestPool(server.configFile);
+      const results = await Promise.all(
+        Array.from({ length: 6 }, (_, index) =>
+          connection.run(['echo', String(index % 3)], { timeoutMs: 20_000, isShared: index % 3 === 0 }),
+        ),
+      );
+      expect(results.map((result) => result.ok && result.stdout)).toEqual([
+        '0\n',
+        '1\n',
+        '2\n',
+        '0\n',
+        '1\n',
+        '2\n',
+      ]);
+    },
+  );
 
-  it('fails without an ssh client', async () => {
+  it('when ssh is not on the PATH, a command fails as no-client', async () => {
     const server = await startServer();
     vi.stubEnv('PATH', '/nowhere');
     cleanups.push(() => vi.unstubAllEnvs());
@@ -406,7 +412,7 @@ describe('a connection by the real ssh client', () => {
     expect(await failureOf(connection)).toMatchObject({ kind: 'no-client' });
   });
 
-  it('fails without a directory for its socket', async () => {
+  it('a missing directory for the control socket is reported as a configuration failure', async () => {
     const server = await startServer();
     const connections = createSshPool({
       nodes: [{ name: 'node01', target: 'node01' }],
@@ -424,7 +430,7 @@ describe('a connection by the real ssh client', () => {
 });
 
 describe('a connection that may be dead', () => {
-  it('is reopened after the server drops it, and the interrupted command is marked as sent', async () => {
+  it('when the server drops a connection, the interrupted command is marked as sent and the connection is reopened', async () => {
     const server = await startServer();
     const { connection, states } = createTestPool(server.configFile);
     server.handle((command, channel) => {
@@ -443,7 +449,7 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(2);
   });
 
-  it('is retried at once when its node responds to a check, unless the login was refused', async () => {
+  it('a failed connection is retried at once when its node responds to a check, except after an authentication failure', async () => {
     const server = await startServer();
     const { connections, connection } = createTestPool(server.configFile, { options: ['Port=1'] });
     expect(await failureOf(connection)).toMatchObject({ kind: 'refused' });
@@ -457,7 +463,7 @@ describe('a connection that may be dead', () => {
     expect(rejecting.connection.state().state).toBe('failed');
   });
 
-  it('is reopened automatically once a server that refused connections accepts them again', async () => {
+  it('a failed connection is reopened automatically once the server accepts connections again', async () => {
     const server = await startServer();
     const { connection, states } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
@@ -467,7 +473,7 @@ describe('a connection that may be dead', () => {
     await waitFor(() => expect(connection.state().state).toBe('up'));
   });
 
-  it('is opened again although the killed connection has left its socket', async () => {
+  it('after the ssh master is killed, the connection is reopened despite the leftover control socket', async () => {
     const server = await startServer();
     const { connection, states, runtimeDir } = createTestPool(server.configFile);
     expect(await connection.run(['true'], { timeoutMs: 8000 })).toMatchObject({ ok: true });
@@ -479,7 +485,7 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(2);
   });
 
-  it('is given up after two commands without an answer', async () => {
+  it('after two commands in a row time out, the connection is marked as failed and reopened', async () => {
     const server = await startServer({ exec: () => {} });
     const { connection } = createTestPool(server.configFile);
     const timeoutResult = { ok: false, sent: true, failure: { kind: 'timeout', detail: 'no answer in 1 s' } };
@@ -495,7 +501,7 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(2);
   });
 
-  it('is kept if it answers other commands while one is slow', async () => {
+  it('a connection stays up when one command times out while another command succeeds', async () => {
     const server = await startServer();
     server.handle((command, channel) => {
       if (command === 'true') finishCommand(channel, 0);
@@ -510,7 +516,7 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(1);
   });
 
-  it('stays open for a running restart when another command times out', async () => {
+  it('a connection stays open for a running restart when another command times out', async () => {
     const server = await startServer();
     let finish = (): void => {};
     server.handle((command, channel) => {
@@ -529,7 +535,7 @@ describe('a connection that may be dead', () => {
     expect(server.connections()).toBe(1);
   });
 
-  it('is kept when a command is cancelled', async () => {
+  it('a connection is kept when a command is cancelled', async () => {
     const server = await startServer({ exec: () => {} });
     const { connection } = createTestPool(server.configFile);
     const abort = new AbortController();
@@ -542,7 +548,7 @@ describe('a connection that may be dead', () => {
 });
 
 describe('the connection pool', () => {
-  it('connects to all nodes in the preflight, and reports the state of each', async () => {
+  it('the connection pool connects to all nodes in the preflight, and reports the state of each', async () => {
     const accepting = await startServer();
     const rejecting = await startServer({ wrongKey: true });
     const connections = createSshPool({
@@ -568,7 +574,7 @@ describe('the connection pool', () => {
     expect(outputLines).toEqual([]);
   });
 
-  it('stops prompting for further nodes after three refused logins in the preflight', async () => {
+  it('the connection pool stops prompting for further nodes after three refused logins in the preflight', async () => {
     const server = await startServer({ wrongKey: true });
     const connections = createSshPool({
       nodes: ['a', 'b', 'c', 'd', 'e'].map((name) => ({ name, target: 'node01' })),
@@ -587,7 +593,7 @@ describe('the connection pool', () => {
     expect(server.connections()).toBe(5 + 3);
   });
 
-  it('leaves no process and no socket when it is closed, even if a command is running', async () => {
+  it('closing the pool cancels a running command, and leaves no ssh process or socket', async () => {
     const server = await startServer({ exec: () => {} });
     const { connections, connection, runtimeDir } = createTestPool(server.configFile);
     const running = connection.run(['hang'], { timeoutMs: 20_000 });
@@ -604,7 +610,7 @@ describe('the connection pool', () => {
     });
   });
 
-  it('aborts a pending connection when it is closed', async () => {
+  it('closing the pool aborts a login that is in progress', async () => {
     const server = await startServer();
     const { connections, connection, runtimeDir } = createTestPool(server.configFile, {
       options: ['ProxyCommand=sleep 60'],
@@ -635,7 +641,7 @@ describe('the logins to a large cluster', () => {
     [...connections.states().values()].filter(({ state }) => state === wanted).length;
   const { signal } = new AbortController();
 
-  it('begin with three nodes, and continue in the background', async () => {
+  it('in a pool of twelve nodes, needsPrompt logs in to three nodes, and connectAll connects the rest in the background', async () => {
     const connections = await poolOfTwelve();
     expect(await connections.needsPrompt(60_000, signal)).toBe(false);
     expect(countIn(connections, 'none')).toBe(9);
@@ -644,7 +650,7 @@ describe('the logins to a large cluster', () => {
     await waitFor(() => expect(countIn(connections, 'up')).toBe(12));
   });
 
-  it('require an interactive prompt if the first three logins are refused', async () => {
+  it('needsPrompt returns true if the first three logins are refused', async () => {
     expect(await (await poolOfTwelve({ wrongKey: true })).needsPrompt(60_000, signal)).toBe(true);
   });
 });

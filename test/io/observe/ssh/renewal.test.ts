@@ -45,51 +45,57 @@ const removeDirectory = (runtimeDir: string): void => {
 };
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a connection to a real sshd', () => {
-  it.each([1, 2])('detects MaxSessions %i, uses all sessions, and requests no more', async (sessions) => {
-    const { connection, countInSshdLog, directory } = await connect(`MaxSessions ${sessions}`);
-    const burst = async (): Promise<void> => {
-      const result = await Promise.all(
-        Array.from({ length: 8 }, () => connection.run(['sleep', '0.05'], RUN_OPTIONS)),
-      );
-      expect(result.filter(({ ok }) => !ok)).toEqual([]);
-    };
-    await burst();
-    const refusals = countInSshdLog('no more sessions');
-    expect(refusals).toBeGreaterThan(0);
-    await burst();
-    expect(countInSshdLog('no more sessions')).toBe(refusals);
+  it.each([1, 2])(
+    'a connection detects the session limit of sshd (MaxSessions %i), uses all allowed sessions, and requests no more',
+    async (sessions) => {
+      const { connection, countInSshdLog, directory } = await connect(`MaxSessions ${sessions}`);
+      const burst = async (): Promise<void> => {
+        const result = await Promise.all(
+          Array.from({ length: 8 }, () => connection.run(['sleep', '0.05'], RUN_OPTIONS)),
+        );
+        expect(result.filter(({ ok }) => !ok)).toEqual([]);
+      };
+      await burst();
+      const refusals = countInSshdLog('no more sessions');
+      expect(refusals).toBeGreaterThan(0);
+      await burst();
+      expect(countInSshdLog('no more sessions')).toBe(refusals);
 
-    // Each of these commands ends only when all of them have started.
-    const markerFiles = Array.from({ length: sessions }, (_, index) => join(directory, `started${index}`));
-    const runBarrier = (markerFile: string) =>
-      connection.runLine(
-        `touch ${markerFile}; until ls ${markerFiles.join(' ')}; do sleep 0.1; done`,
-        RUN_OPTIONS,
-      );
-    for (const result of await Promise.all(markerFiles.map(runBarrier)))
-      expect(result).toMatchObject({ exitCode: 0 });
-  });
+      // Each of these commands ends only when all of them have started.
+      const markerFiles = Array.from({ length: sessions }, (_, index) => join(directory, `started${index}`));
+      const runBarrier = (markerFile: string) =>
+        connection.runLine(
+          `touch ${markerFile}; until ls ${markerFiles.join(' ')}; do sleep 0.1; done`,
+          RUN_OPTIONS,
+        );
+      for (const result of await Promise.all(markerFiles.map(runBarrier)))
+        expect(result).toMatchObject({ exitCode: 0 });
+    },
+  );
 
   it.each<[string, (runtimeDir: string) => void]>([
     ['directory', removeDirectory],
     ['socket', (runtimeDir) => rmSync(join(runtimeDir, readdirSync(runtimeDir)[0] ?? '', '0'))],
-  ])('is replaced without a failed command when its %s is removed', async (_, remove) => {
-    const { connections, connection, runtimeDir, states, directory } = await connect();
-    const originalId = await connectionIdOf(connection);
-    const done = join(directory, 'done');
-    const restart = connection.runLine(`until [ -e ${done} ]; do sleep 0.1; done`, RUN_OPTIONS);
-    remove(runtimeDir);
-    while ((await connectionIdOf(connection)) === originalId);
-    // The old connection stays for the command that it still carries.
-    expect(masterProcesses(runtimeDir)).toHaveLength(2);
-    writeFileSync(done, '');
-    expect(await restart).toMatchObject({ exitCode: 0 });
-    await expect.poll(() => masterProcesses(runtimeDir)).toHaveLength(1);
-    expect(hasSocket(connections)).toBe(true);
-    expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
-    await connections.close();
-    expect([masterProcesses(runtimeDir), readdirSync(runtimeDir)]).toEqual([[], []]);
-  });
+  ])(
+    'when its control path is removed (the %s), a connection is replaced without a failed command',
+    async (_, remove) => {
+      const { connections, connection, runtimeDir, states, directory } = await connect();
+      const originalId = await connectionIdOf(connection);
+      const done = join(directory, 'done');
+      const restart = connection.runLine(`until [ -e ${done} ]; do sleep 0.1; done`, RUN_OPTIONS);
+      remove(runtimeDir);
+      while ((await connectionIdOf(connection)) === originalId);
+      // The old connection stays for the command that it still carries.
+      expect(masterProcesses(runtimeDir)).toHaveLength(2);
+      writeFileSync(done, '');
+      expect(await restart).toMatchObject({ exitCode: 0 });
+      await expect.poll(() => masterProcesses(runtimeDir)).toHaveLength(1);
+      expect(hasSocket(connections)).toBe(true);
+      expect(states.map(({ state }) => state)).toEqual(['connecting', 'up']);
+      await connections.close();
+      expect([masterProcesses(runtimeDir), readdirSync(runtimeDir)]).toEqual([[], []]);
+    },
+  );
 
   const refuseChannels = async (connection: SshConnection): Promise<void> => {
     const refuse = async (host: string): Promise<void> => {
@@ -102,7 +108,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a connection to a real
     ['its directory is removed', (_, runtimeDir) => removeDirectory(runtimeDir)],
     ['it is full of refused channels', refuseChannels],
   ])(
-    'keeps running commands when it is due for replacement because %s, but sshd refuses the new login',
+    'when sshd refuses the login for a replacement connection, commands keep using the old connection (due for replacement because %s)',
     async (_, triggerRenewal) => {
       const { connection, runtimeDir, states, directory, countInSshdLog } =
         await connect('AllowTcpForwarding no');
@@ -117,14 +123,14 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a connection to a real
     },
   );
 
-  it('offers no interactive shell after its control socket was removed', async () => {
+  it('a connection offers no interactive shell after its control socket was removed', async () => {
     const { connections, connection, runtimeDir } = await connect();
     expect(connections.shell(connection.node)).toMatchObject({ ok: true });
     removeDirectory(runtimeDir);
     expect(connections.shell(connection.node)).toMatchObject({ ok: false });
   });
 
-  it('forwards to a previously refused port even after its control socket was removed', async () => {
+  it('a connection forwards to a previously refused port even after its control socket was removed', async () => {
     const { connection, runtimeDir } = await connect();
     const endpoint = { host: '127.0.0.1', port: await freePort() };
     expect(await connection.forward(endpoint, NEVER_ABORTED)).toMatchObject({ failure: { kind: 'refused' } });

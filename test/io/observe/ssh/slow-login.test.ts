@@ -41,7 +41,7 @@ const writeTunnel = (file: string, script: string): string => {
 };
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('ConnectTimeout', () => {
-  it('is taken from the ssh options, or else from ssh_config', async () => {
+  it('ConnectTimeout is taken from the ssh options, or else from ssh_config', async () => {
     const { configFile, configure } = await setUpSshd();
     const timeoutMs = async (...options: readonly string[]) => {
       const effective = await effectiveSsh({ target: 'node01', configFile, options }, systemClock);
@@ -56,7 +56,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('ConnectTimeout', () =>
     ['ConnectTimeout 30', { ok: true }],
     ['', { ok: false, failure: { kind: 'timeout' } }],
   ])(
-    'set to 30 in ssh_config lets a command succeed on a slow server where it otherwise times out (ssh_config line: "%s")',
+    'a command on a slow server succeeds with ConnectTimeout 30 in ssh_config, and times out without that line (line: "%s")',
     async (line, result) => {
       const { configFile } = await setUpSshd();
       const config = readFileSync(configFile, 'utf8');
@@ -80,7 +80,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('ConnectTimeout', () =>
 });
 
 describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () => {
-  it('gets more time than a plain connection, and the first command waits for it', async () => {
+  it('a login through a slow ProxyCommand gets a longer timeout than a direct login, so the first command succeeds', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure(writeTunnel(path('tunnel'), 'sleep 4'));
     const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
@@ -88,14 +88,14 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     expect(readFileSync(path('starts'), 'utf8')).toBe('\n');
   });
 
-  it('also gets the longer timeout when it leads to a jump host', async () => {
+  it('a login gets a longer timeout when the jump host is reached through a slow ProxyCommand', async () => {
     const { configFile, jump } = await startNodeBehindJumpHost({});
     appendFileSync(configFile, `  ${writeTunnel(join(jump.directory, 'tunnel'), 'sleep 4')}\n`);
     const { connection } = openSshPool(configFile, ['node01'], SHORT_MS);
     expect(await connection.run(['true'], { timeoutMs: 3000 })).toMatchObject({ ok: true });
   });
 
-  it('does not block the login test when its child process outlives ssh', async () => {
+  it('the login test finishes even if a child process of the ProxyCommand outlives ssh', async () => {
     const { configFile, configure, path } = await setUpSshd();
     // The child keeps the stderr of ssh open until the test's directory is removed.
     configure(writeTunnel(path('tunnel'), 'while [ -e starts ]; do sleep 0.2; done >/dev/null &'));
@@ -105,7 +105,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
 
   const SIGN_ON = 'echo A browser was opened. If not, sign in at https://login.example/device >&2';
 
-  it('is started once for a sign-on that takes longer than ConnectTimeout', async () => {
+  it('a ProxyCommand is started once for a sign-on that takes longer than ConnectTimeout', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');
     configure(
@@ -136,7 +136,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     return { connection, connections, path };
   };
 
-  it('is not restarted automatically after an uncompleted browser sign-on', async () => {
+  it('a ProxyCommand is not restarted automatically after an uncompleted browser sign-on', async () => {
     const { connection, connections, path } = await failLoginAfter(SIGN_ON);
     await expect.poll(connections.hasGivenUp).toBe(true);
     connections.noteResponse('node01');
@@ -147,7 +147,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     expect(connection.state().state).toBe('up');
   });
 
-  it('that times out without output is reported with the remedy ":log in", and is run again by :log in but not by the start-up login', async () => {
+  it('a ProxyCommand that times out silently is run again by the advised ":log in", but not by the start-up login', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');
     configure(writeTunnel(path('tunnel'), 'until [ -e token ]; do sleep 0.1; kill -0 $PPID || exit; done'));
@@ -163,7 +163,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     expect([connection.state().state, readFileSync(path('starts'), 'utf8')]).toEqual(['up', '\n\n']);
   });
 
-  it('is started again at once if it is a plain relay to a host that does not answer', async () => {
+  it('when a plain relay such as nc times out as the ProxyCommand, the connection is retried automatically', async () => {
     const { configFile, configure, path } = await setUpSshd();
     configure('ConnectTimeout 1');
     writeTunnel(path('nc'), '[ -e up ] || { touch up; while kill -0 $PPID; do sleep 0.1; done; exit; }');
@@ -175,7 +175,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('a ProxyCommand', () =>
     await expect.poll(connection.state).toMatchObject({ state: 'up' });
   });
 
-  it('is restarted automatically if the URL that it printed was only documentation', async () => {
+  it('a failed ProxyCommand that printed a documentation URL, not a sign-on URL, is restarted automatically', async () => {
     const { connection, path } = await failLoginAfter(
       'echo For a faster tunnel, see https://docs.example/numpy >&2',
     );
@@ -229,7 +229,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('an ssh agent', () => {
     return { configFile, requests: () => requests };
   };
 
-  it('that refuses concurrent signing requests still lets the logins to all five nodes succeed', async () => {
+  it('logins to five nodes all succeed although the ssh agent refuses concurrent signing requests', async () => {
     const { configFile, requests } = await agentWithToken((isBusy) => isBusy);
     const names = ['a', 'b', 'c', 'd', 'e'];
     const { connections } = openSshPool(configFile, names);
@@ -240,7 +240,7 @@ describe.skipIf(missingToolReason('sshd') !== undefined)('an ssh agent', () => {
     expect(requests()).toBeGreaterThan(names.length);
   });
 
-  it('that always refuses is reported as the cause after only two signing requests', async () => {
+  it('an ssh agent that always refuses to sign is reported as the cause of the failed login after two signing requests', async () => {
     const { configFile, requests } = await agentWithToken(() => true);
     const { connection, connections } = openSshPool(configFile);
     const failure = { kind: 'agent', detail: expect.stringContaining('agent refused operation') as unknown };

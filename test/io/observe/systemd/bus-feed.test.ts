@@ -86,7 +86,7 @@ const startBusFeed = async (configFile: string, node: string, clock: Clock = sys
 };
 
 describe('the bus feed of a demo node', () => {
-  it('reports the state changes of a stopped unit and its dependant, and requests a new snapshot', async () => {
+  it('when a unit is stopped, the D-Bus feed reports the changes of that unit and its dependant, and requests a new snapshot', async () => {
     const demo = await startTestDemo();
     const { waitForState, units, changedUnits, observed, snapshotRequests } = await startBusFeed(
       demo.sshConfigFile,
@@ -178,7 +178,7 @@ describe('the bus feed of a hostile node', () => {
       /ended with 1: /,
       /./,
     ],
-  ])('fails with a remedy when the node %s', async (_, reply, detail, remedy) => {
+  ])('the D-Bus feed fails with a remedy when the node %s', async (_, reply, detail, remedy) => {
     const { waitForState } = await busFeedAgainst((_command, channel) => reply(channel));
     const state = await waitForState('failed');
     expect(state).toMatchObject({
@@ -188,7 +188,7 @@ describe('the bus feed of a hostile node', () => {
     expect(JSON.stringify(state)).not.toMatch(/u001b|u0007/);
   });
 
-  it('fails after a timeout when the bus never responds', async () => {
+  it('the D-Bus feed fails after a timeout when the bus never responds', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'], shouldAdvanceTime: true });
     onTestFinished(() => void vi.useRealTimers());
     const firstRequest = Promise.withResolvers<void>();
@@ -204,7 +204,7 @@ describe('the bus feed of a hostile node', () => {
     );
   });
 
-  it('fails its liveness check when the bus stops responding', async () => {
+  it('the D-Bus feed fails its liveness check when the bus stops responding', async () => {
     const { waitForState, signalFeed } = await busFeedAgainst((_command, channel) =>
       channel.write(greeting()),
     );
@@ -214,7 +214,7 @@ describe('the bus feed of a hostile node', () => {
     expect(signalFeed()).toBeUndefined();
   });
 
-  it('rate-limits observations during a signal flood, and still delivers the newest state', async () => {
+  it('during a flood of signals, the D-Bus feed limits the rate of observations and delivers the newest unit state', async () => {
     const count = 20_000;
     // Encoded beforehand: this process also runs the console and must not slow it down.
     const signals = Array.from({ length: count }, (_, index) =>

@@ -57,7 +57,7 @@ const openConnection = async () => {
 };
 
 describe.runIf(missingToolReason('ss') === undefined)('socket timers', () => {
-  it('reveal a pending request, a slow response, and a client that gives up', async () => {
+  it('socket timers reveal a pending request, a slow response, and a client that gives up', async () => {
     const { client, sockets, timer, flowKinds } = await openConnection();
     await expect.poll(() => timer('lastrcv')).toBeGreaterThan(20);
     client.write('QUERY');
@@ -74,7 +74,7 @@ describe.runIf(missingToolReason('ss') === undefined)('socket timers', () => {
     await expect.poll(flowKinds).toEqual(['abandoned']);
   });
 
-  it('do not count a TCP keepalive as a pending request', async () => {
+  it('socket timers do not count a TCP keepalive as a pending request', async () => {
     const { client, timer, flowKinds } = await openConnection();
     client.setKeepAlive(true, 1000);
     await expect.poll(() => timer('lastrcv') - timer('lastack')).toBeGreaterThan(900);

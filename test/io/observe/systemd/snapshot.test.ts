@@ -138,7 +138,7 @@ describe('parseSnapshot', () => {
       'plasmatop:begin\nplasmatop:manager\nplasmatop:units\nplasmatop:jobs\nplasmatop:end\n',
       'systemctl did not answer',
     ],
-  ])('refuses %j', (stdout, detail) => {
+  ])('parseSnapshot rejects missing or incomplete output with an explanation: %j', (stdout, detail) => {
     expect(parseSnapshot(stdout, ['chainfire.service'], NOW_MS)).toEqual({ ok: false, detail });
   });
 });
@@ -184,7 +184,7 @@ describe('takeSnapshot over real ssh', () => {
     return connection;
   };
 
-  it('returns the units and the boot id of the node', async () => {
+  it('takeSnapshot returns the units and the boot id of the node', async () => {
     const connection = await nodeWith(
       `case "$*" in *Version*) cat ${fixturePath('show-manager.out')};; *) cat ${fixturePath('show-13-units.out')};; esac`,
     );
@@ -209,7 +209,7 @@ for unit; do
   printf 'Id=%s\\nLoadState=loaded\\nActiveState=active\\nSubState=running\\n' "$unit"
 done`;
 
-  it('dates a snapshot at the end of a slow ssh login, not at the time of the request', async () => {
+  it('takeSnapshot dates a snapshot at the end of a slow ssh login, not at the time of the request', async () => {
     const connection = await nodeWith(systemctlFailingFor('none'));
     let waitedMs = 0;
     const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + waitedMs };
@@ -222,7 +222,7 @@ done`;
   });
 
   it.each(['iam.service', 'chainfire.service', 'cluster-health-check.service'])(
-    'marks %s as unreadable when systemctl cannot show it, and keeps the other units',
+    'a unit that systemctl cannot show is marked as unreadable, and the other units stay in the snapshot: %s',
     async (culprit) => {
       const connection = await nodeWith(systemctlFailingFor(culprit));
       const result = await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 });
@@ -246,7 +246,7 @@ case "$*" in
     ActiveState=inactive SubState=dead ;;
 esac`;
 
-  it('includes backup.timer in the state of backup.service, whether or not the caller names the timer', async () => {
+  it('takeSnapshot includes backup.timer in the state of backup.service, whether or not the caller names the timer', async () => {
     const connection = await nodeWith(systemctlWithTimer);
     const snapshotUnits = (triggers?: readonly string[]) =>
       takeSnapshot(connection, ['backup.service'], { clock: systemClock, timeoutMs: 10_000, triggers });
@@ -279,7 +279,7 @@ for unit; do
   echo
 done`;
 
-  it('finds the instances of a template, and marks those that systemd has unloaded', async () => {
+  it('takeSnapshot finds the instances of a template, and marks those that systemd has unloaded', async () => {
     const connection = await nodeWith(systemctlWithWorkers);
     const workers = join(nodeDirectory, 'systemctl.d');
     mkdirSync(workers);
@@ -320,7 +320,7 @@ done`;
     expect((await snapshotUnits())[1]).toBe('worker@1.service loaded active');
   });
 
-  it('does not mark a stopped but enabled template instance as unloaded', () => {
+  it('a stopped but enabled template instance is not marked as unloaded', () => {
     const stopped = { load: 'loaded', active: 'inactive', sub: 'dead', result: 'success' };
     const units: readonly UnitFacts[] = [
       { unit: 'worker@1.service', unitFile: 'enabled', ...stopped },
@@ -330,7 +330,7 @@ done`;
     expect(marked.map(({ load }) => load)).toEqual(['loaded', 'unloaded']);
   });
 
-  it('reports worker@*.service as unloaded if all its instances are stopped, and likewise an instance that the caller names', async () => {
+  it('when all instances of a template are stopped, the snapshot marks the template or the requested instance as unloaded', async () => {
     const connection = await nodeWith(systemctlWithWorkers);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
     const snapshotUnits = async (...instances: readonly string[]) => {
@@ -343,7 +343,7 @@ done`;
     expect(await snapshotUnits('worker@1.service')).toMatchObject([{ unit: 'worker@1.service', ...facts }]);
   });
 
-  it('queries all new template instances with one systemctl call', async () => {
+  it('takeSnapshot queries all new template instances with one systemctl call', async () => {
     const connection = await nodeWith(`echo "$1" >>"$0.log"\n${systemctlWithWorkers}`);
     const workers = join(nodeDirectory, 'systemctl.d');
     mkdirSync(workers);
@@ -359,7 +359,7 @@ done`;
     );
   });
 
-  it('tracks at most 200 template instances, preferring running ones', () => {
+  it('at most 200 instances of a template are tracked, and running instances come first', () => {
     const instance = (id: number, active: string): UnitFacts => ({
       ...{ unit: `job@${id}.service`, load: 'loaded', active, sub: '', result: 'success' },
     });
@@ -369,7 +369,7 @@ done`;
     expect(trackedInstances[0]).toBe('job@299.service');
   });
 
-  it('keeps the system units when the user instance of systemd hangs', async () => {
+  it('takeSnapshot keeps the system units when the user instance of systemd hangs', async () => {
     const connection = await nodeWith(`case $1 in --user) exec sleep 8;; esac\n${systemctlWithWorkers}`);
     mkdirSync(join(nodeDirectory, 'systemctl.d'));
     const units = ['db.service', 'user/sync.service'];
@@ -380,7 +380,7 @@ done`;
     });
   });
 
-  it('reports a template without instances as a unit that does not exist', async () => {
+  it('takeSnapshot reports a template without instances as a unit that does not exist', async () => {
     const connection = await nodeWith(
       `case "$*" in *Version*) cat ${fixturePath('show-manager.out')};; *list-jobs*) echo 'No jobs running.';; esac`,
     );
@@ -391,7 +391,7 @@ done`;
     expect(result).toMatchObject({ snapshot: { units: [{ unit: 'worker@*.service', load: 'not-found' }] } });
   });
 
-  it('reports the error message of a node without systemd', async () => {
+  it('takeSnapshot reports the error message of a node without systemd', async () => {
     const connection = await nodeWith(
       'echo "System has not been booted with systemd as init system (PID 1)." >&2; exit 1',
     );
@@ -406,7 +406,7 @@ done`;
     });
   });
 
-  it('reports that systemctl did not answer', async () => {
+  it('when systemctl prints nothing, the snapshot fails with "systemctl did not answer"', async () => {
     const connection = await nodeWith('exit 0');
     const result = await takeSnapshot(connection, ALL_UNITS, { clock: systemClock, timeoutMs: 10_000 });
     expect(result).toMatchObject({
@@ -415,7 +415,7 @@ done`;
     });
   });
 
-  it('recognises rescue mode, in which the bus is stopped', async () => {
+  it('when the bus is stopped and rescue.service runs, the snapshot fails with "the node is in rescue mode"', async () => {
     const connection = await nodeWith(
       'echo "Failed to connect to bus: No such file or directory" >&2; exit 1',
       'echo invocation:rescue.service',

@@ -47,7 +47,7 @@ const webNodes = async (): Promise<{ readonly activeNode: Node; readonly standby
 };
 
 describe('a unit that Pacemaker places', () => {
-  it('stays healthy when it moves, and a start or restart requires its name to be typed', async () => {
+  it('a service stays healthy when Pacemaker moves it, and a manual start or restart requires typing the service name', async () => {
     const { activeNode, standbyNode } = await webNodes();
     const operator = operatorWithoutConfig();
     const screen = await operator.open(120);
@@ -76,7 +76,7 @@ describe('a unit that Pacemaker places', () => {
     });
   });
 
-  it('is down when it runs on no node, and no automatic fix is offered', async () => {
+  it('a service that Pacemaker runs on no node is down, and no automatic fix is offered', async () => {
     const operator = operatorWithoutConfig();
     await waitForStatusHeadline(operator, healthyHeadline);
     await stage(RUN_ON_NO_NODE);
@@ -89,7 +89,7 @@ describe('a unit that Pacemaker places', () => {
     await screen.until(/No automatic fix is available/);
   });
 
-  it('is reported when a second copy is started manually', async () => {
+  it('when a second copy of a Pacemaker service is started manually, status reports that the service runs more than once', async () => {
     const { standbyNode } = await webNodes();
     await onHost(standbyNode, 'systemctl', 'start', 'archive-web');
     await waitForStatusHeadline(

@@ -61,7 +61,7 @@ const installSudoersFile = (file: keyof typeof SUDOERS) => installSudoers(NODE, 
 const useSudoRs = () => onHost(NODE, 'ln', '-s', '/usr/lib/cargo/bin/sudo', '/usr/local/bin/');
 
 describe('a host with alternative tools', () => {
-  it('has no blind spot with uutils and sudo-rs, and a hung check is reported as a timeout', async () => {
+  it('on a host with uutils and sudo-rs, doctor finds no blind spot, and a hung check is reported as a timeout', async () => {
     await installSudoersFile('exact rules');
     await useSudoRs();
     await sh(NODE, 'ln -s /usr/lib/cargo/bin/coreutils/* /usr/lib/cargo/bin/findutils/* /usr/local/bin/');
@@ -78,7 +78,7 @@ describe('a host with alternative tools', () => {
     );
   });
 
-  it('works with busybox, and doctor lists the resulting blind spots', async () => {
+  it('status, logs and restart work on a busybox host, and doctor lists what cannot be observed there', async () => {
     await sh(
       NODE,
       `mkdir /opt/bin; busybox --install -s /opt/bin; cd /usr/bin; ln -s $PWD/*ctl $PWD/systemd-* $PWD/sudo /opt/bin
@@ -97,7 +97,7 @@ describe('a host with alternative tools', () => {
   });
 
   it.each(['elvish', 'fish', 'tcsh'])(
-    'runs the basic commands without doctor problems when the login shell is %s',
+    'status, logs and restart work, and doctor finds no problem, with an unusual login shell: %s',
     async (shell) => {
       await onHost(NODE, 'usermod', '-s', `/usr/bin/${shell}`, 'ops');
       await expectBasicCommandsWork(operatorFor());
@@ -148,7 +148,7 @@ describe('permissions', () => {
 });
 
 describe('a host with restricted visibility', () => {
-  it('reads the journal of a unit with LogNamespace=', async () => {
+  it('plasmatop reads the journal of a unit with LogNamespace=', async () => {
     const script =
       'echo meter is ready; until [ -e /run/break ]; do sleep .2; done; echo db: Permission denied; sleep 1; exit 1';
     await sh(
@@ -180,7 +180,7 @@ describe('a host with restricted visibility', () => {
     ]);
   });
 
-  it('reports a blind spot when the account cannot read the system journal', async () => {
+  it('the console reports a blind spot when the account cannot read the system journal', async () => {
     await sh(
       NODE,
       'cp ~ops/.ssh/authorized_keys ~viewer/.ssh/; runuser -u viewer logger mine; journalctl --sync',

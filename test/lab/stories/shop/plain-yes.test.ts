@@ -35,7 +35,7 @@ const waitForPrimary = async (): Promise<Node> => {
 };
 
 describe('a restart confirmed only with --yes', () => {
-  it('is refused for a primary whose replicas are disconnected', async () => {
+  it('a restart with --yes alone is refused for a primary whose replicas are disconnected', async () => {
     const leader = await waitForPrimary();
     await sh(
       leader,
@@ -62,7 +62,7 @@ describe('a restart confirmed only with --yes', () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('is allowed for a primary whose replicas are up to date', async () => {
+  it('a restart with --yes alone is allowed for a primary whose replicas are up to date', async () => {
     const operator = operatorWithoutConfig();
     await waitForStatusHeadline(operator, healthyHeadline);
     const { stdout } = await operator.run(
@@ -74,7 +74,7 @@ describe('a restart confirmed only with --yes', () => {
     expect(JSON.parse(stdout.split('\n')[0] ?? '')).not.toHaveProperty('confirmationText');
   });
 
-  it('stops after the first HAProxy if a changed configuration closes its port', async () => {
+  it('a rolling restart of HAProxy stops after the first node if a changed configuration closes a port there', async () => {
     for (const node of ['node01', 'node02'] as const)
       await sh(node, "sed -i 's/bind \\*:5000/bind *:5001/' /etc/haproxy/haproxy.cfg");
     const invocationBefore = await unitProperty('node02', 'haproxy', 'InvocationID');

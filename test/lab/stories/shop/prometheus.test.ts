@@ -79,7 +79,7 @@ const startMonitoring = () => {
 };
 
 describe('a cluster that Prometheus watches', () => {
-  it('has distinct messages for a stopped unit, a missing unit, a stopped exporter and an unreachable node', async () => {
+  it('a console that reads Prometheus distinguishes a stopped unit, a missing unit, a stopped exporter and an unreachable node', async () => {
     const session = await startMonitoring().operator.open();
     await session.until(ALL_WORKING);
 
@@ -105,7 +105,7 @@ describe('a cluster that Prometheus watches', () => {
     await session.until(ALL_WORKING);
   });
 
-  it('stays healthy while a unit reloads', async () => {
+  it('a cluster that Prometheus watches stays healthy while a unit reloads', async () => {
     const { operator } = startMonitoring();
     await expect.poll(async () => (await operator.run('status')).stdout).toMatch(ALL_WORKING);
     await addDropIn(
@@ -125,7 +125,7 @@ describe('a cluster that Prometheus watches', () => {
     });
   });
 
-  it('keeps the last known state while Prometheus is down, and reports that outage', async () => {
+  it('the console keeps the last known state while Prometheus is down, and reports that outage', async () => {
     const { operator, stopPrometheus, startPrometheus } = startMonitoring();
     const session = await operator.open();
     await session.until(ALL_WORKING);
@@ -136,7 +136,7 @@ describe('a cluster that Prometheus watches', () => {
     await session.until((text) => ALL_WORKING.test(text) && !/does not answer/.test(text));
   });
 
-  it('lets the operator restart a stopped service from the page of its node, over a direct connection', async () => {
+  it('in a console that reads Prometheus, the operator can restart a stopped service from the node page', async () => {
     const { operator } = startMonitoring();
     const session = await operator.open(120, 70);
     await session.until(ALL_WORKING);

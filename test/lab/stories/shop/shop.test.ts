@@ -85,7 +85,7 @@ const addCapabilities = (file: string): void => {
 };
 
 describe('the console on a cluster without a topology file', () => {
-  it('orders the discovered services by their dependencies', async () => {
+  it('without a topology file, the console orders the discovered services by their dependencies', async () => {
     const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until(showsDependencyOrder);
@@ -94,7 +94,7 @@ describe('the console on a cluster without a topology file', () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('discovers the services if the configuration lists only nodes, and so do status, wait and restart', async () => {
+  it('when the configuration lists nothing but nodes, the console, status, wait and restart all discover the services', async () => {
     const directory = temporaryDirectory();
     mkdirSync(join(directory, 'plasmatop'));
     writeFileSync(join(directory, 'plasmatop', 'plasmatop.yaml'), `nodes: [${nodes.join(', ')}]\n`);
@@ -108,7 +108,7 @@ describe('the console on a cluster without a topology file', () => {
     expect((await operator.run('restart', 'etcd@node01', '--dry-run')).stdout).toMatch(/etcd/);
   });
 
-  it('fixes a suspended process by resuming it, without a restart', async () => {
+  it('the fix key resumes a suspended nginx process without restarting the unit', async () => {
     const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const invocationId = await unitProperty('node02', 'nginx', 'InvocationID');
@@ -119,7 +119,7 @@ describe('the console on a cluster without a topology file', () => {
     expect(await unitProperty('node02', 'nginx', 'InvocationID')).toBe(invocationId);
   });
 
-  it('detects a stopped service on a node whose D-Bus feed hangs', async () => {
+  it('the console detects a stopped service on a node whose D-Bus feed hangs', async () => {
     const session = await operatorWithoutConfig().open();
     await session.until(healthyHeadline);
     // Once discovery has finished, it starts no new D-Bus feed.
@@ -130,7 +130,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(/redis-server on node03 · stopped/);
   });
 
-  it('reports that no node can be read when the ssh user is wrong, and sends no alert', async () => {
+  it('the console reports that no node can be read when the ssh user is wrong, and sends no alert', async () => {
     const directory = temporaryDirectory();
     const file = join(directory, 'plasmatop.yaml');
     const alertMarker = join(directory, 'paged');
@@ -146,7 +146,7 @@ describe('the console on a cluster without a topology file', () => {
     expect(existsSync(alertMarker)).toBe(false);
   });
 
-  it('reports a failed packaged unit or a lost node, even if the fault preceded its start', async () => {
+  it('a packaged unit that failed or a node that was lost before plasmatop started is reported as a fault', async () => {
     const file = '/lib/systemd/system/batchd.service';
     const unit = '[Service]\\nExecStart=/bin/false\\n';
     await sh('node02', `printf '${unit}' >${file}; systemctl start batchd`);
@@ -162,7 +162,7 @@ describe('the console on a cluster without a topology file', () => {
     await waitForStatusHeadline(operator, pattern`${downOn('Redis', 'node03', 'node unreachable')}`);
   });
 
-  it('adds a newly installed service, and reports it as down when it stops', async () => {
+  it('a service installed while the console runs is added to the tree, and is reported as down after a stop', async () => {
     const file = '/etc/systemd/system/late-pages.service';
     const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
@@ -173,14 +173,14 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(/late-pages is down/);
   });
 
-  it('reports a healthy cluster with the unedited files of plasmatop discover', async () => {
+  it('status reports a healthy cluster with the unedited files of plasmatop discover', async () => {
     const directory = await runDiscover();
     const { headline, services } = await operatorWithoutConfig([], directory).status();
     expect(headline.summary).toMatch(healthyHeadline);
     expect(services.map(({ name }) => name)).toContain('patroni');
   });
 
-  it('reports PostgreSQL as read-only when etcd loses its quorum, and restarts the stopped members', async () => {
+  it('when etcd loses its quorum, the console reports PostgreSQL as read-only, and the r key starts the stopped members', async () => {
     const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
@@ -207,7 +207,7 @@ describe('the console on a cluster without a topology file', () => {
     ]);
   });
 
-  it("keeps etcd's lost quorum as the headline while dependent services fail", async () => {
+  it("the console keeps etcd's lost quorum as the headline while dependent services fail", async () => {
     const directory = await runDiscover();
     addCapabilities(join(directory, 'plasmatop', 'topology.yaml'));
     const session = await operatorWithoutConfig([], directory).open();
@@ -227,7 +227,7 @@ describe('the console on a cluster without a topology file', () => {
     ).toBe('down');
   });
 
-  it('raises no alarm when another PostgreSQL becomes the primary as planned', async () => {
+  it('a planned switchover of the PostgreSQL primary raises no alarm', async () => {
     const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const before = await primary();
@@ -246,7 +246,7 @@ describe('the console on a cluster without a topology file', () => {
     expect([...alarms]).toEqual([]);
   });
 
-  it('reports that writes fail when the primary is stopped while Patroni is paused', async () => {
+  it('the console reports that writes fail when the primary is stopped while Patroni is paused', async () => {
     const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));
     const node = (await primary()) as Node;
@@ -260,7 +260,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(healthyHeadline);
   });
 
-  it('reports a failed backup with its error, reruns it with r, and reports its stopped timer', async () => {
+  it('a failed backup is shown with its error and can be rerun with the r key, and a stopped backup timer is reported', async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const session = await operatorWithoutConfig().open();
     await session.until((text) => healthyHeadline.test(text) && /▸ shop-backup +● ok/.test(text));
@@ -280,7 +280,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(healthyHeadline);
   });
 
-  it("keeps reporting the permission error of a timer's job across its repeated runs", async () => {
+  it("the console keeps reporting the permission error of a timer's job across its repeated runs", async () => {
     const dump = '/var/lib/postgresql/shop.sql';
     const settings = '/run/systemd/system/shop-backup.timer.d';
     const reloadTimer = 'systemctl daemon-reload; systemctl restart shop-backup.timer';
@@ -309,7 +309,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(healthyHeadline);
   });
 
-  it('names the backend for which HAProxy has no server, although all servers run', async () => {
+  it('the console names the backend for which HAProxy has no server, although all servers run', async () => {
     const settings = '/etc/haproxy/haproxy.cfg';
     const reload = async (change: string): Promise<void> => {
       for (const node of ['node01', 'node02'] as const)
@@ -326,7 +326,7 @@ describe('the console on a cluster without a topology file', () => {
     await session.until(healthyHeadline);
   });
 
-  it('ranks an outage of the entry point HAProxy above an outage of Redis', async () => {
+  it('the console ranks an outage of the entry point HAProxy above an outage of Redis', async () => {
     const operator = operatorWithoutConfig();
     const session = await operator.open();
     await session.until((text) => healthyHeadline.test(text) && showsDependencyOrder(text));

@@ -41,14 +41,14 @@ const forecastOfRefusedRestart = async (operator: OperatorHost): Promise<unknown
 };
 
 describe('a restart of one member of etcd', () => {
-  it('requires no typed name while all three members are healthy', async () => {
+  it('restarting an etcd member does not require typing the service name while all three members are healthy', async () => {
     const { stdout } = await operatorWithoutConfig().run('restart', 'etcd@node02', '--dry-run', '--json');
     const plan = JSON.parse(stdout.split('\n')[0] ?? '');
     expect(plan).toMatchObject({ refusals: [], quorum: [{ now: 3, during: 2, expected: 3 }] });
     expect(plan).not.toHaveProperty('confirmationText');
   });
 
-  it('requires the typed name while another member is partitioned from its peers', async () => {
+  it('restarting an etcd member requires typing the service name while another member is partitioned from its peers', async () => {
     await lab('apart', 'node03');
     const metrics = () => lab('jump', 'curl', '-s', 'http://10.77.0.13:2379/metrics');
     await expect.poll(metrics).toContain('etcd_server_has_leader 0');
@@ -60,7 +60,7 @@ describe('a restart of one member of etcd', () => {
     });
   });
 
-  it('requires the typed name if another member already hangs during discovery', async () => {
+  it('restarting an etcd member requires typing the service name if another member hangs during discovery', async () => {
     await lab('kill', 'node01', 'etcd.service', 'STOP');
     await untilHealthyMembers(2);
     expect(await forecastOfRefusedRestart(operatorWithoutConfig())).toMatchObject({
@@ -70,7 +70,7 @@ describe('a restart of one member of etcd', () => {
     });
   });
 
-  it('requires the typed name while a fourth member is on an unreachable node', async () => {
+  it('restarting an etcd member requires typing the service name while a fourth member is on an unreachable node', async () => {
     // etcd takes a new member only after all have been connected for five seconds.
     const add = () => etcdctl('member', 'add', 'node04', '--peer-urls=http://10.77.0.14:2380');
     await expect.poll(add).toMatch(/^Member/);

@@ -29,7 +29,7 @@ const setUpStoppedUnits = async (changes: Parameters<typeof setUpRunner>[0] = {}
 };
 
 describe('the plan of a bring-up', () => {
-  it('clears the start limits and starts the boot target and each unit, without a quorum forecast', async () => {
+  it('the plan of a bring-up clears the start limits and starts the boot target and each unit, without a quorum forecast', async () => {
     const { planOf } = await setUpStoppedUnits();
     expect(planOf(bringUp)).toMatchObject({
       unit: 'multi-user.target',
@@ -45,7 +45,7 @@ describe('the plan of a bring-up', () => {
     expect(planOf(bringUp)).not.toHaveProperty('confirmationText');
   });
 
-  it('is refused when nothing is down', async () => {
+  it('a bring-up is refused when nothing is down on the node', async () => {
     const { server, runner, planOf } = await setUpRunner();
     expect(planOf(bringUp).refusals).toEqual(['nothing is down on node02']);
     expect(await runner.execute(planOf(bringUp))).toMatchObject({ outcome: 'refused' });
@@ -54,7 +54,7 @@ describe('the plan of a bring-up', () => {
 });
 
 describe('a bring-up', () => {
-  it('ends when every unit is active and every service is healthy', async () => {
+  it('a bring-up ends when every unit is active and every service is healthy', async () => {
     const { server, runner, planOf, poller, actions, auditRecords } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       poller.units = allUnitsIn({ ...DEAD, job: 3 });
@@ -87,7 +87,7 @@ describe('a bring-up', () => {
     ]);
   });
 
-  it('succeeds, but reports two leaders, if the member that it starts claims leadership while another node is the leader', async () => {
+  it('a bring-up succeeds but reports two leaders if the started member claims leadership beside the existing leader', async () => {
     const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       world.setLeaders('node01', 'node02');
@@ -103,7 +103,7 @@ describe('a bring-up', () => {
     });
   });
 
-  it('succeeds if one unit has started by itself before the confirmation', async () => {
+  it('a bring-up succeeds if one unit has started by itself before the confirmation', async () => {
     const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     const plan = planOf(bringUp);
     const alreadyStarted = { 'flaredb.service': { invocation: 'early' } };
@@ -121,7 +121,7 @@ describe('a bring-up', () => {
     expect(await runner.execute(plan)).toMatchObject({ outcome: 'succeeded' });
   });
 
-  it('is refused when it would start a unit that the plan did not show', async () => {
+  it('a bring-up is refused when it would start a unit that the plan did not show', async () => {
     const { server, runner, planOf, poller, world } = await setUpStoppedUnits({
       units: { ...allUnitsIn(DEAD), 'flaredb.service': {} },
     });
@@ -138,7 +138,7 @@ describe('a bring-up', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('fails at once, with the reason, when none of the stopped units can start', async () => {
+  it('a bring-up fails at once, with the reason, when none of the stopped units can start', async () => {
     const { server, runner, planOf, poller } = await setUpStoppedUnits({ minWatchMs: 60_000 });
     server.handle((_command, reply) => {
       poller.units = {
@@ -153,7 +153,7 @@ describe('a bring-up', () => {
     });
   });
 
-  it('waits for a unit that systemd keeps restarting, and names it at the timeout', async () => {
+  it('when a unit keeps crashing during a bring-up, the action ends as not-healthy and names that unit', async () => {
     const { server, runner, planOf, poller } = await setUpStoppedUnits({ minWatchMs: 1500 });
     server.handle((_command, reply) => {
       poller.units = {
@@ -169,7 +169,7 @@ describe('a bring-up', () => {
     });
   });
 
-  it('reports the required sudoers rule when sudo refuses its command', async () => {
+  it('a bring-up reports the required sudoers rule when sudo refuses its command', async () => {
     const { server, runner, planOf } = await setUpStoppedUnits();
     server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     expect((await runner.execute(planOf(bringUp))).message).toBe(
@@ -177,7 +177,7 @@ describe('a bring-up', () => {
     );
   });
 
-  it('succeeds if its units start after the ssh connection was lost', async () => {
+  it('a bring-up succeeds if its units start after the ssh connection was lost', async () => {
     const { server, runner, planOf, poller } = await setUpStoppedUnits();
     server.handle(() => {
       server.drop();
@@ -189,7 +189,7 @@ describe('a bring-up', () => {
     expect(await runner.execute(planOf(bringUp))).toMatchObject({ outcome: 'succeeded' });
   });
 
-  it('has an unknown outcome when ssh was lost and no unit changed', async () => {
+  it('a bring-up has an unknown outcome when ssh was lost and no unit changed', async () => {
     const { server, runner, planOf } = await setUpStoppedUnits({ minWatchMs: 1500 });
     server.handle(() => server.drop());
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
@@ -197,7 +197,7 @@ describe('a bring-up', () => {
     });
   });
 
-  it('blocks other actions on its node', async () => {
+  it('a bring-up blocks other actions on its node', async () => {
     const { server, runner, planOf, plan, poller } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       poller.units = allUnitsIn({ ...DEAD, job: 3 });

@@ -35,7 +35,7 @@ const observeUnmetCondition = ({ world }: Pick<RunnerSetUp, 'world'>, ...units: 
   );
 
 describe('the restart plan of a unit with an unmet condition', () => {
-  it('is treated as a stop, and requires typing the service name', async () => {
+  it('the restart of a unit with an unmet systemd condition is planned as a stop, and requires typing the service name', async () => {
     const fixture = await setUpRunner();
     const before = fixture.planOf(restart('chainfire'));
     expect(before).not.toHaveProperty('confirmationText');
@@ -57,7 +57,7 @@ describe('the restart plan of a unit with an unmet condition', () => {
     expect(objectionsSinceConfirmation(plan, plan, 0)).toEqual([]);
   });
 
-  it('does not predict a skipped start if the condition belongs to a dependent first-boot step, such as the cluster join', async () => {
+  it('the restart plan of a service predicts no skipped start when the unmet condition belongs to a dependent first-boot step', async () => {
     const fixture = await setUpRunner();
     observeUnmetCondition(fixture, 'chainfire-cluster-join.service');
     expect(fixture.planOf(restart('chainfire'))).not.toHaveProperty('skips');
@@ -65,7 +65,7 @@ describe('the restart plan of a unit with an unmet condition', () => {
 });
 
 describe('a restart whose start is skipped', () => {
-  it('is refused if the condition became unmet after the confirmation', async () => {
+  it('a restart is refused if a systemd condition of the unit became unmet after the confirmation', async () => {
     const queriedUnits: string[] = [];
     const fixture: RunnerSetUp = await setUpRunner({
       readObstacles: async ({ unit }) => {
@@ -89,20 +89,23 @@ describe('a restart whose start is skipped', () => {
       { active: 'inactive', sub: 'dead', invocation: undefined },
       'a unit that it requires',
     ],
-  ])('fails at once when %s', async (_name, unitAfter, expectedMessage) => {
-    const { server, runner, plan, poller } = await setUpRunner({ minWatchMs: 60_000 });
-    server.handle((_command, reply) => {
-      poller.down = ['fiberlb@node02'];
-      poller.units = { 'fiberlb.service': unitAfter };
-      reply(0);
-    });
-    expect(await runner.execute(plan())).toMatchObject({
-      outcome: 'failed',
-      message: expect.stringContaining(expectedMessage),
-    });
-  });
+  ])(
+    'a restart fails at once if systemd stops the unit and skips the start: %s',
+    async (_name, unitAfter, expectedMessage) => {
+      const { server, runner, plan, poller } = await setUpRunner({ minWatchMs: 60_000 });
+      server.handle((_command, reply) => {
+        poller.down = ['fiberlb@node02'];
+        poller.units = { 'fiberlb.service': unitAfter };
+        reply(0);
+      });
+      expect(await runner.execute(plan())).toMatchObject({
+        outcome: 'failed',
+        message: expect.stringContaining(expectedMessage),
+      });
+    },
+  );
 
-  it('names the unmet systemd condition in its result if the condition was already unmet when the restart was planned', async () => {
+  it('when a restart is run despite an unmet systemd condition, the result names that condition', async () => {
     const fixture = await setUpRunner({ minWatchMs: 60_000 });
     const { server, runner, planOf, poller } = fixture;
     observeUnmetCondition(fixture, 'fiberlb.service');

@@ -31,7 +31,7 @@ const setUpFailedStep = (changes: Parameters<typeof setUpRunner>[0] = {}) =>
   setUpRunner({ units: { [STEP]: FAILED }, ...changes });
 
 describe('a rerun that works', () => {
-  it('resets the failed state, restarts the step, tracks the new run and audits every command', async () => {
+  it('the rerun of a failed step sends reset-failed and restart, tracks the new run, and audits both commands', async () => {
     const { server, runner, planOf, poller, auditRecords, actions } = await setUpFailedStep();
     server.handle((command, reply) => {
       reply(0);
@@ -69,7 +69,7 @@ describe('a rerun that works', () => {
   it.each([
     ['systemd has no failed state to reset', `Unit ${STEP} not loaded.`],
     ['sudo does not allow reset-failed', 'sudo: a password is required'],
-  ])('sends the restart although reset-failed fails because %s', async (_name, refusal) => {
+  ])('a rerun sends the restart command even if reset-failed fails: %s', async (_name, refusal) => {
     const { server, handleAll, runner, planOf, poller } = await setUpFailedStep();
     handleAll((command, reply) => {
       if (command === RESET) return reply(1, '', `${refusal}\n`);
@@ -80,7 +80,7 @@ describe('a rerun that works', () => {
     expect(server.commands()).toEqual([RESET, RESTART]);
   });
 
-  it('names a dependent that stays stopped', async () => {
+  it('the result of a successful rerun names a dependent step that stays stopped', async () => {
     const EARLIER_STEP = 'chainfire-cluster-join.service';
     const dead = oneshotUnit({ active: 'inactive', sub: 'dead', activeEnterMs: 500 });
     const { server, runner, planOf, poller } = await setUpRunner({
@@ -101,7 +101,7 @@ describe('a rerun that works', () => {
     });
   });
 
-  it('reports success for a failed service once its instance is healthy', async () => {
+  it('the rerun of a failed service succeeds once the instance is healthy', async () => {
     const UNIT = 'fiberlb.service';
     const failed: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
     const { server, runner, planOf, poller } = await setUpRunner({ units: { [UNIT]: failed } });
@@ -141,20 +141,23 @@ describe('a rerun that fails', () => {
       /cancelled/u,
     ],
     ['is refused by the start limit', FAILED, /too often/u],
-  ])('reports that the step %s', async (_name, unitAfter, expectedMessage) => {
-    const { server, runner, planOf, poller, auditRecords } = await setUpFailedStep();
-    server.handle((_command, reply) => {
-      poller.units = { [STEP]: unitAfter };
-      reply(0);
-    });
-    expect(await runner.execute(planOf(rerun))).toMatchObject({
-      outcome: 'failed',
-      message: expect.stringMatching(expectedMessage),
-    });
-    expect(auditRecords().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
-  });
+  ])(
+    'a rerun whose step does not complete is reported as failed, with the reason: the step %s',
+    async (_name, unitAfter, expectedMessage) => {
+      const { server, runner, planOf, poller, auditRecords } = await setUpFailedStep();
+      server.handle((_command, reply) => {
+        poller.units = { [STEP]: unitAfter };
+        reply(0);
+      });
+      expect(await runner.execute(planOf(rerun))).toMatchObject({
+        outcome: 'failed',
+        message: expect.stringMatching(expectedMessage),
+      });
+      expect(auditRecords().at(-1)).toMatchObject({ outcome: 'failed', exitCode: 0 });
+    },
+  );
 
-  it('reports the last log line of the failed run', async () => {
+  it('the result of a failed rerun quotes the last line that the step logged in that run', async () => {
     const { server, runner, planOf, poller, world } = await setUpFailedStep();
     world.observe(
       [{ kind: 'feed', node: 'node02', feed: 'journal', state: { state: 'live', sinceMs: 0 } }],
@@ -185,7 +188,7 @@ describe('a rerun that fails', () => {
     expect((await runner.execute(planOf(rerun))).message).toMatch(/exit 1.*: join refused$/u);
   });
 
-  it('times out when no new run starts', async () => {
+  it('a rerun times out when systemd starts no new run of the step', async () => {
     const { runner, planOf } = await setUpRunner({ units: { [STEP]: oneshotUnit({}) }, minCommandMs: 3000 });
     expect(await runner.execute(planOf(rerun))).toMatchObject({
       outcome: 'timeout',
@@ -194,7 +197,7 @@ describe('a rerun that fails', () => {
 });
 
 describe('a rerun that loses its connection', () => {
-  it('does not send the restart if ssh drops during reset-failed, and reports this', async () => {
+  it('if ssh drops during reset-failed, a rerun fails and reports that the restart command was not sent', async () => {
     const { server, handleAll, runner, planOf } = await setUpFailedStep();
     handleAll(() => server.drop());
     expect(await runner.execute(planOf(rerun))).toMatchObject({
@@ -205,7 +208,7 @@ describe('a rerun that loses its connection', () => {
     expect(server.commands()).toEqual([RESET]);
   });
 
-  it('still tracks the new run if ssh drops during the restart', async () => {
+  it('if ssh drops during the restart command, a rerun succeeds once the new run of the step finishes', async () => {
     const { server, runner, planOf, poller } = await setUpFailedStep();
     server.handle(() => {
       server.drop();
@@ -218,7 +221,7 @@ describe('a rerun that loses its connection', () => {
     });
   });
 
-  it('has an unknown outcome when no new run starts', async () => {
+  it('a rerun has an unknown outcome if ssh drops and no new run of the step starts', async () => {
     const { server, runner, planOf } = await setUpFailedStep({ minCommandMs: 3000 });
     server.handle(() => server.drop());
     const action = await runner.execute(planOf(rerun));

@@ -17,7 +17,7 @@ const RESTART_COMMANDS = [
 ];
 
 describe('a restart that works', () => {
-  it('is audited, runs, waits until the instance stays healthy, and is audited again', async () => {
+  it('a successful restart is audited before its commands are sent, and again after the instance has stayed healthy', async () => {
     const { server, runner, plan, poller, auditRecords, actions } = await setUpRunner();
     let auditedBefore: unknown[] = [];
     server.handle((_command, reply) => {
@@ -51,7 +51,7 @@ describe('a restart that works', () => {
     expect(runner.running()).toEqual([]);
   });
 
-  it('requests polls while the instance is not healthy', async () => {
+  it('a restart requests extra polls of its node while the instance is not healthy', async () => {
     const polledNodes: string[] = [];
     const { server, runner, plan, poller } = await setUpRunner({
       pollNow: (node) => polledNodes.push(node),
@@ -95,7 +95,7 @@ it('a restart is verified by the health check alone when there is no systemd dat
 const SHORT_WATCH = { minWatchMs: 1500 };
 
 describe('a restart without a recovery', () => {
-  it('has an unknown outcome when the last health check is older than the restart', async () => {
+  it('a restart has an unknown outcome when the last health check is older than the restart', async () => {
     const { server, runner, plan, poller } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.on = false;
@@ -106,7 +106,7 @@ describe('a restart without a recovery', () => {
     });
   });
 
-  it('has the outcome not-healthy if the endpoint keeps refusing connections', async () => {
+  it('a restart has the outcome not-healthy if the endpoint keeps refusing connections', async () => {
     const { server, runner, plan, poller, auditRecords } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.down = ['fiberlb@node02'];
@@ -118,7 +118,7 @@ describe('a restart without a recovery', () => {
     expect(auditRecords().at(-1)).toMatchObject({ outcome: 'not-healthy', exitCode: 0 });
   });
 
-  it('has failed when the unit has failed, even if the endpoint answers', async () => {
+  it('a restart fails if the unit ends in the failed state, even though the endpoint answers', async () => {
     const { server, runner, plan, poller } = await setUpRunner(SHORT_WATCH);
     server.handle((_command, reply) => {
       poller.active = 'failed';
@@ -130,14 +130,14 @@ describe('a restart without a recovery', () => {
     });
   });
 
-  it('has the outcome not-healthy if systemd still shows the old invocation', async () => {
+  it('a restart has the outcome not-healthy if the invocation ID of the unit does not change', async () => {
     const { runner, plan } = await setUpRunner(SHORT_WATCH);
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'not-healthy',
     });
   });
 
-  it('has the outcome not-healthy if the health check alternately passes and fails', async () => {
+  it('a restart has the outcome not-healthy if the health check alternately passes and fails', async () => {
     const { server, runner, plan, poller } = await setUpRunner({ ...SHORT_WATCH, stableMs: () => 20_000 });
     server.handle((_command, reply) => {
       poller.invocation = 'after';
@@ -152,7 +152,7 @@ describe('a restart without a recovery', () => {
 });
 
 describe('a command that fails', () => {
-  it('is reported as not sent when the ssh session was refused', async () => {
+  it('when the ssh session is refused, an action fails with "nothing was sent"', async () => {
     const { server, runner, plan } = await setUpRunner();
     server.refuseSessions();
     expect(await runner.execute(plan())).toMatchObject({
@@ -161,7 +161,7 @@ describe('a command that fails', () => {
     });
   });
 
-  it('is reported with the message of sudo and a remedy', async () => {
+  it('when sudo demands a password, an action fails with the advice to allow the command in sudoers', async () => {
     const { server, runner, plan, auditRecords } = await setUpRunner();
     server.handle((_command, reply) => reply(1, '', 'sudo: a password is required\n'));
     const action = await runner.execute(plan());
@@ -174,7 +174,7 @@ describe('a command that fails', () => {
 });
 
 describe('a restart whose command does not return', () => {
-  it('succeeds after a lost connection when the unit recovers with a new invocation', async () => {
+  it('a restart succeeds after a lost connection when the unit recovers with a new invocation', async () => {
     const { server, runner, plan, poller } = await setUpRunner();
     server.handle(() => {
       poller.invocation = 'after';
@@ -186,7 +186,7 @@ describe('a restart whose command does not return', () => {
     });
   });
 
-  it('has an unknown outcome after a lost connection when the unit shows no restart', async () => {
+  it('a restart has an unknown outcome after a lost connection when the unit shows no restart', async () => {
     const { server, runner, plan, auditRecords } = await setUpRunner(SHORT_WATCH);
     server.handle(() => server.drop());
     expect(await runner.execute(plan())).toMatchObject({
@@ -196,13 +196,13 @@ describe('a restart whose command does not return', () => {
     expect(auditRecords().at(-1)).not.toHaveProperty('exitCode');
   });
 
-  it('has an unknown outcome without systemd data, even if the endpoint is healthy', async () => {
+  it('a restart that loses ssh on a node without systemd data has an unknown outcome, even if the endpoint is healthy', async () => {
     const { server, runner, plan } = await setUpRunner({ ...SHORT_WATCH, hasSnapshots: false });
     server.handle(() => server.drop());
     expect(await runner.execute(plan())).toMatchObject({ outcome: 'unknown' });
   });
 
-  it('times out when the connection stays up', async () => {
+  it('a restart times out if its command hangs while the ssh connection stays up', async () => {
     const { server, runner, plan } = await setUpRunner({ ...SHORT_WATCH, minCommandMs: 3000 });
     server.handle(() => {});
     expect(await runner.execute(plan())).toMatchObject({
@@ -212,7 +212,7 @@ describe('a restart whose command does not return', () => {
 });
 
 describe('a confirmed action', () => {
-  it('is refused when the console is read-only', async () => {
+  it('a confirmed action is refused when the console is read-only', async () => {
     const { server, runner, plan, auditRecords, actions } = await setUpRunner({ readOnly: true });
     const action = await runner.execute(plan());
     expect(action).toMatchObject({
@@ -225,7 +225,7 @@ describe('a confirmed action', () => {
     expect(auditRecords()).toEqual([]);
   });
 
-  it('is refused if the ssh connection has gone since the confirmation', async () => {
+  it('a confirmed action is refused if the ssh connection has gone since the confirmation', async () => {
     const { server, runner, plan, world, auditRecords } = await setUpRunner();
     const confirmed = plan();
     world.setConnection(Date.now(), 'node02', { state: 'none' });
@@ -237,7 +237,7 @@ describe('a confirmed action', () => {
     expect(auditRecords()).toEqual([]);
   });
 
-  it('is refused when it would now break a quorum that it did not break when confirmed', async () => {
+  it('a confirmed restart is refused if another member has failed since the confirmation, so that the quorum would break', async () => {
     const { server, runner, plan, poller, world } = await setUpRunner();
     const confirmed = plan('chainfire@node02');
     expect(confirmed.confirmationText).toBeUndefined();
@@ -250,7 +250,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('is not refused for poll results that are ten intervals old if polling has slowed down because the local host is overloaded', async () => {
+  it('when an overloaded local host slows down polling, a restart is allowed with poll results that are ten intervals old', async () => {
     const { server, runner, plan, poller, world } = await setUpRunner();
     poller.on = false;
     world.setEvaluationOptions({ ...options, lag: { slackMs: 60_000, stretch: 3, isCpuBound: false } });
@@ -263,7 +263,7 @@ describe('a confirmed action', () => {
     expect(await done).not.toMatchObject({ outcome: 'refused' });
   });
 
-  it('is refused when it would now break a quorum, even after a typed confirmation of a lower risk', async () => {
+  it('a stop confirmed by typing the service name is refused if a later failure means that the stop would break the quorum', async () => {
     const { server, runner, planOf, poller, world } = await setUpRunner();
     const confirmed = planOf({
       verb: 'stop',
@@ -279,7 +279,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('is refused when it would now break capabilities that its confirmation did not list', async () => {
+  it('a confirmed stop is refused if it would break capabilities that the confirmation did not list', async () => {
     const { server, runner, planOf, poller, world } = await setUpRunner();
     poller.down = ['novanet@node01', 'novanet@node03'];
     await waitFor(() => expect(world.cluster().instances.get('novanet@node03')?.verdict).toBe('down'));
@@ -298,7 +298,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('to start or reset-failed a whole node is still allowed if another unit on that node fails after the confirmation', async () => {
+  it('a start or reset-failed of a whole node remains allowed if another unit on that node fails after the confirmation', async () => {
     const failedUnit = { active: 'failed', sub: 'failed', result: 'exit-code' };
     const { runner, planOf, poller, world } = await setUpRunner({ units: { 'iam.service': failedUnit } });
     const target = { kind: 'node', node: 'node02' } as const;
@@ -315,7 +315,7 @@ describe('a confirmed action', () => {
     for (const plan of confirmed) expect(runner.objections(plan, {})).toEqual([]);
   });
 
-  it('to restart one of three quorum members is refused if the restart of another member has begun since the confirmation', async () => {
+  it('the restart of one of three quorum members is refused if the restart of another member has begun since the confirmation', async () => {
     const { server, runner, plan } = await setUpRunner();
     const first = plan('chainfire@node01');
     const second = plan('chainfire@node02');
@@ -331,7 +331,7 @@ describe('a confirmed action', () => {
     expect(server.commands().length).toBeLessThan(3);
   });
 
-  it('is refused when it cannot be audited', async () => {
+  it('an action is refused when the audit log cannot be written', async () => {
     const { server, runner, plan } = await setUpRunner({ auditFile: '/dev/full' });
     expect(await runner.execute(plan())).toMatchObject({
       outcome: 'refused',
@@ -340,7 +340,7 @@ describe('a confirmed action', () => {
     expect(server.commands()).toEqual([]);
   });
 
-  it('is refused while another action runs on the node', async () => {
+  it('a confirmed action is refused while another action runs on the node', async () => {
     const { server, runner, plan, poller } = await setUpRunner();
     let release = (): void => {};
     server.handle((_command, reply) => {
@@ -378,7 +378,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
   };
   const phases = (audited: () => Record<string, unknown>[]) => audited().map(({ id, phase }) => [id, phase]);
 
-  it('is sent and audited after the earlier action has ended', async () => {
+  it('a second restart of a recovering instance is queued, and is sent and audited after the first restart has ended', async () => {
     const { server, poller, auditRecords, first, second } = await queueSecondRestart();
     expect(server.commands()).toEqual(RESTART_COMMANDS);
     expect(auditRecords()).toHaveLength(1);
@@ -399,7 +399,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
     ]);
   });
 
-  it('can be cancelled: it is not sent, not audited and not reported as still running', async () => {
+  it('a queued action that is cancelled is not sent, not audited and not reported as unfinished', async () => {
     const { server, runner, auditRecords, first, second } = await queueSecondRestart();
     runner.cancel(runner.running()[1]?.id ?? '');
     expect(await second).toMatchObject({ outcome: 'cancelled', message: 'cancelled: nothing was sent' });
@@ -414,30 +414,33 @@ describe('an action submitted while an earlier action awaits recovery', () => {
   it.each([
     ['its unit is masked by then', 'masked', 'is masked on node02'],
     ['the console is read-only by then', 'read-only', 'read-only'],
-  ])('is refused when its turn comes and %s', async (_, change, expectedMessage) => {
-    let isReadOnly = false;
-    const { server, runner, plan, poller, actions, auditRecords } = await setUpRunner({
-      isReadOnly: () => isReadOnly,
-    });
-    poller.down = ['fiberlb@node02'];
-    const first = runner.execute(plan());
-    await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
-    const second = runner.execute(plan());
-    await waitFor(() => expect(runner.running()).toHaveLength(2));
-    if (change === 'read-only') isReadOnly = true;
-    else poller.units = { 'fiberlb.service': { load: 'masked', active: 'active', invocation: 'after' } };
-    poller.invocation = 'after';
-    poller.down = [];
-    await first;
-    expect(await second).toMatchObject({
-      outcome: 'refused',
-      message: expect.stringContaining(expectedMessage),
-    });
-    expect(server.commands()).toEqual(RESTART_COMMANDS);
-    expect(auditRecords()).toHaveLength(2);
-  });
+  ])(
+    'a queued action is checked again when its turn comes, and is refused if no longer allowed: %s',
+    async (_, change, expectedMessage) => {
+      let isReadOnly = false;
+      const { server, runner, plan, poller, actions, auditRecords } = await setUpRunner({
+        isReadOnly: () => isReadOnly,
+      });
+      poller.down = ['fiberlb@node02'];
+      const first = runner.execute(plan());
+      await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));
+      const second = runner.execute(plan());
+      await waitFor(() => expect(runner.running()).toHaveLength(2));
+      if (change === 'read-only') isReadOnly = true;
+      else poller.units = { 'fiberlb.service': { load: 'masked', active: 'active', invocation: 'after' } };
+      poller.invocation = 'after';
+      poller.down = [];
+      await first;
+      expect(await second).toMatchObject({
+        outcome: 'refused',
+        message: expect.stringContaining(expectedMessage),
+      });
+      expect(server.commands()).toEqual(RESTART_COMMANDS);
+      expect(auditRecords()).toHaveLength(2);
+    },
+  );
 
-  it('is not refused when a second action is queued too: their commands are sent one at a time after the earlier action is cancelled', async () => {
+  it('two restarts queued behind a node restart are sent one at a time after the node restart is cancelled', async () => {
     const { server, runner, plan, planOf, poller, actions } = await setUpRunner();
     poller.down = ['fiberlb@node02', 'novanet@node02'];
     const nodeRestart = runner.execute(planOf({ verb: 'restart', target: { kind: 'node', node: 'node02' } }));
@@ -464,7 +467,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
     for (const { outcome } of await Promise.all(others)) expect(outcome).not.toBe('refused');
   });
 
-  it('is sent at once when it concerns another service of the node', async () => {
+  it('while one service recovers from a restart, the restart of another service on the same node is sent at once', async () => {
     const { server, runner, plan, poller, actions } = await setUpRunner();
     poller.down = ['fiberlb@node02'];
     const first = runner.execute(plan());
@@ -477,7 +480,7 @@ describe('an action submitted while an earlier action awaits recovery', () => {
 });
 
 describe('cancelling an action', () => {
-  it('ends its command and says that systemd continues', async () => {
+  it('an action cancelled while its command runs ends as cancelled, with a message that systemd continues', async () => {
     const { server, runner, plan, auditRecords } = await setUpRunner();
     server.handle(() => {});
     const running = runner.execute(plan());
@@ -490,7 +493,7 @@ describe('cancelling an action', () => {
     expect(auditRecords().at(-1)).toMatchObject({ outcome: 'cancelled' });
   });
 
-  it('by closing the console audits it, and returns it as unfinished', async () => {
+  it('closing the runner audits a running action as cancelled, and returns that action as unfinished', async () => {
     const { server, runner, plan, auditRecords } = await setUpRunner();
     server.handle(() => {});
     const running = runner.execute(plan());
@@ -500,7 +503,7 @@ describe('cancelling an action', () => {
     expect(await runner.close()).toEqual([]);
   });
 
-  it('while it awaits recovery gives the outcome cancelled', async () => {
+  it('an action that is cancelled while waiting for the recovery has the outcome cancelled', async () => {
     const { runner, plan, actions } = await setUpRunner({ minWatchMs: 20_000 });
     const running = runner.execute(plan());
     await waitFor(() => expect(actions.at(-1)?.phase).toBe('watching'));

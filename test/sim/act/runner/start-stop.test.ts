@@ -28,7 +28,7 @@ const allServicesIn = (changes: Partial<UnitFacts>): Record<string, Partial<Unit
   Object.fromEntries(serviceUnits.map((unit) => [unit, changes]));
 
 describe('a stop', () => {
-  it('ends when the unit and its dependents are down, and names the dependents', async () => {
+  it('a stop ends when the unit and its dependents are down, and names the dependents', async () => {
     const { server, runner, planOf, poller, auditRecords, actions } = await setUpRunner();
     server.handle((_command, reply) => {
       poller.units = { [IAM]: { active: 'deactivating', sub: 'stop-sigterm' }, [SETUP]: DEAD };
@@ -52,19 +52,22 @@ describe('a stop', () => {
   it.each([
     ['timeout', 'succeeded', /; iam reached systemd's stop timeout$/u],
     ['core-dump', 'failed', /^iam: stopped, but failed/u],
-  ])('of a unit that ends with Result=%s has the outcome %s', async (result, outcome, expectedMessage) => {
-    const { server, runner, planOf, poller } = await setUpRunner();
-    server.handle((_command, reply) => {
-      poller.units = { [IAM]: { ...FAILED, result }, [SETUP]: DEAD };
-      reply(0);
-    });
-    expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
-      outcome,
-      message: expect.stringMatching(expectedMessage),
-    });
-  });
+  ])(
+    'a stop succeeds if the unit reaches the stop timeout, but fails if the unit dumps core (Result=%s, outcome: %s)',
+    async (result, outcome, expectedMessage) => {
+      const { server, runner, planOf, poller } = await setUpRunner();
+      server.handle((_command, reply) => {
+        poller.units = { [IAM]: { ...FAILED, result }, [SETUP]: DEAD };
+        reply(0);
+      });
+      expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
+        outcome,
+        message: expect.stringMatching(expectedMessage),
+      });
+    },
+  );
 
-  it('times out when the unit stays active', async () => {
+  it('a stop times out when the unit stays active', async () => {
     const { runner, planOf } = await setUpRunner({ minCommandMs: 3000 });
     expect(await runner.execute(planOf(instanceRequest('stop', 'fiberlb')))).toMatchObject({
       outcome: 'timeout',
@@ -74,27 +77,30 @@ describe('a stop', () => {
   it.each([
     ['stop', {}],
     ['reset-failed', { [IAM]: FAILED }],
-  ] as const)('has an unknown outcome when a snapshot lacks its unit (%s)', async (verb, units) => {
-    const { handleAll, runner, planOf, poller, world } = await setUpRunner({
-      units,
-      minCommandMs: 3000,
-      minWatchMs: 1500,
-    });
-    const plan = planOf(instanceRequest(verb, 'iam'));
-    handleAll((_command, reply) => {
-      poller.on = false;
-      const snapshot = world.facts().units.get(node);
-      const others = (snapshot?.units ?? []).filter(({ unit }) => unit !== IAM && unit !== SETUP);
-      const atMs = Date.now() + 1000;
-      world.observe([{ kind: 'units', node, snapshot: { atMs, units: others } }], atMs);
-      reply(0);
-    });
-    expect(await runner.execute(plan)).toMatchObject({
-      outcome: 'unknown',
-    });
-  });
+  ] as const)(
+    'an action has an unknown outcome when the next snapshot lacks the target unit (%s)',
+    async (verb, units) => {
+      const { handleAll, runner, planOf, poller, world } = await setUpRunner({
+        units,
+        minCommandMs: 3000,
+        minWatchMs: 1500,
+      });
+      const plan = planOf(instanceRequest(verb, 'iam'));
+      handleAll((_command, reply) => {
+        poller.on = false;
+        const snapshot = world.facts().units.get(node);
+        const others = (snapshot?.units ?? []).filter(({ unit }) => unit !== IAM && unit !== SETUP);
+        const atMs = Date.now() + 1000;
+        world.observe([{ kind: 'units', node, snapshot: { atMs, units: others } }], atMs);
+        reply(0);
+      });
+      expect(await runner.execute(plan)).toMatchObject({
+        outcome: 'unknown',
+      });
+    },
+  );
 
-  it('takes its outcome from the unit when the connection ends first', async () => {
+  it('a stop that loses its ssh connection succeeds once a later poll shows the unit as stopped', async () => {
     const { server, runner, planOf, poller, world } = await setUpRunner();
     server.handle(() => {
       server.drop();
@@ -109,7 +115,7 @@ describe('a stop', () => {
     });
   });
 
-  it('has an unknown outcome when the connection ended and the unit did not change', async () => {
+  it('a stop has an unknown outcome when the connection ended and the unit did not change', async () => {
     const { server, runner, planOf } = await setUpRunner({ minCommandMs: 3000 });
     server.handle(() => server.drop());
     expect(await runner.execute(planOf(instanceRequest('stop', 'iam')))).toMatchObject({
@@ -117,7 +123,7 @@ describe('a stop', () => {
     });
   });
 
-  it('of a whole node succeeds when all its services and steps are down', async () => {
+  it('a stop of a whole node succeeds when all its services and steps are down', async () => {
     const { server, runner, planOf, poller } = await setUpRunner();
     const steps = { ...allServicesIn(DEAD), 'chainfire-cluster-join.service': DEAD, [SETUP]: DEAD };
     server.handle((_command, reply) => {
@@ -134,7 +140,7 @@ describe('a stop', () => {
     expect(server.commands()).toEqual([`sudo -n systemctl stop -- ${serviceUnits.join(' ')}`]);
   });
 
-  it('is refused when it would stop more units than the plan showed', async () => {
+  it('a stop is refused when it would stop more units than the plan showed', async () => {
     const { server, runner, planOf, poller, world } = await setUpRunner({
       units: { [IAM]: DEAD, [SETUP]: DEAD },
     });
@@ -159,7 +165,7 @@ describe('a start', () => {
   const RESET = `sudo -n systemctl reset-failed -- ${IAM}`;
   const START = `sudo -n systemctl start -- ${IAM}`;
 
-  it('succeeds only once the instance is healthy and stable, not as soon as its unit is active', async () => {
+  it('a start waits until the instance is healthy, not just until the unit is active, before reporting success', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({ units: { [IAM]: DEAD } });
     poller.down = ['iam@node02'];
     server.handle((_command, reply) => {
@@ -176,7 +182,7 @@ describe('a start', () => {
     expect(server.commands()).toEqual([RESET, START]);
   });
 
-  it('is reported as not healthy when the instance never becomes healthy', async () => {
+  it('a start is reported as not healthy when the instance never becomes healthy', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({
       units: { [IAM]: DEAD },
       minWatchMs: 1500,
@@ -191,7 +197,7 @@ describe('a start', () => {
     });
   });
 
-  it('advises reset-failed when the start limit is hit and sudo does not allow clearing it', async () => {
+  it('a start that fails on the start limit advises reset-failed when sudo refused to clear the limit', async () => {
     const { server, handleAll, runner, planOf } = await setUpRunner({
       units: { [IAM]: { ...FAILED, result: 'start-limit-hit' } },
     });
@@ -207,7 +213,7 @@ describe('a start', () => {
     expect(server.commands()).toEqual([RESET, START]);
   });
 
-  it('of a service whose dependency is also stopped succeeds once both units are active', async () => {
+  it('a start of a service whose dependency is also stopped succeeds once both units are active', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({
       units: { [IAM]: DEAD, 'flaredb.service': DEAD, [SETUP]: DEAD },
     });
@@ -224,7 +230,7 @@ describe('a start', () => {
     });
   });
 
-  it('of a first-boot step succeeds when the step has finished', async () => {
+  it('a start of a first-boot step succeeds when the step has finished', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({ units: { [SETUP]: DEAD } });
     server.handle((_command, reply) => {
       poller.units = { [SETUP]: { ...UP, sub: 'exited', execMainCode: 1, exitCode: 0 } };
@@ -237,7 +243,7 @@ describe('a start', () => {
     });
   });
 
-  it('of a whole node reports which services are not up', async () => {
+  it('a start of a whole node reports which services are not up', async () => {
     const { server, runner, planOf, poller } = await setUpRunner({
       units: { [IAM]: DEAD, 'novanet.service': DEAD },
       minWatchMs: 1500,
@@ -264,18 +270,21 @@ describe('a start', () => {
       /allow it in sudoers: NOPASSWD: .*systemctl start -- iam/,
     ],
     ['no such unit', 5, `Failed to start ${IAM}: Unit ${IAM} not found.\n`, /check the unit name/],
-  ])('reports a remedy when there is %s', async (_name, code, stderr, expectedMessage) => {
-    const { server, runner, planOf } = await setUpRunner({ units: { [IAM]: DEAD } });
-    server.handle((_command, reply) => reply(code, '', stderr));
-    expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
-      outcome: 'failed',
-      message: expect.stringMatching(expectedMessage),
-    });
-  });
+  ])(
+    'a start whose command fails reports a remedy for the error: %s',
+    async (_name, code, stderr, expectedMessage) => {
+      const { server, runner, planOf } = await setUpRunner({ units: { [IAM]: DEAD } });
+      server.handle((_command, reply) => reply(code, '', stderr));
+      expect(await runner.execute(planOf(instanceRequest('start', 'iam')))).toMatchObject({
+        outcome: 'failed',
+        message: expect.stringMatching(expectedMessage),
+      });
+    },
+  );
 });
 
 describe('a restart of a node', () => {
-  it('ends when every service has restarted and is healthy', async () => {
+  it('a restart of a node ends when every service has restarted and is healthy', async () => {
     const { server, runner, planOf, poller } = await setUpRunner();
     server.handle((_command, reply) => {
       poller.invocation = 'after';
@@ -291,7 +300,7 @@ describe('a restart of a node', () => {
     expect(action.runs?.size).toBe(serviceUnits.length + 3);
   });
 
-  it('is reported as not healthy when a service has not restarted', async () => {
+  it('a restart of a node is reported as not healthy when a service has not restarted', async () => {
     const { runner, planOf } = await setUpRunner({ minWatchMs: 1500 });
     expect(await runner.execute(planOf(nodeRequest('restart')))).toMatchObject({
       outcome: 'not-healthy',
@@ -300,7 +309,7 @@ describe('a restart of a node', () => {
 });
 
 describe('a reset-failed', () => {
-  it('ends when the unit is no longer failed', async () => {
+  it('a reset-failed ends when the unit is no longer failed', async () => {
     const { server, handleAll, runner, planOf, poller } = await setUpRunner({ units: { [IAM]: FAILED } });
     handleAll((_command, reply) => {
       reply(0);
@@ -314,7 +323,7 @@ describe('a reset-failed', () => {
     expect(server.commands()).toEqual([`sudo -n systemctl reset-failed -- ${IAM}`]);
   });
 
-  it('is reported as failed when the unit stays failed', async () => {
+  it('a reset-failed is reported as failed when the unit stays failed', async () => {
     const { handleAll, runner, planOf } = await setUpRunner({ units: { [IAM]: FAILED }, minWatchMs: 1500 });
     handleAll((_command, reply) => reply(0));
     expect(await runner.execute(planOf(instanceRequest('reset-failed', 'iam')))).toMatchObject({

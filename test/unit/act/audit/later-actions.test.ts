@@ -33,12 +33,12 @@ describe('a failed attempt', () => {
   const failedTargets = (entries: readonly AuditEntry[], nowMs = 0) =>
     failedAttemptsIn(entries, cluster, nowMs).map(({ target }) => targetName(target));
 
-  it('to bring up a node is forgotten once the retry delay has passed, so that the action can be recommended again', () => {
+  it('a failed attempt to bring up a node is forgotten once the retry delay has passed, so that the action can be recommended again', () => {
     expect(failedTargets([failure], RETRY_AFTER_MS - 1)).toEqual(['node01']);
     expect(failedTargets([failure], RETRY_AFTER_MS)).toEqual([]);
   });
 
-  it('to bring up node01 is forgotten after a successful restart on node01, but not after one on node02 or one with an unknown outcome', () => {
+  it('a failed bring-up is forgotten after a successful restart on the same node, but not after a restart elsewhere or of unknown outcome', () => {
     expect(failedTargets([failure, entry('restart', 'iam@node01', 'succeeded')])).toEqual([]);
     expect(failedTargets([failure, entry('restart', 'iam@node02', 'succeeded')])).toEqual(['node01']);
     expect(failedTargets([failure, entry('restart', 'iam@node01', 'unknown')])).toEqual(['node01']);
@@ -53,11 +53,11 @@ describe('the maintenance window of a stopped node', () => {
       cluster,
     ).flatMap(({ runs }) => [...(runs?.keys() ?? [])]);
 
-  it('no longer covers a unit that was started again', () => {
+  it('the maintenance window of a stopped node no longer covers a unit that was started again', () => {
     expect(silencedAfterStart('iam@node01')).toEqual(['fiberlb.service']);
   });
 
-  it('is not affected by a start on another node', () => {
+  it('the maintenance window of a stopped node is not affected by a start on another node', () => {
     expect(silencedAfterStart('iam@node02')).toEqual(units);
   });
 });

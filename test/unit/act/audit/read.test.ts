@@ -45,7 +45,7 @@ const T2 = '2026-11-23T09:00:06.000Z';
 const T3 = '2026-11-23T09:05:00.000Z';
 
 describe('the audit reader', () => {
-  it('flags an outcome that was written because the console stopped watching the action', () => {
+  it('the audit reader flags an outcome that was written because the console stopped watching the action', () => {
     const wasLeftUnwatched = (line: string): boolean | undefined =>
       readAudit([line]).entries[0]?.end?.interrupted;
     expect(
@@ -57,7 +57,7 @@ describe('the audit reader', () => {
     expect(wasLeftUnwatched(outcomeLine('a', T1))).toBe(false);
   });
 
-  it('pairs intent and outcome, and leaves an intent without an outcome open', () => {
+  it('the audit reader pairs intent and outcome, and leaves an intent without an outcome open', () => {
     const { entries, invalidLineCount } = readAudit([
       intentLine('a', T1, { reason: 'it leaks' }),
       intentLine('b', T2),
@@ -86,7 +86,7 @@ describe('the audit reader', () => {
     expect(entries[1]).not.toHaveProperty('end');
   });
 
-  it('accepts an outcome without an intent, and one that is recorded before its intent', () => {
+  it('an audit outcome is accepted even if its intent is missing or comes later in the log', () => {
     expect(readAudit([outcomeLine('a', T1)]).entries).toMatchObject([
       { id: 'a', target: 'chainfire@node02', end: { outcome: 'succeeded' } },
     ]);
@@ -95,7 +95,7 @@ describe('the audit reader', () => {
     ]);
   });
 
-  it('counts invalid lines, and finds a record that follows half of another on the same line', () => {
+  it('the audit reader counts invalid lines, and finds a record that follows half of another on the same line', () => {
     const truncatedLine = intentLine('torn', T1).slice(0, 60);
     const { entries, invalidLineCount } = readAudit([
       'nonsense',
@@ -109,7 +109,7 @@ describe('the audit reader', () => {
     expect(entries.map(({ id }) => id)).toEqual(['b', 'c']);
   });
 
-  it('uses the last of several outcomes', () => {
+  it('when an action has several outcomes in the audit log, the last outcome is used', () => {
     const { entries } = readAudit([
       intentLine('a', T1),
       outcomeLine('a', T2, { outcome: 'unknown' }),
@@ -118,7 +118,7 @@ describe('the audit reader', () => {
     expect(entries).toMatchObject([{ end: { outcome: 'succeeded' } }]);
   });
 
-  it('never throws and removes control characters, whatever the lines contain', () => {
+  it('the audit reader never throws and removes control characters, whatever the lines contain', () => {
     const hostileLine = fc.oneof(
       fc.string(),
       fc.json(),
@@ -168,11 +168,14 @@ describe('the audit filter', () => {
     [{ outcome: 'failed' }, false],
     [{ open: true }, false],
     [{ node: 'node02', verb: 'stop' }, false],
-  ])('matches a record only if all criteria hold (filter: %j, matches: %s)', (filter, matches) => {
-    expect(matchesAuditFilter(entry, filter)).toBe(matches);
-  });
+  ])(
+    'the audit filter matches a record only if all criteria hold (filter: %j, matches: %s)',
+    (filter, matches) => {
+      expect(matchesAuditFilter(entry, filter)).toBe(matches);
+    },
+  );
 
-  it('treats an action without an outcome as open', () => {
+  it('the audit filter treats an action without an outcome as open', () => {
     expect(matchesAuditFilter(openEntry, { open: true })).toBe(true);
     expect(matchesAuditFilter(openEntry, { outcome: 'succeeded' })).toBe(false);
   });

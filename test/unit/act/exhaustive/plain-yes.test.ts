@@ -127,7 +127,7 @@ it.each(GROUP_KINDS)('each verb is allowed in at least one state of a %s group',
   expect([...verbsNotYetAllowed]).toEqual([]);
 });
 
-describe('no typed name is required', () => {
+describe('harmless actions', () => {
   const HEALTHY = 'healthy, healthy, healthy';
   const REPLICATING = 'healthy primary, healthy replica, healthy replica';
 
@@ -152,7 +152,7 @@ describe('no typed name is required', () => {
     ['reset-failed member', 'node01', 'single', 'failed'],
     ['thaw member', 'node03', 'quorum', 'healthy, healthy, frozen'],
     ['fix', 'all', 'quorum', 'healthy, failed, failed'],
-  ])("for the action \"%s\" (scope: %s) in a %s group whose members are [%s]", (form, scope, kind, state) => {
+  ])('the harmless action "%s" (scope: %s) requires no typed name in a %s group whose members are [%s]', (form, scope, kind, state) => {
     const { refusals, confirmationText, leftOut, steps } = planOf(form, scope, kind, state);
     const hazards = steps.flatMap(({ plan }) => plan.hazards ?? []);
     expect({ refusals, confirmationText, leftOut, hazards }).toEqual({ refusals: [], leftOut: [], hazards: [] });

@@ -32,7 +32,7 @@ describe('the ports of a restarted unit', () => {
     ['udp 0.0.0.0:40123 lb', 'udp 0.0.0.0:51234 lb', undefined],
     ['tcp 0.0.0.0:5000 neighbour', 'tcp 0.0.0.0:80 lb', undefined],
   ])(
-    'are reported if the unit no longer listens on them (before: "%s", after: "%s", lost: %s)',
+    'a service port that a unit stops listening on after a restart is reported as lost (before: "%s", after: "%s", lost: %s)',
     (before, after, lostPort) => {
       expect(
         regressionOf(UNITS, readingWithSockets(before), undefined, readingWithSockets(after))?.message,
@@ -40,7 +40,7 @@ describe('the ports of a restarted unit', () => {
     },
   );
 
-  it('are not reported as lost if the sockets cannot be read after the restart', () => {
+  it('no port is reported as lost if the sockets cannot be read after a restart', () => {
     const failedReading = { sockets: undefined, lines: undefined };
     expect(regressionOf(UNITS, readingWithSockets('tcp *:80 lb'), undefined, failedReading)).toBeUndefined();
   });
@@ -64,7 +64,7 @@ describe('the log of a restarted unit', () => {
       .toReversed(),
   });
 
-  it('confirms a regression only when a new error appears in one reading after the restart and is logged again by the next', () => {
+  it('a new error in the log after a restart becomes a confirmed regression when the next reading shows the error again', () => {
     const readingAfterLines = logReadings([
       'ready',
       'ERROR job 1: no such table',
@@ -86,7 +86,7 @@ describe('the log of a restarted unit', () => {
       ['ERROR peer 1 refused', 'ERROR peer 2 refused', 'ERROR peer 3 refused'],
     ],
     ['a new line that is no error', ['ready', 'took job 1', 'took job 2']],
-  ])('shows no regression for %s', (_, texts) => {
+  ])('a restart is not reported as a regression if the log contains %s', (_, texts) => {
     const readingAfterLines = logReadings(texts);
     expect(
       regressionOf(UNITS, readingAfterLines(1), readingAfterLines(2), readingAfterLines(3)),

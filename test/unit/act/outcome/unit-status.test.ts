@@ -11,7 +11,7 @@ const healthOnNode02 = (world: World, service = 'fiberlb') =>
   healthStatus(world.cluster(), service, 'node02', COMMAND_RETURNED_MS);
 
 describe('the health of a service after a command', () => {
-  it('is unknown until every check has passed since the command', () => {
+  it('the health of a service after a command is unknown until a later poll passes every check', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     expect(healthOnNode02(world).outcome).toBe('unknown');
     world.poll(COMMAND_RETURNED_MS + 1000);
@@ -21,7 +21,7 @@ describe('the health of a service after a command', () => {
     });
   });
 
-  it('is a success if the member passes its checks, even though its group has two leaders', () => {
+  it('a member that passes its checks after a command counts as recovered, even if its group has two leaders', () => {
     const id = 'chainfire@node02';
     const world = healthyWorld(inventoryOf(3), NOW);
     world.setLeaders('node01', 'node02');
@@ -32,7 +32,7 @@ describe('the health of a service after a command', () => {
     expect(healthOnNode02(world, 'chainfire').outcome).toBe('not-healthy');
   });
 
-  it('is not-healthy after one failed check, even while the verdict is still ok', () => {
+  it('one failed check after a command gives the outcome not-healthy, even before the verdict of the instance changes', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.poll(COMMAND_RETURNED_MS + 1000, ['fiberlb@node02']);
     expect(world.cluster().instances.get('fiberlb@node02')?.verdict).toBe('ok');

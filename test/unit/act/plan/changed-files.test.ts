@@ -45,7 +45,7 @@ const warningTexts = (cluster: Cluster) =>
 const HAZARD = 'lb on node01 would start with changed files, and no other instance takes over if that fails';
 
 describe('a file that is newer than the process', () => {
-  it('is named in a warning, but requires no typed name if another instance is running', () => {
+  it('restarting a redundant instance whose configuration file has changed gives a warning, but requires no typed name', () => {
     expect(warningTexts(clusterOf())).toEqual(['/etc/lb.cfg is newer than the running process on node01']);
     expect(restartPlan(clusterOf()).confirmationText).toBeUndefined();
   });
@@ -53,15 +53,15 @@ describe('a file that is newer than the process', () => {
   it.each<[string, Setup]>([
     ['the only instance', { nodes: 1 }],
     ['an instance that a service on its node needs', { needs: '[{ service: lb, sameNode: true }]' }],
-  ])('requires a typed name to restart %s', (_, setup) => {
+  ])('after a configuration file has changed, a typed name is required to restart %s', (_, setup) => {
     expect(restartPlan(clusterOf(setup))).toMatchObject({ confirmationText: 'lb', hazards: [HAZARD] });
   });
 
-  it('gives no warning if the unit has restarted since its files were checked', () => {
+  it('a changed file causes no warning if the unit has restarted since its files were checked', () => {
     expect(warningTexts(clusterOf({ checkedInvocation: 'earlier' }))).toEqual([]);
   });
 
-  it('invalidates a confirmation given before the changed file was detected', () => {
+  it('a confirmed restart of a sole instance is refused if a changed file is detected after the confirmation', () => {
     const confirmedPlan = restartPlan(clusterOf({ nodes: 1, checkedInvocation: 'earlier' }));
     expect(
       objectionsSinceConfirmation(confirmedPlan, restartPlan(clusterOf({ nodes: 1 })), START_MS),

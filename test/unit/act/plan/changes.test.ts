@@ -22,7 +22,7 @@ describe('a systemctl command', () => {
     ['reload', ['reload app.service named']],
     ['daemon-reload', ['daemon-reload app.service named']],
   ])(
-    'lists each unit of a %s once, even if both the topology and systemd report the dependency',
+    'the plan lists each unit of a %s once, even if both the topology and systemd report the dependency',
     (verb, expected) => {
       const settings = [settingsOf('app.service', { Wants: ['db.service'], RequiredBy: ['web.service'] })];
       expect(changeLabels(planOn(smallCluster({ services, units, settings }), verb))).toEqual(expected);
@@ -33,7 +33,7 @@ describe('a systemctl command', () => {
     ['storage.target', ['start db.service systemd']],
     ['network-online.target', []],
   ])(
-    'that restarts a unit which wants the active %s, which in turn wants db.service, lists the additional starts %j',
+    'restarting a unit starts the stopped services behind a wanted target, except network-online.target (target: %s, starts: %j)',
     (target, expected) => {
       const settings = [
         settingsOf('app.service', { Wants: [target] }),
@@ -45,7 +45,7 @@ describe('a systemctl command', () => {
     },
   );
 
-  it('lists only watched services among the units that a start pulls in', () => {
+  it('when a start pulls in a watched and an unwatched service, plan.starts lists just the watched service', () => {
     const settings = [
       settingsOf('app.service', { Wants: ['db.service', 'other.service'] }),
       settingsOf('other.service', {}, { isActive: false }),
@@ -58,7 +58,7 @@ describe('a systemctl command', () => {
     expect(planOn(cluster, 'start')).toMatchObject({ starts: ['db.service'], propagatesTo: [] });
   });
 
-  it('that brings up a node by starting multi-user.target also lists the start of a failed unit that the target wants', () => {
+  it('the plan to bring up a node includes the start of a failed unit that multi-user.target wants', () => {
     const settings = [settingsOf('multi-user.target', { Wants: ['app.service', 'db.service'] })];
     const cluster = smallCluster({
       services: { app: {}, db: {} },
@@ -72,7 +72,7 @@ describe('a systemctl command', () => {
     ]);
   });
 
-  it('that restarts a unit has a hazard if OnFailure= of that unit names a watched service', () => {
+  it('restarting a unit is a hazard if its OnFailure= names a watched service', () => {
     const settings = [settingsOf('app.service', { OnFailure: ['mail.service', 'db.service'] })];
     expect(planOn(smallCluster({ services: { app: {}, db: {} }, settings }), 'restart').hazards).toEqual([
       expect.stringContaining('OnFailure='),
@@ -137,24 +137,30 @@ describe('a reboot', () => {
     [{ unitFile: 'transient' }, [], 'it is a transient unit'],
     [{ unitFile: 'enabled-runtime' }, ['multi-user.target'], 'it is enabled only until then'],
     [{ unitFile: 'static' }, [], 'no other unit starts it'],
-  ])('names a service with %j as one that may not come back', (facts, wantedBy, why) => {
-    const { hazards, confirmationText } = planRebootWithUnit(facts, wantedBy);
-    expect(hazards).toContain(`app on node01 may not come back after the reboot: ${why}`);
-    expect(confirmationText).toBe('node01');
-  });
+  ])(
+    'a reboot plan warns that a service may not come back if its unit would not start at boot (unit: %j)',
+    (facts, wantedBy, why) => {
+      const { hazards, confirmationText } = planRebootWithUnit(facts, wantedBy);
+      expect(hazards).toContain(`app on node01 may not come back after the reboot: ${why}`);
+      expect(confirmationText).toBe('node01');
+    },
+  );
 
   it.each<[Partial<UnitFacts>, string[]]>([
     [{}, []],
     [{ unitFile: 'enabled-runtime' }, ['postgresql.service', 'multi-user.target']],
     [{ unitFile: 'static' }, ['site.target']],
     [{ unitFile: 'static', triggers: [{ unit: 'app.socket' }] }, []],
-  ])('requires no typed name for a redundant service with %j that is wanted by %j', (facts, wantedBy) => {
-    const plan = planRebootWithUnit(facts, wantedBy);
-    expect(changeLabels(plan)).toEqual(['node-down', 'restart app.service reboot']);
-    expect(plan.confirmationText).toBeUndefined();
-  });
+  ])(
+    'a reboot requires no typed name if the service on the node is redundant and starts at boot (unit: %j, wanted by: %j)',
+    (facts, wantedBy) => {
+      const plan = planRebootWithUnit(facts, wantedBy);
+      expect(changeLabels(plan)).toEqual(['node-down', 'restart app.service reboot']);
+      expect(plan.confirmationText).toBeUndefined();
+    },
+  );
 
-  it('warns about a disabled service that only an inactive job requires', () => {
+  it('a reboot plan warns that a disabled service may not come back, even if an inactive job requires the service', () => {
     const { hazards } = planReboot({
       units: { 'app@node01': { unitFile: 'disabled' } },
       settings: [
@@ -165,7 +171,7 @@ describe('a reboot', () => {
     expect(hazards).toContainEqual(expect.stringContaining('after the reboot: it is disabled'));
   });
 
-  it('warns about a static service that only a disabled unit requires', () => {
+  it('a reboot plan warns that a static service may not come back if its sole dependant is disabled', () => {
     const { hazards } = planReboot({
       services: { app: {}, web: {} },
       units: { 'app@node01': { unitFile: 'static' }, 'web@node01': { unitFile: 'disabled' } },
@@ -181,7 +187,7 @@ describe('a reboot', () => {
     [{ ...STOPPED, unitFile: 'disabled' }, []],
     [{ ...STOPPED, type: 'oneshot', triggers: [{ unit: 'app.timer' }] }, []],
   ])(
-    'plans a start for a unit that is down only if it starts at boot (unit: %j, changes: %j)',
+    'a reboot plan includes the start of a stopped or failed unit if that unit starts at boot (unit: %j, changes: %j)',
     (facts, expected) => {
       expect(changeLabels(planRebootWithUnit(facts)).slice(1)).toEqual(expected);
     },
@@ -195,24 +201,24 @@ describe('a reboot', () => {
     [{ system: true }, { unitFile: 'disabled', triggers: [{ unit: 'other.socket' }] }, false],
     [{ system: true }, { unitFile: 'disabled' }, true],
   ])(
-    'lists a job or system service (%j, %j) only if it would stay down after the boot',
+    'a reboot plan omits jobs and system services, except running units that would not come back (service: %j, unit: %j)',
     (other, facts, isListed) => {
       const plan = planReboot({ services: { app: {}, other }, units: { 'other@node01': facts } });
       expect(changeLabels(plan).slice(2)).toEqual(isListed ? ['restart other.service reboot'] : []);
     },
   );
 
-  it('is not proved safe on a node that has only system services', () => {
+  it('rebooting a node that has nothing but system services is not proved safe', () => {
     expect(planReboot({ services: { ssh: { system: true } } }).risk).toEqual({ kind: 'unproved' });
   });
 
-  it('warns that the only instance would start with changed files', () => {
+  it('a reboot plan warns if the sole instance of a service would start with changed files', () => {
     expect(planReboot({ nodes: 1, observations: [CHANGED_FILE] }).hazards).toEqual([
       expect.stringContaining('would start with changed files'),
     ]);
   });
 
-  it('is not refused for a unit that refuses a manual stop', () => {
+  it('a unit with RefuseManualStop=yes does not prevent the reboot of its node', () => {
     const settings = [settingsOf('app.service', { RefuseManualStop: ['yes'], FailureAction: ['reboot'] })];
     const { refusals, confirmationText } = planReboot({ settings });
     expect({ refusals, confirmationText }).toEqual({ refusals: [] });

@@ -37,7 +37,7 @@ describe('a unit whose peer is running', () => {
     ['start', { ...DISABLED, ...STOPPED }, [disabledHazard]],
     ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger] }, [disabledHazard]],
     ['start', { ...DISABLED, ...FAILED, triggers: [inactiveTrigger, activeTrigger] }, []],
-  ])('gets a warning for a %s that may make Pacemaker move it, or make it run on two nodes (unit: %j, hazards: %j)', (verb, facts, expected) => {
+  ])('an action (%s) is a hazard if Pacemaker may move the unit, or the unit may end up running on two nodes (unit: %j, hazards: %j)', (verb, facts, expected) => {
     expect(hazardsOf({ units: { 'app@node01': facts } }, verb)).toEqual(expected);
   });
 });

@@ -37,7 +37,7 @@ describe('a confirmed action', () => {
     ['its last peer has failed and another hazard was already accepted', 'restart', rebootsOnFailure, { ...rebootsOnFailure, ...peerFailed }, 'it would stop the last working instance of app now'],
     ['a condition has failed', 'restart', withUnmetCondition(), withUnmetCondition('app.service'), 'ConditionPathExists=/a'],
     ['a second condition has failed', 'restart', withUnmetCondition('app.service'), withUnmetCondition('app.service', 'web.service'), 'web'],
-  ])("is refused if its plan became riskier because %s, but not if its plan became safer", (_, verb, before, after, objection) => {
+  ])('a confirmed action is refused if its plan became riskier because %s, but not if its plan became safer', (_, verb, before, after, objection) => {
     const saferPlan = planOn(smallCluster(before), verb);
 const riskierPlan = planOn(smallCluster(after), verb);
     expect(objectionsSinceConfirmation(saferPlan, riskierPlan, 0)).toEqual([expect.stringContaining(objection)]);
@@ -45,7 +45,7 @@ const riskierPlan = planOn(smallCluster(after), verb);
     expect(objectionsSinceConfirmation(riskierPlan, saferPlan, 0)).toEqual([]);
   });
 
-  it('is not refused if its plan has since gained a .target unit, which runs no process', () => {
+  it('a confirmed action is not refused if its plan has since gained a .target unit, which runs no process', () => {
     const settings = [settingsOf('app.service', { ConsistsOf: ['a.target'] }), settingsOf('a.target')];
     const current = planOn(smallCluster({ settings }), 'restart');
     expect(current.changes).toHaveLength(2);
@@ -56,7 +56,7 @@ const riskierPlan = planOn(smallCluster(after), verb);
     [['node02'], 'node02 is'],
     [['node02', 'node03'], 'node02 and node03 are'],
   ])(
-    'is refused if a concurrent restart on %j has used up the spare vote, and names those nodes',
+    'a confirmed restart is refused if restarts on other nodes (%j) have used up the spare vote, and the refusal names those nodes',
     (nodes, subject) => {
       const cluster = smallCluster(THREE_VOTERS);
       const running = nodes.map((node) => runningAction(planOn(cluster, 'restart', `app@${node}`)));
@@ -97,7 +97,7 @@ describe('an action of another console', () => {
     ['restart', 'restart', 'app@node01', { phase: 'done' }, 'ignored'],
     ['restart', 'restart', 'app@node02', { from: undefined }, 'ignored'],
   ])(
-    'blocks a %s of the same instance, and is only displayed if both interrupt peers (other action: %s of %s with %j, result: %s)',
+    'a planned %s is blocked by another console acting on the same instance, but not on a peer (other action: %s of %s with %j, result: %s)',
     (localVerb, verb, target, fields, expected) => {
       const [confirmed, current] = plansBeforeAndDuring(
         THREE_STATELESS_NODES,
@@ -118,7 +118,7 @@ describe('an action of another console', () => {
     },
   );
 
-  it('that restarts one of three voters is named, with its operator, in the refusal of a confirmed restart of a second voter', () => {
+  it("while another operator restarts one of three voters, a confirmed restart of a second voter is refused with that operator's name", () => {
     expect(
       objectionsSinceConfirmation(
         ...plansBeforeAndDuring(THREE_VOTERS, 'restart', 'restart', 'app@node02'),
@@ -129,7 +129,7 @@ describe('an action of another console', () => {
     ]);
   });
 
-  it('blocks a confirmed restart of the same instance, even if the operator accepted a higher risk', () => {
+  it('a confirmed restart is refused if another console begins to restart the same instance, even if a higher risk was accepted', () => {
     expect(
       objectionsSinceConfirmation(
         ...plansBeforeAndDuring({ nodes: 1 }, 'restart', 'restart', 'app@node01'),
@@ -138,7 +138,7 @@ describe('an action of another console', () => {
     ).toEqual([`alice has been restarting app@node01 for 12 s${WAIT_HINT}`]);
   });
 
-  it('is shown once as "alice has been stopping app@node02", even if it conflicts with two planned steps', () => {
+  it('an action of another console is listed once, even if the action conflicts with two planned steps', () => {
     const [planAlone, planDuringAction] = plansBeforeAndDuring(
       THREE_STATELESS_NODES,
       'restart',

@@ -57,12 +57,12 @@ const flaredbRestartIn = (
 });
 
 describe('the guard', () => {
-  it('allows the restart of a healthy instance and of a broken one', () => {
+  it('the guard allows the restart of both healthy and broken instances', () => {
     expect(restartRefusals(healthyWorld(inventoryOf(3), NOW))).toEqual([]);
     expect(restartRefusals(healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02']))).toEqual([]);
   });
 
-  it('refuses a command that sudo does not allow', () => {
+  it('the guard refuses a command that sudo does not allow', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const rights = (allowed: boolean): NodeRights => ({
       by: 'sudo',
@@ -80,13 +80,13 @@ describe('the guard', () => {
     ]);
   });
 
-  it('refuses an unknown node, and a service that does not run on the node', () => {
+  it('the guard refuses an unknown node, and a service that does not run on the node', () => {
     const world = healthyWorld(inventoryOf(3, ['chainfire']), NOW);
     expect(restartRefusals(world, { node: 'node09' })).toEqual(['there is no node node09']);
     expect(restartRefusals(world)).toEqual(['fiberlb does not run on node02']);
   });
 
-  it('refuses an action without an ssh connection, with the reason and a remedy', () => {
+  it('the guard refuses an action without an ssh connection, with the reason and a remedy', () => {
     const world = createWorld(inventoryOf(3), NOW);
     expect(restartRefusals(world)).toEqual(['there is no ssh connection to node02 yet']);
     world.setConnection(NOW, 'node02', { state: 'connecting', sinceMs: NOW });
@@ -118,7 +118,7 @@ describe('the guard', () => {
     failure: { kind: 'timeout', detail: 'no answer' },
   });
 
-  it('refuses an unreachable node, unless ssh still reaches it', () => {
+  it('a restart on a node whose checks all time out is allowed while ssh works, and refused once ssh fails', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const otherInstances = topology.services.flatMap(({ name }) => [
       instanceId(name, 'node01'),
@@ -145,7 +145,7 @@ describe('the guard', () => {
     ]);
   });
 
-  it('refuses a unit that does not exist or is masked', () => {
+  it('the guard refuses a unit that does not exist or is masked', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.snapshotUnits(NOW, 'node02', { 'fiberlb.service': { load: 'not-found', active: 'inactive' } });
     expect(restartRefusals(world)).toEqual(['fiberlb.service does not exist on node02']);
@@ -155,7 +155,7 @@ describe('the guard', () => {
     ]);
   });
 
-  it('allows only one running command per node', () => {
+  it('the guard refuses a restart while another command is running on the same node', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     for (const phase of ['audit', 'running'] as const) {
       expect(restartRefusals(world, { running: [flaredbRestartIn(world, phase)] })).toEqual([

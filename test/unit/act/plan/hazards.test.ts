@@ -25,7 +25,7 @@ describe('the hazard of losing writes', () => {
     ['stop', 'healthy primary, healthy replica, stopped replica', []],
     ['kill', 'healthy primary, stopped replica, stopped replica', []],
     ['kill', 'healthy replica, healthy primary, stale replica', []],
-  ])("applies only to killing a primary with running replicas, or stopping one with a stale replica (%s, [%s]: %j)", (verb, state, expected) => {
+  ])('killing a primary with running replicas, or stopping a primary with a stale replica, warns of lost writes (%s, [%s]: %j)', (verb, state, expected) => {
     expect(planOn(clusterWithMembers('failover', state), verb).hazards ?? []).toEqual(containing(...expected));
   });
 
@@ -37,12 +37,12 @@ describe('the hazard of losing writes', () => {
     ['has no role, and no replica', MANUAL_FAILOVER, [undefined, 'leader'], []],
     ['has lost its primary', MANUAL_FAILOVER, ['candidate', 'down'], ['may hold the only copy']],
     ['waits for an election', AUTO_FAILOVER, ['candidate', 'follower'], []],
-  ])("applies to a stop only if the member may be the primary or hold the only copy: a member that %s", (_, app, roles, expected) => {
+  ])('stopping a member warns of lost writes if the member may be the primary or hold the last copy (case: the member %s)', (_, app, roles, expected) => {
     const setup = { services: { app }, nodes: roles.length, responses: reportingRoles(...roles) };
     expect(hazardsOf(setup, 'stop')).toEqual(containing(...expected));
   });
 
-  it('does not apply to a member that is still starting', () => {
+  it('stopping a database member that has not finished starting gives no warning about lost writes', () => {
     const units = { 'app@node01': { active: 'activating', sub: 'start' } };
     expect(hazardsOf({ services: { app: { replication: 'async' } }, units }, 'stop')).toEqual([]);
   });
@@ -89,13 +89,13 @@ describe('a restart with a changed file', () => {
     ['a target that is part of it', { settings: withPart('a.target') }, false],
     ['a failed peer', { units: { 'app@node02': FAILED } }, true],
     ['a fault that the file may repair', { services: { app: { checks: [{ id: 'port', kind: 'tcp', port: 80 }] } }, responses: refuseConnections('app@node01') }, false],
-  ])('is a hazard only if a failed start would cause an outage: %s', (_, setup, isHazard) => {
+  ])('restarting a service with a changed file is a hazard if a failed start would cause an outage (case: %s)', (_, setup, isHazard) => {
     expect(hazardsOf({ services: { app: {}, web: {} }, ...setup, observations: [changedAppFile] })).toEqual(
       isHazard ? containing('app on node01 would start with changed files') : [],
     );
   });
 
-  it('has no hazard if all services of the node restart together and none depends on the changed service', () => {
+  it('a changed file is no hazard for the restart of a whole node if no service depends on the changed service', () => {
     const cluster = smallCluster({ services: { app: {}, web: {} }, observations: [changedAppFile] });
     expect(planOn(cluster, 'restart', 'node01').hazards).toBeUndefined();
   });

@@ -65,7 +65,7 @@ it('requires a typed name to interrupt a running system unit, but not to repair 
 
 describe('the last working instance', () => {
   it.each(['stop', 'restart'] as const)(
-    'requires a typed name for a %s, even if the topology describes no user impact',
+    'a %s of the last working instance requires a typed name, even if the topology describes no user impact',
     (verb) => {
       const { confirmationText, risk } = planOnNode01(verb, 'app', worldWith({}));
       expect([confirmationText, risk && riskTexts(risk).sentence]).toEqual([
@@ -79,7 +79,7 @@ describe('the last working instance', () => {
     },
   );
 
-  it('requires a typed name for a restart while its peer is still starting', () => {
+  it('restarting an instance requires a typed name while its sole peer is starting', () => {
     expect(planOnNode01('restart', 'app', worldWith({}, { app: starting }))).toMatchObject({
       confirmationText: 'app',
     });
@@ -88,14 +88,14 @@ describe('the last working instance', () => {
     });
   });
 
-  it('has the risk last-instance for a restart or stop, even if users would only see a degraded service', () => {
+  it('restarting or stopping a sole instance has the risk last-instance, even if the user impact is merely "degraded"', () => {
     expect(planOnNode01('restart', 'cache', worldWith({}))).toMatchObject({
       risk: { kind: 'last-instance' },
     });
     expect(planOnNode01('stop', 'cache', worldWith({}))).toMatchObject({ risk: { kind: 'last-instance' } });
   });
 
-  it('can be restarted without a typed name if it has failed or is starting, or if a rolling restart repairs its failed peer first', () => {
+  it('restarting the last instance requires no typed name if the instance is not working, or if a rollout repairs its peer first', () => {
     expect(planOnNode01('restart', 'app', worldWith({ app: failed }))).not.toHaveProperty('confirmationText');
     expect(planOnNode01('restart', 'app', worldWith({ app: starting }))).not.toHaveProperty(
       'confirmationText',
@@ -113,7 +113,7 @@ describe('an action that systemd would reject', () => {
     planOnNode01(verb, service, worldWith(changes, {})).refusals.join('\n');
 
   it.each(['bad-setting', 'error'])(
-    'is refused: restarting a running unit whose load state is %s',
+    'a running unit whose unit file cannot be loaded (%s) can be stopped, but not restarted',
     (load) => {
       expect(refusalText('restart', 'app', { app: { load } })).toMatch(
         /^app.service on node01: .*systemd-analyze verify/u,
@@ -122,7 +122,7 @@ describe('an action that systemd would reject', () => {
     },
   );
 
-  it('is refused: restarting a unit whose dependency or dependant has a broken unit file', () => {
+  it('a restart is refused if a dependency or dependant of the unit has a broken unit file', () => {
     expect(refusalText('restart', 'web', { base: { load: 'bad-setting' } })).toMatch(
       /^base.service .* bad setting/u,
     );
@@ -133,17 +133,20 @@ describe('an action that systemd would reject', () => {
     expect(refusalText('restart', 'base', { web: { load: 'masked' } })).toBe('');
   });
 
-  it.each(['frozen', 'frozen-by-parent'])('is refused: restarting or stopping a unit that is %s', (state) => {
-    const [frozenUnit = {}] = parseShow(
-      `Id=app.service\nLoadState=loaded\nActiveState=active\nSubState=running\nFreezerState=${state}\n`,
-    );
-    for (const verb of ['restart', 'stop'] as const)
-      expect(refusalText(verb, 'app', { app: frozenUnit })).toBe(
-        'app.service on node01: unit is frozen – systemctl thaw app.service',
+  it.each(['frozen', 'frozen-by-parent'])(
+    'a restart or stop of a frozen unit is refused with the advice to thaw the unit (freezer state: %s)',
+    (state) => {
+      const [frozenUnit = {}] = parseShow(
+        `Id=app.service\nLoadState=loaded\nActiveState=active\nSubState=running\nFreezerState=${state}\n`,
       );
-    expect(evaluateWorld(worldWith({ app: frozenUnit })).instances.get('app@node01')).toMatchObject({
-      verdict: 'down',
-      label: 'frozen',
-    });
-  });
+      for (const verb of ['restart', 'stop'] as const)
+        expect(refusalText(verb, 'app', { app: frozenUnit })).toBe(
+          'app.service on node01: unit is frozen – systemctl thaw app.service',
+        );
+      expect(evaluateWorld(worldWith({ app: frozenUnit })).instances.get('app@node01')).toMatchObject({
+        verdict: 'down',
+        label: 'frozen',
+      });
+    },
+  );
 });

@@ -24,7 +24,7 @@ const restartPlan = (world: World, instance: InstanceId, sudo = true): Plan =>
   });
 
 describe('the plan of a restart', () => {
-  it('forecasts a lost quorum if another of the three members is stopping, although the last check of that member passed', () => {
+  it('restarting one of three members is forecast to break the quorum while a second member is stopping, even if all checks pass', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.snapshotUnits(NOW, 'node01', {
       'chainfire.service': { active: 'deactivating', sub: 'stop-sigterm' },
@@ -35,7 +35,7 @@ describe('the plan of a restart', () => {
     expect(restartPlan(world, 'fiberlb@node02')).not.toHaveProperty('risk');
   });
 
-  it('has one unit and no user impact for a service that no other service requires', () => {
+  it('restarting a redundant service without dependants affects one unit and no users', () => {
     expect(restartPlan(healthyWorld(inventoryOf(3), NOW), 'fiberlb@node02')).toEqual({
       verb: 'restart',
       target: instanceTarget('fiberlb@node02'),
@@ -71,7 +71,7 @@ describe('the plan of a restart', () => {
     });
   });
 
-  it('forecasts no change in votes when the restarted member is a learner', () => {
+  it('a restart plan forecasts no change in votes when the restarted member is a learner', () => {
     const world = createWorld(inventoryOf(5), NOW - 6000, 3);
     world.setLearners('node04', 'node05');
     const down = ['chainfire@node03', 'chainfire@node05'] as const;
@@ -99,7 +99,7 @@ describe('the plan of a restart', () => {
     );
   });
 
-  it('includes dependent units, and adds up their expected start times', () => {
+  it('a restart plan includes dependent units, and adds up their expected start times', () => {
     const plan = restartPlan(healthyWorld(inventoryOf(3), NOW), 'chainfire@node02');
     expect(plan.propagatesTo).toEqual([
       'flaredb.service',
@@ -117,7 +117,7 @@ describe('the plan of a restart', () => {
     expect(plan).not.toHaveProperty('confirmationText');
   });
 
-  it('lists stopped dependents as staying stopped, because systemd restarts only running ones', () => {
+  it('a restart plan lists stopped dependants as staying stopped, because systemd does not restart them', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const stopped = ['iam.service', 'iam-initial-setup.service'];
     const units = [...stopped, 'flaredb.service'].map((unit) => ({
@@ -142,7 +142,7 @@ describe('the plan of a restart', () => {
     expect(plan.expectedMs).toBe(25_000);
   });
 
-  it('includes no unit that the node does not run', () => {
+  it('a restart plan includes no unit that the node does not run', () => {
     const inventory = inventoryOf(3, ['chainfire', 'flaredb']);
     expect(restartPlan(healthyWorld(inventory, NOW), 'chainfire@node02').propagatesTo).toEqual([
       'flaredb.service',
@@ -151,7 +151,7 @@ describe('the plan of a restart', () => {
     ]);
   });
 
-  it('shows the user impact and requires a typed name when a quorum breaks', () => {
+  it('a restart plan shows the user impact and requires a typed name when a quorum breaks', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
     const plan = restartPlan(world, 'chainfire@node02');
     expect(plan.quorum[0]).toEqual({
@@ -167,7 +167,7 @@ describe('the plan of a restart', () => {
     expect(plan.users).toEqual([`${CONTROL_PLANE_FAILS} ${notAffected('Running VMs')}.`]);
   });
 
-  describe('while another restart has not ended', () => {
+  describe('concurrent restarts', () => {
     /** Plans a restart of `instance` while a restart of `other` is in the given phase. */
     const planDuringRestart = (
       world: World,
@@ -191,7 +191,7 @@ describe('the plan of a restart', () => {
         ],
       });
 
-    it('does not count the vote that the other restart takes away', () => {
+    it('while one of three voters is restarting, restarting a second voter is forecast to break the quorum', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       const plan = planDuringRestart(world, 'chainfire@node02', 'chainfire@node01', 'running');
       const oneVoteShort = {
@@ -210,7 +210,7 @@ describe('the plan of a restart', () => {
       expect(plan.confirmationText).toBe('chainfire');
     });
 
-    it('does not count votes that the other restart takes away through dependent services', () => {
+    it('a voter whose dependency is being restarted counts as missing in the quorum forecast of another restart', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       expect(planDuringRestart(world, 'flaredb@node02', 'chainfire@node01', 'audit')).toMatchObject({
         confirmationText: 'flaredb',
@@ -224,7 +224,7 @@ describe('the plan of a restart', () => {
       );
     });
 
-    it('does not subtract a second vote for a restarting member that was already down, and needs no typed name if both members are down', () => {
+    it('a member that is both down and being restarted counts as one missing vote, not two', () => {
       const world = healthyWorld(inventoryOf(5), NOW, ['chainfire@node01', 'flaredb@node01']);
       expect(planDuringRestart(world, 'chainfire@node02', 'chainfire@node01', 'watching').quorum[0]).toEqual({
         service: 'chainfire',
@@ -242,7 +242,7 @@ describe('the plan of a restart', () => {
       ).not.toHaveProperty('confirmationText');
     });
 
-    it('waits for the other member to recover instead of breaking the quorum', () => {
+    it('while one of three voters recovers from a restart, the restart of a second voter waits instead of breaking the quorum', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       const plan = planDuringRestart(world, 'chainfire@node02', 'chainfire@node01', 'watching');
       expect(plan).not.toHaveProperty('confirmationText');
@@ -264,7 +264,7 @@ describe('the plan of a restart', () => {
       ).not.toHaveProperty('precedingActions');
     });
 
-    it('waits for a restart of the same units on the node, but not of other units', () => {
+    it('a restart waits for an earlier restart of the same unit, but not for a restart of another unit on the node', () => {
       const world = healthyWorld(inventoryOf(3), NOW);
       const sameUnitPlan = planDuringRestart(world, 'iam@node02', 'iam@node02', 'watching');
       expect(sameUnitPlan).toMatchObject({ refusals: [], precedingActions: [{ id: '1' }] });
@@ -277,7 +277,7 @@ describe('the plan of a restart', () => {
       expect(other).not.toHaveProperty('precedingActions');
     });
 
-    it('forecasts a user impact if the two restarts cover both instances of a service', () => {
+    it('while one of two instances is restarting, the plan to restart the other instance shows a user impact', () => {
       const world = healthyWorld(inventoryOf(2), NOW);
       expect(restartPlan(world, 'plasmavmc@node02').users).toEqual([]);
       expect(planDuringRestart(world, 'plasmavmc@node02', 'plasmavmc@node01', 'running').users).not.toEqual(
@@ -286,7 +286,7 @@ describe('the plan of a restart', () => {
     });
   });
 
-  it('uses the cluster size that the members report when only some of them are watched', () => {
+  it('when three of five members are watched, the quorum forecast uses the reported cluster size of five', () => {
     const plan = restartPlan(healthyWorld(inventoryOf(3), NOW, [], 5), 'chainfire@node02');
     expect(plan.quorum[0]).toEqual({
       service: 'chainfire',
@@ -300,31 +300,31 @@ describe('the plan of a restart', () => {
     expect(plan.confirmationText).toBe('chainfire');
   });
 
-  it('requires no typed name for a member that is down, because its restart can restore the quorum', () => {
+  it('when the quorum is lost, restarting a member that is down requires no typed name', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02', 'chainfire@node03']);
     const plan = restartPlan(world, 'chainfire@node02');
     expect(plan.quorum[0]).toMatchObject({ now: 1, during: 1, breaks: true });
     expect(plan).not.toHaveProperty('confirmationText');
   });
 
-  it('requires a typed name when it takes the last vote of a lost quorum', () => {
+  it('when two of three members are down, restarting the last working member requires a typed name', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02', 'chainfire@node03']);
     expect(restartPlan(world, 'chainfire@node01')).toMatchObject({ confirmationText: 'chainfire' });
   });
 
-  it('requires a typed name before the first poll', () => {
+  it('restarting a quorum member before the first poll requires a typed name', () => {
     const inventory = inventoryOf(3);
     const unpolledPlan = restartPlan(createWorld(inventory, NOW), 'chainfire@node02');
     expect(unpolledPlan.confirmationText).toBe('chainfire');
     expect(unpolledPlan.quorum[0]).toMatchObject({ expected: 3, needed: 2, now: 0, during: 0, breaks: true });
   });
 
-  it('shows the user impact when the only instance restarts', () => {
+  it('the plan to restart the sole instance of a service shows the user impact', () => {
     const plan = restartPlan(healthyWorld(inventoryOf(1), NOW), 'plasmavmc@node01');
     expect(plan.users).toEqual([`New VMs fail. Metrics are degraded. ${notAffected('Running VMs')}.`]);
   });
 
-  it('leaves out sudo if so configured, and uses the ssh name of the node', () => {
+  it('a restart plan leaves out sudo if so configured, and uses the ssh name of the node', () => {
     const inventory: Inventory = {
       cluster: 'test',
       nodes: inventoryOf(1).nodes.map((node) => ({ ...node, ssh: 'ops@10.0.0.1' })),
@@ -335,7 +335,7 @@ describe('the plan of a restart', () => {
     ]);
   });
 
-  it('shows the exact command, with the configured ssh options', () => {
+  it('a restart plan shows the exact command, with the configured ssh options', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = planRestart({
       cluster: world.cluster(),
@@ -348,7 +348,7 @@ describe('the plan of a restart', () => {
     );
   });
 
-  it('forecasts every quorum correctly, whichever members are down', () => {
+  it('a restart plan forecasts every quorum correctly, whichever members are down', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }).chain((nodes) =>
@@ -396,7 +396,7 @@ describe('the plan of a restart', () => {
 });
 
 describe('the expected start-up time of several units', () => {
-  it('lies between the longest start time of one unit and the sum of all start times', () => {
+  it('the expected start time of several units lies between the longest start time of one unit and the sum of all start times', () => {
     const allUnits = topology.services.map((service) => service.unit);
     fc.assert(
       fc.property(fc.subarray(allUnits, { minLength: 1 }), (units) => {
@@ -412,7 +412,7 @@ describe('the expected start-up time of several units', () => {
 });
 
 describe('the commands of a verb', () => {
-  it('end the options with -- before the unit', () => {
+  it('a systemctl command has -- before the unit name, so that the name cannot be read as an option', () => {
     expect(verbCommands(verbs.restart, { names: ['-x.service'], resetGroups: [], sudo: 'none' })).toEqual([
       ['systemctl', 'restart', '--', '-x.service'],
     ]);

@@ -367,16 +367,19 @@ describe('the start of a member', () => {
       LAST_PRIMARY_HAZARD,
     ],
     ['a member of a group that needs a majority', 'majority', [ALL_STOPPED], 'node01', undefined],
-  ])('has a hazard only if writes may be lost: %s', (_, program, phases, node, hazard) => {
-    const { hazards, confirmationText, refusals } = planOnDb(worldAfter(program, ...phases), node);
-    expect({ hazards, confirmationText, refusals }).toEqual(
-      hazard === undefined
-        ? { refusals: [] }
-        : { hazards: [expect.stringMatching(hazard)], confirmationText: 'db', refusals: [] },
-    );
-  });
+  ])(
+    'starting a database member is a hazard if, and only if, writes may be lost (member: %s)',
+    (_, program, phases, node, hazard) => {
+      const { hazards, confirmationText, refusals } = planOnDb(worldAfter(program, ...phases), node);
+      expect({ hazards, confirmationText, refusals }).toEqual(
+        hazard === undefined
+          ? { refusals: [] }
+          : { hazards: [expect.stringMatching(hazard)], confirmationText: 'db', refusals: [] },
+      );
+    },
+  );
 
-  it('through a restart or a bring-up warns that another node, which has no power, was the last primary', () => {
+  it('while the last primary has no power, a restart or bring-up of a replica gives a warning that names the last primary', () => {
     const world = worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ['stopped', 'hung', 'off']);
     const target = { kind: 'node', node: 'node01' } as const;
     expect([
@@ -388,7 +391,7 @@ describe('the start of a member', () => {
     );
   });
 
-  it('of a stopped group that reports no roles warns that the node that stopped last may be the primary, and is left out of the fix', () => {
+  it('in a stopped group without reported roles, a start warns that the node that stopped last may be the primary, and no fix is planned', () => {
     const world = worldAfter('noRoles', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED);
     expect(planOnDb(world, 'node01').hazards).toEqual([
       expect.stringContaining('(a guess: node03, which stopped last)'),
@@ -431,13 +434,16 @@ describe('starting the consensus store of a database that has no primary', () =>
       false,
     ],
     ['the store works', [HEALTHY, REPLICAS_STALLED, REPLICAS_STALLED, ['stalled', 'stalled', 'off']], false],
-  ])('has a hazard only if a stale replica could be elected: %s', (_, phases, isHazard) => {
-    const cluster = evaluateWorld(worldAfter('withPositions', ...phases));
-    const target = { ...dbTarget('node01'), service: 'store' };
-    expect(planAction({ cluster, sudo: false, verb: 'start', target }).hazards).toEqual(
-      isHazard ? [expect.stringContaining('the writes that only node03 has')] : undefined,
-    );
-  });
+  ])(
+    'starting the consensus store of a database is a hazard if a stale replica could then be elected (case: %s)',
+    (_, phases, isHazard) => {
+      const cluster = evaluateWorld(worldAfter('withPositions', ...phases));
+      const target = { ...dbTarget('node01'), service: 'store' };
+      expect(planAction({ cluster, sudo: false, verb: 'start', target }).hazards).toEqual(
+        isHazard ? [expect.stringContaining('the writes that only node03 has')] : undefined,
+      );
+    },
+  );
 });
 
 it('warns that a replica without a primary may hold the only copy of the data before restarting it', () => {
@@ -446,7 +452,7 @@ it('warns that a replica without a primary may hold the only copy of the data be
 });
 
 describe('the fix of a group whose members are all stopped', () => {
-  it('starts the last primary first, and the replicas only once it leads', () => {
+  it('the fix of a stopped database starts the last primary first, and the replicas after that member has become the leader', () => {
     const world = worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED);
     const fix = fixPlan(world);
     expect(fix.confirmationText).toBeUndefined();
@@ -468,7 +474,7 @@ describe('the fix of a group whose members are all stopped', () => {
     expect(dueStepWhenPrimaryIs('leader')?.target.node).toBe('node01');
   });
 
-  it('starts nothing while the last primary has no power, and the first step is about that node', () => {
+  it('while the last primary has no power, the fix starts no replica, and the first suggested step concerns the powerless node', () => {
     const world = worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ['stopped', 'stopped', 'off']);
     const { steps, leftOut } = fixPlan(world);
     expect(steps.map((step) => actionName(step.plan))).toEqual([]);
@@ -491,7 +497,7 @@ describe('a start of all members', () => {
       sudo: false,
     });
 
-  it('begins with the last primary, and starts the replicas only once it is the leader', () => {
+  it('starting all members of a database begins with the last primary, and the replicas wait until that member is the leader', () => {
     const world = worldAfter('elected', HEALTHY, ONLY_PRIMARY_UP, ALL_STOPPED);
     const { gated, confirmationText, steps } = startAll(world);
     expect({ gated, confirmationText }).toEqual({ gated: true });
@@ -514,7 +520,7 @@ describe('a start of all members', () => {
     expect(isGateOpen('follower', 'another-service')).toBe(true);
   });
 
-  it('requires a typed name if the last primary is not known', () => {
+  it('starting all members of a database requires a typed name if the last primary is not known', () => {
     expect(startAll(worldAfter('elected', ALL_STOPPED)).confirmationText).toBe('db');
   });
 });

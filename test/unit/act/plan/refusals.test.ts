@@ -62,14 +62,14 @@ describe('a node without a systemd snapshot', () => {
     ['bring-up', 'node01', NO_DATA],
     ['daemon-reload', 'app@node01', NO_DATA],
   ])(
-    'allows only the restart of a single service (action: %s of %s, refusals: %j)',
+    'without systemd data from a node, actions are refused except the restart of a single service (action: %s of %s, refusals: %j)',
     (verb, target, refusals) => {
       expect(planOn(clusterWithoutSnapshots(), verb, target).refusals).toEqual(refusals);
     },
   );
 
   it.each([REBOOT, FLUSH_COMMAND])(
-    'refuses the custom command $name, because its result could not be verified',
+    'without systemd data from a node, the custom command $name is refused, because its result could not be verified',
     (customCommand) => {
       expect(planOn(clusterWithoutSnapshots(), 'run', 'node01', { customCommand }).refusals).toEqual(NO_DATA);
     },
@@ -79,7 +79,7 @@ describe('a node without a systemd snapshot', () => {
     ['no-systemd', undefined, 'no data from systemd on node01'],
     ['timeout', 'no ssh to node01', 'no ssh to node01'],
   ] as const)(
-    'allows a bring-up only if ssh itself works (connection failure: %s)',
+    'a bring-up is allowed when systemd does not respond, but refused when ssh times out (connection failure: %s)',
     (kind, bringUpRefusal, restartRefusal) => {
       const connection: SshState = {
         state: 'failed',

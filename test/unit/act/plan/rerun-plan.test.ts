@@ -30,7 +30,7 @@ const planRerun = (
 };
 
 describe('a rerun', () => {
-  it('resets the failed state of a step first', () => {
+  it('rerunning a failed boot step runs reset-failed and then restart', () => {
     expect(planRerun(joinStep, { [JOIN_UNIT]: FAILED })).toMatchObject({
       unit: JOIN_UNIT,
       commands: [
@@ -45,7 +45,7 @@ describe('a rerun', () => {
     });
   });
 
-  it('is allowed for a step that waits for an automatic restart, and for a finished step', () => {
+  it('a rerun is allowed for a step that waits for an automatic restart, and for a finished step', () => {
     for (const facts of [{ ...FAILED, active: 'activating', sub: 'auto-restart' }, { sub: 'exited' }]) {
       const plan = planRerun(joinStep, { [JOIN_UNIT]: facts });
       expect(plan.commands).toHaveLength(2);
@@ -53,7 +53,7 @@ describe('a rerun', () => {
     }
   });
 
-  it('includes running dependents, and lists those that stay stopped', () => {
+  it('rerunning a boot step restarts its active dependants, and lists its inactive dependants as staying stopped', () => {
     const chainfireJoinStep: ActionTarget = { kind: 'step', step: 'chainfire-cluster-join', node };
     expect(planRerun(chainfireJoinStep, {})).toMatchObject({ propagatesTo: [JOIN_UNIT], leavesStopped: [] });
     expect(planRerun(chainfireJoinStep, { [JOIN_UNIT]: { active: 'inactive' } })).toMatchObject({
@@ -62,7 +62,7 @@ describe('a rerun', () => {
     });
   });
 
-  it('has a quorum forecast for a failed instance, as a restart has', () => {
+  it('the plan to rerun a failed quorum member includes a quorum forecast', () => {
     const flaredb: ActionTarget = { kind: 'instance', service: 'flaredb', node };
     const plan = planRerun(flaredb, { 'flaredb.service': FAILED });
     expect(plan.commands.map((command) => command[3])).toEqual(['reset-failed', 'restart']);
@@ -133,11 +133,11 @@ describe('a rerun', () => {
       {},
       ['iam on node02 has not failed: use restart instead'],
     ],
-  ])('is refused when %s', (_name, target, units, refusals) => {
+  ])('a rerun is refused when %s', (_name, target, units, refusals) => {
     expect(planRerun(target, units).refusals).toEqual(refusals);
   });
 
-  it('is refused before the first systemd snapshot of the node', () => {
+  it('a rerun is refused before the first systemd snapshot of the node', () => {
     expect(planRerun(joinStep, {}, false).refusals).toEqual(['no data from systemd on node02 yet']);
   });
 });

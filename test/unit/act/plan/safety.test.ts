@@ -47,7 +47,7 @@ describe('an action on the first member of a group', () => {
     ['reload', 'quorum', 'healthy, healthy, stopped', 'unproved: its new configuration may not work, and the quorum'],
     ['daemon-reload', 'single', 'healthy', 'safe: no process starts or stops'],
     ['reset-failed', 'single', 'failed', 'safe: no process starts or stops'],
-  ])("is assessed for safety from the states of the members (%s in a %s group of [%s]: \"%s\")", (verb, kind, state, expected) => {
+  ])('the states of all members decide whether an action on one member is proved safe (%s in a %s group of [%s]: "%s")', (verb, kind, state, expected) => {
     const plan = planOn(clusterWithMembers(kind, state), verb);
     expect(safetyLabels(plan)[0]).toContain(expected);
     if (expected.startsWith('unproved')) expect(plan.confirmationText).toBe('app');
@@ -86,7 +86,7 @@ describe('a unit that is not watched', () => {
     ['restart', 'Wants', settingsOf('a.target', {}, INACTIVE), true],
     ['reload', 'PropagatesReloadTo', settingsOf('a.service'), false],
   ])(
-    'makes a %s risky if %s propagates the action to it, unless it is a socket, a target, or does not stay active when started (case %#)',
+    'a %s that reaches an unwatched unit through %s is not proved safe, except for harmless units such as sockets and targets (case %#)',
     (verb, setting, other, isSafe) => {
       const plan = planWithRelatedUnit(verb, setting, other);
       expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
@@ -94,7 +94,7 @@ describe('a unit that is not watched', () => {
     },
   );
 
-  it('makes the fix leave out the step that would start it, but keep the other steps', () => {
+  it('a fix leaves out a step that would start an unwatched unit, and keeps its other steps', () => {
     const cluster = smallCluster({
       services: { app: {}, web: {} },
       units: { 'app@node01': FAILED, 'web@node01': FAILED },
@@ -108,7 +108,7 @@ describe('a unit that is not watched', () => {
     });
   });
 
-  it('is safe to start, without a typed name, if a bring-up of its node starts it through multi-user.target', () => {
+  it('a bring-up that starts an unwatched unit through multi-user.target is safe and requires no typed name', () => {
     const settings = [
       settingsOf('multi-user.target', { Wants: ['a.service'] }),
       settingsOf('a.service', {}, INACTIVE),
@@ -118,7 +118,7 @@ describe('a unit that is not watched', () => {
     expect(plan.confirmationText).toBeUndefined();
   });
 
-  it('is named in the confirmation, and invalidates an earlier confirmation that did not list it', () => {
+  it('a restart that would start an unwatched unit names that unit, and invalidates a confirmation that did not list the unit', () => {
     const plan = planWithRelatedUnit('restart', 'Wants', settingsOf('a.service', {}, INACTIVE));
     const text = 'start of a on node01: it is not watched, so its purpose is not known';
     expect(unprovedTexts([plan])).toEqual([text]);
@@ -130,7 +130,7 @@ describe('a unit that is not watched', () => {
 });
 
 describe('the restart of a watched service', () => {
-  it('is refused with "no other instance" if its only peer enters maintenance after the confirmation, even if another hazard was accepted', () => {
+  it('a confirmed restart is refused if the sole peer of the instance then enters maintenance, even if another hazard was accepted', () => {
     const settings = [settingsOf('app.service', { FailureAction: ['reboot'] })];
     const confirmed = planOn(smallCluster({ settings }), 'restart');
     const current = planOn(smallCluster({ settings, observations: [maintenanceOf('node02')] }), 'restart');
@@ -140,7 +140,7 @@ describe('the restart of a watched service', () => {
     expect(objectionsSinceConfirmation(current, current, 0)).toEqual([]);
   });
 
-  it('is not proved safe for a primary that rejects writes but still has its data', () => {
+  it('restarting a primary that rejects writes because its disk is full is not proved safe', () => {
     const fields = [
       { name: 'role', role: 'raft' },
       { name: 'disk', role: 'fault', equals: 'full', message: 'cannot save', rejectsClients: true },
@@ -211,9 +211,14 @@ describe('the restart of a watched service', () => {
       { observations: [{ kind: 'conditions', node: 'node01', testedUnits: ['app.service'], unmet }] },
       'unproved: it would not start again',
     ],
-  ])('gives the reason why it is or is not proved safe when %s', (_, setup, expected) => {
-    expect(safetyLabels(planOn(smallCluster(setup), 'restart'))).toEqual([expect.stringContaining(expected)]);
-  });
+  ])(
+    'a plan explains why restarting an instance is or is not proved safe (state of the instance: %s)',
+    (_, setup, expected) => {
+      expect(safetyLabels(planOn(smallCluster(setup), 'restart'))).toEqual([
+        expect.stringContaining(expected),
+      ]);
+    },
+  );
 });
 
 describe('a rolling restart of a group with a faulty member', () => {
@@ -231,7 +236,7 @@ describe('a rolling restart of a group with a faulty member', () => {
       sudo: false,
     });
 
-  it('begins with the member whose requests fail, and continues only when it is repaired', () => {
+  it('a rolling restart begins with the instance whose requests fail, and waits for its repair before restarting the last healthy instance', () => {
     const cluster = clusterWithMembers('stateless', 'healthy, failing, stopped');
     const { steps, confirmationText } = planRollingRestart(cluster, 2);
     const [first, second] = steps.map(({ plan }) => plan) as [Plan, Plan];
@@ -248,12 +253,12 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(unrepairedObjection(cluster, [second.target], [first])).toBeUndefined();
   });
 
-  it('of a stateless service continues with a healthy instance although the restarted one still fails, because a third is healthy', () => {
+  it('a rolling restart of a stateless service continues past an instance that keeps failing if two other instances are healthy', () => {
     const cluster = clusterWithMembers('stateless', 'healthy, failing, healthy');
     expect(unrepairedObjection(cluster, targets.slice(1, 2), [planOn(cluster, 'restart')])).toBeUndefined();
   });
 
-  it('reboots the node with the faulty member first, and that of the primary last', () => {
+  it('a rolling reboot takes the node of a failing replica first, and the node of the primary last', () => {
     const cluster = clusterWithMembers('replicas', 'healthy primary, healthy replica, failing replica');
     const nodes = targets.map(({ node }) => ({ kind: 'node', node }) as const);
     const { steps } = planRollout({
@@ -268,7 +273,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect(steps.map(({ plan }) => plan.target.node)).toEqual(['node03', 'node02', 'node01']);
   });
 
-  it('needs no typed name if one of three voters has failed, because restarting that voter first restores the spare vote', () => {
+  it('a rolling restart of three voters needs no typed name if one voter has failed, because that voter is repaired first', () => {
     const { steps, confirmationText } = planRollingRestart(
       clusterWithMembers('quorum', 'healthy, healthy, failed'),
       3,
@@ -281,13 +286,13 @@ describe('a rolling restart of a group with a faulty member', () => {
     ['failing, stopped, isolated', 'app'],
     ['healthy, stopped, stopped', undefined],
   ])(
-    'of three voters [%s] requires a typed name only if its first steps restore the lost quorum and a later step breaks it again',
+    'a rolling restart requires a typed name if early steps restore a lost quorum and a later step breaks the quorum again (voters: %s)',
     (state, typedName) => {
       expect(planRollingRestart(clusterWithMembers('quorum', state), 3).confirmationText).toBe(typedName);
     },
   );
 
-  it('is not proved safe if it restarts only the two healthy voters', () => {
+  it('when one of three voters has failed, a rolling restart of the two healthy voters is not proved safe', () => {
     const { steps } = planRollingRestart(clusterWithMembers('quorum', 'healthy, healthy, failed'), 2);
     expect(steps.map(({ plan }) => plan.changes[0]?.isSafe)).toEqual([false, false]);
   });
@@ -297,7 +302,7 @@ describe('a daemon-reload', () => {
   const services = { app: {}, cache: {}, other: {} };
   const units = { 'cache@node01': { needsReload: true }, 'cache@node02': { needsReload: true } };
 
-  it('requires a typed name if it applies a changed unit file to the only instance of another service', () => {
+  it('a daemon-reload that applies a changed unit file to the sole instance of another service requires a typed name', () => {
     const { changes, confirmationText } = planOn(
       smallCluster({ services, units, nodes: 1 }),
       'daemon-reload',
@@ -309,7 +314,7 @@ describe('a daemon-reload', () => {
     expect(confirmationText).toBe('app');
   });
 
-  it('is not proved safe if all instances get the changed unit file at the same time', () => {
+  it('a daemon-reload is not proved safe if all instances get the changed unit file at the same time', () => {
     const cluster = smallCluster({ services, units });
     const targets = ['node01', 'node02'].map((node) => ({ kind: 'node', node }) as const);
     expect(planOn(cluster, 'daemon-reload', 'cache@node01').changes).toMatchObject([{ isSafe: true }]);

@@ -25,7 +25,7 @@ const planOnNode01 = (
 const ALL_WORKERS = ['worker@1.service', 'worker@2.service', 'worker@3.service', 'worker@10.service'];
 
 describe('an action on a service of several units', () => {
-  it('restarts only the units that are down, without user impact', () => {
+  it('when some units of a service are down, a restart leaves the running units alone and has no user impact', () => {
     const plan = planOnNode01('restart', 'worker', {
       'worker@2.service': FAILED_WORKER,
       'worker@3.service': STOPPED_WORKER,
@@ -41,13 +41,13 @@ describe('an action on a service of several units', () => {
     expect(plan).not.toHaveProperty('risk');
   });
 
-  it('restarts all units if all are running, with the risk of a lost capability', () => {
+  it('when all units of a service are running, a restart covers every unit and risks the loss of a capability', () => {
     const plan = planOnNode01('restart', 'worker');
     expect(plan.units).toEqual(ALL_WORKERS);
     expect(plan.risk).toMatchObject({ kind: 'capability' });
   });
 
-  it('applies start to inactive units, stop to running units and reset-failed to failed units', () => {
+  it('in a service of several units, start acts on inactive units, stop on running units and reset-failed on failed units', () => {
     const units = { 'worker@2.service': FAILED_WORKER, 'worker@3.service': STOPPED_WORKER };
     expect(planOnNode01('start', 'worker', units).units).toEqual(['worker@2.service', 'worker@3.service']);
     expect(planOnNode01('stop', 'worker', units).units).toEqual(['worker@1.service', 'worker@10.service']);
@@ -55,7 +55,7 @@ describe('an action on a service of several units', () => {
     expect(planOnNode01('start', 'worker').refusals).toEqual(['worker@1 on node01 is already running']);
   });
 
-  it('includes a unit that systemd has unloaded in a start, but not in a restart', () => {
+  it('a unit that systemd has unloaded is included in a start of its service, but not in a restart', () => {
     const units = { 'worker@2.service': UNLOADED_WORKER };
     const otherWorkers = ALL_WORKERS.filter((name) => name !== 'worker@2.service');
     expect(planOnNode01('start', 'worker', units)).toMatchObject({
@@ -66,19 +66,19 @@ describe('an action on a service of several units', () => {
     expect(planOnNode01('restart', 'db', units).propagatesTo).toEqual(otherWorkers);
   });
 
-  it('leaves out a masked unit and restarts the others', () => {
+  it('restarting a service of several units skips a masked unit and restarts the other units', () => {
     const plan = planOnNode01('restart', 'worker', {
       'worker@1.service': { load: 'masked', active: 'inactive' },
     });
     expect(plan).toMatchObject({ units: ALL_WORKERS.slice(1), refusals: [] });
   });
 
-  it('is refused if the other units require a masked unit', () => {
+  it('restarting a service is refused if its service unit requires a masked socket', () => {
     const plan = planOnNode01('restart', 'web', { 'web.socket': { load: 'masked', active: 'inactive' } });
     expect(plan).toMatchObject({ units: ['web.service'], refusals: [expect.stringContaining('masked')] });
   });
 
-  it('reruns only the failed units', () => {
+  it('rerunning a service of several units acts on the failed unit, and not on stopped or running units', () => {
     const units = { 'worker@1.service': STOPPED_WORKER, 'worker@2.service': FAILED_WORKER };
     expect(planOnNode01('rerun', 'worker', units)).toMatchObject({
       units: ['worker@2.service'],
@@ -86,7 +86,7 @@ describe('an action on a service of several units', () => {
     });
   });
 
-  it('is refused until the units that match the pattern are known', () => {
+  it('restarting a service that is defined by a unit pattern is refused until the matching units are known', () => {
     const world = poolWorld();
     const facts = { ...world.facts, units: new Map() };
     expect(planOnNode01('restart', 'worker', {}, { ...world, facts }).refusals).toEqual([
@@ -94,12 +94,12 @@ describe('an action on a service of several units', () => {
     ]);
   });
 
-  it('propagates the restart of a socket to the service unit that requires it', () => {
+  it('the restart of a failed socket propagates to the service unit that requires the socket', () => {
     const plan = planOnNode01('restart', 'web', { 'web.socket': FAILED_WORKER });
     expect(plan).toMatchObject({ units: ['web.socket'], propagatesTo: ['web.service'] });
   });
 
-  it('propagates the restart of a dependency to all units of the service', () => {
+  it('the restart of a dependency propagates to all units of the dependent service', () => {
     expect(planOnNode01('restart', 'db').propagatesTo).toEqual(ALL_WORKERS);
   });
 });

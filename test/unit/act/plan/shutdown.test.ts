@@ -48,7 +48,7 @@ const planReboot = (facts: Partial<ShutdownFacts>) =>
   });
 
 describe('the check for running work before a reboot', () => {
-  it('requires no typed name for an idle node', () => {
+  it('rebooting an idle node requires no typed name', () => {
     expect(planReboot({}).refusals).toEqual([]);
     expect(planReboot({}).confirmationText).toBeUndefined();
   });
@@ -65,21 +65,24 @@ describe('the check for running work before a reboot', () => {
     [{ jobs: undefined }, 'the running jobs of node02 could not be read'],
     [{ inhibitors: undefined }, 'the shutdown inhibitors of node02 could not be read'],
     [{ packageManagers: undefined }, 'the package locks of node02 could not be read'],
-  ])('requires a new confirmation with a typed name if the node reports %o', (facts, hazard) => {
-    expect(planReboot(facts)).toMatchObject({ confirmationText: 'node02', hazards: [hazard] });
-    expect(objectionsSinceConfirmation(planReboot({}), planReboot(facts), NOW)).toEqual([
-      expect.stringContaining(hazard),
-    ]);
-    expect(shutdownHazards(clusterWith(shutdownFacts('node02', facts)), 'node03')).toEqual([]);
-  });
+  ])(
+    'a reboot requires a new confirmation with a typed name if work on the node may be lost (node reports: %o)',
+    (facts, hazard) => {
+      expect(planReboot(facts)).toMatchObject({ confirmationText: 'node02', hazards: [hazard] });
+      expect(objectionsSinceConfirmation(planReboot({}), planReboot(facts), NOW)).toEqual([
+        expect.stringContaining(hazard),
+      ]);
+      expect(shutdownHazards(clusterWith(shutdownFacts('node02', facts)), 'node03')).toEqual([]);
+    },
+  );
 
-  it('reports a hazard for a node that has not been checked yet', () => {
+  it('rebooting a node that has not been checked for running work is a hazard', () => {
     expect(shutdownHazards(healthyWorld(inventory, NOW).cluster(), 'node02')).toEqual([
       'node02 has not been checked for running work yet',
     ]);
   });
 
-  it('invalidates the confirmed reboot if another job has started on the node since the confirmation, but not if a job has ended', () => {
+  it('a confirmed reboot is refused if a job has since started on the node, but not if a job has ended', () => {
     const oneJobPlan = planReboot({ jobs: ['a.service'] });
     const twoJobsPlan = planReboot({ jobs: ['a.service', 'b.service'] });
     expect(objectionsSinceConfirmation(twoJobsPlan, oneJobPlan, NOW)).toEqual([]);
@@ -109,13 +112,13 @@ describe('the hosts that the console depends on', () => {
       'console-host',
     ],
   ])(
-    'include node02 only if it runs the console, or if the ssh connection to another node comes from it (connection from %s)',
+    'a node counts as a jump host if ssh to another node comes from its address, unless the console runs there (connection from %s)',
     (_, observations, role) => {
       expect(hostRoleOf(clusterWith(...observations), 'node02')).toBe(role);
     },
   );
 
-  it('include a node that is accessed without ssh, as the console host', () => {
+  it('a node that is accessed without ssh counts as the console host', () => {
     const nodes = inventory.nodes.map((node) => ({ ...node, ssh: THIS_HOST }));
     expect(hostRoleOf(healthyWorld({ ...inventory, nodes }, NOW).cluster(), 'node02')).toBe('console-host');
   });
@@ -135,7 +138,7 @@ describe('the hosts that the console depends on', () => {
       ),
     });
 
-  it('are rebooted after the leader, the jump host before the console host, and require a typed name', () => {
+  it('a rolling reboot takes the leader, then the jump host, then the console host, and requires a typed name', () => {
     const { steps, confirmationText, why } = planOnAllNodes(true);
     expect(steps.map(({ plan, role }) => [plan.target.node, role, plan.hazards])).toEqual([
       ['node01', 'leader', undefined],
@@ -146,7 +149,7 @@ describe('the hosts that the console depends on', () => {
     expect(why).toBe('the leader, the jump host and this host last');
   });
 
-  it('get no special order or hazard in a command that does not reboot', () => {
+  it('the jump host and the console host get no special order or hazard in a command that does not reboot', () => {
     const { steps } = planOnAllNodes(false);
     expect(steps.map(({ role }) => role)).toEqual(['plain', 'plain', 'leader']);
     expect(steps.flatMap(({ plan }) => plan.hazards ?? []).join()).not.toMatch(/console|jump host/u);

@@ -120,7 +120,7 @@ describe('the plan of an action', () => {
     ['start', 'Requisite=a.service', { 'a.service': DOWN }, 'refusal: systemd does not start db while a is down (Requisite=)'],
     ['restart', '', { 'db.service': null }, 'hazard: the settings of db could not be read'],
     ['stop', 'BoundBy=a.service', { 'a.service': null }, 'hazard: the settings of a could not be read'],
-  ])('reports the side effect of a %s of a unit with %j (related units: %j)', async (verb, dbSettings, otherUnits, sentence) => {
+  ])('a plan reports the side effect that systemd settings add to a %s (settings: %j, related units: %j)', async (verb, dbSettings, otherUnits, sentence) => {
     expect(sideEffectTexts(await planOnDb(verb, { 'db.service': dbSettings, ...otherUnits }))).toContain(sentence);
   });
 
@@ -138,13 +138,13 @@ describe('the plan of an action', () => {
     ['restart', 'RuntimeDirectory=pool', { 'web.service': 'RuntimeDirectory=pool2' }],
     ['restart', '', { 'web.service': null }],
   ])(
-    'reports no side effect for a %s of a unit with %j (related units: %j)',
+    'a plan reports no side effect if the systemd settings do not affect a %s (settings: %j, related units: %j)',
     async (verb, dbSettings, otherUnits) => {
       expect(sideEffectTexts(await planOnDb(verb, { 'db.service': dbSettings, ...otherUnits }))).toEqual([]);
     },
   );
 
-  it('reports a hazard and lists the running containers if a restart propagates to Docker', async () => {
+  it('a plan reports a hazard and lists the running containers if a restart propagates to Docker', async () => {
     const scope = (digit: string): string => `Id=docker-${digit.repeat(64)}.scope\n\n`;
     const showOutputs = { 'db.service': 'ConsistsOf=docker.service' };
     const plan = await planOnDb('restart', showOutputs, { scopes: scope('b') + scope('a') });
@@ -156,24 +156,24 @@ describe('the plan of an action', () => {
     expect(reload.hazards).toBeUndefined();
   });
 
-  it('applies PropagatesStopTo= to a stop but not to a restart on systemd 252', async () => {
+  it('on systemd 252, PropagatesStopTo= adds a side effect to a stop, but not to a restart', async () => {
     const showOutputs = { 'db.service': 'PropagatesStopTo=a.service' };
     expect(sideEffectTexts(await planOnDb('restart', showOutputs, { version: '252.39-1' }))).toEqual([]);
     expect(sideEffectTexts(await planOnDb('stop', showOutputs, { version: '252.39-1' }))).toHaveLength(1);
   });
 
-  it('propagates a restart to a watched unit through a relation that the topology does not list', async () => {
+  it('a plan propagates a restart to a watched unit through a relation that the topology does not list', async () => {
     const plan = await planOnDb('restart', { 'db.service': 'ConsistsOf=web.service' });
     expect(plan.propagatesTo).toContain('web.service');
   });
 
-  it('includes the user impact of units that a start stops through Conflicts=', async () => {
+  it('a plan includes the user impact of units that a start stops through Conflicts=', async () => {
     const workers = [1, 2, 3, 10].map((id) => `worker@${id}.service`).join(' ');
     const plan = await planOnDb('start', { 'db.service': `Conflicts=${workers}` }, { db: STOPPED_WORKER });
     expect(plan.risk).toMatchObject({ kind: 'capability' });
   });
 
-  it('includes the unwatched units that a bring-up starts through the boot target', async () => {
+  it('a plan includes the unwatched units that a bring-up starts through the boot target', async () => {
     const showOutputs = {
       'multi-user.target': 'Wants=db.service a.service',
       'a.service': `${DOWN}\nConflicts=web.service`,
@@ -184,7 +184,7 @@ describe('the plan of an action', () => {
     ]);
   });
 
-  it('invalidates a confirmation given before a hazardous setting was read', async () => {
+  it('a confirmed restart is refused if FailureAction=reboot is discovered after the confirmation', async () => {
     const currentPlan = await planOnDb('restart', { 'db.service': 'FailureAction=reboot' });
     expect(objectionsSinceConfirmation(await planOnDb('restart', undefined), currentPlan, 0)).toEqual([
       'the node reboots if db fails (FailureAction=reboot): check the plan again',

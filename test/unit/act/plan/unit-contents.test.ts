@@ -41,7 +41,7 @@ describe('a detached process', () => {
   const WORKER = { programs: ['app', 'worker'], detached: ['worker'] };
   const HAZARD = 'the detached process "worker" would end with app on node01, and its peers do not run it';
 
-  it('makes the restart of its unit require a typed name, unless the same program also runs in that unit on another node', () => {
+  it('restarting a unit with a detached process requires a typed name, unless a peer runs the same program', () => {
     expect(planOn(smallCluster(setupWithContents(WORKER, {})), 'restart')).toMatchObject({
       confirmationText: 'app',
       hazards: [HAZARD],
@@ -51,12 +51,12 @@ describe('a detached process', () => {
     ).toBeUndefined();
   });
 
-  it('survives a reload, but not a stop', () => {
+  it('a detached process is a hazard for a stop of its unit, but not for a reload', () => {
     expect(hazardsOf(setupWithContents(WORKER, {}), 'reload')).toEqual([]);
     expect(hazardsOf(setupWithContents(WORKER, {}), 'stop')).toEqual([HAZARD]);
   });
 
-  it('survives a restart with KillMode=process, but not a kill or a reboot', () => {
+  it('with KillMode=process, a detached process is a hazard for a kill or a reboot, but not for a restart', () => {
     const setup = {
       ...setupWithContents(WORKER, {}),
       settings: [settingsOf('app.service', { KillMode: ['process'] })],
@@ -68,12 +68,12 @@ describe('a detached process', () => {
     ]);
   });
 
-  it('is ignored if it was observed in an earlier invocation of the unit', () => {
+  it('a detached process that was seen in an earlier invocation of its unit is ignored', () => {
     expect(hazardsOf(setupWithContents({ ...WORKER, invocation: 'old' }, {}))).toEqual([]);
     expect(hazardsOf(setupWithContents(WORKER, {}, { ...WORKER, invocation: 'old' }))).toEqual([HAZARD]);
   });
 
-  it('of db.service neither adds a hazard to a restart of app.service nor removes one', () => {
+  it('a detached process of db.service does not affect the hazards of restarting app.service', () => {
     const services = { app: {}, db: {} };
     const other = { ...WORKER, unit: 'db.service' };
     expect(
@@ -88,13 +88,13 @@ describe('a detached process', () => {
 describe('a listening network port of the restarted instance', () => {
   const LISTENING = { listensOnNetwork: true };
 
-  it('is a hazard if no peer listens on the network', () => {
+  it('restarting an instance that listens on the network is a hazard if none of its peers listens', () => {
     expect(hazardsOf(setupWithContents(LISTENING, {}))).toEqual([
       'app on node01 accepts connections from other hosts, and its peers do not',
     ]);
   });
 
-  it('is no hazard if a peer also listens, or if there is no peer', () => {
+  it('a listening network port is no hazard for a restart if a peer listens too, or if the instance has no peer', () => {
     expect(hazardsOf(setupWithContents(LISTENING, {}, LISTENING))).toEqual([]);
     expect(hazardsOf(setupWithContents({}, LISTENING))).toEqual([]);
     expect(hazardsOf(setupWithContents(LISTENING))).toEqual([]);
@@ -110,7 +110,7 @@ describe('a socket in a RuntimeDirectory=', () => {
   });
   const HAZARD = 'db loses its socket in /run/db, the RuntimeDirectory= of app';
 
-  it('is a hazard only if it is inside that directory and belongs to another unit that keeps running', () => {
+  it('restarting a unit is a hazard if its RuntimeDirectory= contains the socket of another running unit', () => {
     expect(hazardsOf(withSocketAt('/run/db/a.sock'))).toEqual([HAZARD]);
     expect(hazardsOf(withSocketAt('/run/db2/a.sock'))).toEqual([]);
     expect(hazardsOf(withSocketAt('/run/db/a.sock', 'app.service'))).toEqual([]);
@@ -120,20 +120,20 @@ describe('a socket in a RuntimeDirectory=', () => {
     ).toEqual([]);
   });
 
-  it('is kept by RuntimeDirectoryPreserve=restart, except at a stop', () => {
+  it("with RuntimeDirectoryPreserve=restart, another unit's socket in the runtime directory is a hazard for a stop, but not for a restart", () => {
     const setup = withSocketAt('/run/db/a.sock', 'db.service', { RuntimeDirectoryPreserve: ['restart'] });
     expect([hazardsOf(setup), hazardsOf(setup, 'stop')]).toEqual([[], [HAZARD]]);
   });
 });
 
 describe('a failure to read processes and sockets', () => {
-  it('on the target node is a hazard only if the unit is running', () => {
+  it('when the processes of a node cannot be read, restarting a running unit there is a hazard, but restarting a failed unit is not', () => {
     const observations = [failedReadOn('node01')];
     expect(hazardsOf({ observations })).toEqual(['the processes and sockets of node01 could not be read']);
     expect(hazardsOf({ observations, units: { 'app@node01': FAILED } })).toEqual([]);
   });
 
-  it('on node02 is a hazard for a restart on node01, unless those of node03 are available for comparison', () => {
+  it('a restart is a hazard if the processes of a peer cannot be read, unless another peer is available for comparison', () => {
     const observations = [contentsOn('node01', {}), failedReadOn('node02')];
     expect(hazardsOf({ nodes: 3, observations })).toEqual([
       'the processes and sockets of node02 could not be read',

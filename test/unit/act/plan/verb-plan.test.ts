@@ -55,7 +55,7 @@ const DONE_STEPS = ['chainfire-cluster-join.service', JOIN_UNIT, 'iam-initial-se
 const services = topology.services.map(({ unit }) => unit);
 
 describe('a stop', () => {
-  it('includes dependent units, and forecasts the remaining votes', () => {
+  it('the plan to stop a quorum member includes dependent units, and forecasts the remaining votes', () => {
     const planned = planVerb('stop', serviceTarget('chainfire'));
     expect(systemctlArgs(planned)).toEqual(['stop -- chainfire.service']);
     expect(planned).toMatchObject({
@@ -78,7 +78,7 @@ describe('a stop', () => {
     ]);
   });
 
-  it('includes dependents that are queued to start, but not those that are down', () => {
+  it('the plan of a stop includes dependents that are queued to start, but not those that are down', () => {
     const units: Units = { 'iam.service': { ...STOPPED, job: 9 }, [JOIN_UNIT]: STOPPED };
     const { propagatesTo } = planVerb('stop', serviceTarget('flaredb'), { units });
     expect(propagatesTo).toContain('iam.service');
@@ -114,7 +114,7 @@ describe('a stop', () => {
     ],
     ['targets a whole node', {}, wholeNode, { kind: 'stays-down' }, node],
   ])(
-    'has a risk and requires a typed name only if it costs a vote, a capability or a node: it %s',
+    'a stop requires a typed name if a vote, a capability or a whole node would be lost (case: the stop %s)',
     (_name, setup, target, risk, typedName) => {
       const planned = planVerb('stop', target, setup);
       expect(planned.risk).toEqual(risk);
@@ -122,12 +122,12 @@ describe('a stop', () => {
     },
   );
 
-  it('warns when one more failure would lose the quorum', () => {
+  it('stopping one of three voters warns that one more failure would lose the quorum', () => {
     expect(planVerb('stop', serviceTarget('chainfire')).users.join()).toMatch(/One more failure/);
     expect(planVerb('restart', serviceTarget('chainfire')).users).toEqual([]);
   });
 
-  it('stops all services of a node that are not down with one command', () => {
+  it('stopping a node uses one command for all its services, and skips the services that are already down', () => {
     const units: Units = { 'iam.service': STOPPED, 'novanet.service': FAILED, 'k8shost.service': RETRYING };
     const planned = planVerb('stop', wholeNode, { units });
     const activeUnits = services.filter((unit) => unit !== 'iam.service' && unit !== 'novanet.service');
@@ -138,7 +138,7 @@ describe('a stop', () => {
 });
 
 describe('a start', () => {
-  it('starts only its unit when all dependencies are up, and lists what stays stopped', () => {
+  it('starting a unit whose dependencies are up starts no other unit, and lists the dependants that stay stopped', () => {
     const units: Units = { 'flaredb.service': STOPPED, 'iam.service': STOPPED };
     const planned = planVerb('start', serviceTarget('flaredb'), { units, down: ['flaredb@node02'] });
     expect(systemctlArgs(planned)).toEqual(['reset-failed -- flaredb.service', 'start -- flaredb.service']);
@@ -155,7 +155,7 @@ describe('a start', () => {
     expect(planned.refusals).toEqual([]);
   });
 
-  it('lists what systemd also starts: required and wanted units, and their dependencies', () => {
+  it('the plan of a start lists the required and wanted units that systemd will pull in, including indirect dependencies', () => {
     const units: Units = {
       'chainfire.service': STOPPED,
       'flaredb.service': FAILED,
@@ -175,7 +175,7 @@ describe('a start', () => {
     expect(planned.expectedMs).toBeGreaterThan(planVerb('start', serviceTarget('plasmavmc')).expectedMs);
   });
 
-  it('clears the start limit first, because systemd does not show if it is reached', () => {
+  it('a start always runs reset-failed first, because systemd does not show whether the start limit is reached', () => {
     const atStartLimit = { ...FAILED, result: 'start-limit-hit' };
     for (const facts of [STOPPED, FAILED, atStartLimit]) {
       expect(
@@ -188,7 +188,7 @@ describe('a start', () => {
     ]);
   });
 
-  it('starts the units of a node that are down, and lists those that it leaves out', () => {
+  it('starting a node starts its stopped and failed units, and lists masked, disabled and missing units as left down', () => {
     const units: Units = {
       'chainfire.service': STOPPED,
       'novanet.service': FAILED,
@@ -210,7 +210,7 @@ describe('a start', () => {
     expect(planned.refusals).toEqual([]);
   });
 
-  it('has no quorum risk when it restores a lost quorum', () => {
+  it('a start that restores a lost quorum has no risk', () => {
     const setup: Setup = {
       down: ['chainfire@node02', 'chainfire@node03'],
       units: { 'chainfire.service': STOPPED },
@@ -222,7 +222,7 @@ describe('a start', () => {
 });
 
 describe('a reset-failed', () => {
-  it('names only the failed units, and has no other effect', () => {
+  it('reset-failed acts on the failed units of its target, and affects no other unit, quorum or user', () => {
     const units: Units = { 'fiberlb.service': FAILED, [JOIN_UNIT]: FAILED, 'iam.service': STOPPED };
     expect(planVerb('reset-failed', serviceTarget('fiberlb'), { units })).toMatchObject({
       units: ['fiberlb.service'],
@@ -240,7 +240,7 @@ describe('a reset-failed', () => {
 });
 
 describe('a restart of a node', () => {
-  it('names all its services in one command, and includes the finished first-boot steps', () => {
+  it('the restart of a node names all its services in one command, and includes the finished first-boot steps', () => {
     const planned = planVerb('restart', wholeNode);
     expect(systemctlArgs(planned)).toEqual([
       `reset-failed -- ${[...services, ...DONE_STEPS].join(' ')}`,
@@ -254,7 +254,7 @@ describe('a restart of a node', () => {
     expect(planned.refusals).toEqual([]);
   });
 
-  it('requires the typed name of the node when it breaks a quorum', () => {
+  it('a node restart that would break a quorum requires the name of the node to be typed', () => {
     expect(planVerb('restart', wholeNode, { down: ['flaredb@node03'] })).toMatchObject({
       risk: { kind: 'quorum' },
       confirmationText: node,
@@ -354,16 +354,19 @@ describe('an action that does not apply to the state of its target', () => {
       {},
       'iam on node02 is one service: bring-up works on a whole node',
     ],
-  ])('is refused with the reason: %s', (_name, verb, target, units, refusal) => {
-    expect(planVerb(verb, target, { units }).refusals).toEqual([refusal]);
-  });
+  ])(
+    'an action that does not apply to its target is refused with the reason: %s',
+    (_name, verb, target, units, refusal) => {
+      expect(planVerb(verb, target, { units }).refusals).toEqual([refusal]);
+    },
+  );
 
-  it('has no command', () => {
+  it('the plan to start a node on which nothing is down has no commands', () => {
     expect(planVerb('start', wholeNode).commands).toEqual([]);
   });
 
   it.each<Verb>(['start', 'stop', 'reset-failed'])(
-    'is refused if systemd has not reported that state: %s',
+    'an action that depends on the unit state is refused until systemd has reported that state (action: %s)',
     (verb) => {
       expect(planVerb(verb, serviceTarget('iam'), { hasSnapshot: false }).refusals).toEqual([
         'no data from systemd on node02 yet',
@@ -383,7 +386,7 @@ describe('a systemd job that has not ended', () => {
     jobs: [{ id: 812, unit, type, state }],
   });
 
-  it('is shown when it concerns a unit of the action', () => {
+  it('a plan lists a pending systemd job of an affected unit, but not a job of an unrelated unit', () => {
     const propagatingPlan = planVerb(
       'restart',
       serviceTarget('chainfire'),
@@ -399,7 +402,7 @@ describe('a systemd job that has not ended', () => {
     ).toEqual([]);
   });
 
-  it('is shown only by its number when systemd gives no details', () => {
+  it('a pending systemd job without details is listed with its unit and job number', () => {
     const { pending } = planVerb('stop', serviceTarget('chainfire'), {
       units: { 'iam.service': { job: 7 } },
     });
@@ -419,7 +422,7 @@ describe('a systemd job that has not ended', () => {
     ['stop', 'start', 'running', { active: 'activating', sub: 'start' }, false],
     ['stop', 'restart', 'running', {}, true],
   ])(
-    'blocks a %s only if the two would conflict (job type: %s, job state: %s)',
+    'a %s is refused if the unit has a conflicting systemd job (job type: %s, job state: %s)',
     (verb, type, state, facts, collides) => {
       const { refusals } = planVerb(
         verb,
@@ -456,7 +459,7 @@ describe('a running action on another node', () => {
     return planVerb('restart', serviceTarget('chainfire'), { running: [other] });
   };
 
-  it('adds a quorum risk to the restart of a member if it is stopping a second member, but not if it is starting one', () => {
+  it('restarting one of three voters risks the quorum while a second voter is being stopped, but not while that voter is being started', () => {
     expect(planRestartDuring('stop')).toMatchObject({ risk: { kind: 'quorum' } });
     expect(planRestartDuring('stop').quorum[0]).toMatchObject({ during: 1, away: ['node01'] });
     expect(planRestartDuring('start')).not.toHaveProperty('risk');

@@ -88,36 +88,42 @@ const checksWithoutSize = etcd.checks.filter(({ id }) => id !== 'members');
 const PORT_CHECKS = [{ id: 'port', kind: 'tcp', port: 2379 }] as const;
 const HEALTH_CHECKS = [{ id: 'health', kind: 'http', port: 2379, path: '/health' }] as const;
 
-describe('no typed name is required', () => {
-  it.each(['node01', 'node02'])('to restart %s of three healthy members', (node) => {
-    expect(planOnMember(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty(
-      'confirmationText',
-    );
-    expect(planOnMember(groupOf(checksWithoutSize, [leader, follower, follower]), node)).not.toHaveProperty(
-      'confirmationText',
-    );
-    expect(planOnMember(groupOf(HEALTH_CHECKS, [{}, {}, {}]), node)).not.toHaveProperty('confirmationText');
-  });
+describe('restarts without a typed name', () => {
+  it.each(['node01', 'node02'])(
+    'restarting one of three healthy members (%s) requires no typed name',
+    (node) => {
+      expect(planOnMember(groupOf(etcd.checks, [leader, follower, follower]), node)).not.toHaveProperty(
+        'confirmationText',
+      );
+      expect(planOnMember(groupOf(checksWithoutSize, [leader, follower, follower]), node)).not.toHaveProperty(
+        'confirmationText',
+      );
+      expect(planOnMember(groupOf(HEALTH_CHECKS, [{}, {}, {}]), node)).not.toHaveProperty('confirmationText');
+    },
+  );
 
-  it.each(['node01', 'node02'])('to restart %s while the quorum is lost', (node) => {
-    expect(planOnMember(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty(
-      'confirmationText',
-    );
-    expect(planOnMember(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty(
-      'confirmationText',
-    );
-    expect(planOnMember(groupOf(PORT_CHECKS, [{}, undefined, undefined]), node)).not.toHaveProperty(
-      'confirmationText',
-    );
-  });
+  it.each(['node01', 'node02'])(
+    'restarting a member (%s) requires no typed name when the quorum is already lost',
+    (node) => {
+      expect(planOnMember(groupOf(etcd.checks, [candidate, undefined, undefined]), node)).not.toHaveProperty(
+        'confirmationText',
+      );
+      expect(planOnMember(groupOf(etcd.checks, [candidate, candidate, candidate]), node)).not.toHaveProperty(
+        'confirmationText',
+      );
+      expect(planOnMember(groupOf(PORT_CHECKS, [{}, undefined, undefined]), node)).not.toHaveProperty(
+        'confirmationText',
+      );
+    },
+  );
 
-  it('to restart the member that is cut off', () => {
+  it('restarting a member that is cut off from its peers requires no typed name', () => {
     expect(planOnMember(groupOf(etcd.checks, [leader, follower, candidate]), 'node03')).not.toHaveProperty(
       'confirmationText',
     );
   });
 
-  it('to restart a healthy member while one node has never responded, if the group reports its own size or has five healthy members', () => {
+  it('a node that never responded does not make a restart require a typed name if the group reports its size or has five healthy members', () => {
     expect(
       planOnMember(withEmptyNode(groupOf(etcd.checks, [leader, follower, follower]))),
     ).not.toHaveProperty('confirmationText');
@@ -125,7 +131,7 @@ describe('no typed name is required', () => {
     expect(planOnMember(withEmptyNode(fiveMembers))).not.toHaveProperty('confirmationText');
   });
 
-  it('to restart one of three healthy members if a fourth node is known to run no member', () => {
+  it('no typed name is required to restart one of three healthy members if a fourth node is known to run no member', () => {
     const world = withEmptyNode(groupOf(checksWithoutSize, [leader, follower, follower]));
     const units = new Map([['node09', { atMs: world.nowMs, units: [] }]]);
     expect(planOnMember({ ...world, facts: { ...world.facts, units } })).not.toHaveProperty(
@@ -134,10 +140,10 @@ describe('no typed name is required', () => {
   });
 });
 
-describe('a member has no vote', () => {
+describe('members without a vote', () => {
   const BREAKS_QUORUM = { confirmationText: 'db', risk: { kind: 'quorum' } };
 
-  it('while it is cut off from its peers', () => {
+  it('an etcd member that is cut off from its peers has no vote, and comes first in a rolling restart', () => {
     const world = groupOf(etcd.checks, [leader, follower, candidate]);
     expect(evaluateWorld(world).services.get('db')?.quorum).toMatchObject({ votes: 2, status: 'held' });
     expect(planOnMember(world)).toMatchObject({
@@ -151,7 +157,7 @@ describe('a member has no vote', () => {
     ]);
   });
 
-  it('while it is a sealed Vault', () => {
+  it('a sealed Vault member has no vote', () => {
     const vaultMember = (sealed: boolean, standby: boolean): Values => ({
       sealed,
       '$.sealed': sealed,
@@ -175,7 +181,7 @@ describe('a member has no vote', () => {
     expect(evaluateWorld(allSealed).services.get('db')?.quorum).toMatchObject({ votes: 0, status: 'lost' });
   });
 
-  it('once it was removed from its MongoDB replica set', () => {
+  it('a member that was removed from its MongoDB replica set has no vote', () => {
     const world = groupOf(mongodb.checks, [
       { state: 'primary', isWritablePrimary: true, voters: 2 },
       { state: 'secondary', isWritablePrimary: false, voters: 2 },
@@ -187,7 +193,7 @@ describe('a member has no vote', () => {
     });
   });
 
-  it('if only its peers list it, but it still counts towards the group size', () => {
+  it('an unwatched member that its peers list counts towards the group size, but not towards the votes', () => {
     const world = groupOf(etcd.checks, [etcdMember(1, 1, 4), etcdMember(1, 0, 4), etcdMember(1, 0, 4)]);
     expect(planOnMember(world)).toMatchObject({
       ...BREAKS_QUORUM,
@@ -195,12 +201,12 @@ describe('a member has no vote', () => {
     });
   });
 
-  it('while it is down, even if the group has only a health check', () => {
+  it('a member that is down has no vote, even in a group whose health check reports no roles', () => {
     expect(planOnMember(groupOf(HEALTH_CHECKS, [{}, {}, undefined]))).toMatchObject(BREAKS_QUORUM);
   });
 });
 
-describe('the quorum forecast is marked as uncertain', () => {
+describe('uncertain quorum forecasts', () => {
   /** Asserts that the plan has the risk of unknown votes, and returns the text of its forecast. */
   const uncertainForecastText = ({
     confirmationText,
@@ -211,30 +217,30 @@ describe('the quorum forecast is marked as uncertain', () => {
     return forecast === undefined ? '' : forecastEntry(forecast).text;
   };
 
-  it('where only a port is checked', () => {
+  it('the quorum forecast is uncertain for a group that has nothing but a port check', () => {
     expect(uncertainForecastText(planOnMember(groupOf(PORT_CHECKS, [{}, {}, {}])))).toBe(
       'NOT SURE for db: 3 votes now, 2 during the action and 3 afterwards; 2 needed; no check reports the voting members',
     );
   });
 
-  it('where only a port is checked, even if a rollout first restarts the failed member', () => {
+  it('the quorum forecast of a group with nothing but a port check is uncertain, even if a rollout restarts the failed member first', () => {
     expect(uncertainForecastText(planRollingRestart(groupOf(PORT_CHECKS, [{}, {}, undefined])))).toContain(
       'no check reports the voting members',
     );
   });
 
-  it('where a node that never answered may have a member', () => {
+  it('the quorum forecast is uncertain if a node that never responded may run a member', () => {
     const world = withEmptyNode(groupOf(checksWithoutSize, [leader, follower, follower]));
     expect(uncertainForecastText(planOnMember(world))).toContain('it may have members on node09');
   });
 
-  it('where the leader is not among the watched members', () => {
+  it('the quorum forecast is uncertain if the leader is not among the watched members', () => {
     expect(
       uncertainForecastText(planOnMember(groupOf(checksWithoutSize, [follower, follower, follower]))),
     ).toContain('size is not known');
   });
 
-  it('where the only other replica says that it is stopped', () => {
+  it('the quorum forecast for restarting a Patroni primary is uncertain if its sole replica reports the state "stopped"', () => {
     const members = [
       { state: 'running', role: 'primary' },
       { state: 'stopped', role: 'replica' },
@@ -245,17 +251,17 @@ describe('the quorum forecast is marked as uncertain', () => {
   });
 });
 
-describe('a running member that reports no role, in a group with one healthy and one dead member', () => {
+describe('running members that do not respond', () => {
   const withUnitRunningOnNode02 = (world: World): World => withSnapshot(world, 'node02', [makeUnit('db')]);
 
-  it('requires a typed name to restart, because the leader may depend on its vote', () => {
+  it('when one of three members is dead, restarting a running but unresponsive member requires a typed name, because its vote may be needed', () => {
     const world = groupOf(etcd.checks, [leader, undefined, undefined]);
     expect(planOnMember(world)).not.toHaveProperty('confirmationText');
     expect(planOnMember(withUnitRunningOnNode02(world))).toMatchObject({ confirmationText: 'db' });
   });
 
   it.each(['node01', 'node02'])(
-    'makes a restart on %s require a typed name if no check of the group reports roles',
+    'in a group without roles that has a healthy, an unresponsive and a dead member, a restart of a running member (%s) requires a typed name',
     (node) => {
       expect(
         planOnMember(withUnitRunningOnNode02(groupOf(HEALTH_CHECKS, [{}, undefined, undefined])), node),

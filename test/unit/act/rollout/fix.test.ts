@@ -41,7 +41,7 @@ const planLabel = (plan: Plan | undefined) => plan && `${plan.verb} ${targetName
 const stepLabels = ({ steps }: RolloutPlan) => steps.map(({ stage, plan }) => `${stage} ${planLabel(plan)}`);
 
 describe('the plan of a fix', () => {
-  it('starts the members of a quorum together, and then their dependants', () => {
+  it('a fix starts the members of a quorum together, and then their dependants', () => {
     const fix = threeServices(QUORUM_LOST).fix();
     expect(stepLabels(fix)).toEqual([
       '1 rerun db@node02',
@@ -58,29 +58,29 @@ describe('the plan of a fix', () => {
     });
   });
 
-  it('only reruns the failed instances, without a bring-up step, if their service has no dependants', () => {
+  it('the fix of a service without dependants reruns the failed instances and has no bring-up step', () => {
     const fix = threeServices(TWO_WEBS_FAILED).fix();
     expect([stepLabels(fix), fix.leftOut]).toEqual([['1 rerun web@node02', '2 rerun web@node03'], []]);
   });
 
-  it('adds a step to start a queued dependant, because rerunning its dependency may stop it', () => {
+  it('a fix adds a step to start a queued dependant, because rerunning the dependency may cancel the queued start', () => {
     const fix = threeServices({ 'db@node02': RETRYING, 'app@node02': QUEUED, 'web@node03': FAILED }).fix();
     const bringUps = fix.steps.map(({ plan }) => plan).filter(({ verb }) => verb === 'bring-up');
     expect(bringUps).toMatchObject([{ target: { node: 'node02' }, starts: ['app.service'] }]);
   });
 
-  it('is refused for a healthy cluster', () => {
+  it('a fix is refused for a healthy cluster', () => {
     expect(threeServices().fix()).toMatchObject({ steps: [], refusals: ['no automatic fix is available'] });
   });
 
-  it('leaves out a restart that is not certain to help', () => {
+  it('a fix leaves out a restart that is not certain to help', () => {
     expect(threeServices({ 'web@node02': {} }).fix()).toMatchObject({
       leftOut: [{ target: targetOf('web@node02'), why: 'a restart is not certain to help' }],
       refusals: ['no step is proved safe'],
     });
   });
 
-  it('leaves out a step with a hazard, and the bring-up that would follow it', () => {
+  it('a fix leaves out a step that has a hazard, together with the bring-up that would follow that step', () => {
     const { observe, fix } = threeServices({ 'db@node02': FAILED, 'web@node03': FAILED });
     observe([{ kind: 'unitSettings', node: 'node02', response: [] }]);
     expect(stepLabels(fix())).toEqual(['1 rerun web@node03']);
@@ -89,7 +89,7 @@ describe('the plan of a fix', () => {
     ]);
   });
 
-  it('tells the health gate to tolerate only the services that already fail and the units that the fix will start', () => {
+  it('the health gate of a fix tolerates services that were already failing and units that the fix will start', () => {
     const { cluster, fix } = threeServices(QUORUM_LOST);
     const knownProblems = [...fixBaseline(cluster(), fix()).knownProblems];
     expect(knownProblems).toEqual(expect.arrayContaining(['db', 'db@node02']));
@@ -108,7 +108,7 @@ describe('a confirmed step of a fix', () => {
     ['not needed at present', { 'app@node02': FAILED }],
     ['web on node02 has not failed: use restart instead', { 'web@node02': STOPPED }],
   ])(
-    'is checked again before it runs, and gets the objection "%s" if the faults are now %j',
+    'a confirmed fix step is checked against the current faults before running (objection: %s, faults: %j)',
     (why, faults) => {
       const { cluster, fix, poll } = threeServices(TWO_WEBS_FAILED);
       const first = fix().steps[0]?.plan as Plan;
@@ -117,7 +117,7 @@ describe('a confirmed step of a fix', () => {
     },
   );
 
-  it('is reported as "not needed" once its instance has recovered, even if the step for another node is refused for lack of privileges', () => {
+  it('a fix step is reported as not needed once its instance has recovered, even if another step is refused for lack of privileges', () => {
     const { cluster, fix, poll, observe } = threeServices(TWO_WEBS_FAILED);
     const { steps } = fix();
     poll({ 'web@node03': FAILED });
@@ -130,7 +130,7 @@ describe('a confirmed step of a fix', () => {
     ]);
   });
 
-  it('runs in parallel only with steps of its stage on other nodes, and only if it stops no unit', () => {
+  it('two fix steps on different nodes run in parallel if both are in the same stage and stop no running unit', () => {
     const { cluster, fix, poll } = threeServices(QUORUM_LOST);
     const { steps } = rolloutWithProgress(fix());
     const dueStepLabel = (waitingIndex: number, ...runningIndexes: number[]) =>
@@ -159,7 +159,7 @@ describe('a confirmed step of a fix', () => {
     ['stopped', { 'app@node02': STOPPED }, []],
     ['running', {}, []],
   ])(
-    'that reruns db also restarts its dependant app, which was stopped at confirmation, only if app is now queued to start: app is %s',
+    'a confirmed rerun of db is extended to its stopped dependant app if app has since been queued to start (app is %s)',
     (_, app, propagatesTo) => {
       const { cluster, fix, poll } = threeServices({ 'db@node02': RETRYING, 'app@node02': STOPPED });
       const { steps } = rolloutWithProgress(fix());
@@ -168,7 +168,7 @@ describe('a confirmed step of a fix', () => {
     },
   );
 
-  it('brings up only the units that are still down', () => {
+  it('the bring-up step of a fix skips units that have started since the confirmation', () => {
     const { cluster, fix, poll } = threeServices({
       'db@node02': STOPPED,
       'app@node02': STOPPED,
@@ -188,26 +188,26 @@ describe('the outage that a fix repairs', () => {
     [{ 'web@node02': FAILED }, false, false],
     [{ 'web@node02': STARTING }, false, true],
   ])(
-    'has ended once all units run, and is recovering while one starts (faults: %j, ended: %s, recovering: %s)',
+    'an outage has ended once all units run, and is recovering while a unit is starting (faults: %j, ended: %s, recovering: %s)',
     (faults, hasEnded, recovers) => {
       const cluster = threeServices(faults).cluster();
       expect([hasOutageEnded(cluster, []), isRecovering(cluster)]).toEqual([hasEnded, recovers]);
     },
   );
 
-  it('has not ended while the check results are outdated or the cluster verdict is down', () => {
+  it('an outage has not ended while the check results are outdated or the cluster verdict is down', () => {
     const cluster = threeServices().cluster();
     expect(hasOutageEnded({ ...cluster, oldestOutdatedAgeMs: 30_000 }, [])).toBe(false);
     expect(hasOutageEnded({ ...cluster, verdict: 'down' }, [])).toBe(false);
   });
 
-  it('has not ended while requests fail', () => {
+  it('an outage has not ended while requests fail', () => {
     const { cluster, readLog, now } = threeServices();
     readLog(requestsFailingUntil(now()));
     expect(hasOutageEnded(cluster(), [])).toBe(false);
   });
 
-  it('has not ended while a node is unreachable', () => {
+  it('an outage has not ended while a node is unreachable', () => {
     const { cluster, losePower } = threeServices();
     losePower('node03');
     expect(hasOutageEnded(cluster(), [])).toBe(false);
@@ -219,7 +219,7 @@ describe('the outage that a fix repairs', () => {
     [['node02'], false],
     [['web@node02'], true],
   ])(
-    'has not ended while app receives no requests, if the fix restarted app, its dependency or its node (targets: %j, ended: %s)',
+    'an outage has not ended while a service affected by the fix receives no requests (restarted targets: %j, ended: %s)',
     (targets, hasEnded) => {
       const { cluster, readLog, plan } = threeServices();
       readLog({ unit: 'app.service', perSecond: 0, silence: { sinceMs: START_MS, perSecond: 5 } });
@@ -227,7 +227,7 @@ describe('the outage that a fix repairs', () => {
     },
   );
 
-  it('has not ended while the target of a step is still degraded', () => {
+  it('an outage has not ended while the target of a fix step is degraded', () => {
     const { cluster, poll, plan } = threeServices();
     const hasEndedWithStepsOn = (...targets: string[]) =>
       hasOutageEnded(cluster(), rolloutWithProgress(plan('restart', targets)).steps);

@@ -34,7 +34,7 @@ const stepPlan = (name: string, ...quorum: QuorumForecast[]): Plan => ({
 });
 const IN_DB_GROUP = { service: 'db' };
 
-describe('a step that would break the quorum now', () => {
+describe('votes restored by earlier steps', () => {
   const quorumBreakingStep = (): Plan => ({
     ...stepPlan('app@node01', votes(3, 2, 3), votes(4, 3, 4, IN_DB_GROUP)),
     risk: { kind: 'quorum' },
@@ -48,7 +48,7 @@ describe('a step that would break the quorum now', () => {
     role: StepRole = 'down',
   ) => withRestoredVotes(cluster.topology, plan, [{ plan: repair, role }]);
 
-  it('requires no typed name if an earlier step of the rollout restores a vote in its group', () => {
+  it('a restart that would break the quorum by itself requires no typed name if an earlier rollout step restores a vote', () => {
     const { quorum, users, confirmationText } = afterRepair(quorumBreakingStep());
     expect({ quorum, users, confirmationText }).toEqual({
       quorum: [votes(4, 3, 4), votes(4, 3, 4, IN_DB_GROUP)],
@@ -60,9 +60,12 @@ describe('a step that would break the quorum now', () => {
     ['a working member', 'app@node02', votes(3, 2, 3), 'follower'],
     ['a learner', 'app@node02', votes(3, 3, 3), 'down'],
     ['a dependency of a member', 'db@node02', votes(3, 3, 4), 'down'],
-  ])('still requires a typed name if the rollout first restarts %s', (_, name, forecast, role) => {
-    expect(afterRepair(quorumBreakingStep(), stepPlan(name, forecast), role)).toEqual(quorumBreakingStep());
-  });
+  ])(
+    'a quorum-breaking restart requires a typed name if the preceding step does not repair a voter itself (preceding target: %s)',
+    (_, name, forecast, role) => {
+      expect(afterRepair(quorumBreakingStep(), stepPlan(name, forecast), role)).toEqual(quorumBreakingStep());
+    },
+  );
 
   // biome-ignore format: one case in a line
   it.each<[label: string, fields: Partial<Plan>, kind: Risk['kind']]>([
@@ -71,7 +74,7 @@ describe('a step that would break the quorum now', () => {
     ['a unit stays down', { skips: [{ unit: 'app.service', condition: 'ConditionHost=a' }] }, 'quorum'],
     ['some votes are uncertain', { quorum: [votes(3, 2, 3), votes(5, 4, 5, { ...IN_DB_GROUP, uncertainty: 'no check' })] }, 'unknown-votes'],
     ['it has a hazard', { hazards: ['the node reboots'] }, 'hazard'],
-  ])('still requires a typed name after a repair if %s', (_, fields, kind) => {
+  ])('a restart requires a typed name if a risk remains after an earlier step has restored a vote (remaining risk: %s)', (_, fields, kind) => {
     expect(afterRepair({ ...quorumBreakingStep(), ...fields })).toMatchObject({ risk: { kind }, confirmationText: 'app' });
   });
 });

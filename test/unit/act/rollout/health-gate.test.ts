@@ -31,18 +31,18 @@ const gateObjection = (
 ) => whyGateIsClosed(baseline, world.cluster(), sinceMs, new Set(touchedNodes), nextNodes);
 
 describe('the gate between two batches', () => {
-  it('opens when the cluster is as healthy as before', () => {
+  it('the health gate opens when the cluster is as healthy as before the batch', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     expect(gateObjection(world, baselineOf(world.cluster()))).toBeUndefined();
   });
 
-  it('stays closed while the poll results are outdated, even if they are all healthy', () => {
+  it('the health gate stays closed while the poll results are outdated, even if all results are healthy', () => {
     const cluster = threeServices().cluster();
     const outdated = { ...cluster, oldestOutdatedAgeMs: 60_000 };
     expect(whyGateIsClosed(baselineOf(cluster), outdated, 0, new Set(), [])).toMatch(/^waiting for new/u);
   });
 
-  it('waits only for the votes that the group had before the rollout', () => {
+  it('the health gate waits for a vote lost during the rollout, but not for a vote that was missing beforehand', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['chainfire@node02']);
@@ -55,7 +55,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(oneVoteShort, baselineOf(oneVoteShort.cluster()))).toBeUndefined();
   });
 
-  it('also waits for the members that earlier batches restored', () => {
+  it('the health gate waits for the vote of a failed member once an earlier batch has restarted that member', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
     const before = baselineOf(world.cluster());
     const afterRepair = baselineOf(world.cluster(), before, [
@@ -65,7 +65,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, afterRepair)).toEqual('waiting for 3 of 3 votes: chainfire has 2');
   });
 
-  it('does not wait for a vote that only the next batch can bring back', () => {
+  it('the health gate does not wait for the vote of a blocked member whose node is in the next batch', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03']);
     const baseline = baselineOf(world.cluster());
     for (const afterMs of [2000, 4000]) world.poll(NOW + afterMs, ['chainfire@node03', 'flaredb@node03']);
@@ -76,7 +76,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baseline, NOW, ['node03'])).toBeUndefined();
   });
 
-  it('does not wait for the vote of a learner', () => {
+  it('the health gate does not wait for the vote of a learner', () => {
     const world = healthyWorld(inventoryOf(4), NOW, [], 3);
     world.setLearners('node04');
     world.poll(NOW + 1000);
@@ -87,7 +87,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baseline)).toBeUndefined();
   });
 
-  it('ignores polls from before the end of the batch', () => {
+  it('the health gate ignores polls from before the end of the batch', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     expect(gateObjection(world, baseline, NOW + 1)).toEqual(
@@ -101,7 +101,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baseline, NOW + 1)).toBeUndefined();
   });
 
-  it('does not count a vote after a failed poll, even while the verdict is still ok', () => {
+  it('the health gate closes after one failed poll of a voter, even before the verdict of the service changes', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['chainfire@node03']);
@@ -126,7 +126,7 @@ describe('the gate between two batches', () => {
     world.observe(failedProbes, atMs);
   };
 
-  it('opens although members respond with 503 for lack of a leader, but only if the group had no leader before the batch either', () => {
+  it('the health gate accepts 503 responses from leaderless members if their group already had no leader before the batch', () => {
     const down = ['node02', 'node03'].flatMap((node): InstanceId[] => [
       `chainfire@${node}`,
       `flaredb@${node}`,
@@ -147,7 +147,7 @@ describe('the gate between two batches', () => {
     );
   });
 
-  it('does not wait for a boot step that was already blocked before the rollout', () => {
+  it('the health gate does not wait for a boot step that was already blocked before the rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node02']);
     const steps = topology.firstBoot.steps.map(({ unit }) => unit);
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 1 };
@@ -169,7 +169,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baseline)).toBeUndefined();
   });
 
-  it('waits for an instance that broke since the rollout began, and ignores older failures', () => {
+  it('the health gate waits for an instance that broke since the rollout began, and ignores older failures', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['fiberlb@node03']);
     const baseline = baselineOf(world.cluster());
     expect(world.cluster().causes).toHaveLength(1);
@@ -179,7 +179,7 @@ describe('the gate between two batches', () => {
     expect(reason).toMatch(/^waiting for novanet on node01: .+, which is a new problem$/u);
   });
 
-  it('does not wait for the second of two failed instances after the first was repaired', () => {
+  it('the health gate does not wait for the second of two failed instances after the first was repaired', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['fiberlb@node02', 'fiberlb@node03']);
     const baseline = baselineOf(world.cluster());
     world.poll(NOW + 2000, ['fiberlb@node03']);
@@ -188,7 +188,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baseline)).toBeUndefined();
   });
 
-  it('waits for units that start on the nodes of the batch, and not for those on other nodes', () => {
+  it('the health gate waits for a starting unit on a node of the batch, but not for a known starting unit elsewhere', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const baseline = baselineOf(world.cluster());
@@ -203,7 +203,7 @@ describe('the gate between two batches', () => {
     expect(gateObjection(world, baselineWithKnownProblem, NOW, [], ['node01'])).toBeUndefined();
   });
 
-  it('waits for ssh to the nodes of the next batch only', () => {
+  it('the health gate waits for ssh to the nodes of the next batch, and ignores ssh to other nodes', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const baseline = baselineOf(world.cluster());
     world.setConnection(NOW, 'node03', { state: 'connecting', sinceMs: NOW });
@@ -212,11 +212,11 @@ describe('the gate between two batches', () => {
   });
 });
 
-describe('the gate, while every check passes,', () => {
+describe('the health gate with passing checks', () => {
   const objection = ({ cluster }: ThreeServices, baseline: Baseline, sinceMs = 0) =>
     whyGateIsClosed(baseline, cluster(), sinceMs, new Set(), []);
 
-  it('stays closed if all requests fail now and only some failed before the rollout', () => {
+  it('the health gate stays closed if the share of failing requests rises from some to all during the rollout', () => {
     const world = threeServices();
     world.readLog(requestsFailingUntil(world.now()));
     const baseline = baselineOf(world.cluster());
@@ -227,7 +227,7 @@ describe('the gate, while every check passes,', () => {
     );
   });
 
-  it('waits until the access logs have been read after the batch', () => {
+  it('the health gate waits until the access logs have been read after the batch', () => {
     const world = threeServices();
     world.readLog({});
     expect(objection(world, baselineOf(world.cluster()), world.now())).toMatch(
@@ -235,7 +235,7 @@ describe('the gate, while every check passes,', () => {
     );
   });
 
-  it('waits for a leader of a group that had one', () => {
+  it('the health gate stays closed if a group has lost its leader during the rollout', () => {
     const world = threeServices();
     const baseline = baselineOf(world.cluster());
     world.poll({}, (target, atMs) => passingProbe(target, atMs, { role: 'candidate' }));
@@ -244,14 +244,14 @@ describe('the gate, while every check passes,', () => {
 });
 
 describe('the health that the gate expects after a batch', () => {
-  it('remains that of the healthy cluster before the batch, even if two quorum members failed during the batch', () => {
+  it('the baseline of the health gate is not lowered when two quorum members fail during a batch', () => {
     const { cluster, poll } = threeServices();
     const before = baselineOf(cluster());
     poll({ 'db@node02': FAILED, 'db@node03': FAILED });
     expect(baselineOf(cluster(), before)).toEqual(before);
   });
 
-  it('does not include the vote of a failed member if the batch repaired another service on its node', () => {
+  it('the health gate does not expect the vote of a failed member after a batch repaired a different service on the same node', () => {
     const { cluster } = threeServices({ 'db@node02': FAILED, 'db@node03': FAILED });
     const { quorums } = baselineOf(cluster(), baselineOf(cluster()), [targetOf('web@node02')]);
     expect([...quorums]).toEqual([['db', { voters: new Set(['node01']), held: false }]]);

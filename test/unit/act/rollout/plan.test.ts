@@ -37,7 +37,7 @@ const instancesOf = (world: World, service: string): readonly InstanceId[] =>
   world.inventory.nodes.map(({ name }) => instanceId(service, name));
 
 describe('the order of a rollout', () => {
-  it('has the followers first and the leader last, with an explanation', () => {
+  it('a rolling restart takes the followers first and the leader last, and explains that order', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'));
     expect(nodeOrder(plan)).toEqual(['node02', 'node03', 'node01']);
@@ -62,27 +62,27 @@ describe('the order of a rollout', () => {
     return { world, down };
   };
 
-  it('is parallel for members that are down if no single member can restore the quorum', () => {
+  it('members that are down are restarted in parallel if no single member can restore the quorum', () => {
     const { world, down } = withoutChainfire(5);
     expect(rolloutPlan(world, down)).toMatchObject({ gated: false });
     expect(rolloutPlan(world, instancesOf(world, 'chainfire'))).toMatchObject({ gated: true });
   });
 
-  it('is sequential for failed members if one restart restores the quorum and parallel restarts would break another quorum', () => {
+  it('failed members are restarted one at a time if a single restart restores the quorum', () => {
     const { world, down } = withoutChainfire(3);
     const plan = rolloutPlan(world, down);
     expect(plan).toMatchObject({ gated: true });
     expect(plan.confirmationText).toBeUndefined();
   });
 
-  it('has members that are down first, because their restart takes no vote', () => {
+  it('a rolling restart begins with members that are down, because their restart costs no vote', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'));
     expect(nodeOrder(plan)).toEqual(['node03', 'node02', 'node01']);
     expect(plan.why).toBe('what is already down first, the leader last');
   });
 
-  it('has an isolated second leader first, because the other members are needed for the quorum', () => {
+  it('a rolling restart begins with an isolated second leader, because the other members are needed for the quorum', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const cluster = splitBrain(world.cluster());
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { cluster });
@@ -100,21 +100,21 @@ describe('the order of a rollout', () => {
     expect(confirmationLines).toContain('two leaders: these votes are not from one cluster');
   });
 
-  it('keeps the requested order for healthy instances without a quorum', () => {
+  it('a rolling restart keeps the requested order for healthy instances that belong to no quorum group', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, ['fiberlb@node03', 'fiberlb@node01']);
     expect(nodeOrder(plan)).toEqual(['node03', 'node01']);
     expect(plan.why).toBe('');
   });
 
-  it('has each target only once', () => {
+  it('a target that is requested twice gets one rollout step', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     expect(nodeOrder(rolloutPlan(world, ['fiberlb@node02', 'fiberlb@node02']))).toEqual(['node02']);
   });
 });
 
 describe('the impact of a rollout', () => {
-  it('is that of its worst step, without a typed name while every quorum holds', () => {
+  it('a rolling restart of three healthy voters forecasts a minimum of two votes, and requires no typed name', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'));
     expect(plan.quorum.map(({ service, now, during, breaks }) => ({ service, now, during, breaks }))).toEqual(
@@ -126,7 +126,7 @@ describe('the impact of a rollout', () => {
     expect(plan).not.toHaveProperty('confirmationText');
   });
 
-  it('counts all members of a batch as unavailable at the same time', () => {
+  it('the quorum forecast of a rollout counts all members of a batch as unavailable at the same time', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { batch: 2 });
     expect(plan.quorum[0]).toMatchObject({ during: 1, breaks: true });
@@ -137,7 +137,7 @@ describe('the impact of a rollout', () => {
     );
   });
 
-  it('is 0 of 3 votes if it stops all three members, so that even the first stop requires a typed name', () => {
+  it('a rollout that stops all three members forecasts 0 votes, and every step requires a typed name', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const plan = rolloutPlan(world, instancesOf(world, 'chainfire'), { verb: 'stop' });
@@ -158,7 +158,7 @@ describe('the impact of a rollout', () => {
     expect(nodeOrder(plan).at(-1)).toBe('node01');
   });
 
-  it('includes what users lose through all stops together, even when two of them share a node', () => {
+  it('the user impact of a rollout covers all its stops together, even when two stops share a node', () => {
     const world = healthyWorld(inventoryOf(2), NOW);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const both = ['novanet@node01', 'novanet@node02'] as const;
@@ -172,7 +172,7 @@ describe('the impact of a rollout', () => {
     expect(widerPlan.risk).toMatchObject({ kind: 'capability' });
   });
 
-  it('names every capability that any of its steps takes away', () => {
+  it('the risk of a rollout names every capability that any of its steps takes away', () => {
     const world = healthyWorld(inventoryOf(1), NOW);
     world.snapshotUnits(NOW, 'node01');
     const lostCapabilities = (...instances: readonly InstanceId[]) => {
@@ -188,7 +188,7 @@ describe('the impact of a rollout', () => {
     );
   });
 
-  it('counts the vote of a member that an earlier step restores', () => {
+  it('the quorum forecast of a rollout step counts the vote of a member that an earlier step restores', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
     const plan = rolloutPlan(world, ['chainfire@node02', 'chainfire@node03']);
     expect(nodeOrder(plan)).toEqual(['node03', 'node02']);
@@ -196,7 +196,7 @@ describe('the impact of a rollout', () => {
     expect(rolloutPlan(world, ['chainfire@node02']).confirmationText).toBe('chainfire');
   });
 
-  it('forecasts 3 of 3 votes at the end if it restarts or starts both failed members of a group of three', () => {
+  it('a rollout that restarts or starts both failed members of a group of three forecasts 3 votes at the end', () => {
     const down = ['chainfire@node02', 'chainfire@node03', 'flaredb@node02', 'flaredb@node03'] as const;
     const world = healthyWorld(inventoryOf(3), NOW, down);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
@@ -208,7 +208,7 @@ describe('the impact of a rollout', () => {
     expect(startPlan.quorum[0]).toMatchObject({ now: 1, after: 3, breaks: false });
   });
 
-  it('forecasts that all votes are back after a rolling restart, whatever the batch size', () => {
+  it('a rolling restart is forecast to end with all votes back, whatever the batch size', () => {
     const world = healthyWorld(inventoryOf(5), NOW);
     for (const batch of [1, 2]) {
       const [chainfire] = rolloutPlan(world, instancesOf(world, 'chainfire'), { batch }).quorum;
@@ -216,14 +216,14 @@ describe('the impact of a rollout', () => {
     }
   });
 
-  it('includes stopped members as votes that stay lost', () => {
+  it('a rollout that stops two of five members forecasts 3 votes both during and after the rollout', () => {
     const world = healthyWorld(inventoryOf(5), NOW);
     for (const { name } of world.inventory.nodes) world.snapshotUnits(NOW, name);
     const plan = rolloutPlan(world, ['chainfire@node02', 'chainfire@node03'], { verb: 'stop' });
     expect(plan.quorum[0]).toMatchObject({ now: 5, during: 3, after: 3 });
   });
 
-  it('requires a typed name if it restarts the two healthy members of a group while the third stays down', () => {
+  it('a rollout that restarts two healthy members while the third stays down requires a typed name', () => {
     const world = healthyWorld(inventoryOf(3), NOW, ['chainfire@node03', 'flaredb@node03']);
     const plan = rolloutPlan(world, ['chainfire@node01', 'chainfire@node02']);
     expect(plan.confirmationText).toBe('chainfire');
@@ -232,7 +232,7 @@ describe('the impact of a rollout', () => {
 });
 
 describe('the refusal of a rollout', () => {
-  it('has the reason of a step that is refused', () => {
+  it('a rolling restart with one refused step is refused as a whole, with the reason of that step', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.setConnection(NOW, 'node03', { state: 'none' });
     expect(rolloutPlan(world, instancesOf(world, 'fiberlb')).refusals).toEqual([
@@ -240,7 +240,7 @@ describe('the refusal of a rollout', () => {
     ]);
   });
 
-  it('names another rollout that still runs on the same node', () => {
+  it('a rollout is refused while another rollout runs on one of its nodes, and the refusal names the other rollout', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, ['fiberlb@node02', 'iam@node02']);
     const running = { id: '1', plan, state: 'gate', steps: [], startedAtMs: NOW, message: '' } as const;
@@ -256,7 +256,7 @@ describe('the refusal of a rollout', () => {
     ).toEqual([]);
   });
 
-  it('says that there are no targets, or more than the maximum', () => {
+  it('a rollout with no targets, or with more than 100 targets, is refused', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     expect(rolloutPlan(world, []).refusals).toEqual(['no targets']);
     const targets = Array.from(
@@ -267,8 +267,8 @@ describe('the refusal of a rollout', () => {
   });
 });
 
-describe('a rollout leaves out', () => {
-  it('a target that is already restarted as a dependant of another target', () => {
+describe('omitted rollout targets', () => {
+  it('a rollout leaves out a target that is already restarted as a dependant of another target', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     const plan = rolloutPlan(world, ['flaredb@node02', 'chainfire@node02', 'fiberlb@node02']);
     expect(plan.steps.map(({ plan: { unit } }) => unit)).toEqual(['chainfire.service', 'fiberlb.service']);
@@ -277,7 +277,7 @@ describe('a rollout leaves out', () => {
     ]);
   });
 
-  it('a refused target and runs the others, if there is no health gate between the steps', () => {
+  it('a rollout without a health gate leaves out a refused target and keeps the other targets', () => {
     const world = healthyWorld(inventoryOf(3), NOW);
     world.setConnection(NOW, 'node03', { state: 'none' });
     world.snapshotUnits(NOW, 'node01', { 'fiberlb.service': { active: 'inactive', sub: 'dead' } });

@@ -28,7 +28,7 @@ const waitForReport = async (
 };
 
 describe('a rolling restart', () => {
-  it('restarts one member after the other, the leader last, and says how long it took', async () => {
+  it('a rolling restart takes one member at a time, the leader last, and reports its duration', async () => {
     const cluster = simulateRollouts({ nodes: 3 });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
@@ -37,7 +37,7 @@ describe('a rolling restart', () => {
     expect(cluster.rollouts.running()).toEqual([]);
   });
 
-  it('reorders the remaining steps when the leadership moves', async () => {
+  it('a rolling restart reorders the remaining steps when the leadership moves', async () => {
     const restarts: string[] = [];
     const cluster = simulateRollouts({
       nodes: 3,
@@ -54,7 +54,7 @@ describe('a rolling restart', () => {
     expect(last).toMatchObject({ role: 'leader' });
   });
 
-  it('stops at the first member that does not recover, and lists the steps done and not started', async () => {
+  it('a rolling restart stops at the first member that does not recover, and lists the steps done and not started', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       outcome: (node) => (node === 'node03' ? 'not-healthy' : 'succeeded'),
@@ -68,7 +68,7 @@ describe('a rolling restart', () => {
     expect(result.steps.map(({ state }) => state)).toEqual(['ended', 'ended', 'skipped']);
   });
 
-  it('goes on with the other nodes after a failure if the steps do not wait for each other', async () => {
+  it('after a step fails on one node, a rollout without a health gate continues on the other nodes', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       services: ['chainfire', 'fiberlb', 'novanet'],
@@ -83,7 +83,7 @@ describe('a rolling restart', () => {
     expect(cluster.restarted.toSorted()).toEqual(['node02', 'node03', 'node03']);
   });
 
-  it('continues in a group that has two leaders throughout', async () => {
+  it('a rolling restart continues in a group that has two leaders throughout', async () => {
     const cluster = simulateRollouts({ nodes: 3, rivalLeaders: ['node01', 'node03'] });
     const result = await cluster.rollouts.execute(cluster.plan());
     expect(cluster.world.cluster().instances.get('chainfire@node03')?.split).toBe('two-leaders');
@@ -91,7 +91,7 @@ describe('a rolling restart', () => {
     expect([...cluster.restarted].toSorted()).toEqual(['node01', 'node02', 'node03']);
   });
 
-  it('waits at the health gate until all votes are back', async () => {
+  it('a rolling restart waits at the health gate until all votes are back', async () => {
     const votesAtSecondRestart: number[] = [];
     let polls = 0;
     const flapping = simulateRollouts({
@@ -111,7 +111,7 @@ describe('a rolling restart', () => {
     expect(reportedStates(flapping)).toContain('gate');
   });
 
-  it('stops when the health gate does not open in time', async () => {
+  it('a rolling restart stops when the health gate does not open in time', async () => {
     let polls = 0;
     const cluster = simulateRollouts({
       nodes: 3,
@@ -126,7 +126,7 @@ describe('a rolling restart', () => {
     expect(cluster.restarted).toEqual(['node02']);
   });
 
-  it('runs nothing and writes no record when its first step would be refused', async () => {
+  it('a rolling restart runs nothing and writes no record when its first step would be refused', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       objections: ['read-only: nothing is changed from this console'],
@@ -140,7 +140,7 @@ describe('a rolling restart', () => {
     expect(cluster.records).toEqual([]);
   });
 
-  it('writes its own audit records before and after its steps', async () => {
+  it('a rolling restart writes its own audit records before and after its steps', async () => {
     const cluster = simulateRollouts({ nodes: 3 });
     const result = await cluster.rollouts.execute(cluster.plan());
     const common = { id: result.id, verb: 'restart', target: 'chainfire on 3 nodes', batch: 1 };
@@ -153,7 +153,7 @@ describe('a rolling restart', () => {
 });
 
 describe('a rollout with one target', () => {
-  it('runs as a plain action, without a health gate or rollout audit records', async () => {
+  it('a rollout with one target runs as a plain action, without a health gate or rollout audit records', async () => {
     const cluster = simulateRollouts({ nodes: 3 });
     const target = { kind: 'instance', service: 'chainfire', node: 'node02' } as const;
     const result = await cluster.rollouts.execute(cluster.plan(1, { targets: [target] }));
@@ -164,7 +164,7 @@ describe('a rollout with one target', () => {
 });
 
 describe('the count of finished actions', () => {
-  it('is "0 of 5 done" while the first two steps of a rollout run together, and rises to "5 of 5 done" without ever falling', async () => {
+  it('the progress of a rollout stays at "0 of 5 done" while its first two steps run, and rises to "5 of 5 done" without falling', async () => {
     const cluster = simulateRollouts({ nodes: 5 });
     await cluster.rollouts.execute(cluster.plan(2));
     const twoRunning = cluster.reports.find(({ steps }) => steps[1]?.state === 'running');
@@ -177,7 +177,7 @@ describe('the count of finished actions', () => {
 });
 
 describe('the end of a rollout that cannot be audited', () => {
-  it('is reported with the reason in the outcome text', async () => {
+  it('when the end of a rollout cannot be written to the audit log, the outcome message gives the reason', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       auditResult: ({ phase }) =>
@@ -197,7 +197,7 @@ describe('a running rollout', () => {
   } as const;
   const services = ['chainfire', 'flaredb', 'iam', 'fiberlb'];
 
-  it('drops steps of the current batch that wait for their node when it is aborted', async () => {
+  it('aborting a rollout skips a step of the current batch that is queued behind another step on the same node', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       services,
@@ -213,7 +213,7 @@ describe('a running rollout', () => {
     ]);
   });
 
-  it('holds steps of the current batch that wait for their node while it is paused', async () => {
+  it('pausing a rollout holds back a step of the current batch that is queued behind another step on the same node', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       services,
@@ -228,7 +228,7 @@ describe('a running rollout', () => {
     expect(cluster.restarted).toEqual(['node01', 'node01']);
   });
 
-  it('pauses after the present step, and continues when resumed', async () => {
+  it('a paused rollout finishes its current step, and runs no further step until resumed', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       onRestart: (node) => node === 'node02' && cluster.rollouts.steer(rolloutId(), 'pause'),
@@ -244,7 +244,7 @@ describe('a running rollout', () => {
     expect(cluster.restarted).toEqual(['node02', 'node03', 'node01']);
   });
 
-  it('ends after the present step when it is aborted', async () => {
+  it('an aborted rollout finishes its current step and skips the remaining steps', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       onRestart: () => cluster.rollouts.steer(rolloutId(), 'abort'),
@@ -256,7 +256,7 @@ describe('a running rollout', () => {
     expect(cluster.restarted).toEqual(['node02']);
   });
 
-  it('is stopped if the console closes during a pause, but completes if the pause is requested in its last step', async () => {
+  it('closing the console stops a paused rollout, and a pause requested during the last step has no effect', async () => {
     const cluster = simulateRollouts({
       nodes: 3,
       onRestart: () => cluster.rollouts.steer(rolloutId(), 'pause'),
@@ -278,7 +278,7 @@ describe('a running rollout', () => {
 });
 
 describe('a rolling restart of any group', () => {
-  it('never breaks the quorum, whichever member leads and whatever else fails', async () => {
+  it('a rolling restart that needs no typed name never breaks the quorum, whichever member leads and whatever else fails', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.integer({ min: 3, max: 7 }).chain((nodes) =>

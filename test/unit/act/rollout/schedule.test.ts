@@ -121,7 +121,7 @@ const startRestart = (targets = WEB_INSTANCES, batch = 1) => {
 };
 
 describe('a fix', () => {
-  it('runs steps that stop no unit back to back, and ends once a poll shows that nothing is down', async () => {
+  it('a fix does not wait between steps that stop no unit, and ends once a poll shows that nothing is down', async () => {
     const fix = await startFix(TWO_FAILED);
     expect(fix.running()).toEqual(['web@node02']);
     await fix.end('web@node02');
@@ -133,7 +133,7 @@ describe('a fix', () => {
     expect(fix.rollouts.running()).toEqual([]);
   });
 
-  it('starts the members of a quorum together', async () => {
+  it('a fix starts the members of a quorum together', async () => {
     const fix = await startFix({
       'db@node02': FAILED,
       'db@node03': FAILED,
@@ -143,7 +143,7 @@ describe('a fix', () => {
     expect(fix.running()).toEqual(['db@node02', 'db@node03']);
   });
 
-  it('waits for the vote of a repaired member before a step that stops a running unit', async () => {
+  it('a fix waits for the vote of a repaired member before a step that stops a running unit', async () => {
     const fix = await startFix({ 'db@node02': FAILED, 'db@node03': FAILED });
     await fix.end('db@node02');
     expect(fix.status()).toMatch(/^gate: waiting for 2 of 3 votes/u);
@@ -161,7 +161,7 @@ describe('a fix', () => {
       /^stopped: stopped after a failure/u,
     ],
   ])(
-    'runs its remaining steps after a failure only if the failed step stopped no unit and was not cancelled: it %s',
+    'an unsuccessful step ends a fix if the step stopped a unit or was cancelled (case: the fix %s)',
     async (_, faults, outcome, status) => {
       const fix = await startFix(faults);
       await fix.end(fix.running()[0] ?? '', outcome);
@@ -169,7 +169,7 @@ describe('a fix', () => {
     },
   );
 
-  it('reports a new problem if an instance fails again after its step was skipped as not needed', async () => {
+  it('a fix reports a new problem if an instance fails again after its step was skipped as not needed', async () => {
     const world = threeServices(TWO_FAILED);
     const plan = world.fix();
     world.poll(ONE_FAILED);
@@ -180,7 +180,7 @@ describe('a fix', () => {
     expect(fix.status()).toMatch(/^gate: .*node02.*new problem/u);
   });
 
-  it('gives up 15 s after its last step if nothing recovers', async () => {
+  it('a fix gives up 15 s after its last step if nothing recovers', async () => {
     const fix = await startFix(ONE_FAILED);
     await fix.end('web@node03');
     const { length } = fix.reports;
@@ -191,7 +191,7 @@ describe('a fix', () => {
     expect(fix.records.at(-1)).toMatchObject({ outcome: 'stopped' });
   });
 
-  it('waits for a starting unit until the health gate times out', async () => {
+  it('a fix waits for a starting unit until the health gate times out', async () => {
     const fix = await startFix(ONE_FAILED);
     await fix.poll({ 'web@node03': STARTING });
     await fix.end('web@node03');
@@ -201,7 +201,7 @@ describe('a fix', () => {
     expect(fix.status()).toMatch(/^stopped: not fixed/u);
   });
 
-  it('can be paused after its last step', async () => {
+  it('a fix can be paused after its last step', async () => {
     const fix = await startFix(ONE_FAILED);
     await fix.steer('pause');
     await fix.end('web@node03');
@@ -210,7 +210,7 @@ describe('a fix', () => {
 });
 
 describe('a rolling restart', () => {
-  it('starts a batch only after the previous batch has ended and the cluster was polled again', async () => {
+  it('a rolling restart holds back the next batch until the previous batch has ended and the cluster has been polled again', async () => {
     const rollout = await startRestart(WEB_INSTANCES, 2);
     await rollout.end('web@node01');
     await rollout.poll();
@@ -221,13 +221,13 @@ describe('a rolling restart', () => {
     expect(rollout.running()).toEqual(['web@node03']);
   });
 
-  it('polls all voters at the health gate, including nodes that are not targets', async () => {
+  it('a rolling restart polls all voters at the health gate, including nodes that are not targets', async () => {
     const rollout = await startRestart(WEB_INSTANCES.slice(0, 2));
     await rollout.end('web@node01');
     expect([...rollout.polled]).toEqual(['node01', 'node02', 'node03']);
   });
 
-  it('waits for a starting unit only on the nodes that it has touched', async () => {
+  it('a rolling restart waits for a starting unit on a node of an earlier step, but not on other nodes', async () => {
     const rollout = await startRestart();
     await rollout.end('web@node01');
     await rollout.poll({ 'app@node01': STARTING });
@@ -236,7 +236,7 @@ describe('a rolling restart', () => {
     expect(rollout.running()).toEqual(['web@node02']);
   });
 
-  it('does not restart the last healthy instance while the restarted instance still fails requests', async () => {
+  it('a rolling restart holds back the last healthy instance while requests to the restarted instance keep failing', async () => {
     const world = threeServices({ 'web@node03': FAILED });
     world.readLog({ ...requestsFailingUntil(world.now() + 9000), atMs: world.now() + 9000 });
     const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES.slice(0, 2)));
@@ -245,7 +245,7 @@ describe('a rolling restart', () => {
     expect(rollout.status()).toMatch(/^gate: waiting for web on node01: /u);
   });
 
-  it('stops when the health gate stays closed for two minutes', async () => {
+  it('a rolling restart stops when the health gate stays closed for two minutes', async () => {
     const rollout = await startRestart();
     await rollout.end('web@node01');
     await rollout.wait(GATE_TIMEOUT_MS - 1);
@@ -254,14 +254,14 @@ describe('a rolling restart', () => {
     expect(rollout.status()).toMatch(/^stopped: stopped after 2 min/u);
   });
 
-  it('ends at a failed step, even if that step stopped no running unit', async () => {
+  it('a rolling restart ends at a failed step, even if that step stopped no running unit', async () => {
     const world = threeServices(ONE_FAILED);
     const rollout = await startRollout(world, world.plan('restart', WEB_INSTANCES));
     await rollout.end('web@node03', 'failed');
     expect(rollout.status()).toMatch(/^stopped: stopped after a failure/u);
   });
 
-  it('names the steps that it skipped after a failure on their node', async () => {
+  it('the summary of a rollout names the steps that were skipped after a failure on their node', async () => {
     const world = threeServices();
     const rollout = await startRollout(world, world.plan('stop', ['web@node01', 'app@node01', 'web@node02']));
     await rollout.end('web@node01', 'failed');
@@ -269,7 +269,7 @@ describe('a rolling restart', () => {
     expect(rollout.status()).toContain('done web@node02; web@node01: failed; not started app@node01');
   });
 
-  it('cannot be paused or resumed after an abort', async () => {
+  it('a rolling restart cannot be paused or resumed after an abort', async () => {
     const rollout = await startRestart();
     for (const control of ['abort', 'pause', 'resume'] as const) await rollout.steer(control);
     await rollout.end('web@node01');
@@ -277,7 +277,7 @@ describe('a rolling restart', () => {
     expect(rollout.cancelled).toEqual([]);
   });
 
-  it('ignores a resume without a pause', async () => {
+  it('a rolling restart ignores a resume without a pause', async () => {
     const rollout = await startRestart();
     await rollout.end('web@node01');
     const { length } = rollout.reports;
@@ -297,7 +297,7 @@ describe('a rollout without gates', () => {
     ['failed', ['web@node02']],
     ['cancelled', []],
   ])(
-    'skips the remaining steps of a node when a step fails there, and those of all nodes when a step is cancelled (step on node01: %s, next: %j)',
+    'in an ungated rollout, a failure skips the remaining steps of that node, and a cancellation skips all (outcome: %s, next: %j)',
     async (outcome, next) => {
       const rollout = await startStop();
       await rollout.end('app@node01', outcome);
@@ -310,7 +310,7 @@ describe('a rollout without gates', () => {
 });
 
 describe('a confirmed plan', () => {
-  it('does not run without its audit record', async () => {
+  it('a confirmed rollout runs nothing if its audit record cannot be written', async () => {
     const world = threeServices();
     const rollout = await startRollout(
       world,
@@ -324,14 +324,14 @@ describe('a confirmed plan', () => {
     ]);
   });
 
-  it('does not run without steps', async () => {
+  it('a confirmed rollout without steps ends with "nothing ran: no targets"', async () => {
     const world = threeServices();
     expect((await startRollout(world, { ...world.fix(), refusals: [] })).status()).toBe(
       'stopped: nothing ran: no targets',
     );
   });
 
-  it('with one step is cancelled by an abort, but not by a pause', async () => {
+  it('a rollout with a single step is cancelled by an abort, but not by a pause', async () => {
     const rollout = await startRestart(['web@node01']);
     await rollout.steer('pause');
     expect(rollout.cancelled).toEqual([]);

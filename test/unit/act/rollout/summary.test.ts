@@ -30,7 +30,7 @@ describe('the name of a rollout', () => {
     steps: plan.steps.map((step) => ({ ...step, plan: { ...step.plan, isJob: true } })),
   });
 
-  it('begins with its verb', () => {
+  it('the name of a rollout begins with its verb', () => {
     expect(rolloutName(restartPlan)).toBe('restart the marked');
     expect(rolloutName(asTimerJobs(restartPlan))).toBe('run the marked');
     expect(rolloutName(asTimerJobs(threeServices(TWO_FAILED).fix()))).toBe('fix the cluster');
@@ -39,14 +39,14 @@ describe('the name of a rollout', () => {
     );
   });
 
-  it('says "2 of 3 targets" only if some but not all targets are left out', () => {
+  it('the title of a rollout says "2 of 3 targets" when one of three targets is left out', () => {
     expect(rolloutTitle(restartPlan)).toBe('Restart the marked');
     expect(rolloutTitle({ ...restartPlan, steps: [] })).toBe('Restart the marked');
     const resetPlan = threeServices(TWO_FAILED).plan('reset-failed', ['node01', 'node02', 'node03']);
     expect(rolloutTitle(resetPlan)).toMatch(/ 2 of 3 targets$/u);
   });
 
-  it('names the service of a step only if there are several', () => {
+  it('a step label is the node name in a rollout of one service, and service@node in a rollout of several services', () => {
     const web = targetOf('web@node01');
     const join = { kind: 'step', step: 'join', node: 'node01' } as const;
     expect(stepLabel(restartPlan, web)).toBe('node01');
@@ -72,19 +72,22 @@ describe('the progress of a rollout', () => {
       [RECOVERING, ['succeeded'], { state: 'gate', message: RECOVERING }],
       ['paused', ['succeeded'], { state: 'paused', message: 'paused' }],
     ],
-  )('is described as "%s"', (text, progress, overrides) => {
-    const rollout = { ...rolloutWithProgress(restartPlan, ...progress), ...overrides };
-    expect(rolloutText(rollout)).toBe(text);
-  });
+  )(
+    'the progress text of a rollout describes its current activity (text: "%s")',
+    (text, progress, overrides) => {
+      const rollout = { ...rolloutWithProgress(restartPlan, ...progress), ...overrides };
+      expect(rolloutText(rollout)).toBe(text);
+    },
+  );
 
-  it('counts only the successful actions as done', () => {
+  it('the progress count of a rollout treats successful actions as done, but not failed or running actions', () => {
     expect(actionCountText(rolloutWithProgress(restartPlan, 'running', 'running'))).toBe('0 of 6 done');
     expect(actionCountText(rolloutWithProgress(restartPlan, 'succeeded', 'failed', 'running'))).toBe(
       '1 of 6 done, 1 unsuccessful',
     );
   });
 
-  it('names a step of a fix that has not helped', () => {
+  it('the progress text of a fix says that a failed step "did not help"', () => {
     const fix = threeServices({ 'web@node02': FAILED, 'web@node03': { isFrozen: true } }).fix();
     expect(rolloutText(rolloutWithProgress(fix, 'failed', 'running'))).toBe(
       'thaw web@node03 did not help; working on restart web@node02',
@@ -94,7 +97,7 @@ describe('the progress of a rollout', () => {
     );
   });
 
-  it('shows the message of the action if there is only one step', () => {
+  it('a rollout with a single step uses the message of its action as the progress text', () => {
     const plan = sixNodes.plan('restart', ['web@node01']);
     expect(rolloutText({ ...rolloutWithProgress(plan, 'refused'), message: 'no ssh' })).toBe(
       'refused: no ssh',
@@ -104,7 +107,7 @@ describe('the progress of a rollout', () => {
 });
 
 describe('the summary of a rollout', () => {
-  it('lists at most four names and four failures', () => {
+  it('the summary of a stopped rollout lists at most four names and four failures', () => {
     const summary = (rollout: Rollout): string => stoppedSummary('aborted', rollout, sixNodes.cluster());
     expect(summary(rolloutWithProgress(restartPlan, 'succeeded', 'unverified'))).toBe(
       'aborted; done node01, node02; node02: unverified; not started node03, node04, node05, node06',
@@ -119,7 +122,7 @@ describe('the summary of a rollout', () => {
     ).toHaveLength(4);
   });
 
-  it('names the failed step even after four unverified steps, and counts the results that it omits', () => {
+  it('the summary of a rollout names a failed step that follows four unverified steps, and counts the omitted results', () => {
     const rollout = rolloutWithProgress(
       restartPlan,
       'unverified',
@@ -133,7 +136,7 @@ describe('the summary of a rollout', () => {
     expect(summary).toContain('1 more result not shown');
   });
 
-  it('gives a reason such as "no ssh" for each target that an aborted fix did not act on, but lists no left-out targets for a finished restart', () => {
+  it('the summary of an aborted fix gives a reason, such as "no ssh", for each target that was skipped or left out', () => {
     const { cluster, fix, poll } = threeServices(TWO_FAILED);
     const leftOut = [{ target: targetOf('app@node01'), why: 'no ssh' }];
     const rollout = rolloutWithProgress({ ...fix(), leftOut }, 'succeeded');
@@ -147,7 +150,7 @@ describe('the summary of a rollout', () => {
     ).not.toContain('left out');
   });
 
-  it('says "something is still down" if an unfinished fix has no known cause', () => {
+  it('an unsuccessful fix reports "something is still down" if no cause is known', () => {
     expect(notFixedText(sixNodes.cluster())).toBe('not fixed: something is still down');
   });
 });

@@ -26,7 +26,7 @@ const summaryOfFailure = (instance: `${string}@${string}`, exitCode: number, std
 };
 
 describe('the text of a failed command', () => {
-  it('suggests !requiretty, and no NOPASSWD rule, if sudo demands a tty', () => {
+  it('the message of a failed command suggests !requiretty, and no NOPASSWD rule, if sudo demands a tty', () => {
     const text = summaryOfFailure('iam@node02', 1, 'sudo: sorry, you must have a tty to run sudo');
     expect(text).toContain('!requiretty');
     expect(text).not.toContain('NOPASSWD');
@@ -38,13 +38,13 @@ describe('the text of a failed command', () => {
     "sudo: I'm sorry ops. I'm afraid I can't do that",
     'Sorry, user ops is not allowed to execute /usr/bin/systemctl as root on node02.',
     'sudo: Ein Passwort ist notwendig',
-  ])('suggests a sudoers line for the sudo error: %s', (message) => {
+  ])('when sudo denies a command, the error message suggests a sudoers line (sudo says: %s)', (message) => {
     expect(summaryOfFailure('fiberlb@node02', 1, `${message}\n`)).toBe(
       `exit 1: ${message} – allow it in sudoers: NOPASSWD: /usr/bin/systemctl restart -- fiberlb.service`,
     );
   });
 
-  it('suggests security.sudo.extraRules on NixOS', () => {
+  it('when sudo demands a password on NixOS, the error message suggests security.sudo.extraRules', () => {
     const plan = restartPlan('fiberlb@node02');
     const path = '/run/current-system/sw/bin/systemctl';
     const message = failureSummary(
@@ -59,7 +59,7 @@ describe('the text of a failed command', () => {
     );
   });
 
-  it('skips a sudo warning and reports the systemctl error', () => {
+  it('when stderr has a sudo warning before a systemctl error, the message reports the systemctl error', () => {
     const stderrWithWarning = 'sudo: Rechner node02 unbekannt\nJob for fiberlb.service failed.\n';
     expect(summaryOfFailure('fiberlb@node02', 1, stderrWithWarning)).toContain(
       'Job for fiberlb.service failed. – read its log',
@@ -97,17 +97,20 @@ describe('the text of a failed command', () => {
       1,
       'exit 1: Job for flaredb.service failed because a timeout was exceeded. – read its log: journalctl -u fiberlb.service',
     ],
-  ])('gives the error and a remedy for the recorded stderr %s', (name, exitCode, message) => {
-    expect(summaryOfFailure('fiberlb@node02', exitCode, recordedStderr(name))).toBe(message);
-  });
+  ])(
+    'the message of a failed command gives the error and a remedy for the recorded stderr %s',
+    (name, exitCode, message) => {
+      expect(summaryOfFailure('fiberlb@node02', exitCode, recordedStderr(name))).toBe(message);
+    },
+  );
 
-  it('warns that dependent units may stay stopped', () => {
+  it('the message of a failed restart warns that dependent units may stay stopped', () => {
     expect(summaryOfFailure('chainfire@node02', 1, recordedStderr('restart-chainfire-failing.err'))).toBe(
       'exit 1: Job for chainfire.service failed because the control process exited with error code. – read its log: journalctl -u chainfire.service; 5 units that require it may stay stopped',
     );
   });
 
-  it('says "no error message" if stderr is empty', () => {
+  it('the message of a failed command says "no error message" if stderr is empty', () => {
     expect(summaryOfFailure('fiberlb@node02', 3, '')).toBe('exit 3: no error message');
   });
 });

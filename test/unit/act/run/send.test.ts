@@ -28,11 +28,14 @@ describe('a restart that first clears the start limit', () => {
     ['nothing was sent', [sshFailed('cancelled', { sent: false })]],
     ['reset-failed may have run, nothing else was sent', [sshFailed('cancelled', { sent: true })]],
     ['only reset-failed ran', [exited(0), sshFailed('cancelled', { sent: false })]],
-  ])('reports which of its two commands were sent before it was cancelled: %s', async (message, results) => {
-    expect(await send({ commands }, ...results)).toEqual({ outcome: 'cancelled', message });
-  });
+  ])(
+    'a cancelled restart reports whether its preceding reset-failed command was sent (message: %s)',
+    async (message, results) => {
+      expect(await send({ commands }, ...results)).toEqual({ outcome: 'cancelled', message });
+    },
+  );
 
-  it('is still verified when a signal ends systemctl', async () => {
+  it('when systemctl restart ends with code 255, the result counts as lost and is left to verification', async () => {
     expect(await send({ commands }, exited(0), exited(255))).toHaveProperty('lost');
   });
 });
@@ -40,7 +43,7 @@ describe('a restart that first clears the start limit', () => {
 describe('an ad hoc command', () => {
   const plan = { customCommand: adHocCommand('yes') };
 
-  it('does not succeed when it is ended for printing too much', async () => {
+  it('an ad hoc command that exceeds the output limit is reported as failed', async () => {
     expect(await send(plan, exited(0, { truncated: true }))).toEqual({
       outcome: 'failed',
       message: expect.stringContaining('KiB of output'),
@@ -50,12 +53,15 @@ describe('an ad hoc command', () => {
   it.each([
     ['nothing was sent', false],
     ['may still run', true],
-  ])('reports "%s" when it is cancelled (sent: %s)', async (text, sent) => {
-    expect(await send(plan, sshFailed('cancelled', { sent }))).toMatchObject({
-      outcome: 'cancelled',
-      message: expect.stringContaining(text),
-    });
-  });
+  ])(
+    'a cancelled ad hoc command reports whether the command may be running on the node (message: "%s", sent: %s)',
+    async (text, sent) => {
+      expect(await send(plan, sshFailed('cancelled', { sent }))).toMatchObject({
+        outcome: 'cancelled',
+        message: expect.stringContaining(text),
+      });
+    },
+  );
 });
 
 describe('a custom command', () => {
@@ -63,7 +69,7 @@ describe('a custom command', () => {
   const plan = { customCommand, commands: [customCommand.run] };
 
   it.each(['stderr', 'stdout'])(
-    'that exits with code 3 has the audit message "exit 3", and returns its last line of %s in a separate field',
+    'a custom command that exits with code 3 has the audit message "exit 3", and returns its last line of %s in a separate field',
     async (stream) => {
       expect(await send(plan, exited(3, { stdout: 'working', [stream]: 'first\nbad token\n' }))).toEqual({
         outcome: 'failed',
@@ -74,7 +80,7 @@ describe('a custom command', () => {
     },
   );
 
-  it('has failed when a signal ends it, unless it reboots the node', async () => {
+  it('exit code 255 means that a custom command has failed, unless the command reboots the node', async () => {
     expect(await send(plan, exited(255))).toMatchObject({ outcome: 'failed' });
     const rebootPlan = { ...plan, customCommand: { ...customCommand, reboots: true } };
     expect(await send(rebootPlan, exited(255))).toHaveProperty('lost');

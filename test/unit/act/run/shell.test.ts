@@ -39,13 +39,13 @@ const setUpShells = (overrides: Partial<ShellsOptions> = {}, end: ChildEnd = { k
 };
 
 describe('a shell', () => {
-  it("has the operator's reason in the audit records of its start and its end", async () => {
+  it("the operator's reason for opening a shell is in the audit records of both the start and the end", async () => {
     const { timeline, shells } = setUpShells({ needsReason: true });
     await shells.open('node02', async () => ({ kind: 'exited', code: 0 }), 'disk full');
     expect(timeline).toMatchObject([{ reason: 'disk full' }, { reason: 'disk full' }]);
   });
 
-  it('is audited before it starts and after it has ended', async () => {
+  it('a shell gets one audit record before starting and another after ending', async () => {
     const { timeline, open } = setUpShells({}, { kind: 'exited', code: 3 });
     expect(await open()).toEqual({ text: 'shell on node02 ended (3) after 1:12', tone: 'info' });
     expect(timeline).toMatchObject([
@@ -65,15 +65,18 @@ describe('a shell', () => {
       { routeTo: () => ({ ok: false, reason: 'Connection refused – is sshd up' }) },
       /^no shell on node02: Connection refused/,
     ],
-  ])('%s does not start and is not audited', async (_label, overrides, reason) => {
-    const { timeline, open } = setUpShells(overrides);
-    const notice = await open();
-    expect(notice.tone).toBe('refused');
-    expect(notice.text).toMatch(reason);
-    expect(timeline).toEqual([]);
-  });
+  ])(
+    'a refused shell does not start and leaves no audit record (case: a shell %s)',
+    async (_label, overrides, reason) => {
+      const { timeline, open } = setUpShells(overrides);
+      const notice = await open();
+      expect(notice.tone).toBe('refused');
+      expect(notice.text).toMatch(reason);
+      expect(timeline).toEqual([]);
+    },
+  );
 
-  it('does not start when it cannot be audited', async () => {
+  it('a shell does not start if its audit record cannot be written', async () => {
     const { timeline, open } = setUpShells({
       audit: { write: async () => ({ ok: false, problem: 'the disk is full', remedy: 'free space' }) },
     });
@@ -81,7 +84,7 @@ describe('a shell', () => {
     expect(timeline).toEqual([]);
   });
 
-  it('reports that its end could not be audited', async () => {
+  it('when the end of a shell cannot be written to the audit log, the closing notice gives the reason', async () => {
     let writes = 0;
     const { open } = setUpShells({
       audit: {
@@ -111,20 +114,23 @@ describe('a shell', () => {
       SSH_ROUTE,
       /^no shell on node02: ssh: not found$/,
     ],
-  ])('is reported as failed when it was ended by %s', async (_label, end, route, message) => {
-    const { timeline, open } = setUpShells({ routeTo: () => route }, end);
-    const notice = await open();
-    expect(notice.tone).toBe('bad');
-    expect(notice.text).toMatch(message);
-    expect(timeline.at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', message: notice.text });
-  });
+  ])(
+    'a shell that ends abnormally is reported and audited as failed (cause: %s)',
+    async (_label, end, route, message) => {
+      const { timeline, open } = setUpShells({ routeTo: () => route }, end);
+      const notice = await open();
+      expect(notice.tone).toBe('bad');
+      expect(notice.text).toMatch(message);
+      expect(timeline.at(-1)).toMatchObject({ phase: 'outcome', outcome: 'failed', message: notice.text });
+    },
+  );
 
-  it('can end with exit code 255 without a lost connection', async () => {
+  it('a shell that exits with code 255 while the connection is intact is reported as ended, not as lost', async () => {
     const { open } = setUpShells({}, { kind: 'exited', code: 255 });
     expect(await open()).toEqual({ text: 'shell on node02 ended (255) after 1:12', tone: 'info' });
   });
 
-  it('resolves settled() only after its outcome is in the audit log', async () => {
+  it('settled() waits until the outcome of an open shell is in the audit log', async () => {
     const { timeline, open, shells } = setUpShells();
     void open();
     await shells.settled();

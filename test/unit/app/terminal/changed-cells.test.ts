@@ -78,7 +78,7 @@ describe('changedCells', () => {
     expect(await isSynchronizedAfter(output.slice(200))).toBe(false);
   });
 
-  it('rewrites the whole line if it has a character of ambiguous width', () => {
+  it('a changed line that contains a character of ambiguous width is rewritten in full', () => {
     expect(changedCells(['a ⚠️ b'], ['a ⚠️ c'])).toBe('\u001b[1;1H\u001b[Ka ⚠️ c');
   });
 });

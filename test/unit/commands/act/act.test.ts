@@ -14,12 +14,12 @@ const batchOrRefusal = (verb: Verb, count: number, flags: BatchFlags = {}): stri
   resultOrRefusalText(() => `by ${chooseBatch(verb, count, flags)}`);
 
 describe('the batch size of an action', () => {
-  it('is 1 for one target, with or without --rolling', () => {
+  it('an action on one target has a batch size of 1, with or without --rolling', () => {
     for (const verb of VERBS) expect(batchOrRefusal(verb, 1)).toBe('by 1');
     expect(batchOrRefusal('restart', 1, { rolling: true })).toBe('by 1');
   });
 
-  it('needs a flag for several targets of restart, rerun and stop', () => {
+  it('a restart, rerun or stop of several targets is refused without a flag such as --all-at-once', () => {
     expect(batchOrRefusal('restart', 3)).toBe(
       'this matches 3 targets. Add --rolling (one after the other) or --all-at-once.',
     );
@@ -27,16 +27,16 @@ describe('the batch size of an action', () => {
     expect(batchOrRefusal('stop', 3)).toBe('this matches 3 targets. Add --all-at-once to stop them all.');
   });
 
-  it('needs no flag for several targets of start, reset-failed and bring-up', () => {
+  it('start, reset-failed and bring-up act on all their targets at once, without needing a flag', () => {
     for (const verb of ['start', 'reset-failed', 'bring-up'] as const)
       expect(batchOrRefusal(verb, 3)).toBe('by 3');
   });
 
-  it('is one for a reload, without a flag', () => {
+  it('a reload of several targets takes one target at a time by default', () => {
     expect(batchOrRefusal('reload', 3)).toBe('by 1');
   });
 
-  it('comes from --rolling, --batch and --all-at-once', () => {
+  it('--rolling, --batch and --all-at-once set the batch size of an action', () => {
     expect(batchOrRefusal('restart', 5, { rolling: true })).toBe('by 1');
     expect(batchOrRefusal('restart', 5, { rolling: true, batch: 2 })).toBe('by 2');
     expect(batchOrRefusal('restart', 5, { rolling: true, batch: 99 })).toBe('by 5');
@@ -49,9 +49,12 @@ describe('the batch size of an action', () => {
     ['restart', { batch: 2 }, /--batch needs --rolling/],
     ['stop', { rolling: true }, /--rolling does not work with stop/],
     ['start', { rolling: true }, /--rolling does not work with start/],
-  ])('is refused for %s with %j', (verb, flags, expectedError) => {
-    expect(batchOrRefusal(verb, 3, flags)).toMatch(expectedError);
-  });
+  ])(
+    'an invalid combination of verb and batch flags is refused (verb: %s, flags: %j)',
+    (verb, flags, expectedError) => {
+      expect(batchOrRefusal(verb, 3, flags)).toMatch(expectedError);
+    },
+  );
 });
 
 describe('the confirmation of an action', () => {
@@ -62,20 +65,20 @@ describe('the confirmation of an action', () => {
     return typeof consent === 'string' ? consent : 'missing';
   };
 
-  it('accepts --yes, except when a name must be typed', () => {
+  it('--yes confirms an action, unless the action requires a typed name', () => {
     expect(consentState(undefined, { yes: true })).toBe('given');
     expect(consentState('chainfire', { yes: true })).toBe('missing');
     expect(consentState('chainfire', { yes: true, canPrompt: true })).toBe('ask');
   });
 
-  it('accepts --confirm only with the right name, whether or not a name is required', () => {
+  it('--confirm is accepted with the right name and rejected with a wrong name, whether or not the action requires a name', () => {
     expect(consentState('chainfire', { confirm: 'chainfire' })).toBe('given');
     expect(consentState(undefined, { confirm: 'chainfire' })).toBe('given');
     expect(consentState('chainfire', { confirm: 'iam' })).toBe('missing');
     expect(consentState(undefined, { confirm: 'iam', yes: true, canPrompt: true })).toBe('missing');
   });
 
-  it('is prompted for on a terminal, and otherwise refused with the flag to add', () => {
+  it('an unconfirmed action prompts on a terminal, and is otherwise refused with a hint about the flag to add', () => {
     expect(consentState(undefined, { canPrompt: true })).toBe('ask');
     expect(consentState(undefined, {})).toBe('missing');
     expect(consentFor('chainfire', ['chainfire'], {}, false)).toMatchObject({

@@ -37,7 +37,7 @@ const auditLine = (id: string, minute: number, overrides: object = {}): string =
   })}\n`;
 
 describe('the audit reader', () => {
-  it('reads all rotated files in the order of their times, whichever tool rotated them', async () => {
+  it('the audit reader returns the records of numbered, dated and gzipped rotated files in time order', async () => {
     const file = join(temporaryDirectory(), 'audit.jsonl');
     writeFileSync(file, auditLine('f', 50));
     writeFileSync(`${file}.1`, auditLine('d', 30) + auditLine('e', 40));
@@ -62,7 +62,7 @@ describe('the audit reader', () => {
     'audit-20261123.jsonl.gz',
     'audit-2026-11-23.jsonl',
     'audit.1.jsonl',
-  ])('finds the rotated file %s, and the unfinished actions in it', async (name) => {
+  ])('the audit reader finds unfinished actions in a rotated file named %s', async (name) => {
     const path = temporaryDirectory();
     const file = join(path, 'audit.jsonl');
     // This file belongs to another cluster.
@@ -83,7 +83,7 @@ describe('the audit reader', () => {
     expect(entries.flatMap(({ id, end }) => (end === undefined ? [id] : []))).toEqual(['open', 'new']);
   });
 
-  it('skips empty rotated files when it reads recent actions', async () => {
+  it('the audit reader skips empty rotated files when reading recent actions', async () => {
     const file = join(temporaryDirectory(), 'audit.jsonl');
     const writeWithMtime = (suffix: string, text: string, minute: number): void => {
       writeFileSync(`${file}${suffix}`, text);
@@ -98,7 +98,7 @@ describe('the audit reader', () => {
     expect((await readRecentAudit(file)).entries.map(({ id }) => id)).toEqual(['a', 'b', 'c', 'd']);
   });
 
-  it('fails when there is no file, except when only recent actions are read', async () => {
+  it('a missing audit file is an error for readFullAudit, and an empty result for readRecentAudit', async () => {
     await expect(readFullAudit(join(temporaryDirectory(), 'audit.jsonl'))).rejects.toThrow('ENOENT');
     expect(await readRecentAudit(join(temporaryDirectory(), 'audit.jsonl'))).toEqual({
       entries: [],
@@ -106,7 +106,7 @@ describe('the audit reader', () => {
     });
   });
 
-  it('reads only the newest records of a large file for recent actions', async () => {
+  it('readRecentAudit returns the newest records of a large file and skips the older records', async () => {
     const file = join(temporaryDirectory(), 'audit.jsonl');
     writeFileSync(`${file}.1`, auditLine('old', 1) + auditLine('before', 20));
     writeFileSync(file, auditLine('now', 30));
@@ -137,7 +137,7 @@ describe('the audit output', () => {
     ).split('\n'),
   );
 
-  it('has one text line per action', () => {
+  it('the text output of plasmatop audit has one line per action', () => {
     expect(auditLines(entries, () => 60)).toEqual([
       '2026-11-23 10:01:00  ops            restart chainfire@node02  0:06 in total  recovered in 6 s (reason: it leaks)',
       '2026-11-23 10:02:00  alice as root  bring-up node02           -              no result recorded',
@@ -145,7 +145,7 @@ describe('the audit output', () => {
     ]);
   });
 
-  it('has one JSON object per action', () => {
+  it('the JSON output of plasmatop audit has one object per action', () => {
     expect(entries.map((entry) => JSON.parse(auditJson(entry)) as unknown)).toMatchObject([
       {
         v: 1,

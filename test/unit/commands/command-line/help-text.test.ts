@@ -13,7 +13,7 @@ it('plasmatop has at most 20 commands', () => {
 });
 
 describe('the help text', () => {
-  it('shows eight commands, names the others, and fits 80×24 with a prompt', () => {
+  it('the main help describes eight commands, names the others, and fits 80×24 with a prompt', () => {
     const text = programHelp();
     const lines = text.split('\n');
     expect(lines.filter((line) => /^ {2}[a-z]/u.test(line))).toHaveLength(8);
@@ -22,7 +22,7 @@ describe('the help text', () => {
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
   });
 
-  it('lists the possible targets, scenarios and goals of a command', async () => {
+  it('the help of a command lists its possible targets, scenarios or goals', async () => {
     expect(await helpFor('restart')).toContain('STEP@NODE');
     expect(await helpFor('stop')).not.toContain('STEP@NODE');
     expect(await helpFor('demo')).toContain('quorum-loss');

@@ -52,12 +52,12 @@ const expectFlagIsRead = async (
 };
 
 describe('the command line parser', () => {
-  it('starts the console when there is no command', async () => {
+  it('a command line without a command selects the console (watch)', async () => {
     expect(await parse()).toEqual({ command: 'watch', flags: {}, args: [] });
     expect((await parse('--read-only')).flags).toEqual({ 'read-only': true });
   });
 
-  it('reads flags with and without =, short flags and arguments', async () => {
+  it('the parser reads flags with and without =, short flags and arguments', async () => {
     expect(await parse('status', '--json', '-c', 'a.yaml')).toEqual({
       command: 'status',
       flags: { json: true, config: 'a.yaml' },
@@ -67,7 +67,7 @@ describe('the command line parser', () => {
     expect((await parse('logs', 'iam')).args).toEqual(['iam']);
   });
 
-  it('finds the command after flags and their values', async () => {
+  it('the parser finds the command after flags and their values', async () => {
     expect((await parse('--config', '/tmp/demo.yaml', 'status')).command).toBe('status');
     expect(await parse('-c', 'status', 'status', '--json')).toEqual({
       command: 'status',
@@ -87,7 +87,7 @@ describe('the command line parser', () => {
     expect(await parseError('--nodes', 'a', 'trust')).toContain('unknown flag "--nodes"');
   });
 
-  it('refuses flags that a command does not have', async () => {
+  it('the parser refuses flags that a command does not have', async () => {
     expect(await parseError('demo', '--topology', 'x')).toContain('demo takes no --topology. Remove it');
     expect(await parseError('--config', 'x', 'completion', 'bash')).toContain(
       'completion takes no --config. Remove it',
@@ -97,7 +97,7 @@ describe('the command line parser', () => {
     );
   });
 
-  it('treats unknown arguments as node names, unless they resemble a command', async () => {
+  it('an unknown argument is treated as a node name, unless the argument resembles a command', async () => {
     expect(await parse('log1', '--read-only', 'ops@db')).toEqual({
       command: 'watch',
       flags: { nodes: 'log1,ops@db', 'read-only': true },
@@ -110,7 +110,7 @@ describe('the command line parser', () => {
     expect(await parseError('node01', 'status')).toContain('the command status must come first');
   });
 
-  it('suggests the nearest command and flag', async () => {
+  it('a misspelt command or flag is refused with the nearest match as a suggestion', async () => {
     expect(await parseError('--timeout', '5m', 'wiat')).toContain('unknown command "wiat"');
     expect(await parseError('statsu')).toContain('unknown command "statsu". Did you mean status?');
     expect(await parseError('--readonly')).toContain('unknown flag "--readonly". Did you mean --read-only?');
@@ -122,23 +122,26 @@ describe('the command line parser', () => {
     ['--timeout 5m bring-up node01', 'plasmatop start'],
     ['reset-failed node01', 'plasmatop systemctl reset-failed'],
     ['kill --help', 'plasmatop systemctl kill'],
-  ])('suggests the correct command for "%s"', async (line, replacement) => {
-    expect(await parseError(...line.split(' '))).toContain(replacement);
-  });
+  ])(
+    'a verb that is not a command, as in "%s", is refused with the command to use instead',
+    async (line, replacement) => {
+      expect(await parseError(...line.split(' '))).toContain(replacement);
+    },
+  );
 
-  it('refuses an invalid positional argument, and suggests the nearest value', async () => {
+  it('the parser refuses an invalid positional argument, and suggests the nearest value', async () => {
     expect(await parseError('completion', 'fosh')).toBe(
       'fosh is not a shell with completion. did you mean fish?',
     );
   });
 
-  it('accepts a negative number as the value of --boot, but not of --lines', async () => {
+  it('the parser accepts a negative number as the value of --boot, but not of --lines', async () => {
     expect((await parse('logs', 'iam', '-b', '-1')).flags).toEqual({ boot: -1 });
     expect(await parseError('logs', 'iam', '-b', '--json')).toContain('--boot needs a value');
     expect(await parseError('logs', 'iam', '-n', '-5')).toContain('--lines needs a value');
   });
 
-  it('refuses missing, repeated and extra values', async () => {
+  it('the parser refuses missing, repeated and extra values', async () => {
     expect(await parseError('--config')).toContain('--config needs a value');
     expect(await parseError('--config', '--ascii')).toContain('--config needs a value');
     expect(await parseError('--ascii=yes')).toContain('--ascii takes no value');
@@ -146,7 +149,7 @@ describe('the command line parser', () => {
     expect(await parseError('completion', 'bash', 'flaredb')).toContain('"flaredb" is one argument too many');
   });
 
-  it('refuses a value for a switch, and a flag without its value', async () => {
+  it('the parser refuses a value for a switch, and a flag without its value', async () => {
     for (const value of ['yes', '1', 'TRUE', 'true', 'no', '']) {
       expect(await parseError('restart', 'iam', `--dry-run=${value}`)).toContain('--dry-run takes no value');
     }
@@ -155,13 +158,13 @@ describe('the command line parser', () => {
     expect(await parseError('restart', 'iam', '--no-yes')).toContain('unknown flag "--no-yes"');
   });
 
-  it('keeps values as they are typed, and reads combined short flags', async () => {
+  it('the parser keeps flag values exactly as typed, and reads combined short flags', async () => {
     expect((await parse('discover', '--out', '-')).flags.out).toBe('-');
     expect((await parse('restart', 'iam', '--reason', '"a disk"')).flags.reason).toBe('"a disk"');
     expect((await parse('logs', 'iam', '-fn50')).flags).toEqual({ follow: true, lines: 50 });
   });
 
-  it('collects the values of a repeatable flag, and any number of targets', async () => {
+  it('the parser collects the values of a repeatable flag, and any number of targets', async () => {
     const { flags, args } = await parse('restart', 'iam', '--node', 'a', 'flaredb', '--node=b', '-y');
     expect(flags).toEqual({ node: ['a', 'b'], yes: true });
     expect(args).toEqual(['iam', 'flaredb']);
@@ -172,17 +175,17 @@ describe('the command line parser', () => {
     );
   });
 
-  it('does not mistake names of Object.prototype for flags or commands', async () => {
+  it('the parser does not mistake names of Object.prototype for flags or commands', async () => {
     expect((await parse('constructor')).flags).toEqual({ nodes: 'constructor' });
     expect(await parseError('--constructor')).toContain('unknown flag');
     expect(await parseError('--__proto__=1')).toContain('unknown flag');
   });
 
-  it('reads --no-color as a flag, not as a negation', async () => {
+  it('the parser reads --no-color as a flag, not as a negation', async () => {
     expect((await parse('--no-color', '--ascii')).flags).toEqual({ 'no-color': true, ascii: true });
   });
 
-  it('passes on any value and any argument unchanged', async () => {
+  it('the parser passes on any value and any argument unchanged', async () => {
     const piece = fc.constantFrom(
       ...`- -- --x= = " ' "a" 'a' 007 1e3 0x10 -5 . , true false __proto__`.split(' '),
       '',
@@ -232,11 +235,14 @@ describe('the command line parser', () => {
     ['restart iam -', 'Remove the dash'],
     ['restart iam -y-', 'Remove the dash'],
     ['restart iam --dryRun', 'Did you mean --dry-run?'],
-  ])('refuses %s, which meow would misread', async (line, args) => {
-    expect(await parseError(...line.split(' '))).toContain(args);
-  });
+  ])(
+    'a command line that the meow library would misread is refused with a correction: %s',
+    async (line, args) => {
+      expect(await parseError(...line.split(' '))).toContain(args);
+    },
+  );
 
-  it("agrees with Node's parser on every command line that it accepts", async () => {
+  it("every accepted command line yields the same flags and arguments as with Node's parser", async () => {
     const definitions = allFlags(await loadCommand('restart'));
     const argument = fc.constantFrom(
       ...'-y -yy -y- -c -yc -c5 -yc007 -c-1 -cy -c=a -c- --dry-run --no-color --node --reason'.split(' '),
@@ -257,7 +263,7 @@ describe('the command line parser', () => {
     );
   });
 
-  it('reads every flag of every command', async () => {
+  it('the parser reads every flag of every command', async () => {
     for (const command of COMMANDS) {
       for (const [name, flag] of Object.entries(allFlags(await loadCommand(command)))) {
         await expectFlagIsRead(command, name, flag);
@@ -265,12 +271,15 @@ describe('the command line parser', () => {
     }
   });
 
-  it.runIf(INITIAL_TITLES !== undefined)('does not change the process title that `ps` shows', async () => {
-    await parse('--ascii');
-    expect(processTitles()).toEqual(INITIAL_TITLES);
-  });
+  it.runIf(INITIAL_TITLES !== undefined)(
+    'the parser does not change the process title that `ps` shows',
+    async () => {
+      await parse('--ascii');
+      expect(processTitles()).toEqual(INITIAL_TITLES);
+    },
+  );
 
-  it('never crashes on arbitrary arguments', async () => {
+  it('the parser never crashes on arbitrary arguments', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.string()), async (argv) => (await parseError(...argv)) !== ''),
     );

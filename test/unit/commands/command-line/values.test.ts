@@ -27,7 +27,7 @@ describe('a duration', () => {
     ['1h1m1s', 3661],
     ['1d', 86_400],
   ])(
-    '%s is parsed to the same length of time by --timeout, --since and the configuration',
+    'the duration %s is parsed to the same length of time by --timeout, --since and the configuration',
     async (input, seconds) => {
       const ms = seconds * 1000;
       for (const command of ['wait', 'restart'])
@@ -38,13 +38,13 @@ describe('a duration', () => {
     },
   );
 
-  it('may be 0, or a week', async () => {
+  it('--timeout accepts both 0 and a full week', async () => {
     expect(await parseFlagValue('wait', 'timeout', '0')).toBe(0);
     expect(await parseFlagValue('wait', 'timeout', '168h')).toBe(604_800_000);
   });
 
   it.each(['', ' ', '45', '-1', 'm', '1h30', '1..5s', '169h', 'never'])(
-    'rejects the input %j',
+    '--timeout rejects the invalid duration %j',
     async (input) => {
       expect(await parseFlagValue('wait', 'timeout', input)).toMatch(
         /^--timeout .* is not a duration\. Write it like 90s/u,
@@ -64,7 +64,7 @@ describe('a time', () => {
     ['2026-11-23T09:30', new Date(2026, 10, 23, 9, 30).getTime()],
     ['2026-11-23 09:30:05', new Date(2026, 10, 23, 9, 30, 5).getTime()],
     ['2026-11-23T09:30Z', Date.UTC(2026, 10, 23, 9, 30)],
-  ])('accepts the input %s', async (input, atMs) => {
+  ])('--since accepts the relative or absolute time %s', async (input, atMs) => {
     expect(await parseFlagValue('logs', 'since', input)).toBe(atMs);
   });
 
@@ -77,7 +77,7 @@ describe('a time', () => {
     '-2h',
     '$(reboot)',
     '--file=/etc/shadow',
-  ])('rejects the input %j', async (input) => {
+  ])('--since rejects the invalid time %j', async (input) => {
     expect(await parseFlagValue('logs', 'since', input)).toMatch(
       /^--since .* is not a time\. Write it like 2h/u,
     );

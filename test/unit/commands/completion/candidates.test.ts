@@ -29,7 +29,7 @@ const candidatesFor = async (...args: string[]): Promise<readonly string[]> =>
   (await completionOutput(['plasmatop', ...args].join(' '))).split('\n').slice(0, -1);
 
 describe('shell completion', () => {
-  it('offers commands for the first argument, even after flags', async () => {
+  it('shell completion offers commands for the first argument, even after flags', async () => {
     expect(await candidatesFor('')).toEqual(COMMANDS);
     expect(await candidatesFor('re')).toEqual(['restart', 'report', 'replay', 'record']);
     expect(await candidatesFor('--config', 'other.yaml', '--ascii', 'st')).toEqual([
@@ -39,7 +39,7 @@ describe('shell completion', () => {
     ]);
   });
 
-  it("offers the command's flags after --", async () => {
+  it("shell completion offers the command's flags after --", async () => {
     for (const name of COMMANDS) {
       const spec = await loadCommand(name);
       const flags = await candidatesFor(name, '--');
@@ -49,7 +49,7 @@ describe('shell completion', () => {
     }
   });
 
-  it('offers the values of the preceding flag', async () => {
+  it('shell completion offers the values of the preceding flag', async () => {
     expect(await candidatesFor('demo', '--scenario', 'quo')).toEqual(['quorum-loss']);
     expect(await candidatesFor('audit', '--outcome', 'not')).toEqual(['not-healthy']);
     expect(await candidatesFor('audit', '--verb', 'bri')).toEqual(['bring-up']);
@@ -60,7 +60,7 @@ describe('shell completion', () => {
     expect(await candidatesFor('status', '--config', 'o')).toEqual([]);
   });
 
-  it("offers targets, and a service's nodes after @", async () => {
+  it("shell completion offers targets, and a service's nodes after @", async () => {
     expect(await candidatesFor('stop', 'i')).toEqual(['iam', 'iam-initial-setup']);
     expect(await candidatesFor('restart', 'chainfire@')).toEqual(['chainfire@alpha', 'chainfire@Gamma:1']);
     expect(await candidatesFor('restart', 'iam', 'al')).toEqual(['alpha']);
@@ -74,12 +74,12 @@ describe('shell completion', () => {
     expect(await candidatesFor('status', '')).toEqual(['alpha', 'beta', 'Gamma:1']);
   });
 
-  it('prints only the part of the word that bash replaces', async () => {
+  it('shell completion prints the part of the word that bash replaces, not the whole word', async () => {
     expect(await completionOutput('plasmatop stop iam@al', '@al')).toBe('@alpha\n');
     expect(await completionOutput('plasmatop stop iam@Gamma:', '')).toBe('1\n');
   });
 
-  it('takes the nodes from the configuration that the command would use', async () => {
+  it('shell completion takes the nodes from the configuration that the command would use', async () => {
     expect(await candidatesFor('status', '--config', 'other.yaml', '')).toEqual(['omega']);
     expect(await candidatesFor('--config=other.yaml', 'status', '')).toEqual(['omega']);
     expect(await candidatesFor('status', '--nodes', 'one,two', '')).toEqual(['one', 'two']);
@@ -91,7 +91,7 @@ describe('shell completion', () => {
 });
 
 describe('completion of arbitrary input', () => {
-  it('offers only shell-safe candidates that begin with the last word, and never throws', async () => {
+  it('for arbitrary input, completion never throws, and every candidate is shell-safe and begins with the last word', async () => {
     const argument = fc.oneof(
       fc.string(),
       fc.constantFrom('--for', '--nodes', '--', '-', '--for=', 'restart', 'logs'),

@@ -89,7 +89,7 @@ describe('nextAlert', () => {
     expect(alertsFor(...flapping)).toEqual(['0 down', '61000 ok', '122000 down']);
   });
 
-  it('does not alert "degraded" during the recovery from an outage, unless it lasts a minute', () => {
+  it('a cluster that is degraded while recovering from an outage raises no alert until that state has lasted a minute', () => {
     const recovering = (seconds: number) => [
       clusterAt(0, 'down', 'a'),
       clusterAt(100_000, 'down', 'a'),
@@ -104,7 +104,7 @@ describe('nextAlert', () => {
     expect(alertsFor(...states)).toEqual(['0 down', '2000 down']);
   });
 
-  it('alerts for a second outage during the first, unless it begins within a minute of the alert', () => {
+  it('a second outage during the first raises its own alert, unless the second begins within a minute of the first alert', () => {
     const cause = (id: string, sinceMs: number, verdict: Verdict = 'down') => ({
       ...{ id, verdict, sinceMs, where: id, subjects: [] },
       causesOutage: verdict === 'down',
@@ -153,7 +153,7 @@ describe('nextAlert', () => {
     ).toEqual(['6000 degraded', '300000 degraded']);
   });
 
-  it('delays the recovery alert until a minute after the outage alert, and drops it if the fault returns', () => {
+  it('the recovery alert waits until a minute after the outage alert, and is dropped if the fault returns', () => {
     const briefOutage = [clusterAt(0, 'down', 'a'), clusterAt(1000, 'ok')];
     expect(alertsFor(...briefOutage, clusterAt(59_000, 'ok'), clusterAt(60_000, 'ok'))).toEqual([
       '0 down',

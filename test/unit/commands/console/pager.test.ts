@@ -16,7 +16,7 @@ describe('the pager command', () => {
     ['', ['less', '/tmp/f']],
     [undefined, ['less', '/tmp/f']],
   ])(
-    'defaults to less, and uses a shell only if the pager setting has arguments: %j',
+    'the pager defaults to less, and a pager setting with arguments runs through a shell (setting: %j)',
     (pagerSetting, argv) => {
       expect(pagerArgs(pagerSetting, '/tmp/f')).toEqual(argv);
     },
@@ -30,7 +30,7 @@ describe('a text in the pager', () => {
   });
   afterEach(() => rmSync(runtimeDir, { recursive: true, force: true }));
 
-  it('is written to a private file with a sanitised name, which is deleted afterwards', async () => {
+  it('the text for the pager is written to a private file with a sanitised name, which is deleted afterwards', async () => {
     let pagedFile = '';
     let isDeleted = false;
     const checkDeleted = (): void => {
@@ -59,7 +59,7 @@ describe('a text in the pager', () => {
     expect(isDeleted).toBe(true);
   });
 
-  it('fails with "cannot write the text for the pager" if the directory for its temporary file does not exist', async () => {
+  it('showInPager fails with "cannot write the text for the pager" if the directory for its temporary file does not exist', async () => {
     const foregroundRunner = {
       run: async () => ({ kind: 'exited', code: 0 }) as const,
     };

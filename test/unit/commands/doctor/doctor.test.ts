@@ -30,7 +30,7 @@ const unit = (name: string, overrides: Partial<UnitFacts> = {}): UnitFacts => ({
 describe('the units of a node', () => {
   const node = { name: 'node02', ssh: 'ops@node02' };
 
-  it('are reported in one finding per problem, such as masked or disabled, each with a remedy', () => {
+  it('the doctor groups units by problem, such as masked or disabled, and gives a remedy for each group', () => {
     const reported = unitResults(node, true, [
       unit('a.service'),
       unit('b.service', { load: 'not-found', unitFile: '' }),
@@ -62,7 +62,7 @@ describe('the units of a node', () => {
     ]);
   });
 
-  it('are ok when all of them are installed', () => {
+  it('the doctor reports one ok finding when all units of a node are installed and enabled', () => {
     expect(unitResults(node, true, [unit('a.service'), unit('b.service')])).toEqual([
       { check: 'units', state: 'ok', message: '2 of 2 are installed' },
     ]);
@@ -78,7 +78,7 @@ describe('an ssh login', () => {
     'Authenticated to 10.0.0.1 ([10.0.0.1]:22) using "publickey".',
   ];
 
-  it('is parsed from the debug output of the ssh client', () => {
+  it('parseLogin reads the authentication result, host key and known_hosts line from the debug output of ssh', () => {
     expect(parseLogin(sshDebugLines.join('\n'))).toEqual({
       isAuthenticated: true,
       hostKey: 'ssh-ed25519 SHA256:HOST',
@@ -86,7 +86,7 @@ describe('an ssh login', () => {
     });
   });
 
-  it('to a host with a certificate reports the type and fingerprint of that certificate as the host key, without its serial, ID or CA', () => {
+  it('for a host with a certificate, parseLogin reports the type and fingerprint of the certificate as the host key', () => {
     const certificate =
       'debug1: Server host certificate: ssh-ed25519-cert-v01@openssh.com SHA256:HOST, serial 7 ID "node01" CA ssh-ed25519 SHA256:CA';
     expect(parseLogin([certificate, ...sshDebugLines.slice(1)].join('\n')).hostKey).toBe(
@@ -94,7 +94,7 @@ describe('an ssh login', () => {
     );
   });
 
-  it('ignores debug lines that a banner or a command imitates', () => {
+  it('parseLogin ignores debug lines that a banner or a command imitates', () => {
     const withForgedLines = [
       ...sshDebugLines,
       'debug1: Server accepts key: /evil RSA SHA256:EVIL',
@@ -109,12 +109,12 @@ describe('an ssh login', () => {
     expect(parseLogin(banner.join('\n'))).toEqual(parseLogin(sshDebugLines.join('\n')));
   });
 
-  it('is not authenticated if ssh tries more methods after the "Authenticated to" line', () => {
+  it('an ssh login is not authenticated if ssh tries more methods after the "Authenticated to" line', () => {
     const refused = [...sshDebugLines, 'debug1: No more authentication methods to try.'];
     expect(parseLogin(refused.join('\n')).isAuthenticated).toBe(false);
   });
 
-  it('is not authenticated if the "Authenticated to" line is missing', () => {
+  it('an ssh login is not authenticated if the "Authenticated to" line is missing', () => {
     expect(parseLogin(sshDebugLines.slice(0, 4).join('\n'))).toMatchObject({ isAuthenticated: false });
   });
 });
@@ -139,7 +139,7 @@ describe('the finding about an endpoint', () => {
   });
   const findingFor = (result: ProbeResult) => endpointResult(target, result, now, 14 * dayMs);
 
-  it('is ok, and shows how long its certificate is valid', () => {
+  it('the doctor reports a healthy HTTPS endpoint as ok, with the days until its certificate expires', () => {
     expect(findingFor(httpsResult(now + 30.5 * dayMs))).toMatchObject({
       state: 'ok',
       message: expect.stringContaining('certificate valid for 30 more days') as unknown,
@@ -147,7 +147,7 @@ describe('the finding about an endpoint', () => {
     });
   });
 
-  it('is a warning when the authority of its certificate is not verified', () => {
+  it('the doctor warns about an endpoint whose certificate authority is not verified', () => {
     const unverifiedTarget = { ...target, spec: { ...target.spec, allowUnknownCa: true } };
     expect(endpointResult(unverifiedTarget, httpsResult(now + 30 * dayMs), now, 14 * dayMs)).toMatchObject({
       state: 'warning',
@@ -155,7 +155,7 @@ describe('the finding about an endpoint', () => {
     });
   });
 
-  it('is a warning when its certificate expires soon or it reports a problem', () => {
+  it('the doctor warns about an endpoint whose certificate expires soon, or whose response reports a problem', () => {
     expect(findingFor(httpsResult(now + 13.9 * dayMs))).toMatchObject({
       state: 'warning',
       remedy: 'renew the certificate before it expires',
@@ -172,16 +172,22 @@ describe('the finding about an endpoint', () => {
     ['tls-name', 'tls.serverName'],
     ['dns', '"address:"'],
     ['status', 'plasmatop logs'],
-  ] as const)('has a remedy when it fails with %s', (kind, remedy) => {
-    const reported = findingFor({
-      ok: false,
-      atMs: now,
-      phases: { totalMs: 1 },
-      failure: { kind, detail: 'why' },
-    });
-    expect(reported).toMatchObject({ state: 'failed', message: expect.stringMatching(/: why$/) as unknown });
-    expect(reported.remedy).toContain(remedy);
-  });
+  ] as const)(
+    'the doctor suggests a remedy for an endpoint whose check fails (failure: %s)',
+    (kind, remedy) => {
+      const reported = findingFor({
+        ok: false,
+        atMs: now,
+        phases: { totalMs: 1 },
+        failure: { kind, detail: 'why' },
+      });
+      expect(reported).toMatchObject({
+        state: 'failed',
+        message: expect.stringMatching(/: why$/) as unknown,
+      });
+      expect(reported.remedy).toContain(remedy);
+    },
+  );
 });
 
 describe('the text output', () => {
@@ -200,7 +206,7 @@ describe('the text output', () => {
   };
 
   it.each([40, 60, 80, 120])(
-    'fits %i columns, with a mark for each finding and its remedy below',
+    "the doctor's output fits %i columns, with a mark for each finding and its remedy below",
     (columns) => {
       for (const ascii of [false, true]) {
         const text = sectionText(section, { ascii, columns });
@@ -215,7 +221,7 @@ describe('the text output', () => {
     },
   );
 
-  it('ends with the number of findings in each state, and the worst state is the overall result', () => {
+  it("the doctor's summary counts the findings in each state, and the worst state is the overall result", () => {
     expect(summaryText([section])).toBe('1 ok, 1 warning, 1 failed, 1 could not be checked\n');
     expect(worstOf([section])).toBe('failed');
     expect(worstOf([{ title: '', findings: [section.findings[2] ?? skipped('', '')] }])).toBe('warning');

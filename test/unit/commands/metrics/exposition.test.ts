@@ -30,7 +30,7 @@ const scrapeMetrics = async (incident: Incident, cluster = 'demo-cluster') => {
 };
 
 describe('the exported metrics', () => {
-  it('have the value 1 for the current state of each state metric, and for no other state', async () => {
+  it('each state metric has the value 1 for the current state, and 0 for every other state', async () => {
     const incident = startIncident(3);
     incident.crash('chainfire.service', ['node01', 'node02']);
     incident.wait();
@@ -69,7 +69,7 @@ describe('the exported metrics', () => {
     expect(seriesValue(families, 'plasmatop_causes')).toBe(state.causes.length);
   });
 
-  it('report both leaders of a split brain as degraded', async () => {
+  it('the exported metrics report both leaders of a split brain as degraded', async () => {
     const incident = startIncident(3);
     incident.split('chainfire', ['node01']);
     incident.wait(30);
@@ -85,7 +85,7 @@ describe('the exported metrics', () => {
     }
   });
 
-  it('match the METRICS table exactly in names, types and labels', async () => {
+  it('the exported metrics match the METRICS table exactly in names, types and labels', async () => {
     const families = await scrapeMetrics(startIncident(3));
     expect([...families.keys()].toSorted()).toEqual(Object.keys(METRICS).toSorted());
     for (const [name, { kind, help, labels }] of Object.entries<Metric>(METRICS)) {
@@ -98,7 +98,7 @@ describe('the exported metrics', () => {
     }
   });
 
-  it('omit the data age before the first poll', async () => {
+  it('the exported metrics omit the data age before the first poll', async () => {
     const incident = startIncident(3);
     const { cluster, ...inputs } = incident.appState();
     const { dataAgeMs, ...clusterBeforePoll } = cluster;
@@ -113,7 +113,7 @@ describe('the exported metrics', () => {
     expect(await samplesOf(clusterBeforePoll)).toEqual([]);
   });
 
-  it('list host faults only for the nodes that have them', async () => {
+  it('the host fault metric has one series per fault, and no series for a healthy node', async () => {
     const inputs = startIncident(3).appState();
     const full = { mounts: ['/'], sizeKib: 1000, freeKib: 0 };
     const hosts = [
@@ -132,7 +132,7 @@ describe('the exported metrics', () => {
     ]);
   });
 
-  it('include the expiry of certificates and the state of connections', async () => {
+  it('the exported metrics include the expiry of certificates and the state of connections', async () => {
     const incident = startIncident(3);
     incident.expireCertificateInDays('node02', 5);
     incident.refuseSsh('node03');
@@ -149,7 +149,7 @@ describe('the exported metrics', () => {
     expect(seriesValue(families, 'plasmatop_ssh_state', { node: 'node03', state: 'up' })).toBe(0);
   });
 
-  it("contain no text from a node's response, and escape the cluster's name", async () => {
+  it("the exported metrics contain no text from a node's response, and escape the cluster's name", async () => {
     const incident = startIncident(3);
     incident.respondUnhealthy('chainfire', ['node02'], { status: 'evil"}\n# HELP x', state: 'p0wned' });
     incident.wait();
@@ -161,7 +161,7 @@ describe('the exported metrics', () => {
 });
 
 describe('the counters', () => {
-  it('count probes by service and node, failures by kind, and only watched checks', async () => {
+  it('the counters count probes by service and node and failures by kind, and ignore unwatched checks', async () => {
     const inventory = sampleInventory(3);
     const exposition = createExposition({ version: '1.2.3', topology, inventory });
     const incident = startIncident(3);
@@ -203,7 +203,7 @@ const expectValidMatchers = (seriesName: string, matchers: string, metric: Metri
 };
 
 describe('the documentation of the metrics', () => {
-  it('has alert rules with existing metrics, labels and values', () => {
+  it('every metric, label and state that the alert rules and the Prometheus page refer to exists', () => {
     const { groups } = parse(readProjectFile('docs/plasmatop.rules.yaml')) as {
       readonly groups: readonly {
         readonly rules: readonly { readonly alert: string; readonly expr: string }[];

@@ -15,7 +15,7 @@ describe('the listen address', () => {
     ['[::1]:9808', '::1', 9808],
     ['0.0.0.0:1', '0.0.0.0', 1],
     ['localhost:0', 'localhost', 0],
-  ])('accepts %s', (text, host, port) => {
+  ])('the valid listen address %s is parsed into a host and a port', (text, host, port) => {
     expect(parseListen(text)).toEqual({ host, port });
     expect(authority({ host, port })).toBe(text);
   });
@@ -33,16 +33,16 @@ describe('the listen address', () => {
     'a b:1',
     '-x:y',
     '127.0.0.1:1/metrics',
-  ])('rejects %j', (text) => {
+  ])('the malformed listen address %j is rejected', (text) => {
     expect(parseListen(text)).toBeUndefined();
   });
 
-  it('is recognised as local if only this machine can reach it', () => {
+  it('localhost, ::1 and 127.x.x.x count as loopback hosts, and other hosts do not', () => {
     for (const host of ['127.0.0.1', '127.8.8.8', '::1', 'localhost']) expect(isLoopback(host)).toBe(true);
     for (const host of ['0.0.0.0', '::', '10.0.0.1', '127.example.org']) expect(isLoopback(host)).toBe(false);
   });
 
-  it('has a remedy for every error that prevents listening', () => {
+  it('every listen error has a remedy that mentions --listen', () => {
     for (const code of ['EADDRINUSE', 'EACCES', 'EADDRNOTAVAIL', 'ENOTFOUND', 'EWHATEVER', undefined]) {
       expect(explainListenError({ host: '::1', port: 80 }, code)[1]).toContain('--listen');
     }

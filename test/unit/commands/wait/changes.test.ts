@@ -23,7 +23,7 @@ const printedFor = (...states: readonly (Condition | ConditionState)[]): string[
 };
 
 describe('the reported changes', () => {
-  test('list each state transition once, but not an initial state of waiting or done', () => {
+  test('each state transition is printed once, and an initial state of waiting or done is not printed', () => {
     expect(printedFor('unknown', 'waiting', 'waiting', 'starting', 'starting', 'done', 'done')).toEqual([
       'waiting>starting',
       'starting>done',
@@ -33,11 +33,11 @@ describe('the reported changes', () => {
     expect(printedFor('failing')).toEqual(['>failing']);
   });
 
-  test('include a start that finished between two snapshots', () => {
+  test('a start that finishes between two snapshots is printed as a change from waiting to done', () => {
     expect(printedFor('waiting', 'done')).toEqual(['waiting>done']);
   });
 
-  test('skip the states "unknown" and "settling", so that starting, settling, ok is printed as one change from starting to ok', () => {
+  test('a unit that passes through "unknown" and "settling" is printed as changing directly from starting to ok', () => {
     expect(printedFor('starting', 'unknown', 'starting', 'settling', 'ok')).toEqual([
       '>starting',
       'starting>ok',
@@ -45,7 +45,7 @@ describe('the reported changes', () => {
     expect(printedFor('settling', 'ok')).toEqual([]);
   });
 
-  test('include every failed start attempt', () => {
+  test('every failed start attempt of a unit is printed as a change', () => {
     const failing = (restarts: number) => condition('failing', { restarts });
     expect(printedFor(failing(0), failing(0), failing(1), failing(2))).toEqual([
       '>failing',
@@ -54,7 +54,7 @@ describe('the reported changes', () => {
     ]);
   });
 
-  test('include an unreachable node once the reason is known, and again when it answers', () => {
+  test('an unreachable node is printed once the reason is known, and again when the node connects', () => {
     const node = (state: ConditionState, message: string) =>
       condition(state, { type: 'node', name: 'node', message });
     expect(
@@ -67,7 +67,7 @@ describe('the reported changes', () => {
     ).toEqual(['>unconnected', 'unconnected>connected', 'connected>lost']);
   });
 
-  test('distinguish a unit, an instance and a quorum with the same name', () => {
+  test('a unit, an instance and a quorum with the same name are reported as three separate changes', () => {
     const all = (['unit', 'instance', 'quorum'] as const).map((type) => condition('late', { type }));
     expect(createChangeFilter()(all)).toHaveLength(3);
   });

@@ -44,7 +44,7 @@ const goalError = (text: string, config = threeNodes): string =>
   resultOrRefusalText(() => readGoal(text, config) && 'accepted');
 
 describe('the goal parser', () => {
-  it('parses each kind of goal, and skips nodes without ssh if the goal needs systemd', () => {
+  it('each kind of goal is parsed, and a goal that needs systemd skips nodes without ssh', () => {
     expect(readGoal('ready', threeNodes)).toEqual({
       goal: { title: 'ready', source: 'boot', nodes: ['node01', 'node02'], needsQuorum: true },
       skipped: ['node03'],
@@ -68,14 +68,14 @@ describe('the goal parser', () => {
     });
   });
 
-  it('reads a unit name as its service or step', () => {
+  it('a unit name such as chainfire.service gives the same goal as the service or step name', () => {
     expect(readGoal('chainfire.service', threeNodes)).toEqual(readGoal('chainfire', threeNodes));
     expect(readGoal('flaredb-cluster-join.service@node01', threeNodes)).toEqual(
       readGoal('flaredb-cluster-join@node01', threeNodes),
     );
   });
 
-  it('suggests the nearest goal or node, or the nodes that run the service', () => {
+  it('the error for an invalid goal suggests the closest name, or lists the nodes that run the service', () => {
     expect(goalError('chainfir')).toBe('no service or step is called "chainfir". did you mean chainfire?');
     expect(goalError('raedy')).toContain('did you mean ready?');
     expect(goalError('xyzzy')).toContain('use one of ready, healthy, chainfire');
@@ -85,7 +85,7 @@ describe('the goal parser', () => {
     expect(goalError('ready@node01')).toContain('ready applies to the whole cluster');
   });
 
-  it('refuses a goal that needs systemd when ssh is missing or off', () => {
+  it('a goal that needs systemd is refused when ssh is missing or off', () => {
     expect(goalError('flaredb-cluster-join@node03')).toMatch(
       /node03 has no ssh.*healthy, which needs no ssh/,
     );
@@ -97,7 +97,7 @@ describe('the goal parser', () => {
     expect(goalError('iam', configOf([node('node01')], false))).toBe('accepted');
   });
 
-  it('never crashes on arbitrary input, and prints no control characters', () => {
+  it('arbitrary goal text causes no crash and no control characters in the error message', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         expect(goalError(text)).not.toMatch(/[\x00-\x1f\x7f-\x9f]/u);

@@ -26,7 +26,7 @@ const finalLine = (end: Partial<WaitEnd>): string =>
   unicodeWriter.end({ outcome: 'timeout', afterMs: 600_000, missing: [startingUnit], ...end }, AT_MS);
 
 describe('the text lines of plasmatop wait', () => {
-  it('have fixed columns: time, node, name, state, details', () => {
+  it('a change is printed in fixed columns: time, node, name, state, details', () => {
     expect(unicodeWriter.change(startingUnit, AT_MS)).toBe(
       '09:41:07  node03  flaredb                 starting     0:07 of about 0:15\n',
     );
@@ -42,7 +42,7 @@ describe('the text lines of plasmatop wait', () => {
     );
   });
 
-  it('end with a line that says whether the goal was met, timed out or failed', () => {
+  it('the last line says whether the wait succeeded, timed out or failed', () => {
     expect(finalLine({ outcome: 'met', afterMs: 47_900, missing: [] })).toBe('ready after 0:47: 3 nodes\n');
     expect(finalLine({ heldBy: { name: 'chainfire', node: 'node03', message: 'exit 1' } })).toBe(
       'timeout after 10:00: missing flaredb on node03 (starting 0:07 of about 0:15), blocked by chainfire on node03 (exit 1)\n',
@@ -60,14 +60,14 @@ describe('the text lines of plasmatop wait', () => {
     );
   });
 
-  it('list at most three missing units, and do not repeat the first one as the blocker', () => {
+  it('the timeout line lists at most three missing units, and does not repeat the first unit as the blocker', () => {
     const missing = ['a', 'b', 'c', 'd', 'e'].map((name) => ({ ...startingUnit, name }));
     expect(finalLine({ missing, heldBy: { name: 'a', node: 'node03', message: '' } })).toMatch(
       /missing a on node03 .*, b on .*, c on node03 \([^)]*\) and 2 more\n$/,
     );
   });
 
-  it('are one line each, whatever text they contain', () => {
+  it('a change whose message contains control characters is printed as a single clean line', () => {
     const withControlCharacters = { ...startingUnit, message: 'a\nb\u001b[31mc·' };
     expect(unicodeWriter.change(withControlCharacters, AT_MS).match(/[\x00-\x1f]/gu)).toEqual(['\n']);
     expect(writerFor(true).change(withControlCharacters, AT_MS)).toMatch(/^[\x20-\x7e]+\n$/);
@@ -77,7 +77,7 @@ describe('the text lines of plasmatop wait', () => {
 describe('the JSON lines of plasmatop wait', () => {
   const json = jsonWriter(goal);
 
-  it('contain one object each, with stable field names', () => {
+  it('each change and the final result are printed as one JSON object per line, with stable field names', () => {
     expect(JSON.parse(json.change({ ...startingUnit, from: 'waiting' }, AT_MS))).toEqual({
       v: 1,
       ts: '2026-11-23T09:41:07.120Z',

@@ -16,7 +16,7 @@ const electedCluster = (count: number, seed = 1): Raft => {
 };
 
 describe('a simulated Raft cluster', () => {
-  test('replaces a lost leader after an election, not at once', () => {
+  test('a lost Raft leader is replaced after an election, not immediately', () => {
     const raft = electedCluster(3);
     const [lostLeader = ''] = raft.leaders;
     const survivors = nodeNames(3).filter((node) => node !== lostLeader);
@@ -32,7 +32,7 @@ describe('a simulated Raft cluster', () => {
     expect(raft.clusterSize(survivors[0] ?? '')).toBe(3);
   });
 
-  test('has no leader without a quorum, even after a long time', () => {
+  test('a Raft cluster without a quorum elects no leader, even after a long time', () => {
     const raft = electedCluster(3);
     raft.update(3000, ['node01']);
     raft.update(100_000, ['node01']);
@@ -42,7 +42,7 @@ describe('a simulated Raft cluster', () => {
     expect(raft.clusterSize('node01')).toBe(3);
   });
 
-  test('has a leader on each side of a split until it heals', () => {
+  test('a split Raft cluster has two leaders until the split heals', () => {
     const raft = electedCluster(3);
     raft.splitOff(['node01']);
     raft.update(3000, nodeNames(3));
@@ -55,7 +55,7 @@ describe('a simulated Raft cluster', () => {
     expect(raft.leaders).not.toEqual(['node01']);
   });
 
-  test('has at most one leader, which is alive and has a quorum, and elects one if all nodes are alive', () => {
+  test('under random node failures, a Raft cluster has at most one leader, and no leader without a quorum', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 7 }),

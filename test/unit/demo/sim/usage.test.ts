@@ -31,7 +31,7 @@ describe.each([
     });
   };
 
-  it('changes in fewer than one poll in ten, and gives the same series of values when it is generated twice', () => {
+  it('a simulated usage figure changes in fewer than one poll in ten, and follows the same series in every run', () => {
     const values = series('node01');
     const changes = values.filter((value, poll) => poll > 0 && value !== values[poll - 1]);
     expect(changes.length).toBeGreaterThan(1);
@@ -39,7 +39,7 @@ describe.each([
     expect(series('node01')).toEqual(values);
   });
 
-  it('differs between nodes, and stays in a healthy range', () => {
+  it('a simulated usage figure differs between nodes and stays in a healthy range', () => {
     const world = simulatedWorld('steady', { nodes: 12 });
     const values = nodeNames(12).map((node) => read(world, node));
     expect(new Set(values.slice(0, 3)).size).toBe(3);

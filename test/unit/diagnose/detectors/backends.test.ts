@@ -96,7 +96,7 @@ const causesOf = ({ causes }: ReturnType<typeof evaluateWorld>) =>
 describe('a backend without a server', () => {
   const webWithoutServers = backendsAfterLogLine('web/spare is DOWN');
 
-  test('is an outage with the reason and the time from the log', () => {
+  test('a backend without a server is an outage, with the reason and the time from the log', () => {
     const cluster = evaluateWithBackends(webWithoutServers);
     expect(cluster.headline).toMatchObject({
       verdict: 'down',
@@ -106,7 +106,7 @@ describe('a backend without a server', () => {
     expect(cluster.causes).toMatchObject([{ kind: 'backend-failed', sinceMs: START_MS - 600_000 }]);
   });
 
-  test('is only an anomaly, and the headline stays ok, 3 s after it lost its last server, because a failover may be in progress', () => {
+  test('a backend that lost its last server 3 s ago is an anomaly, and the headline stays ok', () => {
     const cluster = evaluateWithBackends(backendsAfterLogLine('web/spare is DOWN', ['web'], 3000));
     expect(cluster.headline.verdict).toBe('ok');
     expect(backendFindings(cluster)).toEqual([
@@ -114,17 +114,17 @@ describe('a backend without a server', () => {
     ]);
   });
 
-  test('is no longer reported after a restart of the balancer', () => {
+  test('a backend failure logged before HAProxy restarted is not reported', () => {
     expect(evaluateWithBackends(webWithoutServers, { run: 'a2' }).headline.verdict).toBe('ok');
   });
 
-  test('is no outage if it was drained before the console started', () => {
+  test('a backend drained before the console started makes the cluster degraded, not down', () => {
     const cluster = evaluateWithBackends(backendsAfterLogLine('web/spare enters drain', ['web']));
     expect(cluster.headline.verdict).toBe('degraded');
     expect(cluster.headline.sentence).toContain('no server for web (all in maintenance)');
   });
 
-  test('is no outage until the configured check of the stats page fails too, and that check then quotes the reason from the log', () => {
+  test('with a stats page check, a logged backend failure is not an outage until that check fails', () => {
     const topology = topologyWith(STATS_PAGE_CHECK);
     expect(evaluateWithBackends(webWithoutServers, { topology }).headline.verdict).toBe('ok');
     const answers: CheckResponder = (target, atMs) =>
@@ -136,7 +136,7 @@ describe('a backend without a server', () => {
     ]);
   });
 
-  test('is a symptom of a failing service only if that service is behind this backend', () => {
+  test('an empty backend is a symptom of a failing service behind that backend, but not of another service', () => {
     expect(causesOf(evaluateWithBackends(webWithoutServers, { answers: failChecksOf('app') }))).toEqual([
       'app haproxy@node01',
     ]);
@@ -146,7 +146,7 @@ describe('a backend without a server', () => {
     ]);
   });
 
-  test('is blamed for a failing service that uses this backend, while a failing service that does not use it is a separate cause', () => {
+  test('an empty backend explains the failures of its clients, but not of other services', () => {
     const cluster = evaluateWithBackends(webWithoutServers, {
       answers: combineResponders(failChecksOf('cache'), failChecksOf('reports')),
     });
@@ -167,7 +167,7 @@ describe('a backend with fewer servers', () => {
   const oneDown = backendsAfterLogLine('web/web1 is DOWN');
   const LOST_WEB1 = 'HAProxy on node01 has lost server web1 of web: Layer7 wrong status, code: 503.';
 
-  test('gets the warning "keeps losing server web1" if web1 is flapping, even while all servers are up', () => {
+  test('a flapping backend server causes a warning even while all servers are up', () => {
     const flapping = backendsAfterLogLine('web/web1 is DOWN', ['web']).map((backend) => ({
       ...backend,
       usable: 3,
@@ -179,7 +179,7 @@ describe('a backend with fewer servers', () => {
     ]);
   });
 
-  test('is a warning that names the server and the reason', () => {
+  test('the loss of one backend server causes a warning that names the server and the reason', () => {
     const cluster = evaluateWithBackends(oneDown);
     expect(cluster.headline).toMatchObject({
       sentence: LOST_WEB1,
@@ -191,7 +191,7 @@ describe('a backend with fewer servers', () => {
     });
   });
 
-  test('is a symptom if the service behind it fails', () => {
+  test('a lost backend server is a symptom if the service behind the backend fails', () => {
     const { findings } = evaluateWithBackends(oneDown, { answers: failChecksOf('app') });
     expect(findings.find(({ kind }) => kind === 'backend-servers-down')).toMatchObject({
       role: 'symptom',
@@ -199,13 +199,13 @@ describe('a backend with fewer servers', () => {
     });
   });
 
-  test('is only a notice during maintenance', () => {
+  test('a backend server in maintenance causes a notice, not a warning', () => {
     expect(
       backendFindings(evaluateWithBackends(backendsAfterLogLine('web/web1 enters drain', ['web']))),
     ).toEqual(['notice: HAProxy on node01 has server web1 of web in maintenance.']);
   });
 
-  test('is not a fault if the unused servers are database replicas, whatever their last check error', () => {
+  test('unused database replicas in a backend are not a fault, whatever their last check error', () => {
     const replicas = backendsAfterLogLine('web/web1 is DOWN', ['postgresql']);
     const onceRefused = replicas.map((backend) => ({
       ...backend,
@@ -216,7 +216,7 @@ describe('a backend with fewer servers', () => {
     expect(backendFindings(evaluateWithBackends(onceRefused))).toEqual([]);
   });
 
-  test('is a warning if a web server went down, but only a notice for an unused database server, when the topology lists only HAProxy', () => {
+  test('with HAProxy alone in the topology, a lost web server is a warning and an unused database server is a notice', () => {
     const topology = topologyFromYaml(
       'name: t\nservices: [{ name: haproxy, title: HAProxy, unit: haproxy.service }]',
     );

@@ -56,7 +56,7 @@ describe('a certificate fault', () => {
     (target: CheckTarget) =>
       ids.includes(target.instance) ? certificateFor(target) : undefined;
 
-  test('is one cause for all nodes that use the same certificate, whatever its names', () => {
+  test('expired certificates with the same fingerprint on two nodes are reported as one cause', () => {
     const ids = [...instancesOn('node02', 'iam'), ...instancesOn('node03', 'novanet')];
     const state = evaluateWorld(
       afterPolls(
@@ -78,7 +78,7 @@ describe('a certificate fault', () => {
     );
   });
 
-  test('is grouped by serial number and issuer when there is no fingerprint', () => {
+  test('expired certificates without a fingerprint are grouped by serial number and issuer', () => {
     const ids = [...instancesOn('node02', 'iam'), ...instancesOn('node03', 'novanet')];
     const causes = (certificateFor: (target: CheckTarget) => Partial<Certificate>) =>
       evaluateWorld(
@@ -92,7 +92,7 @@ describe('a certificate fault', () => {
     expect(causes(({ node }) => ({ fingerprint: node, serial: '01' }))).toEqual([[ids[0]], [ids[1]]]);
   });
 
-  test('is one cause, "The certificates of node02 have expired", when three services there each have a different expired certificate', () => {
+  test('three different expired certificates on one node are reported as one cause', () => {
     const ids = instancesOn('node02', 'iam', 'novanet', 'fiberlb');
     const state = evaluateWorld(
       afterPolls(
@@ -112,7 +112,7 @@ describe('a certificate fault', () => {
     );
   });
 
-  test('leads to one renewal step, which says whether it is one certificate or several', () => {
+  test('an expiry on several nodes leads to one renewal step, which says "certificates" if the certificates differ', () => {
     const stepMessages = (
       certificateFor: (target: CheckTarget) => Partial<Certificate> | undefined,
     ): readonly string[] => {
@@ -168,7 +168,7 @@ describe('a service that presents the certificate of another node', () => {
   const NOTICE = 'iam@node02 answers with the certificate of node03';
 
   test.each([{ names: ['node03'] }, { names: ['10.0.0.3'] }, { subject: 'CN=node03, O=x' }])(
-    'is reported in a notice if the certificate has %j',
+    'a service whose certificate names another node gets a notice: %j',
     (presented) => expect(noticeIn(passWithCertificate(onIam(presented)))).toBe(NOTICE),
   );
 
@@ -177,11 +177,11 @@ describe('a service that presents the certificate of another node', () => {
     { names: ['localhost'] },
     { names: [] },
     { names: ['node03'], namesCut: true as const },
-  ])('is not reported unless the names clearly belong to another node: %j', (presented) =>
+  ])('a certificate that does not clearly belong to another node causes no notice: %j', (presented) =>
     expect(noticeIn(passWithCertificate(onIam(presented)))).toBeUndefined(),
   );
 
-  test('is reported if the check fails on the name, but not if the certificate passes verification', () => {
+  test('a certificate of another node causes a notice if name verification fails, but not if verification passes', () => {
     expect(noticeIn(failWithCertificate(onIam({ names: ['node03'] }), 'tls-name'))).toBe(NOTICE);
     const trusted: CheckResponder = (target, atMs) => ({
       ...passingProbe(target, atMs),

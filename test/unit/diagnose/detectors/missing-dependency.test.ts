@@ -43,14 +43,17 @@ describe('a lost etcd quorum that other services need', () => {
       combineResponders(etcdQuorumLost, patroniWithoutPrimary, haproxyWithoutServer),
       12,
     ],
-  ])('is the only cause %s', (_, responder, pollCount) => {
-    const { headline, causes } = evaluateWorld(afterPolls(healthyWorld(), pollCount, responder));
-    expect(headline.sentence).toBe(lostQuorumSentence('etcd', 1, 3, 2));
-    expect(headline.cause).toMatch(/^etcd on node02, node03 · refused · [^;+]*$/u);
-    expect(causes.map(({ id }) => id)).toEqual(['unhealthy:etcd@node02']);
-  });
+  ])(
+    'the failed members of a lost etcd quorum are reported as the single cause %s',
+    (_, responder, pollCount) => {
+      const { headline, causes } = evaluateWorld(afterPolls(healthyWorld(), pollCount, responder));
+      expect(headline.sentence).toBe(lostQuorumSentence('etcd', 1, 3, 2));
+      expect(headline.cause).toMatch(/^etcd on node02, node03 · refused · [^;+]*$/u);
+      expect(causes.map(({ id }) => id)).toEqual(['unhealthy:etcd@node02']);
+    },
+  );
 
-  it('is not reported when only HAProxy fails its checks and etcd is healthy: HAProxy is the only cause', () => {
+  it('HAProxy is the single cause when HAProxy fails its checks and etcd is healthy', () => {
     const { causes } = evaluateWorld(afterPolls(healthyWorld(), 3, haproxyWithoutServer));
     expect(causes.map(({ services }) => services)).toEqual([['haproxy']]);
   });
@@ -58,25 +61,28 @@ describe('a lost etcd quorum that other services need', () => {
   it.each([
     ['at once', 3],
     ['after the database has lost its primary', 12],
-  ])('is named as the first thing to fix when a database restart is planned, %s', (_, pollCount) => {
-    const world = afterPolls(
-      healthyWorld(),
-      pollCount,
-      combineResponders(etcdQuorumLost, patroniWithoutPrimary),
-    );
-    const cluster = evaluateWorld(world);
-    const plan = planAction({
-      cluster,
-      sudo: false,
-      verb: 'restart',
-      target: { kind: 'instance', service: 'patroni', node: 'node01' },
-    });
-    expect(saferActionText(plan, cluster)).toBe(
-      `${restartStep('etcd', 'node02')} first: it is down, and patroni needs it`,
-    );
-  });
+  ])(
+    'a plan to restart Patroni while etcd has no quorum advises restarting etcd first, %s',
+    (_, pollCount) => {
+      const world = afterPolls(
+        healthyWorld(),
+        pollCount,
+        combineResponders(etcdQuorumLost, patroniWithoutPrimary),
+      );
+      const cluster = evaluateWorld(world);
+      const plan = planAction({
+        cluster,
+        sudo: false,
+        verb: 'restart',
+        target: { kind: 'instance', service: 'patroni', node: 'node01' },
+      });
+      expect(saferActionText(plan, cluster)).toBe(
+        `${restartStep('etcd', 'node02')} first: it is down, and patroni needs it`,
+      );
+    },
+  );
 
-  it('yields no cause yet while one etcd member reports being isolated and the other two have not been polled', () => {
+  it('no cause is reported while one etcd member is isolated and the other two have not been polled', () => {
     const unpolledWorld = worldWithTopology(shopTopology, { nodes: 3 });
     const polledTargets = unpolledWorld.targets.filter(
       ({ node, service }) => service === 'etcd' && node === 'node01',
@@ -94,7 +100,7 @@ describe('a lost etcd quorum that other services need', () => {
     expect(cluster.headline.cause).toBeUndefined();
   });
 
-  it('leads to a wait step instead of a database restart while an etcd member has just started', () => {
+  it('when Patroni has no primary and an etcd member has just started, the next step is to wait for etcd', () => {
     const stepsWithEtcdUpFor = (upMs: number): readonly string[] => {
       // The console opens during the fault, so it has no record of the lost quorum.
       const world = withSnapshot(

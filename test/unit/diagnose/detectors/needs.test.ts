@@ -52,11 +52,14 @@ services:
   it.each([
     ['refuse connections', refuseConnections('db@node02', 'db@node03')],
     ['return 503', unhealthyMembers],
-  ])('blames its lost quorum on the two members that %s, not on the healthy member', (_, members) => {
-    expect(
-      causesIn(afterPolls(healthyWorld(topologyWithoutRoles), 3, combineResponders(members, unhealthyApp))),
-    ).toEqual([{ id: 'unhealthy:db@node02', subjects: ['db@node02', 'db@node03'], explains: apps }]);
-  });
+  ])(
+    'a lost quorum is blamed on the two failing members, which %s, and not on the healthy member',
+    (_, members) => {
+      expect(
+        causesIn(afterPolls(healthyWorld(topologyWithoutRoles), 3, combineResponders(members, unhealthyApp))),
+      ).toEqual([{ id: 'unhealthy:db@node02', subjects: ['db@node02', 'db@node03'], explains: apps }]);
+    },
+  );
 });
 
 describe('services that need each other', () => {
@@ -71,17 +74,20 @@ describe('services that need each other', () => {
   it.each([
     ['with a declared before b', serviceDefinitions],
     ['with b declared before a', serviceDefinitions.toReversed()],
-  ])('have the service that stopped responding first as their only cause, %s', (_, services) => {
-    const cyclicTopology = topologyFromYaml(`name: x\nservices: [${services.join(', ')}]`);
-    const first = afterPolls(
-      healthyWorld(cyclicTopology),
-      3,
-      combineResponders(refusedOnAllNodes('a'), unhealthyB),
-    );
-    expect(causesIn(first)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
-    const both = afterPolls(first, 3, refusedOnAllNodes('a', 'b'));
-    expect(causesIn(both)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
-  });
+  ])(
+    'when two services need each other, the service that stopped responding first is the single cause, %s',
+    (_, services) => {
+      const cyclicTopology = topologyFromYaml(`name: x\nservices: [${services.join(', ')}]`);
+      const first = afterPolls(
+        healthyWorld(cyclicTopology),
+        3,
+        combineResponders(refusedOnAllNodes('a'), unhealthyB),
+      );
+      expect(causesIn(first)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
+      const both = afterPolls(first, 3, refusedOnAllNodes('a', 'b'));
+      expect(causesIn(both)).toEqual([expect.objectContaining({ subjects: instancesOfA })]);
+    },
+  );
 
   /** `a` has no checks. Its unit fails `agoMs` before the end, when all of `b` has been silent for three rounds. */
   const causesAfterUnitFailure = (services: readonly string[], agoMs: number) => {
@@ -127,13 +133,13 @@ describe('a lost service that others need on any node', () => {
     combineResponders(refusedOnAllNodes('patroni'), refuseConnections('haproxy@node02')),
   );
 
-  it('explains the failing checks of a dependant', () => {
+  it('the loss of Patroni on all nodes explains the failing checks of HAProxy, which needs Patroni', () => {
     expect(causesIn(patroniLost)).toEqual([
       expect.objectContaining({ id: 'unhealthy:patroni@node01', explains: ['haproxy@node02'] }),
     ]);
   });
 
-  it('stays in the headline when a dependant is stopped on one node, and that stop is listed as a separate cause', () => {
+  it('when Patroni is down and HAProxy is stopped on one node, the headline names Patroni and the stop is a separate cause', () => {
     const stopped = withSnapshot(patroniLost, 'node02', [
       makeUnit('haproxy', { active: 'inactive', sub: 'dead', inactiveEnterMs: NODE_CLOCK_MS - 10_000 }),
     ]);

@@ -59,7 +59,7 @@ const headlineAndSteps = (world: World): readonly string[] => {
 };
 
 describe('a service whose dependency has regained its quorum', () => {
-  it('is reported as recovering, with a step to wait for it', () => {
+  it('just after etcd regains its quorum, a leaderless Patroni is reported as recovering, with a step to wait', () => {
     expect(
       headlineAndSteps(
         afterPolls(afterEtcdOutage(), 1, combineResponders(patroniWithoutPrimary, haproxyWithoutServer)),
@@ -71,7 +71,7 @@ describe('a service whose dependency has regained its quorum', () => {
     ]);
   });
 
-  it('has its user impact in the headline, "No data can be read or written", while etcd is back but Patroni still has no leader', () => {
+  it('the headline states the user impact while Patroni is recovering from an etcd outage', () => {
     const lostPlain = afterPolls(
       afterPolls(worldWithTopology(shopWithoutCapabilities, { nodes: 3 }), 3),
       12,
@@ -86,7 +86,7 @@ describe('a service whose dependency has regained its quorum', () => {
     ]);
   });
 
-  it('is reported as "etcd is back, and HAProxy is recovering", although HAProxy depends on etcd only through Patroni', () => {
+  it('HAProxy, which needs etcd indirectly through Patroni, is reported as recovering after an etcd outage', () => {
     const world = afterPolls(
       afterEtcdOutage(),
       7,
@@ -98,7 +98,7 @@ describe('a service whose dependency has regained its quorum', () => {
     expect(headlineAndSteps(afterPolls(world, 1))[0]).toBe(healthySentence(5, 3));
   });
 
-  it('gives a JSON status that matches the schema during the outage and the recovery', () => {
+  it('the JSON status matches the schema during an etcd outage and during the recovery', () => {
     const validate = createSchemaValidator('status');
     for (const world of [
       afterEtcdOutage(),
@@ -109,7 +109,7 @@ describe('a service whose dependency has regained its quorum', () => {
     }
   });
 
-  it('is not marked as recovering before the quorum has returned', () => {
+  it('a slow service is not marked as recovering while its dependency has no quorum', () => {
     const noChainfire: CheckResponder = (target, atMs) =>
       target.service === 'chainfire' ? failingProbe(atMs, 'refused') : undefined;
     const flaredbDisconnected: CheckResponder = (target, atMs) =>
@@ -128,7 +128,7 @@ describe('a service whose dependency has regained its quorum', () => {
     ]);
   });
 
-  it('is the cause if it does not recover in time', () => {
+  it('Patroni becomes the cause if Patroni has no leader 50 s after etcd has recovered', () => {
     const late = afterPolls(
       afterEtcdOutage(),
       25,
@@ -142,7 +142,7 @@ describe('a service whose dependency has regained its quorum', () => {
     ]);
   });
 
-  it('is the cause if its unit has failed meanwhile', () => {
+  it('HAProxy is reported as down if its units fail during the recovery from an etcd outage', () => {
     const recoveringWorld = afterPolls(afterEtcdOutage(), 2, combineResponders(haproxyWithoutServer));
     const failed = ['node01', 'node02', 'node03'].reduce(
       (world, node) =>
@@ -174,7 +174,7 @@ describe('a cluster whose quorum comes back', () => {
     for (const { message, lastResort } of steps) if (!lastResort) proposedSteps.add(message);
   }
 
-  it('has headlines that go from lost quorum to no leader to starting dependants', () => {
+  it('as a quorum returns, the headline goes from lost quorum to no leader to starting dependants', () => {
     const down = history.filter(({ verdict }) => verdict === 'down');
     expect([...new Set(down.map(({ headline }) => headline.sentence))]).toEqual([
       lostQuorumSentence('Chainfire', 1, 3, 2),
@@ -185,7 +185,7 @@ describe('a cluster whose quorum comes back', () => {
     expect(history.at(-1)?.verdict).toBe('ok');
   });
 
-  it('never blames the member that has kept running', () => {
+  it('as a quorum returns, the member that kept running is never named as a cause', () => {
     const blamed = history.flatMap(({ causes }) =>
       causes.flatMap(({ subjects }) => subjects.map(subjectName)),
     );
@@ -193,7 +193,7 @@ describe('a cluster whose quorum comes back', () => {
     expect(blamed).not.toContain('chainfire@node01');
   });
 
-  it('always has a next step while it is down, even if that is only to wait', () => {
+  it('as a quorum returns, a step to wait is proposed for as long as the cluster is down', () => {
     expect(outagesWithoutSteps).toEqual([]);
     expect([...proposedSteps]).toEqual([
       'wait for chainfire on node02, node03',

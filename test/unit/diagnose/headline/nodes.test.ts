@@ -73,7 +73,7 @@ describe('a node without discovered services', () => {
     3,
   );
 
-  test('is unreachable if ssh times out, with an unknown user impact', () => {
+  test('a node without known services is unreachable if ssh times out, and the user impact is unknown', () => {
     const dead = withSshFailure(world, 'timeout', 'head');
     expect(evaluateWorld(dead).headline).toMatchObject({
       verdict: 'degraded',
@@ -83,7 +83,7 @@ describe('a node without discovered services', () => {
     expect(raisesAlert(dead)).toBe(true);
   });
 
-  test('is unreachable during the search for services, as soon as another node has answered', () => {
+  test('during discovery, an unreachable node becomes a cause once another node has answered', () => {
     const searching = withSshFailure(
       worldWithNodes(2, [], EMPTY_DISCOVERY.topology),
       'unreachable',
@@ -97,14 +97,14 @@ describe('a node without discovered services', () => {
     expect(causes).toMatchObject([{ kind: 'unreachable', nodes: ['node02'] }]);
   });
 
-  test('is unknown if it refuses the login', () => {
+  test('the verdict is unknown if a node without known services refuses the ssh login', () => {
     expect(evaluateWorld(withSshFailure(world, 'auth', 'head')).headline).toMatchObject({
       verdict: 'unknown',
       sentence: 'head cannot be read over ssh: login refused.',
     });
   });
 
-  test('is unknown until its systemd has answered', () => {
+  test('the verdict is unknown until systemd answers on a node without known services', () => {
     const up = withObservations(world, [
       { kind: 'connection', node: 'head', connection: { state: 'up', sinceMs: world.nowMs } },
     ]);
@@ -115,7 +115,7 @@ describe('a node without discovered services', () => {
     expect(evaluateWorld(withSnapshot(up, 'head', [])).headline.verdict).toBe('ok');
   });
 
-  test('is unknown if its systemd responds but discovery failed there', () => {
+  test('the verdict is unknown if discovery failed on a node whose systemd responds', () => {
     const topology = { ...world.topology, unreadNodes: ['head'], missing: 'the services of head' };
     expect(evaluateWorld(withSnapshot({ ...world, topology }, 'head', [])).headline).toEqual({
       causeLabel: 'cause',
@@ -125,7 +125,7 @@ describe('a node without discovered services', () => {
     });
   });
 
-  test('lists incomplete discovery as a blind spot, and not as a note', () => {
+  test('incomplete discovery is listed as a blind spot, not as a note', () => {
     const topology = { ...world.topology, missing: 'the ports of head' };
     const observed = withSnapshot({ ...world, topology }, 'head', []);
     const mode = { readOnly: false, source: 'live' } as const;
@@ -145,7 +145,7 @@ describe('a failed unit while all services are healthy', () => {
       { kind: 'host', node: 'node02', host: { atMs: world.nowMs, fileSystems: [], failedUnits } },
     ]);
 
-  test('is named in a degraded headline', () => {
+  test('a failed unwatched unit is named in a degraded headline', () => {
     const { headline, nodes } = evaluateWorld(withFailedUnits(healthy, 'slurmctld.service'));
     expect(headline).toMatchObject({ verdict: 'degraded', sentence: 'slurmctld has failed on node02.' });
     expect(nodes.get('node02')).toMatchObject({ verdict: 'degraded', failedUnits: ['slurmctld.service'] });
@@ -158,14 +158,14 @@ describe('a failed unit while all services are healthy', () => {
     );
   });
 
-  test('raises no alert and does not delay a wait for a healthy cluster', () => {
+  test('a failed unwatched unit raises no alert and does not delay a wait for a healthy cluster', () => {
     const world = withFailedUnits(healthy, 'slurmctld.service');
     expect(raisesAlert(world)).toBe(false);
     const { outcome } = evaluateGoalIn(world, healthyGoal(world));
     expect(outcome.kind).toBe('met');
   });
 
-  test('can be ignored by name or by pattern', () => {
+  test('a failed unit that is ignored by name or by pattern leaves the verdict ok', () => {
     const options = { ...healthy.options, ignoredUnits: ['a.service', 'session-*.scope'] };
     const verdictWith = (...units: readonly string[]) =>
       evaluateWorld(withFailedUnits({ ...healthy, options }, ...units)).headline.verdict;
@@ -173,7 +173,7 @@ describe('a failed unit while all services are healthy', () => {
     expect(verdictWith('a.service', 'b.service')).toBe('degraded');
   });
 
-  test('makes the verdict unknown while systemd reports "degraded" but the unit is not yet identified', () => {
+  test('the verdict is unknown while systemd reports "degraded" and the failed unit is not yet identified', () => {
     const snapshot = { atMs: healthy.nowMs, monotonicMs: 1, systemState: 'degraded', units: [] };
     for (const world of [healthy, withFailedUnits(healthy)])
       expect(
@@ -184,7 +184,7 @@ describe('a failed unit while all services are healthy', () => {
       });
   });
 
-  test('cannot be ruled out, so the verdict is unknown, if ignored session scopes fill the list of failed units to its limit', () => {
+  test('the verdict is unknown if ignored units fill the list of failed units to its limit', () => {
     const options = { ...healthy.options, ignoredUnits: ['session-*.scope'] };
     const scopes = Array.from({ length: MAX_FAILED_UNITS }, (_, index) => `session-${index}.scope`);
     expect(evaluateWorld(withFailedUnits({ ...healthy, options }, ...scopes)).headline.verdict).toBe(
@@ -192,12 +192,12 @@ describe('a failed unit while all services are healthy', () => {
     );
   });
 
-  test('keeps the headline from being ok if it is the unit of a service whose checks still pass', () => {
+  test('the headline is not ok when the unit of a service has failed, even if the checks pass', () => {
     const world = withSnapshot(healthy, 'node02', [makeUnit('iam', { active: 'failed', sub: 'failed' })]);
     expect(evaluateWorld(world).headline.verdict).not.toBe('ok');
   });
 
-  test('is not reported if it has recovered since the list of failed units was read', () => {
+  test('a unit that has recovered since the list of failed units was read is not reported', () => {
     expect(evaluateWorld(withFailedUnits(healthy, 'iam.service')).headline.verdict).toBe('ok');
   });
 });

@@ -57,7 +57,7 @@ describe('a quorum during start-up', () => {
   const withUnitOnEachNode = (world: World, ...units: readonly UnitFacts[]): World =>
     units.reduce((state, one, index) => withSnapshot(state, `node0${index + 1}`, [one]), world);
 
-  test('is forming while its members start, and lost once their start time has passed', () => {
+  test('a quorum with too few votes is forming while the members start, and lost after the expected start time', () => {
     const boot = afterPolls(withSshState(worldWithNodes(3), connecting), 2, forming);
     expect(
       evaluateWorld(withUnitOnEachNode(boot, chainfireActiveFor(1000), activating, activating)).services.get(
@@ -79,7 +79,7 @@ describe('a quorum during start-up', () => {
     });
   });
 
-  test('is lost, with one vote, if one member is starting and answers as a follower while the other two have failed', () => {
+  test('a quorum is lost if one member is starting and the other two have failed', () => {
     const world = afterPolls(withSshState(worldWithNodes(3), connecting), 2, (target, atMs) => {
       if (target.service !== 'chainfire') return allRefused(target, atMs);
       return target.node === 'node01'
@@ -93,7 +93,7 @@ describe('a quorum during start-up', () => {
     expect(state?.quorum).toMatchObject({ votes: 1, status: 'lost' });
   });
 
-  test('holds while one member restarts, and only units on that node are starting', () => {
+  test('a quorum holds while one member restarts, and instances on other nodes stay ok', () => {
     const ids = ['chainfire@node02', 'flaredb@node02', 'iam@node02'];
     const down = afterPolls(healthyWorld(), 2, refuseConnections(...ids));
     const world = withSnapshot(down, 'node02', [
@@ -125,7 +125,7 @@ describe('a quorum during start-up', () => {
     expect(evaluateWorld(back).counts).toMatchObject({ ok: 26, starting: 1 });
   });
 
-  test('is lost at once if it was held before, even while members are starting', () => {
+  test('a previously held quorum with too few votes is lost at once, even while members are starting', () => {
     const world = afterPolls(healthyWorld(), 2, forming);
     expect(
       evaluateWorld(withUnitOnEachNode(world, chainfireActiveFor(1000), activating, activating)).services.get(
@@ -159,11 +159,11 @@ describe('dependent services during start-up', () => {
     );
   };
 
-  test('are starting, not blocked, as long as no service is late', () => {
+  test('waiting services on a booting node are starting, not blocked, while no service is late', () => {
     expect(evaluateWorld(booting(20_000)).counts).toMatchObject({ ok: 18, starting: 9 });
   });
 
-  test('are blocked when the service that they require is late, which the headline names', () => {
+  test('a late service blocks its dependants and is named in the headline', () => {
     const state = evaluateWorld(booting(21_000));
     expect(state.counts).toMatchObject({ ok: 18, late: 1, blocked: 2, starting: 6 });
     expect(state.headline).toEqual({
@@ -174,7 +174,7 @@ describe('dependent services during start-up', () => {
     });
   });
 
-  test('are starting while the quorum that they need is forming, and blocked once it is lost', () => {
+  test('a service is starting while a required quorum forms, and blocked once that quorum is lost', () => {
     const responder =
       (chainfire: (atMs: number) => ProbeResult): CheckResponder =>
       (target, atMs) => {
@@ -236,7 +236,7 @@ describe('the headline during start-up', () => {
   const worldWithAllRefused = (): World =>
     afterPolls(withSshState(worldWithNodes(3), connecting), 2, allRefused);
 
-  test('names the quorum that is forming and the service that all others wait for', () => {
+  test('the start-up headline names the forming quorum and the service that all others wait for', () => {
     const world = withUnitsOnAllNodes(worldWithAllRefused(), (service) =>
       service === 'chainfire' ? activating(3000) : waiting,
     );
@@ -252,7 +252,7 @@ describe('the headline during start-up', () => {
     );
   });
 
-  test('reports a forming quorum although some members have no data yet', () => {
+  test('the headline reports a forming quorum although some members have no unit data yet', () => {
     const world = withSnapshot(
       afterPolls(withSshState(worldWithNodes(3), connecting), 2, allRefused),
       'node01',
@@ -265,7 +265,7 @@ describe('the headline during start-up', () => {
     expect(evaluateWorld(world).headline.users).toBe('Chainfire has no quorum yet: 0 of 3 votes, 2 needed.');
   });
 
-  test('names the starting service that most other services on its node wait for', () => {
+  test('the headline names the starting service that most other services on its node wait for', () => {
     const ready: CheckResponder = (target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03' ? undefined : failingProbe(atMs, 'refused');
     const world = withUnitsOnAllNodes(
@@ -282,7 +282,7 @@ describe('the headline during start-up', () => {
     });
   });
 
-  test('says "no leader yet" if all members respond but none has been elected', () => {
+  test('the start-up headline says "no leader yet" if all members respond but none has been elected', () => {
     const responder: CheckResponder = (target, atMs) =>
       target.service === 'chainfire'
         ? unhealthyResponse(atMs, { raft: 'candidate' })
@@ -297,7 +297,7 @@ describe('the headline during start-up', () => {
     });
   });
 
-  test('does not mention quorums that are held', () => {
+  test('the start-up headline does not mention quorums that are held', () => {
     const k8shostRefused: CheckResponder = (target, atMs) =>
       target.service === 'k8shost' ? failingProbe(atMs, 'refused') : undefined;
     const world = withUnitsOnAllNodes(
@@ -312,7 +312,7 @@ describe('the headline during start-up', () => {
     });
   });
 
-  test('names all nodes on which a service is late', () => {
+  test('the headline names all nodes on which a service is late', () => {
     const world = withUnitsOnAllNodes(worldWithAllRefused(), (service, node) => {
       if (service !== 'chainfire') return waiting;
       return activating(node === 'node01' ? 8000 : 25_000);

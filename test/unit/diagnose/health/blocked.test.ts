@@ -28,7 +28,7 @@ import {
 const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
 
 describe('Requires= on the same node', () => {
-  test('blocks every service down the chain when the first one stops', () => {
+  test('when chainfire is down, flaredb and iam on the same node are each blocked by their direct dependency', () => {
     const world = afterPolls(
       healthyWorld(),
       2,
@@ -52,12 +52,12 @@ describe('Requires= on the same node', () => {
     expect(mainProblemOf(evaluateWorld(world))).toMatchObject(instanceDown('chainfire@node02', REFUSED));
   });
 
-  test('does not apply between services on different nodes', () => {
+  test('a failing service is down, not blocked, when its dependency fails on a different node', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections('chainfire@node02', 'flaredb@node03'));
     expect(instanceStateIn(world, 'flaredb@node03').verdict).toBe('down');
   });
 
-  test('blocks a stopped service while its dependency is starting', () => {
+  test('a stopped service is blocked while its dependency is starting', () => {
     const world = withSnapshot(
       afterPolls(healthyWorld(), 2, refuseConnections('chainfire@node02', 'flaredb@node02')),
       'node02',
@@ -78,7 +78,7 @@ describe('Requires= on the same node', () => {
     );
   });
 
-  test('lets a queued service count as starting while its dependency starts', () => {
+  test('a queued service counts as starting while its dependency starts', () => {
     const world = withSnapshot(
       afterPolls(healthyWorld(), 2, refuseConnections('chainfire@node02', 'flaredb@node02')),
       'node02',
@@ -93,7 +93,7 @@ describe('Requires= on the same node', () => {
     });
   });
 
-  test('leaves a healthy service ok, and notes that its dependency is down', () => {
+  test('a service with passing checks stays ok, with a note, when its dependency is down', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections('chainfire@node02'));
     expect(instanceStateIn(world, 'flaredb@node02')).toMatchObject({
       verdict: 'ok',
@@ -103,12 +103,12 @@ describe('Requires= on the same node', () => {
 });
 
 describe('a service with a fault of its own', () => {
-  test('is not blocked by a service that it only wants', () => {
+  test('a failing service is down, not blocked, when a Wants= dependency fails too', () => {
     const world = afterPolls(healthyWorld(), 2, refuseConnections('chainfire@node02', 'novanet@node02'));
     expect(instanceStateIn(world, 'novanet@node02').verdict).toBe('down');
   });
 
-  test('is not blocked when its certificate has expired', () => {
+  test('a service with an expired certificate is down, not blocked, when its dependency fails too', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) => {
       if (target.instance === 'chainfire@node02') return failingProbe(atMs, 'refused');
       return target.instance === 'flaredb@node02' ? failingProbe(atMs, 'tls-expired') : undefined;
@@ -119,7 +119,7 @@ describe('a service with a fault of its own', () => {
     });
   });
 
-  test('is not blocked when only one of its checks fails', () => {
+  test('a service with one failing and one passing check is degraded, not blocked, when its dependency is down', () => {
     const base = worldWithNodes(3);
     const topology = {
       ...base.topology,
@@ -136,7 +136,7 @@ describe('a service with a fault of its own', () => {
     expect(instanceStateIn(world, 'flashdns@node02').verdict).toBe('degraded');
   });
 
-  test('is not blocked when its unit does not exist', () => {
+  test('a service whose unit does not exist is down, not blocked, when its dependency fails too', () => {
     const world = withSnapshot(
       afterPolls(healthyWorld(), 2, refuseConnections('chainfire@node02', 'flaredb@node02')),
       'node02',
@@ -148,7 +148,7 @@ describe('a service with a fault of its own', () => {
     });
   });
 
-  test('is not blocked by a dependency that is only degraded', () => {
+  test('a failing service is down, not blocked, when its dependency is merely degraded', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) => {
       if (target.instance === 'chainfire@node02') return passingProbe(target, atMs, { status: 'unhealthy' });
       return target.instance === 'flaredb@node02' ? failingProbe(atMs, 'refused') : undefined;
@@ -173,7 +173,7 @@ describe('a lost quorum', () => {
     return undefined;
   };
 
-  test('blocks dependent services on all nodes, also instances that still answer', () => {
+  test('a lost quorum blocks unhealthy dependants on all nodes, including instances that respond', () => {
     const world = afterPolls(healthyWorld(), 2, chainfireQuorumLost);
     for (const node of ['node01', 'node02', 'node03']) {
       expect(instanceStateIn(world, `flaredb@${node}`).blockedBy).toEqual({ service: 'chainfire' });
@@ -193,7 +193,7 @@ describe('a lost quorum', () => {
     });
   });
 
-  test('does not degrade other services if its members fail their checks only because of expired certificates', () => {
+  test('expired certificates on two of three nodes do not degrade a dependant of the quorum on the third node', () => {
     const world = afterPolls(healthyWorld(), 3, (target, atMs) =>
       target.node === 'node01' ? undefined : failingProbe(atMs, 'tls-expired'),
     );
@@ -201,7 +201,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(world, 'plasmavmc@node01').verdict).toBe('ok');
   });
 
-  test('of chainfire blocks flaredb if flaredb reports chainfire as disconnected, even without Requires= between them', () => {
+  test('a lost chainfire quorum blocks flaredb if flaredb reports chainfire as disconnected, even without Requires=', () => {
     const base = worldWithNodes(3);
     const topology = {
       ...base.topology,
@@ -217,7 +217,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(world, 'flaredb@node02').blockedBy).toEqual({ service: 'chainfire' });
   });
 
-  test('blocks the same services in any order of the topology', () => {
+  test('a lost quorum blocks the same services when the topology lists the services in reverse order', () => {
     const base = worldWithNodes(3);
     const worldWithServices = (services: typeof base.topology.services): World => {
       const topology = { ...base.topology, services };
@@ -239,7 +239,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(withoutRequires, 'flaredb@node02').blockedBy).toEqual({ service: 'chainfire' });
   });
 
-  test('marks a dependent service as blocked when it was lost because two of three nodes are unreachable', () => {
+  test('when two of three nodes are unreachable, flaredb is blocked by the lost chainfire quorum', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.node === 'node01' ? chainfireQuorumLost(target, atMs) : failingProbe(atMs, 'timeout'),
     );
@@ -249,7 +249,7 @@ describe('a lost quorum', () => {
     });
   });
 
-  test('of chainfire remains the blocker of a flaredb instance after that instance has refused one poll', () => {
+  test('a flaredb instance that is blocked by a lost chainfire quorum stays blocked after refusing one poll', () => {
     const afterQuorumLoss = afterPolls(healthyWorld(), 2, chainfireQuorumLost);
     const world = afterPoll(afterQuorumLoss, (target, atMs) =>
       target.instance === 'flaredb@node02'
@@ -259,7 +259,7 @@ describe('a lost quorum', () => {
     expect(instanceStateIn(world, 'flaredb@node02').blockedBy).toEqual({ service: 'chainfire' });
   });
 
-  test('is named as the blocker of failing dependants as soon as the group has no leader', () => {
+  test('a Raft group blocks its failing dependants as soon as the group has no leader', () => {
     const electing: CheckResponder = (target, atMs) => {
       if (target.service === 'flaredb') return chainfireQuorumLost(target, atMs);
       if (target.service !== 'chainfire') return undefined;

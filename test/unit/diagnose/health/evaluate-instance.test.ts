@@ -55,7 +55,7 @@ const refused: ResultFactory = (_target, atMs) => failingProbe(atMs, 'refused');
 const healthyWorld = (): World => afterPolls(worldWithNodes(3), 3);
 
 describe('a healthy instance', () => {
-  test('shows its latency and no reason', () => {
+  test('a healthy instance shows its latency and no reason', () => {
     const state = instanceState(healthyWorld(), PLASMAVMC);
     expect(state).toMatchObject({
       verdict: 'ok',
@@ -66,13 +66,13 @@ describe('a healthy instance', () => {
     });
   });
 
-  test('stays ok after one failed poll, and is down after two', () => {
+  test('a healthy instance stays ok after one failed poll, and is down after two', () => {
     const world = afterPoll(healthyWorld(), onlyFor(PLASMAVMC, refused));
     expect(instanceState(world, PLASMAVMC).verdict).toBe('ok');
     expect(instanceState(afterPoll(world, onlyFor(PLASMAVMC, refused)), PLASMAVMC).verdict).toBe('down');
   });
 
-  test('stays ok, with the reason "no status field", if its response lacks the status field', () => {
+  test('a healthy instance stays ok, with the reason "no status field", if its response lacks the status field', () => {
     const world = afterPoll(
       healthyWorld(),
       onlyFor(PLASMAVMC, (target, atMs) => passingProbe(target, atMs, { status: undefined })),
@@ -83,7 +83,7 @@ describe('a healthy instance', () => {
     });
   });
 
-  test('stays ok if its response omits the field about its database connection', () => {
+  test('a healthy instance stays ok if its response omits the field about its database connection', () => {
     const world = afterPoll(
       healthyWorld(),
       onlyFor('iam@node02', (target, atMs) => passingProbe(target, atMs, { database: undefined })),
@@ -91,7 +91,7 @@ describe('a healthy instance', () => {
     expect(instanceState(world, 'iam@node02')).toMatchObject({ verdict: 'ok', reason: reasonWithText('') });
   });
 
-  test('mentions a certificate that expires soon', () => {
+  test('a healthy instance reports a certificate that expires in 5 days, but not a certificate that expires in 90 days', () => {
     const certificate = (atMs: number, days: number) => ({
       subject: 'node02',
       issuer: 'ca',
@@ -118,7 +118,7 @@ describe('a healthy instance', () => {
     });
   });
 
-  test('stays ok when systemd calls its unit failed, and its reason says so', () => {
+  test('an instance with passing checks stays ok, with a note, when systemd reports its unit as failed', () => {
     const world = withSnapshot(healthyWorld(), 'node02', [
       makeUnit('plasmavmc', { active: 'failed', sub: 'failed' }),
     ]);
@@ -140,11 +140,14 @@ describe('a service without checks', () => {
       PLASMAVMC,
     );
 
-  test.each(['active', 'reloading', 'refreshing'])('is ok while systemd calls its unit %s', (active) => {
-    expect(stateOf(active)).toMatchObject({ verdict: 'ok', reason: reasonWithText('') });
-  });
+  test.each(['active', 'reloading', 'refreshing'])(
+    'a service without checks is ok while its unit is in a running state (%s)',
+    (active) => {
+      expect(stateOf(active)).toMatchObject({ verdict: 'ok', reason: reasonWithText('') });
+    },
+  );
 
-  test('is down while its unit stops', () => {
+  test('a service without checks is down while its unit stops', () => {
     expect(stateOf('deactivating')).toMatchObject({ verdict: 'down', reason: reasonWithText('stopping') });
   });
 });
@@ -153,7 +156,7 @@ describe('an instance with unhealthy responses', () => {
   const stateAfterTwoPolls = (makeResult: ResultFactory) =>
     instanceState(afterPolls(healthyWorld(), 2, onlyFor(PLASMAVMC, makeResult)), PLASMAVMC);
 
-  test('is degraded if its status field is not healthy', () => {
+  test('an instance is degraded if its status field is not healthy', () => {
     const state = stateAfterTwoPolls((target, atMs) => passingProbe(target, atMs, { status: 'unhealthy' }));
     expect(state).toMatchObject({
       verdict: 'degraded',
@@ -162,7 +165,7 @@ describe('an instance with unhealthy responses', () => {
     });
   });
 
-  test('is degraded by a 503, with the reason from the body', () => {
+  test('an instance is degraded by a 503, with the reason from the body', () => {
     expect(
       stateAfterTwoPolls((_target, atMs) => unhealthyResponse(atMs, { status: 'degraded' })),
     ).toMatchObject({
@@ -172,7 +175,7 @@ describe('an instance with unhealthy responses', () => {
     });
   });
 
-  test('is degraded if it reports a disconnected database that no other fault explains', () => {
+  test('an instance that reports a disconnected database is degraded if no other fault explains the disconnection', () => {
     const state = instanceState(
       afterPolls(
         healthyWorld(),
@@ -188,7 +191,7 @@ describe('an instance with unhealthy responses', () => {
     });
   });
 
-  test('is degraded if it is a Raft member without a leader', () => {
+  test('a Raft member without a leader is degraded', () => {
     const state = instanceState(
       afterPolls(
         healthyWorld(),
@@ -207,14 +210,14 @@ describe('an instance with unhealthy responses', () => {
     });
   });
 
-  test('is degraded by an unexpected body', () => {
+  test('an instance is degraded if its response body is not the expected JSON', () => {
     expect(stateAfterTwoPolls((_target, atMs) => failingProbe(atMs, 'body', 'not JSON'))).toMatchObject({
       verdict: 'degraded',
       reason: reasonWithText('not JSON'),
     });
   });
 
-  test('is degraded after two such responses in a row, and stays ok with "checking again" after one', () => {
+  test('an instance stays ok with "checking again" after one unhealthy response, and is degraded after two in a row', () => {
     const unhealthyCases: readonly (readonly [ResultFactory, string])[] = [
       [
         (_target, atMs) => unhealthyResponse(atMs, { status: 'degraded' }),
@@ -239,7 +242,7 @@ describe('an instance with unhealthy responses', () => {
     }
   });
 
-  test('remains a voting follower after one poll that reports the Raft role "candidate", and is a candidate after two', () => {
+  test('a Raft follower that reports the role "candidate" counts as a follower after one poll, and as a candidate after two', () => {
     const electing = onlyFor('chainfire@node03', (_target, atMs) =>
       unhealthyResponse(atMs, { raft: 'candidate', term: 5 }),
     );
@@ -249,7 +252,7 @@ describe('an instance with unhealthy responses', () => {
     expect(instanceState(afterPoll(once, electing), 'chainfire@node03').raft).toBe('candidate');
   });
 
-  test('goes from down to degraded with its first 503', () => {
+  test('an instance goes from down to degraded with its first 503', () => {
     const down = afterPolls(healthyWorld(), 2, onlyFor(PLASMAVMC, refused));
     const back = afterPoll(
       down,
@@ -258,7 +261,7 @@ describe('an instance with unhealthy responses', () => {
     expect(instanceState(back, PLASMAVMC).verdict).toBe('degraded');
   });
 
-  test('is degraded if one check fails and another passes', () => {
+  test('an instance is degraded if one check fails and another passes', () => {
     const world = afterPolls(
       healthyWorld(),
       2,
@@ -275,7 +278,7 @@ describe('an instance with unhealthy responses', () => {
     });
   });
 
-  test('is degraded after two slow polls in a row', () => {
+  test('an instance is degraded after two slow polls in a row', () => {
     const slow = onlyFor(PLASMAVMC, (target, atMs) => passingProbe(target, atMs, {}, 812));
     expect(instanceState(afterPoll(healthyWorld(), slow), PLASMAVMC)).toMatchObject({
       verdict: 'ok',
@@ -290,7 +293,7 @@ describe('an instance with unhealthy responses', () => {
     expect(instanceState(afterPoll(world), PLASMAVMC).verdict).toBe('ok');
   });
 
-  test("is not degraded by latency that the console's own lag explains", () => {
+  test("an instance is not degraded by latency that the console's own lag explains", () => {
     const slowWithConsoleLag = (lateMs: number) =>
       onlyFor(PLASMAVMC, (target, atMs) => {
         const result = passingProbe(target, atMs, {}, 812);
@@ -311,7 +314,7 @@ describe('an instance with unhealthy responses', () => {
     ).toBe('degraded');
   });
 
-  test('is degraded for slowness only if its latency exceeds the threshold configured for its check', () => {
+  test('an instance whose check sets a latency threshold of 1000 ms is ok at 812 ms and degraded at 1001 ms', () => {
     const topology = builtinTopology();
     const topologyWithHigherLimit = {
       ...topology,
@@ -328,8 +331,8 @@ describe('an instance with unhealthy responses', () => {
   });
 });
 
-describe('an instance is down', () => {
-  test('after two transport errors in a row, of any kind', () => {
+describe('the verdict "down"', () => {
+  test('an instance is down after two transport errors in a row, of any kind', () => {
     const kinds: readonly (readonly [ProbeFailureKind, string])[] = [
       ['timeout', 'timeout'],
       ['refused', 'refused'],
@@ -354,12 +357,12 @@ describe('an instance is down', () => {
     }
   });
 
-  test('when all its checks are refused', () => {
+  test('an instance is down when all its checks are refused', () => {
     const world = afterPolls(healthyWorld(), 2, onlyFor('flashdns@node02', refused));
     expect(instanceState(world, 'flashdns@node02').verdict).toBe('down');
   });
 
-  test('only after two refused polls, not after a 503 and one refused poll', () => {
+  test('an instance is degraded after a 503 and one refused poll, and down after a second refused poll', () => {
     const world = afterPoll(
       afterPoll(
         healthyWorld(),
@@ -376,7 +379,7 @@ describe('an instance is down', () => {
 });
 
 describe('the verdict "unknown"', () => {
-  test('applies to an instance without data', () => {
+  test('an instance without data is unknown', () => {
     expect(instanceState(worldWithNodes(3), PLASMAVMC)).toMatchObject({
       verdict: 'unknown',
       reason: reasonWithText('no data yet'),
@@ -385,7 +388,7 @@ describe('the verdict "unknown"', () => {
     });
   });
 
-  test('applies to an instance that failed its very first poll', () => {
+  test('an instance that fails its very first poll is unknown', () => {
     expect(instanceState(afterPoll(worldWithNodes(3), onlyFor(PLASMAVMC, refused)), PLASMAVMC)).toMatchObject(
       {
         verdict: 'unknown',
@@ -394,7 +397,7 @@ describe('the verdict "unknown"', () => {
     );
   });
 
-  test('applies to an instance whose data is older than three intervals', () => {
+  test('a healthy instance becomes unknown when its data is older than three poll intervals', () => {
     expect(instanceState(advanceClock(healthyWorld(), 6000), PLASMAVMC).verdict).toBe('ok');
     expect(instanceState(advanceClock(healthyWorld(), 42_000), PLASMAVMC)).toMatchObject({
       verdict: 'unknown',
@@ -404,7 +407,7 @@ describe('the verdict "unknown"', () => {
     });
   });
 
-  test('applies to a failing instance only after 45 s without data, as failing checks are polled less often', () => {
+  test('a failing instance stays down for 45 s without new data, and then becomes unknown', () => {
     const down = afterPolls(healthyWorld(), 2, onlyFor(PLASMAVMC, refused));
     expect(instanceState(advanceClock(down, 45_000), PLASMAVMC).verdict).toBe('down');
     expect(instanceState(advanceClock(down, 45_001), PLASMAVMC)).toMatchObject({
@@ -413,7 +416,7 @@ describe('the verdict "unknown"', () => {
     });
   });
 
-  test('applies to the instances of an unreachable node, which is itself down', () => {
+  test('an unreachable node is down, and its instances are unknown', () => {
     const unreachable = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.node === 'node02'
         ? failingProbe(atMs, target.spec.kind === 'dns' ? 'dns' : 'timeout')
@@ -430,7 +433,7 @@ describe('the verdict "unknown"', () => {
     });
   });
 
-  test('does not apply if one port of the node refuses connections, which proves the node reachable', () => {
+  test('an instance that times out is down, not unknown, if a refused connection to another port proves its node reachable', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) => {
       if (target.node !== 'node02') return undefined;
       return failingProbe(atMs, target.service === 'iam' ? 'refused' : 'timeout');
@@ -439,7 +442,7 @@ describe('the verdict "unknown"', () => {
     expect(instanceState(world, PLASMAVMC).verdict).toBe('down');
   });
 
-  test('does not apply if a recent systemd snapshot proves the node reachable', () => {
+  test('a node whose checks all time out counts as reachable if a systemd snapshot arrives after the timeouts', () => {
     const unreachable = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.node === 'node02' ? failingProbe(atMs, 'timeout') : undefined,
     );
@@ -460,7 +463,7 @@ describe('an instance that refuses connections', () => {
       PLASMAVMC,
     );
 
-  test('is starting, with the elapsed time, while its unit is activating', () => {
+  test('an instance that refuses connections is starting, with the elapsed time, while its unit is activating', () => {
     const state = stateWithUnit({ active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 7000 });
     expect(state).toMatchObject({
       verdict: 'starting',
@@ -469,7 +472,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('changes from starting to late after twice its expected start time, even without a new snapshot', () => {
+  test('an instance changes from starting to late after twice its expected start time, even without a new snapshot', () => {
     const world = withSnapshot(refusingWorld(), 'node02', [
       makeUnit('plasmavmc', { active: 'activating', sub: 'start-pre', inactiveExitMs: NODE_CLOCK_MS - 7000 }),
     ]);
@@ -483,7 +486,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('is late after TimeoutStartSec, even before twice the documented time', () => {
+  test('a starting instance is late once TimeoutStartSec has passed, even before twice its expected start time', () => {
     const state = stateWithUnit({
       active: 'activating',
       sub: 'start',
@@ -493,14 +496,14 @@ describe('an instance that refuses connections', () => {
     expect(state.verdict).toBe('late');
   });
 
-  test('is starting after its first failed poll if a snapshot shows its unit activating', () => {
+  test('an instance is starting after its first failed poll if a snapshot shows its unit activating', () => {
     const world = withSnapshot(afterPoll(worldWithNodes(3), onlyFor(PLASMAVMC, refused)), 'node02', [
       makeUnit('plasmavmc', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 1000 }),
     ]);
     expect(instanceState(world, PLASMAVMC).verdict).toBe('starting');
   });
 
-  test('is down, not starting, while its unit waits for the next restart', () => {
+  test('an instance that refuses connections is down, not starting, while its unit waits for the next restart', () => {
     const state = stateWithUnit({
       active: 'activating',
       sub: 'auto-restart',
@@ -515,7 +518,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test("shows the time until systemd's next restart attempt", () => {
+  test("an instance that awaits an automatic restart shows the time until systemd's next restart attempt", () => {
     const waiting = { active: 'activating', sub: 'auto-restart', result: 'exit-code', exitCode: 3 };
     const retryReason = (facts: Partial<UnitFacts>) =>
       reasonText(
@@ -528,7 +531,7 @@ describe('an instance that refuses connections', () => {
     );
   });
 
-  test('is down, not starting, after several restarts', () => {
+  test('an instance with an activating unit is starting after one restart, but down after four restarts', () => {
     const trying = { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 };
     expect(stateWithUnit({ ...trying, restarts: 1 }).verdict).toBe('starting');
     expect(stateWithUnit({ ...trying, restarts: 4 })).toMatchObject({
@@ -537,7 +540,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('explains the result of a failed unit in words', () => {
+  test('the reason of a failed instance describes systemd\'s result in words, such as "killed by SIGKILL"', () => {
     const failureReason = (facts: Partial<UnitFacts>) =>
       reasonText(stateWithUnit({ active: 'failed', sub: 'failed', ...facts }).reason);
     expect(failureReason({ result: 'exit-code', exitCode: 3, restarts: 5 })).toBe(
@@ -577,7 +580,7 @@ describe('an instance that refuses connections', () => {
     expect(failureReason({ result: 'something-new' })).toBe('failed, something-new');
   });
 
-  test('is down when its unit is stopped, stopping, missing or masked', () => {
+  test('an instance that refuses connections is down when its unit is stopped, stopping, missing or masked', () => {
     expect(stateWithUnit({ active: 'inactive', sub: 'dead' })).toMatchObject({
       verdict: 'down',
       reason: reasonWithText('not started since boot'),
@@ -602,7 +605,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('is reported as possibly dropped by systemd if it is enabled but was never started', () => {
+  test('an enabled unit that never started in this boot is reported as possibly dropped by systemd', () => {
     const never = { active: 'inactive', sub: 'dead', unitFile: 'enabled' };
     expect(stateWithUnit(never)).toMatchObject({
       verdict: 'down',
@@ -617,7 +620,7 @@ describe('an instance that refuses connections', () => {
     );
   });
 
-  test('(contrast) an instance that still responds is degraded once its unit has been stopping for 45 s', () => {
+  test('an instance with passing checks is degraded when its unit has been stopping for 45 s, but ok at 9 s', () => {
     const stopping = {
       active: 'deactivating',
       sub: 'stop-sigterm',
@@ -639,7 +642,7 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('names the unit that its start job waits for', () => {
+  test('a queued instance names the unit that its start job waits for', () => {
     const world = withSnapshot(refusingWorld(), 'node02', [
       makeUnit('chainfire'),
       makeUnit('iam', { active: 'activating', sub: 'start' }),
@@ -652,14 +655,14 @@ describe('an instance that refuses connections', () => {
     });
   });
 
-  test('is down even when its unit is active', () => {
+  test('an instance that refuses connections is down even when its unit is active', () => {
     expect(stateWithUnit({ activeEnterMs: 500_000 })).toMatchObject({
       verdict: 'down',
       reason: reasonWithText('refused'),
     });
   });
 
-  test('is starting when its unit came up after the last failed check', () => {
+  test('an instance that refuses connections is starting when its unit came up after the last failed check', () => {
     const world = advanceClock(refusingWorld(), 5000);
     const up = withSnapshot(world, 'node02', [
       makeUnit('plasmavmc', { activeEnterMs: NODE_CLOCK_MS - 1000 }),
@@ -671,7 +674,7 @@ describe('an instance that refuses connections', () => {
   });
 
   test.each(['simple', 'exec', 'idle'] as const)(
-    'counts as starting for twice its expected start time, although its Type=%s unit is already active',
+    'an instance that refuses connections counts as starting for twice its expected start time, although its Type=%s unit is already active',
     (type) => {
       const builtin = builtinTopology();
       const services = builtin.services.map((one) => (one.name === 'iam' ? { ...one, type } : one));
@@ -695,7 +698,7 @@ describe('an instance that refuses connections', () => {
     },
   );
 
-  test('is down with the reason "refused", not "failed", once the snapshot that showed its unit as failed is outdated', () => {
+  test('the reason of a down instance changes from "failed" to "refused" once the systemd snapshot is outdated', () => {
     const world = withSnapshot(refusingWorld(), 'node02', [
       makeUnit('plasmavmc', { active: 'failed', sub: 'failed' }),
     ]);

@@ -71,7 +71,7 @@ const evaluateWithStep = (world: World, step: Partial<UnitFacts>, name = 'flared
   );
 
 describe('a member that never joined', () => {
-  test('has its failed join step named in its own reason, in that of its node and in the headline', () => {
+  test('a failed join step is named in the reasons of the unjoined member and its node, and in the headline', () => {
     const state = evaluateWithStep(worldWithUnjoinedMember(), FAILED);
     expect(state.instances.get('flaredb@node03')).toMatchObject({
       verdict: 'degraded',
@@ -95,7 +95,7 @@ describe('a member that never joined', () => {
     });
   });
 
-  test('has a headline that says its join step "fails", not "failed", while systemd retries the step', () => {
+  test('the headline says that a join step "fails", not "failed", while systemd retries the step', () => {
     const state = evaluateWithStep(worldWithUnjoinedMember(), AWAITING_RETRY);
     expect(state.headline.sentence).toBe(
       'FlareDB has not joined on node03: flaredb-cluster-join fails, exit 1.',
@@ -103,7 +103,7 @@ describe('a member that never joined', () => {
     expect(state.headline.cause).toContain('fails, exit 1, 3 tries');
   });
 
-  test('is not reported as "not joined" if it refuses connections or its certificate has expired', () => {
+  test('a member with a refused connection or an expired certificate is reported as down, not as "not joined"', () => {
     for (const kind of ['refused', 'tls-expired'] as const) {
       const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
         target.instance === 'flaredb@node03' ? failingProbe(atMs, kind) : undefined,
@@ -117,13 +117,16 @@ describe('a member that never joined', () => {
   test.each([
     ['runs again', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 10_000 }],
     ['has just succeeded', { active: 'active', sub: 'exited', activeEnterMs: NODE_CLOCK_MS - 2000 }],
-  ])('counts as starting while its join step %s', (_, facts) => {
-    const state = evaluateWithStep(worldWithUnjoinedMember(), facts);
-    expect(state.instances.get('flaredb@node03')?.verdict).toBe('starting');
-    expect(state.headline).toMatchObject({ verdict: 'starting', isUnexplained: undefined });
-  });
+  ])(
+    'a member without a leader counts as starting during and just after its join step (the step %s)',
+    (_, facts) => {
+      const state = evaluateWithStep(worldWithUnjoinedMember(), facts);
+      expect(state.instances.get('flaredb@node03')?.verdict).toBe('starting');
+      expect(state.headline).toMatchObject({ verdict: 'starting', isUnexplained: undefined });
+    },
+  );
 
-  test('is explained by its join step if the step hangs', () => {
+  test('a hanging join step is reported as the single cause when its member has no leader', () => {
     const state = evaluateWithStep(worldWithUnjoinedMember(), {
       active: 'activating',
       sub: 'start',
@@ -134,7 +137,7 @@ describe('a member that never joined', () => {
     ]);
   });
 
-  test('is not reported as "not joined" while its join step is queued or finished long ago', () => {
+  test('a member without a leader is not reported as "not joined" while its join step is queued or finished long ago', () => {
     for (const facts of [
       { active: 'inactive', sub: 'dead', job: 71 },
       { active: 'active', sub: 'exited' },
@@ -145,7 +148,7 @@ describe('a member that never joined', () => {
     }
   });
 
-  test('no longer has its failed join step reported once the systemd snapshot is outdated', () => {
+  test('a failed join step is no longer reported once the systemd snapshot is outdated', () => {
     const world = withSnapshot(worldWithUnjoinedMember(), 'node03', [
       makeUnit('flaredb'),
       makeUnit('flaredb-cluster-join', FAILED),
@@ -156,7 +159,7 @@ describe('a member that never joined', () => {
 });
 
 describe('a failed first-boot step', () => {
-  test('degrades the node of a healthy service and leaves every instance ok', () => {
+  test('a failed boot step degrades the node of a healthy service and leaves every instance ok', () => {
     const state = evaluateWithStep(healthyWorld(), FAILED, 'iam-initial-setup');
     expect(state.instances.get('iam@node03')).toMatchObject({
       verdict: 'ok',
@@ -175,7 +178,7 @@ describe('a failed first-boot step', () => {
     });
   });
 
-  test('is listed second among the causes in the headline, after a service that refuses connections', () => {
+  test('a failed boot step is listed second among the causes in the headline, after a service that refuses connections', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.instance === 'novanet@node01' ? failingProbe(atMs, 'refused') : undefined,
     );
@@ -188,13 +191,13 @@ describe('a failed first-boot step', () => {
     ]);
   });
 
-  test('is reported for the node when it belongs to no service', () => {
+  test('a failed boot step that belongs to no service is named with its node in the headline', () => {
     const state = evaluateWithStep(healthyWorld(), FAILED, 'cluster-health-check');
     expect(state.headline.sentence).toBe(`cluster-health-check on node03 ${failedWithExit(1)}.`);
     expect(state.headline.users).toBe(`${NO_USER_IMPACT}.`);
   });
 
-  test('is reported with the steps that it blocks', () => {
+  test('a failed boot step is reported together with the steps that are blocked by the failure', () => {
     const state = evaluateWorld(
       withSnapshot(healthyWorld(), 'node02', [
         makeUnit('chainfire'),
@@ -212,7 +215,7 @@ describe('a failed first-boot step', () => {
     });
   });
 
-  test('is not reported as a second cause when its service is down', () => {
+  test('a failed boot step is not reported as a second cause when its service is down', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.instance === 'iam@node03' ? failingProbe(atMs, 'refused') : undefined,
     );
@@ -239,11 +242,11 @@ describe('a skipped first-boot step', () => {
       ]),
     ).nodes.get('node03')?.steps;
 
-  test('does not block dependent steps when a Condition is not met', () => {
+  test('a boot step that is skipped for an unmet Condition does not block dependent steps', () => {
     expect(stepsWith({ condition: false })).toEqual([]);
   });
 
-  test('has failed when an Assert is not met', () => {
+  test('a boot step with an unmet Assert counts as failed and blocks dependent steps', () => {
     expect(stepsWith({ condition: true, assertion: false })).toMatchObject([
       { name: 'chainfire-cluster-join', state: 'failed', reason: reasonWithText('failed, unmet Assert') },
       { name: 'flaredb-cluster-join', state: 'held' },
@@ -251,7 +254,7 @@ describe('a skipped first-boot step', () => {
   });
 });
 
-describe('the cluster stays healthy', () => {
+describe('boot steps that have not run', () => {
   test.each<readonly [string, Partial<UnitFacts>]>([
     ['a step whose unit does not exist', { load: 'not-found', active: 'inactive', sub: 'dead' }],
     ['a step that was masked', { load: 'masked', active: 'inactive', sub: 'dead' }],
@@ -262,13 +265,13 @@ describe('the cluster stays healthy', () => {
       { active: 'inactive', sub: 'dead', condition: false, conditionMs: NODE_CLOCK_MS - 100_000 },
     ],
     ['a step that its ExecCondition= skipped', { active: 'inactive', sub: 'dead', result: 'exec-condition' }],
-  ])('with a boot step that has not run: %s', (_what, facts) => {
+  ])('the cluster stays healthy with a boot step that has not run: %s', (_what, facts) => {
     const state = evaluateWithStep(healthyWorld(), facts);
     expect(state.verdict).toBe('ok');
     expect(state.nodes.get('node03')).toMatchObject({ verdict: 'ok', reason: reasonWithText(''), steps: [] });
   });
 
-  test('with a boot step of a service that the node does not run', () => {
+  test('the cluster stays healthy when recorded systemd output shows the unit of a boot step as not found', () => {
     const [step] = recordedUnits('show-notfound.out');
     if (step === undefined) throw new Error('no unit');
     const world = withSnapshot(healthyWorld(), 'node03', [{ ...step, unit: 'flaredb-cluster-join.service' }]);

@@ -46,7 +46,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     afterPolls(withSshState(worldWithNodes(3), connection), 2, allRefused);
   const verdictCounts = (world: World) => evaluateWorld(world).counts;
 
-  test('is unknown for ten seconds while ssh connects or is up', () => {
+  test('a service that refuses connections is unknown for up to ten seconds while the first systemd snapshot is awaited', () => {
     for (const connection of [connecting, { state: 'up', sinceMs: START_MS } as const]) {
       const world = refusingWorld(connection);
       expect(instanceStateIn(world, 'iam@node02')).toMatchObject({
@@ -65,7 +65,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     }
   });
 
-  test('is unknown even if its second check passes, unlike a service with a 503 response or an expired certificate, which has a fault at once', () => {
+  test('before the first systemd snapshot, a refused check leaves an instance unknown, but a 503 or an expired certificate is a fault', () => {
     const start = withSshState(worldWithNodes(3), connecting);
     const onlyDnsPasses: CheckResponder = (target, atMs) =>
       target.spec.kind === 'dns' ? undefined : failingProbe(atMs, 'refused');
@@ -87,7 +87,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     });
   });
 
-  test('is down when ssh is not configured or has failed', () => {
+  test('a service that refuses connections gets a verdict without a systemd snapshot when ssh is not configured or has failed', () => {
     const kinds = ['auth', 'host-key-unknown', 'timeout', 'unreachable', 'closed'] as const;
     for (const connection of [{ state: 'none' } as const, ...kinds.map(failedSsh)]) {
       expect(verdictCounts(refusingWorld(connection)).unknown, JSON.stringify(connection)).toBe(0);
@@ -100,7 +100,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     ).toBe(0);
   });
 
-  test('is unknown if its node refuses all connections, as in a boot, but down if only this service refuses', () => {
+  test('while ssh is refused, services are unknown if all ports refuse, as in a boot, but a single refusing service is down', () => {
     const world = refusingWorld(failedSsh('refused'));
     expect(verdictCounts(world).unknown).toBe(27);
     expect(verdictCounts(withSshState(world, connecting)).unknown).toBe(27);
@@ -124,7 +124,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     });
   });
 
-  test('is down at once when `firstPollMs` is 0', () => {
+  test('a service that refuses connections is down at once when `firstPollMs` is 0', () => {
     const base = worldWithNodes(3);
     const withoutGracePeriod = withSshState(
       { ...base, options: { ...base.options, firstPollMs: 0 } },
@@ -137,7 +137,7 @@ describe('a service that refuses connections before the first systemd snapshot',
     });
   });
 
-  test('changes from unknown to starting or down when the first snapshot shows the state of its unit', () => {
+  test('a service that refuses connections changes from unknown to starting or down when the first snapshot shows the state of its unit', () => {
     const world = withSnapshot(refusingWorld(connecting), 'node02', [
       makeUnit('novanet', { active: 'inactive', sub: 'dead', job: 71 }),
       makeUnit('plasmavmc', { active: 'failed', sub: 'failed' }),

@@ -148,13 +148,13 @@ describe('the reason why a unit is inactive', () => {
     ],
   ];
   test.each(table)(
-    'is derived from the systemd snapshot of its node: %s (%s)',
+    'the reason why a unit is inactive is derived from the systemd snapshot: the reason %s (%s)',
     (_what, name, units, expected) => {
       expect(inactiveReasonFor(name, units)).toEqual(expected);
     },
   );
 
-  test('assumes that the boot is over once systemd reports "running" or has no jobs left', () => {
+  test('a boot counts as over once systemd reports "running" or has no jobs left', () => {
     expect(isBootOver({ ...snapshotOf(STOPPED), systemState: 'starting' })).toBe(false);
     expect(isBootOver({ ...snapshotOf(STOPPED), systemState: 'running' })).toBe(true);
     expect(isBootOver(snapshotOf(STOPPED))).toBe(true);
@@ -181,7 +181,7 @@ const evaluateWithUnits = (
   evaluateWorld(withSnapshot(afterRefusedPolls(ids)(afterPolls(worldWithNodes(3), 3)), 'node02', units));
 
 describe('a unit that stopped with its dependency and was not restarted', () => {
-  test('is the only cause, and the units that require it are symptoms', () => {
+  test('a unit that stopped with its dependency and was not restarted is the cause, and its dependants are blocked', () => {
     const state = evaluateWithUnits(RESTARTED);
     expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
@@ -207,7 +207,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     ]);
   });
 
-  test('is reported as blocked, not as "not restarted", while that dependency is still stopped', () => {
+  test('a unit that stopped with its dependency is reported as blocked, not as "not restarted", while the dependency is stopped', () => {
     const state = evaluateWithUnits(STOPPED, ['chainfire@node02', ...STOPPED_DEPENDANTS]);
     expect(instanceOf(state, 'chainfire@node02')).toMatchObject({
       verdict: 'down',
@@ -221,7 +221,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(mainProblemOf(state)).toMatchObject(instanceDown('chainfire@node02', UNIT_STOPPED));
   });
 
-  test('is called stopped when an operator stopped only this unit', () => {
+  test('a unit that stopped while its dependency kept running is reported as "stopped"', () => {
     const untouched = { ...UP_AGAIN, activeEnterMs: 800_000, activeExitMs: 0, inactiveEnterMs: 0 };
     const state = evaluateWithUnits(
       withChanges(STOPPED, {
@@ -237,7 +237,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(mainProblemOf(state)).toMatchObject(instanceDown('flaredb@node02', UNIT_STOPPED));
   });
 
-  test('is not reported as "not restarted" while its node boots', () => {
+  test('a unit that stopped with its dependency is not reported as "not restarted" while its node boots', () => {
     const world = afterRefusedPolls(STOPPED_DEPENDANTS)(afterPolls(worldWithNodes(3), 3));
     const snapshot = { ...snapshotOf(RESTARTED), atMs: world.nowMs, systemState: 'starting' };
     const state = evaluateWorld(withObservations(world, [{ kind: 'units', node: 'node02', snapshot }]));
@@ -245,13 +245,13 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(state.nodes.get('node02')?.steps.some((step) => step.state === 'not-started')).toBe(false);
   });
 
-  test('is starting as soon as it has a job', () => {
+  test('a unit that stopped with its dependency counts as starting as soon as a start job is queued', () => {
     const state = evaluateWithUnits(withChanges(RESTARTED, { flaredb: { job: 71 }, iam: { job: 72 } }));
     expect(instanceOf(state, 'flaredb@node02').verdict).toBe('starting');
     expect(instanceOf(state, 'flaredb@node02').stoppedWith).toBeUndefined();
   });
 
-  test('is called stopped when it is disabled at boot, as the target does not start it', () => {
+  test('a disabled unit that stopped with its dependency is reported as "stopped, disabled at boot"', () => {
     const state = evaluateWithUnits(withChanges(RESTARTED, { flaredb: { unitFile: 'disabled' } }));
     expect(instanceOf(state, 'flaredb@node02')).toMatchObject({
       verdict: 'down',
@@ -259,7 +259,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     });
   });
 
-  test('shares one cause with the units left stopped on a second node, and the headline names them unless a quorum is lost', () => {
+  test('units that were not restarted on two nodes share one cause, which the headline sentence names unless a quorum is lost', () => {
     const ids = [...STOPPED_DEPENDANTS, 'flaredb@node03', 'iam@node03'];
     const world = withSnapshot(afterRefusedPolls(ids)(afterPolls(worldWithNodes(3), 3)), 'node02', RESTARTED);
     const state = evaluateWorld(withSnapshot(world, 'node03', RESTARTED));
@@ -280,7 +280,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(held.headline.cause).not.toContain('more');
   });
 
-  test('is described as "not restarted" in the headline when its service is down on all nodes', () => {
+  test('the headline says "not restarted" when a service stays stopped on all nodes after its dependency restarted', () => {
     const nodes = ['node01', 'node02', 'node03'];
     const iamOnly = withChanges(RESTARTED, { flaredb: { active: 'active', sub: 'running' } });
     const world = afterRefusedPolls(nodes.map((node) => `iam@${node}`))(afterPolls(worldWithNodes(3), 3));
@@ -288,7 +288,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     expect(state.headline.sentence).toBe(downSentence('IAM', 'all 3 nodes', 'not restarted'));
   });
 
-  test('keeps the time at which systemd stopped it', () => {
+  test('the age of a "not restarted" cause is counted from the time at which systemd stopped the unit', () => {
     const first = withSnapshot(
       afterRefusedPolls(STOPPED_DEPENDANTS)(afterPolls(worldWithNodes(3), 3)),
       'node02',
@@ -303,7 +303,7 @@ describe('a unit that stopped with its dependency and was not restarted', () => 
     );
   });
 
-  test('only degrades its node when it is a first-boot step', () => {
+  test('a boot step that was not restarted after its dependency makes its node degraded, not down', () => {
     const recovered = { active: 'active', sub: 'exited', result: 'success', restarts: 2 };
     const units = withChanges(recordedUnits('join-fail-state.out'), { 'chainfire-cluster-join': recovered });
     const state = evaluateWorld(

@@ -77,7 +77,7 @@ describe('a running instance whose peer fails to start with the same changed fil
     manifest: { parts: programWithHash('a1').parts.map((part) => ({ ...part, isNewer: true as const })) },
   };
 
-  test('is marked "will not start again", and its restart requires the typed name', () => {
+  test('when a peer fails with the same new program, a running instance is marked "will not start again" and needs a typed name to restart', () => {
     const cluster = clusterOf(programReplaced, { unit: failed, manifest: programWithHash('a1') });
     const warning = 'will not start again: node02 fails with the same new web';
     expect(reasonOnNode01(cluster)).toBe(warning);
@@ -102,14 +102,17 @@ describe('a running instance whose peer fails to start with the same changed fil
   test.each([
     ['gets a warning if the peer has the same version', '2.0', true],
     ['gets no warning if the peer has another version', '2.1', false],
-  ])('after a package upgrade, %s', (_, peerVersion, isWarned) => {
-    const upgradedTo = (version: string): NodeSetUp => ({
-      manifest: { ...programWithHash(), package: { name: 'web', version } },
-      changes: [{ kind: 'package', name: 'web', from: '1.0', to: version, atMs: START_MS - 9000 }],
-    });
-    const cluster = clusterOf(upgradedTo('2.0'), { ...upgradedTo(peerVersion), unit: failed });
-    expect(cluster.instances.get('web@node01')?.reason?.kind === 'next-start').toBe(isWarned);
-  });
+  ])(
+    'when a peer fails after a package upgrade, the versions are compared: a running instance %s',
+    (_, peerVersion, isWarned) => {
+      const upgradedTo = (version: string): NodeSetUp => ({
+        manifest: { ...programWithHash(), package: { name: 'web', version } },
+        changes: [{ kind: 'package', name: 'web', from: '1.0', to: version, atMs: START_MS - 9000 }],
+      });
+      const cluster = clusterOf(upgradedTo('2.0'), { ...upgradedTo(peerVersion), unit: failed });
+      expect(cluster.instances.get('web@node01')?.reason?.kind === 'next-start').toBe(isWarned);
+    },
+  );
 
   test.each([
     [
@@ -154,9 +157,12 @@ describe('a running instance whose peer fails to start with the same changed fil
       ],
       false,
     ],
-  ])('gets a warning only if the file is likely to break its next start too: %s', (_, nodes, isWarned) => {
-    expect(reasonOnNode01(clusterOf(...nodes)).includes('web.conf')).toBe(isWarned);
-  });
+  ])(
+    'a running instance gets a warning exactly if the file change that broke a peer is likely to break its own next start: %s',
+    (_, nodes, isWarned) => {
+      expect(reasonOnNode01(clusterOf(...nodes)).includes('web.conf')).toBe(isWarned);
+    },
+  );
 });
 
 test('the header warns of a running unit whose executable was deleted', () => {

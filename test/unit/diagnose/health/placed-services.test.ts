@@ -101,7 +101,7 @@ describe.each([
   ['Pacemaker', pacemaker, MANAGED],
   ['a script', siteWith(), STARTED_BY_HAND],
 ])('a single-copy service whose node is chosen by %s', (_, site, running) => {
-  test('is healthy on one node, and its move is an event', () => {
+  test('a single-copy service is healthy while running on one node, and a move to another node is logged as an event', () => {
     const before = evaluateSequence(site, [running, DISABLED, DISABLED]);
     const moved = evaluateSequence(site, [running, DISABLED, DISABLED], [DISABLED, running, DISABLED]);
     for (const cluster of [before, moved]) {
@@ -113,7 +113,7 @@ describe.each([
     expect(diffEvents(before, moved, 0).map(({ reason }) => reason)).toEqual(['moved from ash to birch']);
   });
 
-  test('is only a warning where it has failed, while it runs elsewhere', () => {
+  test('a single-copy service that has failed on one node but runs on another causes a warning, and the cluster stays ok', () => {
     const cluster = evaluateSequence(site, [FAILED, running, DISABLED]);
     expect(cluster.headline.sentence).toBe('ledger has failed on ash.');
     expect([cluster.verdict, fixActions(cluster)]).toEqual(['ok', []]);
@@ -137,26 +137,29 @@ describe.each([
       'failed ledger on ash, birch',
     ],
     ['never seen to run', [[DISABLED, DISABLED, DISABLED]], 'stopped ledger on ash, birch, cedar'],
-  ])('is down when it runs nowhere, and no step starts it: %s', (_name, sequence, cause) => {
-    const cluster = evaluateSequence(site, ...sequence);
-    expect([cluster.verdict, ...causes(cluster)]).toEqual(['down', cause]);
-    expect(cluster.headline.users).toContain('No bookings');
-    expect(fixActions(cluster)).toEqual([]);
-    expect(plannedSteps(cluster).at(-1)?.why).toMatch(/Pacemaker .* may run it twice|is disabled on/);
-  });
+  ])(
+    'a single-copy service that runs nowhere is down, and no automatic fix is proposed: %s',
+    (_name, sequence, cause) => {
+      const cluster = evaluateSequence(site, ...sequence);
+      expect([cluster.verdict, ...causes(cluster)]).toEqual(['down', cause]);
+      expect(cluster.headline.users).toContain('No bookings');
+      expect(fixActions(cluster)).toEqual([]);
+      expect(plannedSteps(cluster).at(-1)?.why).toMatch(/Pacemaker .* may run it twice|is disabled on/);
+    },
+  );
 
-  test('is not known to be down before all nodes have answered', () => {
+  test('a single-copy service that is stopped on one node is unknown until the other nodes have answered', () => {
     const cluster = evaluateWorld(withSnapshot(site, 'birch', [makeUnit('ledger', DISABLED)]));
     expect([cluster.services.get('ledger')?.verdict, ...causes(cluster)]).toEqual(['unknown']);
   });
 
-  test('is down when its only running copy is frozen, although standbys exist', () => {
+  test('a single-copy service is down when its only running copy is frozen, although standbys exist', () => {
     const cluster = evaluateSequence(site, [{ ...running, isFrozen: true }, DISABLED, DISABLED]);
     expect(cluster.services.get('ledger')?.verdict).toBe('down');
     expect(cluster.headline.users).toContain('No bookings');
   });
 
-  test('has a fault when a second copy runs, until one is stopped', () => {
+  test('a single-copy service that runs on two nodes is reported as a fault until the second copy stops', () => {
     const sequence: LedgerStates[] = [
       [running, DISABLED, DISABLED],
       [running, STARTED_BY_HAND, DISABLED],
@@ -168,7 +171,7 @@ describe.each([
     expect(evaluateSequence(site, ...sequence, [running, DISABLED, DISABLED]).verdict).toBe('ok');
   });
 
-  test('has a fault when both sides of a split have started it', () => {
+  test('a single-copy service that was started on both sides of a split is reported as a duplicate', () => {
     const cluster = evaluateSequence(
       site,
       [running, DISABLED, DISABLED],
@@ -178,7 +181,7 @@ describe.each([
     expect(causes(cluster)).toEqual(['duplicate-instance ledger on ash, birch']);
   });
 
-  test('is not reported as a duplicate when the new node reports a move before the old node', () => {
+  test('a single-copy service is not reported as a duplicate when the new node reports a move before the old node', () => {
     const justStarted = { ...running, activeEnterMs: NODE_CLOCK_MS + 19_000 };
     const sequence: LedgerStates[] = [
       [running, DISABLED, DISABLED],
@@ -188,7 +191,7 @@ describe.each([
     expect(evaluateSequence(site, ...sequence, [DISABLED, justStarted, DISABLED]).verdict).toBe('ok');
   });
 
-  test('is restarted only where it runs, and a start elsewhere requires the typed name', () => {
+  test('a rollout restarts a single-copy service on its active node alone, and a start on a standby requires the typed name', () => {
     const cluster = evaluateSequence(site, [DISABLED, running, DISABLED]);
     const targets = NODES.map((node) => target(node));
     const rollout = planRollout({
@@ -206,7 +209,7 @@ describe.each([
     expect(plan(cluster, 'start', 'ash')).toMatchObject({ confirmationText: 'ledger', refusals: [] });
   });
 
-  test('adds a hazard to the restart of a unit that would start a second copy through Wants=', () => {
+  test('restarting a unit is a hazard if its Wants= would start a second copy of a single-copy service', () => {
     const cluster = evaluateSequence(site, [DISABLED, running, DISABLED]);
     expect(plan(cluster, 'restart', 'ash', 'shop').hazards?.join()).toContain('ledger');
     expect(plan(cluster, 'restart', 'birch', 'shop').hazards).toBeUndefined();
@@ -222,14 +225,17 @@ describe('Pacemaker', () => {
     ['kill', 'ash'],
     ['start', 'birch'],
     ['restart', 'birch'],
-  ])('makes a manual %s of its resource on %s a hazard that requires the typed name', (verb, node) => {
-    expect(plan(cluster, verb, node)).toMatchObject({
-      confirmationText: 'ledger',
-      hazards: [expect.stringContaining('Pacemaker decides where ledger runs')],
-    });
-  });
+  ])(
+    'a manual action on a Pacemaker resource is a hazard that requires the typed name (%s on %s)',
+    (verb, node) => {
+      expect(plan(cluster, verb, node)).toMatchObject({
+        confirmationText: 'ledger',
+        hazards: [expect.stringContaining('Pacemaker decides where ledger runs')],
+      });
+    },
+  );
 
-  test('is named in the headline, and no automatic fix is proposed, when its resource is stopped on all nodes although the unit is enabled', () => {
+  test('when an enabled Pacemaker resource is stopped on all nodes, the headline names Pacemaker and no automatic fix is proposed', () => {
     const stopped = { ...STOPPED, unitFile: 'enabled' };
     const down = evaluateSequence(
       pacemaker,
@@ -240,7 +246,7 @@ describe('Pacemaker', () => {
     expect(fixActions(down)).toEqual([]);
   });
 
-  test('keeps control of its crash-looping resource: no automatic fix is proposed', () => {
+  test('no automatic fix is proposed for a crash-looping Pacemaker resource', () => {
     const looping = {
       ...MANAGED,
       active: 'activating',
@@ -252,7 +258,7 @@ describe('Pacemaker', () => {
   });
 
   test.each(['pacemaker', 'corosync'])(
-    'may stop or move resources, so a restart of %s is a hazard even on a node that runs no resource',
+    'restarting a cluster manager daemon (%s) is a hazard even on a node that runs no resource',
     (name) => {
       expect(plan(cluster, 'restart', 'ash', name).hazards).toEqual([
         'Pacemaker stops or moves what it runs on ash',
@@ -261,13 +267,13 @@ describe('Pacemaker', () => {
     },
   );
 
-  test('is restarted by the automatic fix without a hazard if it is stopped', () => {
+  test('a stopped Pacemaker is restarted by the automatic fix without a hazard', () => {
     const stopped = evaluateSequence(pacemaker, [DISABLED, MANAGED, DISABLED, { pacemaker: STOPPED }]);
     expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('ash', 'pacemaker') }]);
     expect(plan(stopped, 'restart', 'ash', 'pacemaker').hazards).toBeUndefined();
   });
 
-  test('may run a cloned resource on several nodes, and the cluster is degraded when one copy stops', () => {
+  test('a cloned Pacemaker resource is healthy on several nodes, and the cluster is degraded when one copy stops', () => {
     const grown: LedgerStates[] = [
       [MANAGED, MANAGED, DISABLED],
       [MANAGED, MANAGED, MANAGED],
@@ -280,7 +286,7 @@ describe('Pacemaker', () => {
     ]);
   });
 
-  test('has its resource reported as a duplicate, not as a clone, if it runs on two nodes after a move or while Pacemaker is stopped on one of them', () => {
+  test('a Pacemaker resource on two nodes is a duplicate, not a clone, after a move or while Pacemaker is stopped on one of those nodes', () => {
     const duplicateCauses = ['duplicate-instance ledger on ash, birch'];
     expect(
       causes(
@@ -301,7 +307,7 @@ describe('Pacemaker', () => {
 describe('a service without a cluster manager', () => {
   const enabled = { unitFile: 'enabled' };
 
-  test('is reported as stopped on one node, even if it was started by hand and is disabled on all nodes', () => {
+  test('a disabled service that was started by hand on all nodes is reported as stopped when one instance stops', () => {
     expect(
       evaluateSequence(siteWith(), [STARTED_BY_HAND, STARTED_BY_HAND, STARTED_BY_HAND]).headline.verdict,
     ).toBe('ok');
@@ -323,7 +329,7 @@ describe('a service without a cluster manager', () => {
     ).toEqual(['stopped ledger on birch']);
   });
 
-  test('stays healthy when an operator starts it on one node and then on the other two', () => {
+  test('a disabled service stays healthy when started by hand on one node and then on the other two', () => {
     const justStarted = { ...STARTED_BY_HAND, activeEnterMs: NODE_CLOCK_MS + 1000 };
     expect(
       evaluateSequence(siteWith(), [justStarted, DISABLED, DISABLED], [justStarted, justStarted, justStarted])
@@ -331,7 +337,7 @@ describe('a service without a cluster manager', () => {
     ).toBe('ok');
   });
 
-  test('is started by the automatic fix only where it is enabled, even on a node with Pacemaker', () => {
+  test('the automatic fix restarts a stopped, unmanaged unit that is enabled, but leaves a disabled unit stopped', () => {
     const stopped = evaluateSequence(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
     expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('birch') }]);
     const disabled = evaluateSequence(siteWith(), [enabled, DISABLED, enabled]);
@@ -339,7 +345,7 @@ describe('a service without a cluster manager', () => {
     expect(plannedSteps(disabled)[0]?.why).toContain('ledger is disabled on birch');
   });
 
-  test('is reported as stopped on one node although its unit is disabled, if another unit pulls it in with Wants=', () => {
+  test('a disabled unit that another unit pulls in with Wants= is reported as stopped when one instance is inactive', () => {
     const response = [
       {
         unit: 'shop.service',

@@ -65,7 +65,7 @@ test('votes needed are a majority of the expected size', () => {
 });
 
 describe('a quorum that holds', () => {
-  test('has all members and one leader', () => {
+  test('a Raft group with all members and one leader is ok and holds its quorum', () => {
     const state = chainfireState(healthyWorld());
     expect(state).toMatchObject({ verdict: 'ok', reason: reasonWithText('3 of 3 votes, leader node01') });
     expect(state.quorum).toEqual({
@@ -81,7 +81,7 @@ describe('a quorum that holds', () => {
     });
   });
 
-  test('is degraded when a member is missing, and shows the count', () => {
+  test('a Raft group with one of three members down is degraded and shows "2 of 3 votes"', () => {
     const state = chainfireState(afterPolls(healthyWorld(), 2, respondWithRoles({ node03: 'refusing' })));
     expect(state).toMatchObject({
       verdict: 'degraded',
@@ -90,7 +90,7 @@ describe('a quorum that holds', () => {
     expect(state.quorum).toMatchObject({ status: 'held', votes: 2 });
   });
 
-  test('loses the vote of a member on an unreachable node', () => {
+  test('a Raft group loses the vote of a member on an unreachable node', () => {
     const state = chainfireState(afterPolls(healthyWorld(), 2, respondWithRoles({ node03: 'unreachable' })));
     expect(state).toMatchObject({
       verdict: 'degraded',
@@ -98,7 +98,7 @@ describe('a quorum that holds', () => {
     });
   });
 
-  test('is not reported with two leaders when a new leader responds before the old leader has been polled again', () => {
+  test('a Raft group is not reported with two leaders when a new leader responds before the old leader has been polled again', () => {
     const moved = respondWithRoles({ node01: 'leader', node02: 'leader' });
     const world = afterPoll(healthyWorld(), (target, atMs) =>
       target.node === 'node01' ? undefined : moved(target, atMs),
@@ -116,7 +116,7 @@ describe('a quorum that holds', () => {
     });
   });
 
-  test('survives a short election, and is lost when there is still no leader at the next poll', () => {
+  test('a quorum survives a short election, but is lost when the remaining members are all candidates in consecutive polls', () => {
     const electing = afterPoll(
       healthyWorld(),
       respondWithRoles({ node01: 'refusing', node02: 'candidate', node03: 'candidate' }),
@@ -140,7 +140,7 @@ describe('a quorum that holds', () => {
 });
 
 describe('the evaluation of a Raft group', () => {
-  test('reports the service as down with two leaders if two members claim to lead in two consecutive polls', () => {
+  test('a Raft group is down if two members claim to lead in two consecutive polls', () => {
     const split = afterPolls(
       healthyWorld(),
       2,
@@ -155,7 +155,7 @@ describe('the evaluation of a Raft group', () => {
     expect(evaluateWorld(split).headline.sentence).toBe(twoLeadersSentence('Chainfire', 'node01', 'node02'));
   });
 
-  test('degrades both of two leaders, and leaves the other members ok', () => {
+  test('when two members claim to lead, both are degraded and the other members stay ok', () => {
     const split = afterPolls(
       healthyWorld(),
       2,
@@ -187,7 +187,7 @@ describe('the evaluation of a Raft group', () => {
     expect([...afterStepDown.instances.values()].every((one) => one.split === undefined)).toBe(true);
   });
 
-  test('reports members that disagree about the group size', () => {
+  test('a Raft group is degraded when its members disagree about the group size in two consecutive polls', () => {
     const disagree = (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined;
     const first = afterPoll(healthyWorld(), disagree);
@@ -206,7 +206,7 @@ describe('the evaluation of a Raft group', () => {
     });
   });
 
-  test('is degraded if all members are followers', () => {
+  test('a Raft group is degraded if all members are followers', () => {
     const world = afterPolls(
       healthyWorld(),
       2,
@@ -229,7 +229,7 @@ describe('a group that is larger than the inventory', () => {
     return respondWithRoles(all, { cluster_size: 5 });
   };
 
-  test('needs a majority of its real size, and is not a fault', () => {
+  test('a group of five with three watched members needs three votes and is healthy', () => {
     const state = chainfireState(afterPolls(worldWithNodes(3), 3, groupOfFive()));
     expect(state).toMatchObject({ verdict: 'ok', reason: reasonWithText('3 of 5 votes, leader node01') });
     expect(state.quorum).toMatchObject({
@@ -242,7 +242,7 @@ describe('a group that is larger than the inventory', () => {
     expect(evaluateWorld(afterPolls(worldWithNodes(3), 3, groupOfFive())).verdict).toBe('ok');
   });
 
-  test('is healthy without a visible leader, which may be outside the inventory', () => {
+  test('a group that is larger than the inventory is healthy without a visible leader', () => {
     const state = chainfireState(afterPolls(worldWithNodes(3), 4, groupOfFive({ node01: 'follower' })));
     expect(state).toMatchObject({
       verdict: 'ok',
@@ -254,7 +254,7 @@ describe('a group that is larger than the inventory', () => {
     });
   });
 
-  test('has an unknown quorum while members outside the inventory may hold it', () => {
+  test('a quorum is unknown while members outside the inventory could supply the missing votes', () => {
     const state = chainfireState(
       afterPolls(afterPolls(worldWithNodes(3), 3, groupOfFive()), 3, groupOfFive({ node03: 'refusing' })),
     );
@@ -269,7 +269,7 @@ describe('a group that is larger than the inventory', () => {
     });
   });
 
-  test('is not inferred from conflicting sizes: three members are still expected if one member reports a size of 5, or all report a size of 1', () => {
+  test('the expected size of a three-member group stays 3 when a single member reports a size of 5 or 1', () => {
     const one = (target: CheckTarget, atMs: number) =>
       target.instance === 'chainfire@node02' ? passingProbe(target, atMs, { cluster_size: 5 }) : undefined;
     expect(chainfireState(afterPolls(worldWithNodes(3), 3, one)).quorum.expected).toBe(3);
@@ -291,7 +291,7 @@ describe('the voters of a group', () => {
     );
   };
 
-  test('do not include learners, which are healthy all the same', () => {
+  test('learners are healthy, but do not count as voters', () => {
     const state = chainfireState(afterPolls(worldWithNodes(5), 3, groupOfFive()));
     expect(state).toMatchObject({ verdict: 'ok', reason: reasonWithText('3 of 3 votes, leader node01') });
     expect(state.quorum).toMatchObject({
@@ -304,7 +304,7 @@ describe('the voters of a group', () => {
     });
   });
 
-  test('hold the quorum with two of three, however many learners there are', () => {
+  test('a group with three voters and two learners holds its quorum with two voters up, but not with one voter', () => {
     const two = afterPolls(
       afterPolls(worldWithNodes(5), 3, groupOfFive()),
       3,
@@ -328,7 +328,7 @@ describe('the voters of a group', () => {
     ]);
   });
 
-  test('are degraded if they report a role that the topology does not list as healthy', () => {
+  test('a member is degraded if the topology does not list its reported role as healthy', () => {
     const topologyAcceptingRoles = (...oneOf: readonly [string, ...string[]]): Topology => {
       const known = builtinTopology();
       const services = known.services.map((service) => ({
@@ -361,7 +361,7 @@ describe('the voters of a group', () => {
     expect(member(builtinTopology(), 'removed')).toMatchObject({ verdict: 'degraded', nonVoting: true });
   });
 
-  test('still have 3 of 3 votes when a learner refuses connections or becomes unreachable', () => {
+  test('a Raft group keeps 3 of 3 votes when a learner refuses connections or becomes unreachable', () => {
     const known = afterPolls(worldWithNodes(5), 3, groupOfFive());
     const state = evaluateWorld(afterPolls(known, 3, groupOfFive({ node05: 'refusing' })));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({
@@ -377,12 +377,12 @@ describe('the voters of a group', () => {
     ).toMatchObject({ expected: 3, votes: 3 });
   });
 
-  test('are assumed to include a member whose role is unknown because it has never responded', () => {
+  test('a member that has never responded is assumed to be a voter', () => {
     const state = chainfireState(afterPolls(worldWithNodes(5), 3, groupOfFive({ node05: 'refusing' })));
     expect(state.quorum).toMatchObject({ status: 'held', expected: 4, needed: 3, votes: 3 });
   });
 
-  test('include members that are down: with two of five down, three votes are still needed', () => {
+  test('a group of five with two members down needs three votes, even if the others report a smaller size', () => {
     const voters: Roles = { node04: 'follower', node05: 'follower' };
     const all = afterPolls(worldWithNodes(5), 3, groupOfFive(voters, 5));
     // Some programs state only the number of members that are up.
@@ -400,7 +400,7 @@ describe('the voters of a group', () => {
     });
   });
 
-  test('include a promoted learner, even when it is unreachable by then', () => {
+  test('a promoted learner counts towards the group size, even when its node is unreachable', () => {
     const before = afterPolls(worldWithNodes(5), 3, groupOfFive());
     const promoted = afterPolls(before, 3, groupOfFive({ node04: 'follower' }, 4));
     expect(chainfireState(promoted).quorum).toMatchObject({ expected: 4, needed: 3, votes: 4, faults: [] });
@@ -408,7 +408,7 @@ describe('the voters of a group', () => {
     expect(unseen.quorum).toMatchObject({ expected: 4, needed: 3, votes: 3, status: 'held' });
   });
 
-  test('are assumed to have a leader outside the inventory if all of them report "follower" and none reports a group size', () => {
+  test('the leader is assumed to be outside the inventory if all watched members are followers and report no group size', () => {
     const followers = (silent?: string) => (target: CheckTarget, atMs: number) => {
       if (target.service !== 'flaredb') return undefined;
       return target.node === silent
@@ -433,20 +433,20 @@ describe('the voters of a group', () => {
 describe('a lost quorum', () => {
   const lost = respondWithRoles({ node01: 'candidate', node02: 'refusing', node03: 'refusing' });
 
-  test('makes its service down with 1 of 3 votes, although one member still responds', () => {
+  test('a service with 1 of 3 votes is down, although one member responds', () => {
     const state = chainfireState(afterPolls(healthyWorld(), 2, lost));
     expect(state).toMatchObject({ verdict: 'down', reason: { kind: 'no-quorum', votes: 1, expected: 3 } });
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1, faults: [{ kind: 'no-leader' }] });
   });
 
-  test('does not count members on unreachable nodes', () => {
+  test('a quorum is lost when two of three members are on unreachable nodes', () => {
     const state = chainfireState(
       afterPolls(healthyWorld(), 2, respondWithRoles({ node02: 'unreachable', node03: 'unreachable' })),
     );
     expect(state.quorum).toMatchObject({ status: 'lost', votes: 1 });
   });
 
-  test('stays lost while its members are starting', () => {
+  test('a lost quorum stays lost while its members are starting', () => {
     const world = afterPolls(healthyWorld(), 2, lost);
     const startingUnit = makeUnit('chainfire', {
       active: 'activating',
@@ -459,7 +459,7 @@ describe('a lost quorum', () => {
     expect(state.quorum.status).toBe('lost');
   });
 
-  test('is recognised in the first polls when no member is starting', () => {
+  test('a lost quorum is recognised in the first polls when no member is starting', () => {
     expect(chainfireState(afterPolls(worldWithNodes(3), 2, lost)).quorum.status).toBe('lost');
   });
 });
@@ -496,7 +496,7 @@ test('a lost quorum, a missing leader and stale data are still detected after th
 });
 
 describe('a quorum that is not held', () => {
-  test('is forming, not lost, when it was never held and enough members are starting', () => {
+  test('a quorum that was never held is forming, not lost, while its members are starting', () => {
     const silent = respondWithRoles({ node01: 'refusing', node02: 'refusing', node03: 'refusing' });
     const starting = makeUnit('chainfire', {
       active: 'activating',
@@ -514,7 +514,7 @@ describe('a quorum that is not held', () => {
     expect(evaluateWorld(boot).verdict).not.toBe('down');
   });
 
-  test('stays lost while members that have crashed are started again by systemd', () => {
+  test('a lost quorum stays lost while members that have crashed are started again by systemd', () => {
     const silent = afterPolls(
       worldWithNodes(3),
       2,
@@ -533,7 +533,7 @@ describe('a quorum that is not held', () => {
     expect(chainfireState(all(lost, { ...starting, restarts: 0 })).quorum.status).toBe('forming');
   });
 
-  test('is lost when it was held before, also after a time without data', () => {
+  test('a quorum that was held before a gap in the data is lost, not forming, while its members are starting', () => {
     const startingUnit = makeUnit('chainfire', {
       active: 'activating',
       sub: 'start',
@@ -552,7 +552,7 @@ describe('a quorum that is not held', () => {
     expect(chainfireState(world).quorum.status).toBe('lost');
   });
 
-  test('is unknown while its members have no data', () => {
+  test('a quorum is unknown while its members have no data', () => {
     expect(chainfireState(worldWithNodes(3)).quorum.status).toBe('unknown');
     expect(chainfireState(worldWithNodes(3))).toMatchObject({
       verdict: 'unknown',
@@ -560,7 +560,7 @@ describe('a quorum that is not held', () => {
     });
   });
 
-  test('is unknown when the data of its members is stale', () => {
+  test('a quorum is unknown when the data of its members is stale', () => {
     expect(chainfireState(advanceClock(healthyWorld(), 60_000)).quorum).toMatchObject({
       status: 'unknown',
       votes: 0,

@@ -68,7 +68,7 @@ const STALE_REPLICA_HAZARD =
   'a replica of db is not known to be up to date: writes that only node01 has may be lost';
 
 describe('a replica that receives nothing', () => {
-  it('is a fault and has no vote, although it calls itself a running replica', () => {
+  it('a replica whose WAL position stops advancing is degraded and has no vote, although its checks pass', () => {
     const world = afterPolls(healthyWorld(), 12, walPositions({ node03: stuck }));
     const cluster = evaluateWorld(world);
     expect(verdicts(world)).toBe('ok ok degraded');
@@ -78,19 +78,19 @@ describe('a replica that receives nothing', () => {
     expect(verdicts(afterPoll(world, walPositions()))).toBe('ok ok ok');
   });
 
-  it('is detected by the second poll of a console that opens during the fault', () => {
+  it('a stalled replica is detected by the second poll of a console that opens during the fault', () => {
     expect(verdicts(afterPolls(unpolledWorld(), 2, walPositions({ node02: stuck, node03: stuck }, 0)))).toBe(
       'ok degraded degraded',
     );
   });
 
-  it('raises no alarm in the first seconds, but already makes a restart of the primary hazardous', () => {
+  it('a stalled replica raises no alarm in the first seconds, but already makes a restart of the primary hazardous', () => {
     const world = afterPolls(healthyWorld(), 7, walPositions({ node03: stuck }, 1));
     expect(verdicts(world)).toBe('ok ok ok');
     expect(plan(world)).toMatchObject({ confirmationText: 'db', hazards: [STALE_REPLICA_HAZARD] });
   });
 
-  it('holds up a rollout until it has caught up', () => {
+  it('a stalled replica holds up a rollout until the replica has caught up', () => {
     const rolloutBlocker = (world: World) =>
       whyGateIsClosed(baselineOf(evaluateWorld(healthyWorld())), evaluateWorld(world), 0, new Set(), []);
     const world = afterPolls(healthyWorld(), 4, walPositions({ node03: stuck }));
@@ -100,7 +100,7 @@ describe('a replica that receives nothing', () => {
 });
 
 describe('a replica of a busy primary', () => {
-  it('stays healthy if its WAL position trails that of the primary by only 300 bytes at each poll', () => {
+  it('a replica stays healthy if its WAL position trails the primary by 300 bytes at each poll', () => {
     const responder = walPositions({ node02: (position) => position - 300 });
     for (
       let world = afterPolls(unpolledWorld(), 2, responder), pollsLeft = 20;
@@ -110,7 +110,7 @@ describe('a replica of a busy primary', () => {
       expect([verdicts(world), plan(world).confirmationText]).toEqual(['ok ok ok', undefined]);
   });
 
-  it('does not count as stalled when the same response is evaluated twice', () => {
+  it('a replica does not count as stalled when the same response is evaluated twice', () => {
     // The primary feeds node02, which feeds node03. Both answer a moment after the primary.
     const cascade = walPositions(
       { node02: (position) => position - 300, node03: (position) => position - 300 },
@@ -123,7 +123,7 @@ describe('a replica of a busy primary', () => {
     expect(verdicts(afterPoll(world, responder))).toBe('ok ok ok');
   });
 
-  it('stays a fault while it is always a minute late', () => {
+  it('a replica that constantly lags by a minute stays degraded', () => {
     const responder = walPositions({ node02: (position) => position - 60_000 });
     for (
       let world = afterPolls(healthyWorld(), 12, responder), pollsLeft = 70;
@@ -135,14 +135,14 @@ describe('a replica of a busy primary', () => {
 });
 
 describe('an action on a primary', () => {
-  it('needs no typed confirmation if all replicas are current, but a kill is a hazard', () => {
+  it('when all replicas are current, restarting the primary needs no typed name, but killing the primary is a hazard', () => {
     expect(plan(healthyWorld()).confirmationText).toBeUndefined();
     expect(plan(healthyWorld(), 'node01', 'kill').hazards).toEqual([
       expect.stringContaining('no time to update'),
     ]);
   });
 
-  it('is a hazard if no replica is streaming, even if none is behind yet', () => {
+  it('restarting the primary is a hazard if no replica is streaming, even if none is behind yet', () => {
     const idle = { node01: stuck, node02: stuck, node03: stuck };
     const world = afterPolls(unpolledWorld(), 30, walPositions(idle, 0));
     expect(verdicts(world)).toBe('ok degraded degraded');
@@ -150,7 +150,7 @@ describe('an action on a primary', () => {
     expect(plan(world, 'node02').hazards).toBeUndefined();
   });
 
-  it('is a hazard while a replica refuses connections, but not once that replica is known to be stopped', () => {
+  it('restarting the primary is a hazard while a replica refuses connections, but not once that replica is known to be stopped', () => {
     const responder: CheckResponder = (target, atMs) =>
       target.node === 'node03' ? failingProbe(atMs, 'refused') : walPositions({}, 1)(target, atMs);
     const world = afterPolls(healthyWorld(), 7, responder);
@@ -159,7 +159,7 @@ describe('an action on a primary', () => {
     expect(plan(stopped).hazards).toBeUndefined();
   });
 
-  it('has only the hazard that the last primary is not known, if it restarts a crash-looping member before any role was seen', () => {
+  it('restarting a crash-looping member before any role was seen has a single hazard: the last primary is not known', () => {
     const world = worldWithTopology(topologyWith({ replication: 'async' }), { nodes: 3 });
     const looping = makeUnit('db', { active: 'activating', sub: 'auto-restart', result: 'exit-code' });
     expect(plan(withSnapshot(world, 'node01', [looping]), 'node01', 'rerun').hazards).toEqual([
@@ -167,7 +167,7 @@ describe('an action on a primary', () => {
     ]);
   });
 
-  it('has a stale-replica hazard if a recorded Patroni primary streams to one of two replicas, but none if it streams to its only replica', async () => {
+  it('restarting a recorded Patroni primary with one stream is a hazard in a group with two replicas, but not with one replica', async () => {
     const [check] = topology.services[0]?.checks ?? [];
     if (check === undefined) throw new Error('no check');
     const [primary, replica] = await Promise.all([
@@ -198,7 +198,7 @@ describe('an action on a primary', () => {
     ['shares its storage', { checks: role, quorum: { votes: 1 }, replication: 'sync' }, 3, undefined],
     ['keeps no copies', { checks: port }, 3, undefined],
   ])(
-    'has a data loss hazard only with asynchronous replicas: a program that %s',
+    'restarting a primary risks data loss exactly if its replicas are asynchronous: a program that %s',
     (_, service, nodes, hazards) => {
       expect(plan(afterPolls(worldWithTopology(topologyWith(service), { nodes }), 2)).hazards).toEqual(
         hazards,

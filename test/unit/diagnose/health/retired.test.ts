@@ -140,15 +140,15 @@ describe('a disabled service that is stopped after a reboot', () => {
       'only a signal reported its stop',
       pollInBoot(running, 'first', DISABLED, { pushedMs: new Map([['cache.service', running.nowMs]]) }),
     ],
-  ])('is down if %s', (_, world) => {
+  ])('a disabled service that ran before a reboot and is stopped afterwards is down: %s', (_, world) => {
     expect(verdictOf(pollInBoot(world, 'second', DISABLED))).toBe('down');
   });
 
-  test('is down after a soft reboot', () => {
+  test('a disabled service that ran before a soft reboot and is stopped afterwards is down', () => {
     expect(verdictOf(pollInBoot(running, 'first', DISABLED, { softReboots: 1 }))).toBe('down');
   });
 
-  test('is not a fault if it was already stopped before the reboot, or if its unit is removed afterwards', () => {
+  test('a disabled service is not a fault after a reboot if its unit was stopped beforehand or is removed afterwards', () => {
     expect(verdictOf(pollInBoot(pollInBoot(running, 'first', DISABLED), 'second', DISABLED))).toBe('ok');
     expect(verdictOf(pollInBoot(pollInBoot(running, 'second', DISABLED), 'second', PURGED))).toBe('ok');
   });
@@ -156,11 +156,14 @@ describe('a disabled service that is stopped after a reboot', () => {
   test.each([
     ['down if both nodes ran it', ['node01', 'node02'], 'down'],
     ['a standby if it has moved to the other node', ['node01'], 'ok'],
-  ])('while another node runs it is, according to the saved history, %s', (_, nodes, verdict) => {
-    const history = [{ name: 'cache', lastRuns: nodes.map((node) => ({ node, boot: 'first' })) }];
-    const world = { ...unpolledWorld(2), options: { ...unpolledWorld().options, history } };
-    expect(verdictOf(pollInBoot(pollInBoot(world, 'first', RUNNING, {}, 'node02'), 'second', DISABLED))).toBe(
-      verdict,
-    );
-  });
+  ])(
+    'the saved history decides the verdict of a disabled service that is stopped on one of two nodes after a reboot: %s',
+    (_, nodes, verdict) => {
+      const history = [{ name: 'cache', lastRuns: nodes.map((node) => ({ node, boot: 'first' })) }];
+      const world = { ...unpolledWorld(2), options: { ...unpolledWorld().options, history } };
+      expect(
+        verdictOf(pollInBoot(pollInBoot(world, 'first', RUNNING, {}, 'node02'), 'second', DISABLED)),
+      ).toBe(verdict);
+    },
+  );
 });

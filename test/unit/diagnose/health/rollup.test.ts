@@ -30,7 +30,7 @@ const verdictAndReason = (world: World, service: string): string => {
 const SERVICES = ['plasmavmc', 'novanet'];
 
 describe('a service on unreachable nodes', () => {
-  test('is degraded while other members are healthy, and names the unreachable nodes', () => {
+  test('a service with some unreachable nodes is degraded, and its reason names those nodes', () => {
     expect(
       verdictAndReason(
         afterPolls(afterPolls(worldWithNodes(3, SERVICES), 3), 2, timeoutsOn('node02')),
@@ -45,7 +45,7 @@ describe('a service on unreachable nodes', () => {
     ).toBe('degraded 3 of 5 up, node02, node05 unreachable');
   });
 
-  test('is down if all its nodes are unreachable, and degraded with "1 of 3 up" if one instance still works', () => {
+  test('a service is down if all its nodes are unreachable, and degraded with "1 of 3 up" if one instance works', () => {
     const base = afterPolls(worldWithNodes(3, SERVICES), 3);
     expect(verdictAndReason(afterPolls(base, 2, timeoutsOn('node01', 'node02', 'node03')), 'novanet')).toBe(
       'down unreachable',
@@ -55,7 +55,7 @@ describe('a service on unreachable nodes', () => {
     expect(verdictAndReason(afterPolls(base, 2, both), 'novanet')).toBe('degraded 1 of 3 up');
   });
 
-  test('keeps its quorum with 2 of 3 votes when one node times out, and its capability is at risk but not lost', () => {
+  test('when one of three nodes times out, the quorum holds and authentication is at risk, not lost', () => {
     const state = evaluateWorld(afterPolls(afterPolls(worldWithNodes(3), 3), 2, timeoutsOn('node02')));
     expect(state.services.get('chainfire')?.quorum).toMatchObject({ votes: 2, needed: 2, status: 'held' });
     expect(state.services.get('iam')?.verdict).toBe('degraded');
@@ -66,7 +66,7 @@ describe('a service on unreachable nodes', () => {
     expect(state.counts).toMatchObject({ unknown: 9, ok: 18 });
   });
 
-  test('is unknown when another member has no data yet', () => {
+  test('a service is unknown when one member is unreachable and another has no data yet', () => {
     const member = { node: 'node01', reason: undefined, checks: [], unreachable: false, stale: false };
     const members = [
       { ...member, verdict: 'ok' as const },
@@ -84,7 +84,7 @@ describe('a service that is blocked on some nodes', () => {
   const base = afterPolls(worldWithNodes(3), 3);
   const worldRefusing = (...ids: readonly string[]): World => afterPolls(base, 2, refuseConnections(...ids));
 
-  test('is degraded while other members work, and names what blocks the rest', () => {
+  test('a service that is blocked on one of three nodes is degraded, and its reason names the blocking dependency', () => {
     const world = worldRefusing('chainfire@node03', 'flaredb@node03', 'iam@node03');
     expect(verdictAndReason(world, 'flaredb')).toBe('degraded 2 of 3 up, 1 blocked by chainfire');
     expect(verdictAndReason(world, 'iam')).toBe('degraded 2 of 3 up, 1 blocked by flaredb');
@@ -94,7 +94,7 @@ describe('a service that is blocked on some nodes', () => {
     expect(state.causes.map(({ where }) => where)).toEqual(['chainfire on node03']);
   });
 
-  test('is blocked as a whole when no member works or too few of them vote', () => {
+  test('a service with blocked members is blocked as a whole when no member works or too few members vote', () => {
     const dead = ['chainfire', 'flaredb', 'iam'].flatMap((name) => [`${name}@node02`, `${name}@node03`]);
     expect(verdictAndReason(worldRefusing(...dead), 'flaredb')).toBe('blocked by chainfire');
     expect(verdictAndReason(worldRefusing(...dead, 'iam@node01'), 'iam')).toBe('blocked by flaredb');
@@ -127,10 +127,13 @@ describe('a service that is blocked on some nodes', () => {
       membersWith('unknown', 'blocked', 'blocked'),
       { ...forming, votes: 0, status: 'lost' as const },
     ],
-  ])('is reported as blocked by its dependency, not as down, while %s', (_, members, quorum) => {
-    expect(evaluateService(members, quorum)).toMatchObject({
-      verdict: 'blocked',
-      reason: reasonWithText('by chainfire'),
-    });
-  });
+  ])(
+    'a service with two of three members blocked is reported as blocked, not as down: %s',
+    (_, members, quorum) => {
+      expect(evaluateService(members, quorum)).toMatchObject({
+        verdict: 'blocked',
+        reason: reasonWithText('by chainfire'),
+      });
+    },
+  );
 });

@@ -17,21 +17,21 @@ const poolStatus = (...parts: Parameters<typeof poolWorld>) => {
 };
 
 describe('an instance that consists of several units', () => {
-  it('is healthy while all of them run', () => {
+  it('a worker pool is healthy while all its units run', () => {
     expect(poolStatus()).toEqual(['ok', 'active', '']);
   });
 
-  it('is degraded while some are down, and names the worst of them', () => {
+  it('a worker pool with some units down is degraded, and its reason names the unit in the worst state', () => {
     expect(poolStatus({ 'worker@2.service': STOPPED_WORKER, 'worker@10.service': FAILED_WORKER })).toEqual([
       ...['degraded', '2/4 up', `2 of 4 units down: worker@10 ${failedWithExit(3)}`],
     ]);
   });
 
-  it('is healthy while one starts and others run', () => {
+  it('a worker pool is healthy while one unit starts and the others run', () => {
     expect(poolStatus({ 'worker@2.service': { active: 'activating', sub: 'start' } })[0]).toBe('ok');
   });
 
-  it('is down when all of them are', () => {
+  it('a worker pool is down when all its units are down', () => {
     const all = {
       'worker@1.service': FAILED_WORKER,
       'worker@2.service': FAILED_WORKER,
@@ -44,7 +44,7 @@ describe('an instance that consists of several units', () => {
     ]);
   });
 
-  it('ignores units that systemd has unloaded, and is down if none is left', () => {
+  it('a worker pool ignores units that systemd has unloaded, and is down if none is left', () => {
     expect(poolStatus({ 'worker@2.service': UNLOADED_WORKER })).toEqual(['ok', 'active', '']);
     expect(poolStatus({ 'worker@2.service': UNLOADED_WORKER, 'worker@3.service': FAILED_WORKER })).toEqual([
       ...['degraded', '2/3 up', `1 of 3 units down: worker@3 ${failedWithExit(3)}`],
@@ -53,7 +53,7 @@ describe('an instance that consists of several units', () => {
     expect(poolStatus(Object.fromEntries(names))).toEqual(['down', 'stopped', 'stopped']);
   });
 
-  it('reports a failed unit as the cause, and loses no capability while another unit runs', () => {
+  it('a worker pool with one failed unit is reported as a cause, but loses no capability', () => {
     const { causes, capabilities } = evaluateWorld(poolWorld({ 'worker@2.service': FAILED_WORKER }));
     expect(causes).toMatchObject([
       { kind: 'failed', subjects: [parseSubject('worker@node01')], verdict: 'degraded' },
@@ -61,7 +61,7 @@ describe('an instance that consists of several units', () => {
     expect(capabilities.map(({ state }) => state)).not.toContain('lost');
   });
 
-  it('is healthy while its socket-activated service is idle, and degraded if the socket is stopped', () => {
+  it('an instance is healthy while its socket-activated service is idle, and degraded if the socket is stopped', () => {
     const idle = { ...STOPPED_WORKER, triggers: [{ unit: 'web.socket', active: 'active' }] };
     expect(instanceStateIn(poolWorld({ web: idle }), 'web@node01').verdict).toBe('ok');
     const socket = { 'web.socket': STOPPED_WORKER };

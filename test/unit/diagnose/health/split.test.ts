@@ -118,7 +118,7 @@ describe('two leaders whose group loses its quorum', () => {
   const before = evaluateWorld(split);
   const after = evaluateWorld(lost);
 
-  test('are still reported as two leaders', () => {
+  test('two competing leaders remain reported as two leaders after their group loses its quorum', () => {
     expect(before.services.get('chainfire')?.quorum?.status).toBe('held');
     expect(after.services.get('chainfire')).toMatchObject({
       verdict: 'down',
@@ -134,7 +134,7 @@ describe('two leaders whose group loses its quorum', () => {
     }
   });
 
-  test('are not reported again in the events when the loss of the quorum is reported', () => {
+  test('when a group with two leaders loses its quorum, the events report the loss without repeating the two leaders', () => {
     expect(chainfireEventsBetween(before, after)).toEqual([
       'chainfire@node03 ok → down: refused',
       `chainfire down → down: ${noQuorum(2, 5)}`,
@@ -154,7 +154,7 @@ describe('two leaders whose group loses its quorum', () => {
     ]);
   });
 
-  test('are not the cause of the lost quorum: the missing members are', () => {
+  test('when a group with two leaders loses its quorum, the missing members are the cause, not the leaders', () => {
     const { headline, causes, instances } = after;
     expect(headline.sentence).toBe(lostQuorumSentence('Chainfire', 2, 5, 3));
     const missingMembersCause = causes.find(({ subjects }) =>
@@ -229,7 +229,7 @@ describe('a member with a different group size', () => {
     return [...dissenters.map(({ node, reason }) => `${node} ${reasonText(reason)}`), ...why];
   };
 
-  test('is reported with its own size and that of the majority', () => {
+  test('a member that disagrees about the group size is reported with both its own count and the count of the majority', () => {
     expect(sizeMessages(5, 5, 5, 5, 4)).toEqual([
       'node05 says 4 members, most say 5',
       'chainfire on node05: says 4 members, most say 5',
@@ -246,14 +246,14 @@ describe('a member with a different group size', () => {
     ]);
   });
 
-  test('still votes, without an impact on users', () => {
+  test('a member that disagrees about the group size keeps its vote, and users are not affected', () => {
     const world = worldWithSizes(5, 5, 5, 5, 4);
     const { services, headline } = evaluateWorld(world);
     expect(services.get('chainfire')?.quorum?.votes).toBe(5);
     expect(headline.users).toMatch(pattern`^${NO_USER_IMPACT}`);
   });
 
-  test('is reported with the other sizes when there is no majority', () => {
+  test('when no group size has a majority, each dissenting member is reported with the sizes that the others state', () => {
     expect(sizeMessages(5, 5, 4, 4)).toEqual([
       'node01 says 5 members, others say 4',
       'node02 says 5 members, others say 4',

@@ -56,7 +56,7 @@ const plasmavmcRefuses = (target: { readonly instance: string }, atMs: number) =
   target.instance === PLASMAVMC ? failingProbe(atMs, 'refused') : undefined;
 
 describe('a unit that systemd reports as down', () => {
-  test('is down at once, although its checks have just passed', () => {
+  test('an instance whose unit has stopped is down at once, although its checks have just passed', () => {
     const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
     expect(instanceState(world)).toMatchObject({ verdict: 'down', label: 'stopped' });
     expect(instanceState(world)?.checks[0]).toMatchObject({
@@ -65,7 +65,7 @@ describe('a unit that systemd reports as down', () => {
     });
   });
 
-  test('stays down after the next snapshot and a single failed check', () => {
+  test('an instance whose unit has stopped stays down after the next snapshot and a single failed check', () => {
     const down = afterPoll(
       withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
       plasmavmcRefuses,
@@ -81,7 +81,7 @@ describe('a unit that systemd reports as down', () => {
     expect(instanceState(after)?.verdict).toBe('down');
   });
 
-  test('counts as ok again if its checks pass after the stop', () => {
+  test('an instance whose unit has stopped counts as ok again if its checks pass after the stop', () => {
     const world = afterPoll(
       withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED),
       () => undefined,
@@ -90,14 +90,14 @@ describe('a unit that systemd reports as down', () => {
     expect(instanceState(world)).toMatchObject({ verdict: 'ok', reason: reasonWithText(/systemd/u) });
   });
 
-  test('does not return to ok as time passes without a new check result or snapshot', () => {
+  test('an instance whose unit has stopped does not return to ok as time passes without a new check result or snapshot', () => {
     const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
     for (const ms of [1000, 10_000, 44_000, 46_000, 100_000]) {
       expect(instanceState(advanceClock(world, ms))?.verdict).not.toBe('ok');
     }
   });
 
-  test('does not affect other instances', () => {
+  test('a unit that systemd reports as stopped does not affect other instances', () => {
     const world = withUnitSignal(advanceClock(healthyWorld(), JUST_AFTER_STOP_MS), STOPPED);
     expect(evaluateWorld(world).instances.get('plasmavmc@node01')?.verdict).toBe('ok');
     expect(evaluateWorld(world).instances.get('novanet@node02')?.verdict).toBe('ok');
@@ -105,7 +105,7 @@ describe('a unit that systemd reports as down', () => {
 });
 
 describe('a unit that a snapshot shows as down', () => {
-  test('is down if its last passing check predates the stop time in the snapshot', () => {
+  test('an instance whose unit has stopped is down if its last passing check predates the stop time in the snapshot', () => {
     const world = withSnapshot(
       advanceClock(healthyWorld(), 1500),
       NODE,
@@ -115,7 +115,7 @@ describe('a unit that a snapshot shows as down', () => {
     expect(instanceState(world)?.verdict).toBe('down');
   });
 
-  test('counts as ok if its checks have passed since the stop time in the snapshot', () => {
+  test('an instance whose unit has stopped counts as ok if its checks have passed since the stop time in the snapshot', () => {
     const answering = afterPoll(
       advanceClock(healthyWorld(), 1000),
       (target, atMs) => passingProbe(target, atMs),

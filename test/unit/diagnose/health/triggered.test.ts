@@ -47,7 +47,7 @@ const failed = {
 const activeRun = { ...idleRun, active: 'activating', sub: 'start' };
 
 describe('a unit that a timer or a socket starts', () => {
-  test('is healthy while it awaits activation', () => {
+  test('a unit that a timer or a socket starts is healthy while awaiting activation', () => {
     expect(stateOf(idleRun)).toMatchObject({ verdict: 'ok', label: 'on call' });
     expect(stateOf({ ...idleRun, inactiveEnterMs: 9 })).toMatchObject({ verdict: 'ok', label: 'done' });
     expect(
@@ -55,11 +55,11 @@ describe('a unit that a timer or a socket starts', () => {
     ).toMatchObject({ verdict: 'ok', label: 'on call' });
   });
 
-  test('is healthy while it runs, however long that takes', () => {
+  test('a long-running timer job is healthy if its timer has no known interval', () => {
     expect(stateOf({ ...activeRun, inactiveExitMs: 1 })).toMatchObject({ verdict: 'ok', label: 'running' });
   });
 
-  test('is degraded while it still runs though its timer should have started it again', () => {
+  test('a timer job that has run for 15 minutes is degraded if its next run is already due', () => {
     const running = (ranMs: number, everyMs: number) => {
       const timer = { unit: TIMER, active: 'active', everyMs };
       return worldWith({ ...activeRun, triggers: [timer], inactiveExitMs: NODE_CLOCK_MS - ranMs });
@@ -82,7 +82,7 @@ describe('a unit that a timer or a socket starts', () => {
     );
   });
 
-  test('gets its own "stop" step when it hangs, even if a second timer job hangs on the same node', () => {
+  test('two hanging timer jobs on the same node each get their own "stop" step', () => {
     const twoTimers = topologyFromYaml(
       'name: x\nservices: [{ name: dump, unit: dump.service }, { name: sync, unit: sync.service }]',
     );
@@ -100,7 +100,7 @@ describe('a unit that a timer or a socket starts', () => {
     expect(new Set(steps.map(({ id }) => id)).size).toBe(2);
   });
 
-  test('is down if its timer is stopped, because nothing will start it', () => {
+  test('a timer job is down if its timer is stopped', () => {
     expect(stateOf({ ...idleRun, triggers: [{ unit: TIMER, active: 'inactive' }] })).toMatchObject({
       verdict: 'down',
       label: 'no timer',
@@ -108,7 +108,7 @@ describe('a unit that a timer or a socket starts', () => {
     });
   });
 
-  test('stays down after a failed run until a later run succeeds', () => {
+  test('a timer job stays down after a failed run until a later run succeeds', () => {
     const down = { verdict: 'down', reason: reasonWithText(failedWithExit(3)) };
     expect(stateOf(failed)).toMatchObject(down);
     expect(stateOf(failed, activeRun)).toMatchObject(down);

@@ -61,7 +61,7 @@ const FAULTS: readonly (readonly [string, string, string, string, RegExp])[] = [
 
 describe('a unit that systemd cannot start', () => {
   test.each(FAULTS)(
-    'is down if stopped and degraded if still running, with the load state %s',
+    'a unit that systemd cannot load is down if stopped and degraded if running (load state %s)',
     (load, label, reason, reasonWhileRunning, advice) => {
       expect(stateWithUnit(refusingWorld(), { load, active: 'inactive', sub: 'dead' })).toMatchObject({
         verdict: 'down',
@@ -77,13 +77,13 @@ describe('a unit that systemd cannot start', () => {
     },
   );
 
-  test('is not reported if the unit file loads correctly', () => {
+  test('a unit whose file loads correctly has no load fault', () => {
     expect(loadFault(makeUnit('plasmavmc'))).toBeUndefined();
   });
 });
 
 describe('a note on a unit file', () => {
-  test('says that a disabled unit will not start at boot', () => {
+  test('a running but disabled unit is ok, with the note "will not start at boot"', () => {
     expect(stateWithUnit(healthyWorld(), { unitFile: 'disabled' })).toMatchObject({
       verdict: 'ok',
       label: '4 ms',
@@ -94,14 +94,14 @@ describe('a note on a unit file', () => {
     );
   });
 
-  test('says that the file has changed on disk', () => {
+  test('a unit whose file has changed on disk is ok, with the note "needs daemon-reload"', () => {
     expect(stateWithUnit(healthyWorld(), { needsReload: true })).toMatchObject({
       verdict: 'ok',
       reason: reasonWithText('unit file changed on disk: needs daemon-reload'),
     });
   });
 
-  test('names a unit that systemctl cannot show', () => {
+  test('an instance with passing checks is ok, with a note, when systemctl cannot show its unit', () => {
     const facts = { load: 'unreadable', active: 'unknown', sub: 'unknown' };
     expect(stateWithUnit(healthyWorld(), facts)).toMatchObject({
       verdict: 'ok',
@@ -110,7 +110,7 @@ describe('a note on a unit file', () => {
     expect(unitNotes(makeUnit('plasmavmc', facts))[0]?.advice).toContain('systemctl cat plasmavmc.service');
   });
 
-  test('does not change the sentence of the headline', () => {
+  test('notes on a unit file leave the cluster healthy and are not listed as problems', () => {
     const world = withSnapshot(healthyWorld(), 'node02', [
       makeUnit('plasmavmc', { unitFile: 'disabled', needsReload: true }),
     ]);
@@ -119,7 +119,7 @@ describe('a note on a unit file', () => {
     expect(unitNotes(makeUnit('plasmavmc', { unitFile: 'disabled', needsReload: true }))).toHaveLength(2);
   });
 
-  test('is absent for enabled, static and unknown units', () => {
+  test('a unit whose file state is enabled, static or unknown gets no note', () => {
     for (const unitFile of ['enabled', 'static', '', undefined]) {
       const facts = unitFile === undefined ? {} : { unitFile };
       expect(unitNotes(makeUnit('plasmavmc', { ...facts, needsReload: false }))).toEqual([]);

@@ -32,11 +32,11 @@ const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 };
 
 describe('the units that a start of the boot target brings back', () => {
-  it('are none when all units are up', () => {
+  it('starting the boot target starts nothing when all units are up', () => {
     expect(predictWith({})).toEqual({ starts: [], leftDown: [] });
   });
 
-  it('include units that stopped with chainfire and were not restarted', () => {
+  it('starting the boot target starts the units that stopped with chainfire and were not restarted', () => {
     const down = [
       'flaredb.service',
       'iam.service',
@@ -108,11 +108,14 @@ describe('the units that a start of the boot target brings back', () => {
       },
       { starts: [], leftDown: [] },
     ],
-  ])('are predicted from the unit states, and %s', (_name, changes, expected) => {
-    expect(predictWith(changes)).toEqual(expected);
-  });
+  ])(
+    'the units that the boot target would start are predicted from the unit states, and %s',
+    (_name, changes, expected) => {
+      expect(predictWith(changes)).toEqual(expected);
+    },
+  );
 
-  it('include a skipped unit, unless its condition is still unmet', () => {
+  it('starting the boot target starts a previously skipped service, unless its condition is known to be unmet', () => {
     const changes = {
       'flaredb.service': { ...DEAD, condition: false, conditionMs: 900 },
       'iam.service': DEAD,
@@ -125,7 +128,7 @@ describe('the units that a start of the boot target brings back', () => {
     });
   });
 
-  it('may be none, in which case a message explains why there is nothing to start', () => {
+  it('when the boot target would start nothing, a message explains why', () => {
     expect(nothingToStartText('node02', [])).toBe('nothing is down on node02');
     const { leftDown } = predictWith({ 'flaredb.service': FAILED, 'iam.service': DEAD });
     expect(nothingToStartText('node02', leftDown)).toBe(

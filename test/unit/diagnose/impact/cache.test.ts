@@ -56,7 +56,7 @@ const clusterWithout = (services: readonly string[], options: TopologyOptions = 
 const ordersState = ({ capabilities }: Cluster): string | undefined => capabilities[0]?.state;
 
 describe('a lost cache', () => {
-  test('degrades the capability of a service whose only dependency is that cache', () => {
+  test('a lost cache degrades the capability of a service whose only dependency is that cache', () => {
     const state = clusterWithout(['redis']);
     expect(ordersState(state)).toBe('degraded');
     expect(state.headline.users).toBe(
@@ -64,7 +64,7 @@ describe('a lost cache', () => {
     );
   });
 
-  test('loses the capability of its dependant if the topology declares its impact as "lost"', () => {
+  test('when the impact of a cache is declared as "lost", a cache outage makes the capability of its dependant lost', () => {
     const vital = ', impact: [{ severity: lost, text: All carts are gone }]';
     expect(ordersState(clusterWithout(['redis'], { impact: vital, check: 'tcp' }))).toBe('lost');
   });
@@ -73,7 +73,7 @@ describe('a lost cache', () => {
     ['tcp', 'lost'],
     ['http', 'unknown'],
   ])(
-    'is left out of the headline if the database is down too, and the database determines the user impact of an app with a %s check',
+    'when both cache and database are down, the database determines the headline and the user impact (app check: %s)',
     (check, expected) => {
       const state = clusterWithout(['redis', 'db'], { needs: 'redis, db', check });
       expect(ordersState(state)).toBe(expected);
@@ -81,7 +81,7 @@ describe('a lost cache', () => {
     },
   );
 
-  test('explains the 503 responses of a dependant, but not its refused connections', () => {
+  test('a lost cache explains why a dependant returns 503, but not why a dependant refuses connections', () => {
     const appReturns503 = afterPolls(
       worldWith({}),
       4,
@@ -95,7 +95,7 @@ describe('a lost cache', () => {
     expect(clusterWithout(['redis', 'app']).instances.get('app@node01')?.verdict).toBe('down');
   });
 
-  test('degrades the capability if the dependant returns 429, and loses it on 503', () => {
+  test('during a cache outage, a capability is degraded if the dependant returns 429, and lost if the dependant returns 503', () => {
     const clusterWithAppStatus = (status: number): Cluster => {
       const app: CheckResponder = (target, atMs) =>
         target.service === 'app' ? unhealthyResponse(atMs, {}, status) : undefined;
@@ -116,7 +116,7 @@ describe('a lost cache', () => {
     ]);
   });
 
-  test('is forecast to degrade its dependant before the cache is stopped', () => {
+  test('the forecast for stopping a cache says that the capability of its dependant would be degraded', () => {
     const world = worldWith({});
     const { sentence } = whatIf(evaluateWorld(world), { kind: 'service', service: 'redis' });
     expect(sentence).toBe(

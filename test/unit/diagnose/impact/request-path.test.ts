@@ -41,7 +41,7 @@ const hopLabels = ({ hops }: RequestPath): readonly string[] =>
   hops.map(({ hop, state, reached }) => `${hop.from}>${hop.to} ${state}${reached ? '!' : ''}`);
 
 describe('a request', () => {
-  test('to create a VM passes every hop from FiberLB to FlashDNS, in the documented order, in a healthy cluster', () => {
+  test('a request to create a VM passes every hop from FiberLB to FlashDNS, in the documented order, in a healthy cluster', () => {
     const path = pathAfter();
     expect(hopLabels(path)).toEqual([
       'client>fiberlb passes!',
@@ -63,14 +63,14 @@ describe('a request', () => {
     expect(path.failsAt).toBeUndefined();
   });
 
-  test('succeeds while every service on its path has enough working instances', () => {
+  test('a create-VM request succeeds while every service on its path has enough working instances', () => {
     const path = pathAfter(
       refusedBy('fiberlb@node01', 'fiberlb@node02', 'novanet@node03', 'chainfire@node02'),
     );
     expect(path.sentence).toBe('A create-VM request would succeed.');
   });
 
-  test('fails at IAM when FlareDB, which the token check needs, has no quorum', () => {
+  test('a create-VM request fails at IAM when FlareDB, which the token check needs, has no quorum', () => {
     const path = pathAfter(refusedBy('flaredb@node02', 'flaredb@node03'));
     expect(hopLabels(path).slice(0, 5)).toEqual([
       'client>fiberlb passes!',
@@ -87,7 +87,7 @@ describe('a request', () => {
     });
   });
 
-  test('reports the root cause when a service on its path is only blocked', () => {
+  test('when a request fails at a blocked service, the summary names the root cause', () => {
     const path = pathAfter((target, atMs) => {
       if (target.service === 'iam')
         return unhealthyResponse(atMs, { status: 'degraded', database: 'disconnected' });
@@ -112,17 +112,17 @@ describe('a request', () => {
     ['chainfire', 'A create-VM request fails at PlasmaVMC: Chainfire has no quorum.', 'plasmavmc'],
     ['flashdns', 'A create-VM request fails at NovaNET: FlashDNS is down on all 3 nodes.', 'novanet'],
   ])(
-    'fails if %s is down on all nodes, and its summary names the service at which it fails',
+    'a create-VM request fails if a service on its path (%s) is down on all nodes, and the summary names the failing hop',
     (service, sentence, failsAt) => {
       expect(pathAfter(refusedBy(service))).toMatchObject({ state: 'dead', sentence, failsAt });
     },
   );
 
-  test('does not need services outside its path', () => {
+  test('a create-VM request succeeds when a service outside its path is down', () => {
     expect(pathAfter(refusedBy('k8shost')).sentence).toBe('A create-VM request would succeed.');
   });
 
-  test('may fail at FlashDNS when DNS fails on every node', () => {
+  test('a create-VM request may fail at FlashDNS when DNS fails on every node', () => {
     const path = pathAfter((target, atMs) =>
       target.spec.kind === 'dns' ? failingProbe(atMs, 'status', 'SERVFAIL') : undefined,
     );
@@ -130,7 +130,7 @@ describe('a request', () => {
     expect(path.sentence).toMatch(/^A create-VM request may fail at FlashDNS: dns .* on all 3 nodes\.$/u);
   });
 
-  test('is slow when all instances of a service are slow, or the leader of its quorum', () => {
+  test('a create-VM request is slow when a quorum leader or every instance of a service on its path is slow', () => {
     const slow =
       (isSlow: (target: CheckTarget) => boolean): CheckResponder =>
       (target, atMs) =>
@@ -146,7 +146,7 @@ describe('a request', () => {
     expect(pathAfter(slow((target) => target.instance === 'flaredb@node02')).state).toBe('passes');
   });
 
-  test('is uncertain with two leaders', () => {
+  test('a create-VM request may fail when Chainfire has two leaders', () => {
     const path = pathAfter((target, atMs) =>
       target.service === 'chainfire' && target.node !== 'node03'
         ? passingProbe(target, atMs, { raft: 'leader' })
@@ -157,7 +157,7 @@ describe('a request', () => {
     );
   });
 
-  test('does not succeed yet while a service on its path is starting', () => {
+  test('a create-VM request does not succeed yet while a service on its path is starting', () => {
     const world = withSnapshot(afterPolls(afterPolls(worldWithNodes(1), 3), 3, refusedBy('iam')), 'node01', [
       makeUnit('iam', { active: 'activating', sub: 'start', inactiveExitMs: NODE_CLOCK_MS - 2000 }),
     ]);
@@ -168,14 +168,14 @@ describe('a request', () => {
     });
   });
 
-  test('has an unknown result while no node answers', () => {
+  test('a create-VM request has an unknown result while no node answers', () => {
     const path = pathAfter((_target, atMs) => failingProbe(atMs, 'timeout'));
     expect(path.sentence).toBe('It is not known if a create-VM request gets past FiberLB.');
     expect(path.hops[0]?.why).toBe('no node answers');
     expect(path.failsAt).toBeUndefined();
   });
 
-  test('marks a service as not watched if no watched node runs it', () => {
+  test('a hop of the request path is uncertain if its service runs on no watched node', () => {
     const { hops } = pathOf(afterPolls(worldWithNodes(1, ['fiberlb', 'iam', 'flaredb']), 3));
     expect(hops.find(({ hop }) => hop.to === 'plasmavmc')).toMatchObject({
       state: 'uncertain',

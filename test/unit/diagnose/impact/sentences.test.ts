@@ -87,7 +87,7 @@ describe('a service that needs a lost quorum', () => {
     return toMarkdown(reportBlocks('', incidents, 0));
   };
 
-  test('has unknown capabilities while its own checks pass', () => {
+  test('a service that needs a lost quorum has unknown capabilities while its own checks pass', () => {
     const world = worldIn(WITH_CAPABILITIES, refuseConnections(...ETCD));
     const state = evaluateWorld(world);
     expect(capabilityStates(state)).toEqual({ orders: 'unknown', pages: 'unknown' });
@@ -99,7 +99,7 @@ describe('a service that needs a lost quorum', () => {
     expect(reportOf(world)).toContain('it is not known whether users noticed');
   });
 
-  test('has its impact shown when it is down, although the proxy before it passes its checks', () => {
+  test('the headline shows the user impact of a database outage, although the proxy in front passes its checks', () => {
     const state = evaluateWorld(
       worldIn(WITHOUT_CAPABILITIES, refuseConnections('patroni@node01', 'patroni@node02')),
     );
@@ -110,7 +110,7 @@ describe('a service that needs a lost quorum', () => {
     [false, 'PostgreSQL is read-only.', 'PostgreSQL is read-only.', 'occurred'],
     [true, 'This may mean: PostgreSQL is read-only.', '', 'may have occurred'],
   ])(
-    'has its impact worded as certain or as possible in the header, alert and report (guess: %s)',
+    'the header and report word a guessed impact as possible, and the alert omits the guess (guess: %s)',
     (guess, headerText, alertText, reportText) => {
       const world = worldIn(
         { ...WITHOUT_CAPABILITIES, etcd: WITHOUT_CAPABILITIES.etcd.replace(' }', `, guess: ${guess} }`) },
@@ -122,7 +122,7 @@ describe('a service that needs a lost quorum', () => {
     },
   );
 
-  test("loses exactly the capabilities that were forecast for a stop of the quorum's service", () => {
+  test('an etcd outage affects the capabilities exactly as the forecast for stopping etcd predicted', () => {
     const world = worldIn(WITH_CAPABILITIES);
     const forecast = whatIf(evaluateWorld(world), { kind: 'service', service: 'etcd' });
     expect(forecast.sentence).toBe(
@@ -131,7 +131,7 @@ describe('a service that needs a lost quorum', () => {
     expect(capabilityStates(forecast.during)).toEqual(capabilityStates(withoutEtcd(WITH_CAPABILITIES)));
   });
 
-  test('has its impact described with the texts from the topology', () => {
+  test('the headline describes the user impact of a lost quorum with the texts from the topology', () => {
     expect(withoutEtcd(WITH_CAPABILITIES).headline.users).toBe(
       'Nobody can order. Shop pages are degraded. PostgreSQL is read-only.',
     );
@@ -145,7 +145,7 @@ describe('the forecast of a stop', () => {
     return whatIf(evaluateWorld(world), { kind: 'service', service }).sentence;
   };
 
-  test('quotes the impact texts if the topology links them to no capability', () => {
+  test('the forecast of a stop quotes impact texts that the topology links to no capability', () => {
     expect(stopForecast(WITHOUT_CAPABILITIES, 'haproxy')).toBe(
       'No HAProxy would be left. Nobody reaches the shop.',
     );
@@ -154,7 +154,7 @@ describe('the forecast of a stop', () => {
     );
   });
 
-  test('does not call a service harmless whose impact nobody has described', () => {
+  test('the forecast for stopping a service without a described impact says that the user impact is not known', () => {
     expect(stopForecast(WITHOUT_CAPABILITIES, 'carts')).toBe(
       'No carts would be left. The impact on users is not known.',
     );
@@ -181,7 +181,7 @@ describe('the confirmation of an action', () => {
   };
   const node02Down = refuseConnections('haproxy@node02', 'nginx@node02');
 
-  test('shows the user impact of stopping the last instance and requires the typed name, whether or not capabilities are defined', () => {
+  test('the confirmation shows the user impact of stopping the last instance and requires the typed name, whether or not capabilities are defined', () => {
     expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'haproxy', node02Down)).toEqual({
       users: ['Nobody reaches the shop.'],
       confirmationText: 'haproxy',
@@ -194,7 +194,7 @@ describe('the confirmation of an action', () => {
     });
   });
 
-  test('warns that a stop leaves only one instance, whether or not the topology defines capabilities', () => {
+  test('the confirmation warns that a stop leaves only one instance, whether or not the topology defines capabilities', () => {
     const warning = {
       users: ['One more failure stops HAProxy: only node02 runs it.'],
       confirmationText: 'haproxy',
@@ -204,7 +204,7 @@ describe('the confirmation of an action', () => {
     expect(confirmationFor(WITH_CAPABILITIES, 'stop', 'haproxy')).toEqual(warning);
   });
 
-  test('calls the user impact unknown if the topology does not describe it', () => {
+  test('the confirmation calls the user impact unknown if the topology describes no impact for the action', () => {
     expect(confirmationFor(WITHOUT_CAPABILITIES, 'stop', 'carts').users).toEqual([
       'The impact on users is not known.',
     ]);
@@ -216,7 +216,7 @@ describe('the confirmation of an action', () => {
     ]);
   });
 
-  test('says "There may be further effects" if one step has an unknown impact and another a known one', () => {
+  test('the confirmation says "There may be further effects" if one step has an unknown impact and another a known one', () => {
     const { users } = confirmationFor(WITHOUT_CAPABILITIES, 'restart', 'carts');
     expect(combinedImpact(users)).toEqual(users);
     expect(combinedImpact([...users, 'PHP is degraded.'])).toEqual([

@@ -69,8 +69,8 @@ const duringOutage = (): World => {
   return withSnapshot(withSnapshot(world, 'node02', stopped), 'node03', stopped);
 };
 
-describe('when discovery replaces port checks with software-specific checks', () => {
-  it('the headline keeps a lost quorum and its cause, and says "at most 1 of 3 votes" until the new checks have results', () => {
+describe('replacing port checks with software-specific checks', () => {
+  it('after discovery replaces the checks, the headline keeps a lost quorum and says "at most 1 of 3 votes" until results arrive', () => {
     const world = duringOutage();
     const { headline } = evaluateWorld(world);
     expect(headline.sentence).toBe(lostQuorumSentence('store', 1, 3, 2));
@@ -81,7 +81,7 @@ describe('when discovery replaces port checks with software-specific checks', ()
     });
   });
 
-  it('a quorum member still counts as a possible vote if its health check fails and its other check has no result yet', () => {
+  it('a quorum member counts as a possible vote if its health check fails and its other check has no result yet', () => {
     const world = withBetterChecks(duringOutage());
     const targets = world.targets.filter(
       ({ instance, spec }) => instance === 'store@node01' && spec.id === 'health',
@@ -93,7 +93,7 @@ describe('when discovery replaces port checks with software-specific checks', ()
     expect(headline.sentence).toContain('at most 1 of 3 votes');
   });
 
-  it('raises no alarm for a program that answers although its unit has failed', () => {
+  it('after discovery replaces the checks, a responding program with a failed unit is unknown, not down', () => {
     const withFailedUnit = withSnapshot(afterPolls(worldWithPortChecks(), 2), 'node01', [
       makeUnit('store', { active: 'failed', sub: 'failed' }),
     ]);
@@ -104,13 +104,13 @@ describe('when discovery replaces port checks with software-specific checks', ()
     expect(verdicts).toEqual(['ok', 'unknown', 'unknown']);
   });
 
-  it('reports a database without a leader as starting, not as a healthy switchover', () => {
+  it('after discovery replaces the checks, a database without a leader is reported as starting, not as healthy', () => {
     const world = afterPolls(worldWithPortChecks(), 2);
     expect(evaluateWorld(world).verdict).toBe('ok');
     expect(evaluateWorld(afterPolls(withBetterChecks(world), 1, allReplicas)).verdict).toBe('starting');
   });
 
-  it('reports a database without a leader as down at once if its lock store has lost its quorum', () => {
+  it('after discovery replaces the checks, a database without a leader is down at once if its lock store has lost its quorum', () => {
     const { services } = evaluateWorld(afterPolls(withBetterChecks(duringOutage()), 1, storeQuorumLost));
     expect(services.get('db')).toMatchObject({ verdict: 'down', reason: { kind: 'no-leader' } });
   });

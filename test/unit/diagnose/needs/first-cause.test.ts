@@ -151,13 +151,16 @@ describe('the causes in the headline', () => {
       returning503('slurmd@node02', 'slurmd@node03', 'web@node01'),
       ['slurmd on node02, node03', 'web on node01'],
     ],
-  ])('are root causes, with the most severe first: they %s', (_, faults, expectedCauses) => {
-    const { causes, cause } = evaluateDuring(faults).headline;
-    expect(causes?.map(({ where }) => where)).toEqual(expectedCauses);
-    expect(cause?.split(' · ')[0]).toBe(expectedCauses[0]);
-  });
+  ])(
+    'the headline lists root causes, with the most severe first: the causes %s',
+    (_, faults, expectedCauses) => {
+      const { causes, cause } = evaluateDuring(faults).headline;
+      expect(causes?.map(({ where }) => where)).toEqual(expectedCauses);
+      expect(cause?.split(' · ')[0]).toBe(expectedCauses[0]);
+    },
+  );
 
-  it('list a stopped munge under "also", not as the cause, when an unrelated web service returns 503', () => {
+  it('the headline lists a stopped munge under "also", not as the cause, when an unrelated web service returns 503', () => {
     const { sentence, causes } = evaluateDuring({
       'munge@node02': STOPPED,
       'web@node01': 'returns-503',

@@ -62,7 +62,7 @@ const evaluateAfterPolls = (
 const allReplicas = { node01: { role: 'replica' }, node02: { role: 'replica' }, node03: { role: 'replica' } };
 
 describe('a database with one writer', () => {
-  it('is down if the leader keeps its role while its PostgreSQL is stopped', () => {
+  it('a single-writer database is down if the leader keeps its role while its PostgreSQL is stopped', () => {
     const paused = { node01: { state: 'stopped', refuses: 'clients' } };
     expect(evaluateAfterPolls(20, paused).headline).toMatchObject({
       verdict: 'down',
@@ -77,20 +77,23 @@ describe('a database with one writer', () => {
     ['the leader reports a failed start but accepts connections', { state: 'start failed' }],
     ['only its exporter is down', { refuses: 'exporter' }],
     ['its port is closed for this host', { refuses: 'clients' }],
-  ])('still has a leader when %s', (_, member) => {
-    const { verdict, services } = evaluateAfterPolls(20, { node01: member });
-    expect(verdict).toBe('degraded');
-    expect(services.get('db')?.quorum).toMatchObject({ status: 'held', leader: 'node01' });
-  });
+  ])(
+    'a single-writer database is degraded but keeps its leader when the leader has a partial fault: %s',
+    (_, member) => {
+      const { verdict, services } = evaluateAfterPolls(20, { node01: member });
+      expect(verdict).toBe('degraded');
+      expect(services.get('db')?.quorum).toMatchObject({ status: 'held', leader: 'node01' });
+    },
+  );
 
-  it("has an unknown quorum if the leader's node is unreachable", () => {
+  it("a single-writer database has an unknown quorum if the leader's node is unreachable", () => {
     const { headline, services } = evaluateAfterPolls(20, { node01: 'unreachable' });
     expect(headline.sentence).toBe(`${unreachableNode('node01')}, which affects 1 instance.`);
     expect(headline.users).toBe('It is not known here whether db has a leader.');
     expect(services.get('db')?.quorum?.status).toBe('unknown');
   });
 
-  it('stays down after losing its leader, even if a member then becomes unreachable, and recovers once a leader responds', () => {
+  it('a database that has lost its leader stays down when a member becomes unreachable, and recovers once a leader responds', () => {
     const lost = afterPolls(healthyWorld(), 8, respondAs(allReplicas));
     expect(evaluateWorld(lost).verdict).toBe('down');
     const { node01: _, ...others } = allReplicas;
@@ -100,19 +103,19 @@ describe('a database with one writer', () => {
     expect(evaluateAfterPolls(1, {}, lost).verdict).toBe('ok');
   });
 
-  it('raises no alarm for up to five polls without a leader, as in a switchover', () => {
+  it('a single-writer database raises no alarm for up to five polls without a leader, as in a switchover', () => {
     for (const count of [1, 2, 5]) expect(evaluateAfterPolls(count, allReplicas).verdict).toBe('ok');
     expect(evaluateAfterPolls(6, allReplicas).headline.sentence).toBe(
       'db has no leader: 3 of 3 members answer.',
     );
   });
 
-  it('is starting and then down if no poll has ever found a leader', () => {
+  it('a single-writer database is starting and then down if no poll has ever found a leader', () => {
     expect(evaluateAfterPolls(2, allReplicas, unpolledWorld()).verdict).toBe('starting');
     expect(evaluateAfterPolls(7, allReplicas, unpolledWorld()).verdict).toBe('down');
   });
 
-  it('is starting while the unit of its first leader is starting', () => {
+  it('a single-writer database is starting while the unit of its first leader is starting', () => {
     const members = { node02: { role: 'replica' }, node03: { role: 'replica' }, node01: { refuses: 'role' } };
     const starting = makeUnit('db', {
       active: 'activating',
@@ -123,7 +126,7 @@ describe('a database with one writer', () => {
     expect(evaluateWorld(world).verdict).toBe('starting');
   });
 
-  it('reports two leaders, unless the old leader is stopping', () => {
+  it('two database members that both claim to lead are reported as two leaders, unless the old leader is stopping', () => {
     const withOldLeaderIn = (state: string) => ({
       node01: { role: 'master', state },
       node02: { role: 'master' },
@@ -136,7 +139,7 @@ describe('a database with one writer', () => {
     );
   });
 
-  it('is forecast to survive a stop of its leader', () => {
+  it('a single-writer database is forecast to survive a stop of its leader', () => {
     const world = healthyWorld();
     const stop = { kind: 'instance', service: 'db', node: 'node01' } as const;
     expect(whatIf(evaluateWorld(world), stop).severity).toBe('safe');

@@ -36,7 +36,7 @@ const headlineAndVerdicts = ({ headline: { sentence, users, cause }, services }:
 });
 
 describe('the diagnosis of a shop with dependencies across nodes', () => {
-  it('is healthy while all checks pass', () => {
+  it('the shop is healthy while all checks pass', () => {
     expect(headlineAndVerdicts(evaluateAfter(() => undefined))).toMatchInlineSnapshot(`
       {
         "cause": undefined,
@@ -53,7 +53,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     `);
   });
 
-  it('calls the quorum of a leaderless database unknown while a node is still undiscovered', () => {
+  it('the quorum of a leaderless database is unknown, not lost, while a node is undiscovered', () => {
     const patroniQuorumStatus = (overrides: Partial<Topology>) =>
       evaluateWorld(
         afterPolls(
@@ -66,7 +66,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     expect(patroniQuorumStatus({ unreadNodes: ['node04'] })).toBe('unknown');
   });
 
-  it('names the lost etcd quorum and its effect on the database', () => {
+  it('when etcd loses its quorum, the headline names the loss and its effect on the database', () => {
     const state = evaluateAfter(combineResponders(etcdQuorumLost, patroniWithoutPrimary));
     expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
       {
@@ -84,7 +84,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     `);
   });
 
-  it('raises no alarm while a database hands its leadership over', () => {
+  it('the shop stays healthy while the database has no leader for three polls, as in a switchover', () => {
     expect(headlineAndVerdicts(evaluateAfter(patroniWithoutPrimary, 3))).toMatchInlineSnapshot(`
       {
         "cause": undefined,
@@ -101,7 +101,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     `);
   });
 
-  it('names a lost load balancer before a lost cache', () => {
+  it('the headline names a lost load balancer before a lost cache', () => {
     const ids = ['node01', 'node02', 'node03'].flatMap((node) => [`haproxy@${node}`, `redis@${node}`]);
     expect(headlineAndVerdicts(evaluateAfter(refuseConnections(...ids)))).toMatchInlineSnapshot(`
       {
@@ -119,7 +119,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     `);
   });
 
-  it('does not blame a dependency that still works on other nodes', () => {
+  it('a failed HAProxy is not blamed on nginx on the same node while nginx works on other nodes', () => {
     const state = evaluateAfter(refuseConnections('nginx@node01', 'haproxy@node01'));
     expect(headlineAndVerdicts(state)).toMatchInlineSnapshot(`
       {
@@ -137,7 +137,7 @@ describe('the diagnosis of a shop with dependencies across nodes', () => {
     `);
   });
 
-  it('counts healthy members as votes if the group reports no roles', () => {
+  it('healthy members count as votes if their group reports no roles', () => {
     const topologyWithoutRoles = topologyFromYaml(
       'name: x\nservices: [{ name: db, unit: db.service, quorum: {}, checks: [{ id: web, kind: http, port: 80 }] }]',
     );

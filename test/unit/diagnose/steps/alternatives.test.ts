@@ -17,24 +17,24 @@ const alternativeTo = (situation: Situation, instance: InstanceId): string | und
 };
 
 describe('the safer alternative to a restart', () => {
-  it('is absent in a healthy cluster and for a unit that systemd has seldom tried to start', () => {
+  it('no safer action is suggested for a restart in a healthy cluster, or for a unit with few failed starts', () => {
     expect(alternativeTo('healthy', 'chainfire@node02')).toBeUndefined();
     expect(alternativeTo('quorum-lost', 'chainfire@node03')).toBeUndefined();
   });
 
-  it('is to read the log when many starts by systemd have failed', () => {
+  it('after many failed starts, the confirmation suggests reading the log before a restart', () => {
     expect(alternativeTo('quorum-lost', 'chainfire@node02')).toBe(
       'read its log first: 6 start attempts have failed',
     );
   });
 
-  it('is to restart the failed service at the start of the dependency chain', () => {
+  it('for a blocked service, the confirmation suggests restarting the failed root dependency first', () => {
     expect(alternativeTo('quorum-lost', 'iam@node03')).toBe(
       `${restartStep('chainfire', 'node03')} first: iam waits for it`,
     );
   });
 
-  it('is to renew an expired certificate, which a restart does not fix', () => {
+  it('for an expired certificate, the confirmation suggests installing a new certificate before a restart', () => {
     const { cluster } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
     const iam = instances.get('iam@node02');
@@ -50,7 +50,7 @@ describe('the safer alternative to a restart', () => {
     );
   });
 
-  it('is to find the network fault for every member of a split group, and for no other service', () => {
+  it('for a member of a split group, the confirmation suggests finding the network fault before a restart', () => {
     const { cluster } = sampleStore('healthy').getState();
     const split = splitBrain(cluster);
     const plan = (instance: InstanceId) => planRestart({ cluster, instance, sudo: true });
@@ -62,7 +62,7 @@ describe('the safer alternative to a restart', () => {
     expect(saferActionText(plan('flaredb@node01'), split)).toBeUndefined();
   });
 
-  it('is to restart a member that is already down before one that still votes', () => {
+  it('for a voting member, the confirmation suggests first restarting a member that is already down', () => {
     const { cluster } = sampleStore('healthy').getState();
     const instances = new Map(cluster.instances);
     const member = instances.get('chainfire@node03');
@@ -89,13 +89,13 @@ describe('the safer alternative to several restarts', () => {
     return saferRolloutText(plans, cluster);
   };
 
-  it('is to restart the service that all of them wait for', () => {
+  it('for a rollout of blocked instances, the confirmation suggests restarting their failed dependency first', () => {
     expect(alternativeToRollout('quorum-lost', ['iam@node01', 'iam@node02', 'iam@node03'])).toMatch(
       pattern`^(?:${restartStep('chainfire', 'node02')}|${restartStep('chainfire', 'node03')}) first: iam waits for it$`,
     );
   });
 
-  it('is absent if the failed dependency is restarted too, or the cluster is healthy', () => {
+  it('no safer action is suggested for a rollout that includes the failed dependency, or in a healthy cluster', () => {
     expect(alternativeToRollout('quorum-lost', ['chainfire@node03', 'iam@node03'])).toBeUndefined();
     expect(alternativeToRollout('healthy', ['chainfire@node01', 'chainfire@node02'])).toBeUndefined();
   });

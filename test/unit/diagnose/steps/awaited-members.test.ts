@@ -47,7 +47,7 @@ const stepsOf = (
 };
 
 describe('without a quorum, while members start', () => {
-  it('the steps are to wait for the members, and to read their logs as a last resort', () => {
+  it('while all etcd members are starting, the steps are to wait and, as a last resort, to read their logs', () => {
     expect(stepsOf([startingFor(3000), startingFor(3000), startingFor(3000)])).toEqual([
       'wait for etcd on node01, node02, node03 · 0 of 3 votes, 2 needed',
       `${readLogStep('etcd on node01, node02, node03')} · if it is not up after 20 s, check that the members can reach each other · last resort`,
@@ -57,14 +57,17 @@ describe('without a quorum, while members start', () => {
   it.each([
     ['after the quorum was lost', afterQuorumLoss()],
     ['when the console opened during the outage', openedDuringOutage()],
-  ])('the first step is to start the stopped member, %s', (_, before) => {
-    expect(stepsOf([startingFor(3000), startingFor(3000), stopped], before).slice(0, 2)).toEqual([
-      `${restartStep('etcd', 'node03')} · stopped`,
-      'wait for etcd on node01, node02 · 0 of 3 votes, 2 needed',
-    ]);
-  });
+  ])(
+    'with two etcd members starting and one stopped, the first step is to restart the stopped member (%s)',
+    (_, before) => {
+      expect(stepsOf([startingFor(3000), startingFor(3000), stopped], before).slice(0, 2)).toEqual([
+        `${restartStep('etcd', 'node03')} · stopped`,
+        'wait for etcd on node01, node02 · 0 of 3 votes, 2 needed',
+      ]);
+    },
+  );
 
-  it('the headline names the stopped member and says that there is no quorum yet', () => {
+  it('with two etcd members starting and one stopped, the headline names the stopped member and says that there is no quorum yet', () => {
     const { headline } = evaluateWorld(
       withUnits(openedDuringOutage(), [startingFor(3000), startingFor(3000), stopped]),
     );
@@ -72,7 +75,7 @@ describe('without a quorum, while members start', () => {
     expect(headline.users).toBe('No quorum yet, 0 of 3, 2 needed.');
   });
 
-  it('the step is to read the logs of members that take twice their usual start time', () => {
+  it('when etcd members take more than twice their usual start time, the next step is to read their logs', () => {
     expect(stepsOf([startingFor(30_000), startingFor(30_000), startingFor(30_000)])).toEqual([
       `${readLogStep('etcd on node01, node02, node03')} · more than twice its usual start time`,
     ]);

@@ -89,27 +89,33 @@ describe('a Galera cluster that is down on all members', () => {
     ['have failed', [FAILED, FAILED, FAILED]],
     ['hang in their start', [startingFor(90_000), startingFor(90_000), startingFor(90_000)]],
     ['are in different states', [startingFor(2000), FAILED, STOPPED]],
-  ])('gets the manual bootstrap procedure and no automatic fix if the members %s', (_, members) => {
-    const world = outage(SEEN_AS_GALERA, members);
-    expect(stepsOf(world)).toEqual(BOOTSTRAP_PROCEDURE);
-    expect(stepsOf(world).join()).toContain('galera_new_cluster');
-    expect(nodesStartedByFix(world)).toEqual([]);
-  });
+  ])(
+    'a Galera cluster with no running member gets the manual bootstrap procedure and no automatic fix: the members %s',
+    (_, members) => {
+      const world = outage(SEEN_AS_GALERA, members);
+      expect(stepsOf(world)).toEqual(BOOTSTRAP_PROCEDURE);
+      expect(stepsOf(world).join()).toContain('galera_new_cluster');
+      expect(nodesStartedByFix(world)).toEqual([]);
+    },
+  );
 
-  it.each(['galera-stopped', 'galera-found-no-cluster'])('is recognised by the log %s', (name) => {
-    expect(stepsOf(withLog(outage(NEVER_SEEN, ALL_STOPPED), name))).toEqual(BOOTSTRAP_PROCEDURE);
-  });
+  it.each(['galera-stopped', 'galera-found-no-cluster'])(
+    'stopped MariaDB servers get the bootstrap procedure if a log identifies a Galera cluster: %s',
+    (name) => {
+      expect(stepsOf(withLog(outage(NEVER_SEEN, ALL_STOPPED), name))).toEqual(BOOTSTRAP_PROCEDURE);
+    },
+  );
 
-  it('is recognised by the port on which its members were connected', () => {
+  it('stopped MariaDB servers get the bootstrap procedure if the topology lists the Galera peer port', () => {
     expect(stepsOf(outage(SEEN_BY_PORT, ALL_STOPPED))).toEqual(BOOTSTRAP_PROCEDURE);
   });
 
-  it('takes no log line as proof that a start is safe, because clients can write to the log', () => {
+  it('the automatic fix does not start MariaDB members on the evidence of a log alone, because clients can write to the log', () => {
     const world = withLog(outage(NEVER_SEEN, [STOPPED, RUNNING, STOPPED]), 'galera-stopped');
     expect(nodesStartedByFix(world)).toEqual([]);
   });
 
-  it('needs the typed name for a plain start', () => {
+  it('starting a member of a fully stopped Galera cluster is a hazard that requires the typed name', () => {
     const cluster = evaluateWorld(outage(SEEN_AS_GALERA, ALL_STOPPED));
     const target = { kind: 'instance', service: 'mariadb', node: 'node01' } as const;
     expect(planAction({ cluster, sudo: false, verb: 'start', target })).toMatchObject({
@@ -119,8 +125,8 @@ describe('a Galera cluster that is down on all members', () => {
   });
 });
 
-describe('the Galera bootstrap procedure is not shown', () => {
-  it('once a member runs, and the fix then starts the others', () => {
+describe('MariaDB outages without bootstrap advice', () => {
+  it('once one Galera member runs, the automatic fix starts the other members without a bootstrap', () => {
     const world = outage(SEEN_BY_PORT, [STOPPED, RUNNING, STOPPED]);
     expect(stepsOf(world)).toEqual([restartStep('mariadb', 'node01'), restartStep('mariadb', 'node03')]);
     expect(nodesStartedByFix(world)).toEqual(['node01', 'node03']);
@@ -138,7 +144,10 @@ describe('the Galera bootstrap procedure is not shown', () => {
       'while all members have just begun to start',
       () => outage(SEEN_AS_GALERA, [2000, 2000, 2000].map(startingFor)),
     ],
-  ])('%s', (_, build) => {
-    expect(stepsOf(build())).not.toContain(BOOTSTRAP_PROCEDURE[0]);
-  });
+  ])(
+    'the bootstrap procedure is omitted unless a whole Galera cluster is known to be down (omitted %s)',
+    (_, build) => {
+      expect(stepsOf(build())).not.toContain(BOOTSTRAP_PROCEDURE[0]);
+    },
+  );
 });

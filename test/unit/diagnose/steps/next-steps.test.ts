@@ -23,7 +23,7 @@ const stepsAfter = (injectFaults: (incident: Incident) => void, nodes = 3): stri
 };
 
 describe('the next steps', () => {
-  test('restore the quorums first, then the remaining instances', () => {
+  test('after two chainfire members crash, the next steps restore the quorums first, then the remaining instances', () => {
     expect(
       stepsAfter(({ crash, wait }) => {
         crash('chainfire.service', ['node02', 'node03']);
@@ -38,7 +38,7 @@ describe('the next steps', () => {
     ]);
   });
 
-  test('bring up the whole node if a stop took other units down, else restart the one unit', () => {
+  test('after a stop, the next step brings up the whole node if dependants stopped too, and otherwise restarts the single unit', () => {
     expect(
       stepsAfter(({ systemctl, wait }) => {
         systemctl('node02', 'stop', 'chainfire.service');
@@ -48,7 +48,7 @@ describe('the next steps', () => {
     ).toEqual(['start chainfire, flaredb, iam on node02 · 30 s', 'restart fiberlb on node03 · 5 s']);
   });
 
-  test('ask for manual work if no command helps, as with power or certificates', () => {
+  test('the next steps ask for manual work when a node is unreachable or a certificate has expired', () => {
     expect(stepsAfter(({ makeUnreachable, wait }) => [makeUnreachable('node02'), wait(30)])).toEqual([
       'check power and network of node02',
     ]);
@@ -57,7 +57,7 @@ describe('the next steps', () => {
     ]);
   });
 
-  test('restart a unit that systemd skipped, unless its condition is still unmet', () => {
+  test('the next steps restart a unit that systemd skipped, unless its condition is known to be unmet', () => {
     const skip = ({ systemctl, changeSnapshot, wait }: Incident): void => {
       systemctl('node02', 'stop', 'fiberlb.service');
       changeSnapshot('node02', (snapshot) => ({
@@ -81,7 +81,7 @@ describe('the next steps', () => {
     ]);
   });
 
-  test('try to recover an unreachable node before a member that keeps crashing', () => {
+  test('the next steps try to recover an unreachable node before a member that keeps crashing', () => {
     const [first, ...rest] = stepsAfter(({ crash, makeUnreachable, wait }) => {
       crash('chainfire.service', ['node03']);
       makeUnreachable('node01');
@@ -91,7 +91,7 @@ describe('the next steps', () => {
     expect(rest.some((line) => line.startsWith('restart chainfire on node03'))).toBe(true);
   });
 
-  test('restart a slow instance last, and only as a last resort', () => {
+  test('the next steps list the restart of a slow instance as a last resort, after the restart of a crashed service', () => {
     expect(
       stepsAfter(({ slowDown, crash, wait }) => {
         slowDown('chainfire', ['node01'], 2000);
@@ -106,7 +106,7 @@ describe('the next steps', () => {
     ]);
   });
 
-  test('are empty while the cluster is healthy or starting', () => {
+  test('the next steps are empty while the cluster is healthy or starting', () => {
     expect(stepsAfter(({ wait }) => wait(10))).toEqual([]);
     const booting = startIncident(3, 'first-boot');
     booting.wait(8);

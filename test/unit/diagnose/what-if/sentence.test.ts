@@ -114,11 +114,14 @@ describe('the forecast of a stop', () => {
       'Safe as far as is known: 1 of 3 FiberLB instances remain, no user impact.',
       'safe',
     ],
-  ])('states the effect and its severity, and %s', (_, world, stop, sentence, severity) => {
-    expect(forecastOf(world, stop)).toMatchObject({ sentence, severity });
-  });
+  ])(
+    'the forecast of a stop states the effect and the severity: the forecast %s',
+    (_, world, stop, sentence, severity) => {
+      expect(forecastOf(world, stop)).toMatchObject({ sentence, severity });
+    },
+  );
 
-  test('does not rely on quorum members outside the inventory', () => {
+  test('a stop is forecast as a risk if the quorum would depend on members outside the inventory', () => {
     const world = afterPolls(worldWithNodes(3), 3, (target, atMs) =>
       passingProbe(target, atMs, { cluster_size: 5 }),
     );
@@ -128,7 +131,7 @@ describe('the forecast of a stop', () => {
     });
   });
 
-  test('names the quorum member that has no data yet', () => {
+  test('if a stop leaves the quorum dependent on a member with no data yet, the forecast names that member', () => {
     const world = worldWithNodes(3);
     const nowMs = world.nowMs + 2000;
     const healthy = afterPolls(world, 1);
@@ -156,7 +159,7 @@ describe('the forecast of a stop', () => {
 });
 
 describe('the details of the forecast of a stop', () => {
-  test('name the leader that stops, and list no losses from an election', () => {
+  test('the forecast of stopping a quorum leader names the leader and predicts no losses from the election', () => {
     const forecast = forecastOf(healthyWorld(3), instanceStop('chainfire', 'node01'));
     expect(forecast.quorums).toEqual([
       {
@@ -176,7 +179,7 @@ describe('the details of the forecast of a stop', () => {
     expect(new Set(forecast.capabilities.map(({ during }) => during))).toEqual(new Set(['at-risk']));
   });
 
-  test('list the stopped units in order, and those that stay up, are down or do not come back', () => {
+  test('the forecast of a stop lists the units that stop, in order, and the units that stay up, are already down or stay down', () => {
     const names = ['chainfire', 'flaredb', 'iam', 'plasmavmc', 'chainfire-cluster-join'];
     const world = withSnapshot(healthyWorld(3), 'node02', [
       ...names.map((name) => makeUnit(name)),
@@ -198,7 +201,7 @@ describe('the details of the forecast of a stop', () => {
     expect(cascade?.leftDown).toHaveLength(4);
   });
 
-  test('list the instances that keep running without a service that they need', () => {
+  test('if a stop breaks a quorum, the forecast lists the running instances that lose a dependency', () => {
     const world = worldWithFaults(3, refusedBy('chainfire@node03'));
     const forecast = forecastOf(world, instanceStop('chainfire', 'node02'));
     expect(forecast.losses.map(({ instance, lostDependency }) => `${instance} ${lostDependency}`)).toEqual([

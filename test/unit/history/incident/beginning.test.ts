@@ -24,25 +24,25 @@ const startMinuteOf = async (...changes: VerdictChanges): Promise<number | undef
 };
 
 describe('the start of the last incident', () => {
-  it('is the first unhealthy verdict, even if the cluster recovered briefly in between', async () => {
+  it('an incident starts at the first unhealthy verdict, even if the cluster later recovers briefly', async () => {
     expect(await startMinuteOf([0, 'ok'], [10, 'degraded'], [15, 'down'])).toBe(10);
     expect(await startMinuteOf([0, 'ok'], [10, 'degraded'], [15, 'ok'], [16, 'down'])).toBe(10);
     expect(await startMinuteOf([5, 'down'], [6, 'ok'], [10, 'degraded'], [15, 'ok'])).toBe(10);
   });
 
-  it('ignores a degradation that began a day before the outage', async () => {
+  it('if the cluster was degraded for a day before an outage, the incident starts at the outage', async () => {
     expect(await startMinuteOf([0, 'degraded'], [1500, 'down'], [1503, 'degraded'], [1504, 'down'])).toBe(
       1500,
     );
   });
 
-  it('ignores an earlier outage with another cause, unless only seconds lie between them', async () => {
+  it('two outages with different causes are separate incidents, unless the outages are seconds apart', async () => {
     expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [3, 'down', 'web'])).toBe(3);
     expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [3, 'down', 'db'])).toBe(1);
     expect(await startMinuteOf([1, 'down', 'db'], [2, 'ok'], [2.05, 'down', 'web'])).toBe(1);
   });
 
-  it('goes back to before the first of two outages if the cluster was still recovering between them, but not if only an older degradation remained', async () => {
+  it('two outages form one incident if the cluster was recovering between them, but not if just an older degradation remained', async () => {
     const first: VerdictChanges = [
       [1, 'degraded', 'disk'],
       [2, 'down', 'db'],
@@ -51,7 +51,7 @@ describe('the start of the last incident', () => {
     expect(await startMinuteOf(...first, [3, 'degraded', 'db is back'], [4, 'down', 'web'])).toBe(1);
   });
 
-  it('is undefined if the cluster was always healthy', async () => {
+  it('a cluster that was always healthy has no incident start time', async () => {
     expect(await startMinuteOf([0, 'ok'])).toBeUndefined();
   });
 });
@@ -62,7 +62,7 @@ describe('the last finished incident', () => {
     return incident && [incident.fromMs / 60_000, incident.toMs / 60_000];
   };
 
-  it('ends at the first healthy verdict, not at a later one', async () => {
+  it('an incident ends at the first healthy verdict after the outage', async () => {
     expect(
       await startAndEndMinutesOf(
         [0, 'ok'],
@@ -75,13 +75,13 @@ describe('the last finished incident', () => {
     ).toEqual([10, 15]);
   });
 
-  it('is not reported for a brief degradation or an ongoing outage', async () => {
+  it('a brief degradation or an ongoing outage is not reported as a finished incident', async () => {
     expect(await startAndEndMinutesOf([0, 'ok'], [10, 'degraded'], [10.5, 'ok'])).toBeUndefined();
     expect(await startAndEndMinutesOf([0, 'ok'], [10, 'down'])).toBeUndefined();
     expect(await startAndEndMinutesOf([10, 'down'], [10.5, 'ok'])).toEqual([10, 10.5]);
   });
 
-  it('is built from only 12 samples of the recording, without missing a short outage after a long degradation', async () => {
+  it('a long incident is summarised from 12 samples of the recording, including a sample of the short outage at the end', async () => {
     const degraded = Array.from({ length: 30 }, (_, index) => [10 + index, 'degraded'] as const);
     const recording = recordingOf([...degraded, [40, 'down'], [40.1, 'ok']]);
     const sampledTimes: number[] = [];

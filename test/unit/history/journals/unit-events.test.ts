@@ -38,7 +38,7 @@ const descriptionsFor = (events: readonly JournalEvent[], name: string): readonl
 describe.each(['bookworm', 'trixie'])('the journal of Debian %s', (release) => {
   const events = eventsOf(release);
 
-  it('yields one event for each start and each end of a unit, with the reason', () => {
+  it('the journal yields one event for each start and each end of a unit, with the reason', () => {
     expect(descriptionsFor(events, 'calm@node01')).toEqual([
       ...['started', 'stopped', 'started', `failed, ${KILLED}`, 'started', 'stopped'],
     ]);
@@ -50,30 +50,30 @@ describe.each(['bookworm', 'trixie'])('the journal of Debian %s', (release) => {
     expect(descriptionsFor(events, 'missing@node01')).toEqual(['started', failedWithExit(203)]);
   });
 
-  it('does not repeat the last failure when systemd gives up', () => {
+  it('a crash loop yields one failure event per run, and no extra event when systemd gives up', () => {
     const run = ['started', failedWithExit(4)];
     expect(descriptionsFor(events, 'flaps@node01')).toEqual([...run, ...run, ...run]);
   });
 
-  it('yields an event for a boot, but not for a restart of journald', () => {
+  it('the journal yields an event for a boot, but not for a restart of journald', () => {
     expect(descriptionsFor(events, 'node01')).toEqual(['booted']);
   });
 
-  it('yields events that name the unit if the service has several units', () => {
+  it('the journal yields events that name the unit if the service has several units', () => {
     const multiUnitServices = [{ name: 'both', unit: 'exits.service', moreUnits: ['cal*.service'] }];
     const node = { name: 'node01', services: ['both'] };
     const both = unitEvents(recordsOf(release), { node, services: multiUnitServices, clock: undefined });
     expect(descriptionsFor(both, 'both@node01')).toContain(`calm.service failed, ${KILLED}`);
   });
 
-  it('yields events newest first, with unique ids', () => {
+  it('the journal yields events newest first, with unique ids', () => {
     expect(events.map(({ atMs }) => atMs)).toEqual(
       events.map(({ atMs }) => atMs).toSorted((one, other) => other - one),
     );
     expect(new Set(events.map(({ seq }) => seq)).size).toBe(events.length);
   });
 
-  it('yields times corrected to the local clock if the node clock is wrong', () => {
+  it("if a node's clock is an hour ahead, journal event times are corrected to the local clock", () => {
     const last = recordsOf(release).at(-1);
     const { atUs = 0, monotonicUs = 0, boot = '' } = last ?? {};
     const aheadMs = 3_600_000;

@@ -22,7 +22,7 @@ describe('frameFor', () => {
     );
   });
 
-  it('shows only the verdict below 40x15', () => {
+  it('a terminal narrower than 40 columns or shorter than 15 rows is marked as too small', () => {
     expect(frameFor({ columns: 39, rows: 50 }).isTooSmall).toBe(true);
     expect(frameFor({ columns: 200, rows: 14 }).isTooSmall).toBe(true);
     expect(frameFor({ columns: 40, rows: 15 }).isTooSmall).toBe(false);

@@ -46,7 +46,7 @@ const minVerdictDistance = (name: ThemeName, vision: ColourVision): number =>
   );
 
 describe('the contrast and colour distance functions', () => {
-  it('return known reference values', () => {
+  it('the contrast and colour distance functions return known reference values', () => {
     expect(contrast('#000000', '#ffffff')).toBeCloseTo(21, 5);
     expect(contrast('#777777', '#ffffff')).toBeCloseTo(4.48, 2);
     expect(colourDistance('#000000', '#ffffff', 'full')).toBeCloseTo(100, 3);
@@ -59,18 +59,21 @@ describe('the contrast and colour distance functions', () => {
 });
 
 describe.each(THEMES)('the theme %s', (name) => {
-  it.each(colorsOf(name))('has enough contrast for %s, in true colour and in 256 colours', (_, color) => {
-    for (const background of BACKGROUNDS[name]) {
-      expect(contrast(color[0], background)).toBeGreaterThanOrEqual(MIN_CONTRAST[name]);
-      expect(contrast(xtermColor(color[1]), background)).toBeGreaterThanOrEqual(MIN_CONTRAST[name]);
-    }
-  });
+  it.each(colorsOf(name))(
+    'each theme colour has enough contrast with the background, in true colour and in 256 colours: %s',
+    (_, color) => {
+      for (const background of BACKGROUNDS[name]) {
+        expect(contrast(color[0], background)).toBeGreaterThanOrEqual(MIN_CONTRAST[name]);
+        expect(contrast(xtermColor(color[1]), background)).toBeGreaterThanOrEqual(MIN_CONTRAST[name]);
+      }
+    },
+  );
 
-  it('has clearly different colours for ok, degraded and down', () => {
+  it('the theme has clearly different colours for ok, degraded and down', () => {
     expect(minVerdictDistance(name, 'full')).toBeGreaterThanOrEqual(30);
   });
 
-  it('writes the escape codes that match each colour mode', () => {
+  it('the theme writes the escape codes that match each colour mode', () => {
     const paint = (color: ColorMode): string =>
       renderWithTone(createTheme({ ascii: false, color, name }), 'ok', 'x');
     const [hex, index] = PALETTES[name].hues.ok;
@@ -85,7 +88,7 @@ describe.each(THEMES)('the theme %s', (name) => {
 
 describe('a banner', () => {
   it.each(['red', 'orange', 'yellow'] as const)(
-    'in %s is readable in true colour and in 256 colours',
+    'banner text has enough contrast in true colour and in 256 colours: the %s banner',
     (name) => {
       const { background, text } = BANNERS[name];
       expect(contrast(text[0], background[0])).toBeGreaterThanOrEqual(4.5);
@@ -102,13 +105,13 @@ describe('a banner', () => {
 
 describe('the colour-blind theme', () => {
   it.each(['protanopia', 'deuteranopia', 'tritanopia'] as const)(
-    'has clearly different verdict colours with %s',
+    'the verdict colours of the colour-blind theme are clearly different with each type of colour blindness: %s',
     (vision) => {
       expect(minVerdictDistance('colour-blind', vision)).toBeGreaterThanOrEqual(40);
     },
   );
 
-  it('is needed because the default and light verdict colours look alike with red-green blindness', () => {
+  it('some verdict colours of the default and light themes look alike with red-green blindness', () => {
     expect(minVerdictDistance('default', 'deuteranopia')).toBeLessThan(10);
     expect(minVerdictDistance('light', 'protanopia')).toBeLessThan(10);
   });

@@ -10,26 +10,26 @@ const plainTheme = createTheme({ ascii: false, color: 'none' });
 const monoTheme = createTheme({ ascii: false, color: 'mono' });
 
 describe('the theme', () => {
-  it('writes no escape code at all for a dumb terminal', () => {
+  it('the theme writes no escape code at all for a dumb terminal', () => {
     for (const tone of ['down', 'strong', 'faint', 'cursor', 'alarm', 'key'] as const) {
       expect(renderWithTone(plainTheme, tone, 'x')).toBe('x');
     }
   });
 
-  it('uses bold and inverse text, but no colour, for NO_COLOR', () => {
+  it('the theme uses bold and inverse text, but no colour, for NO_COLOR', () => {
     expect(renderWithTone(monoTheme, 'cursor', 'x')).toBe('\u001b[7mx\u001b[27m');
     expect(renderWithTone(monoTheme, 'down', 'x')).toBe('\u001b[1mx\u001b[22m');
     for (const tone of ['ok', 'degraded', 'starting'] as const)
       expect(renderWithTone(monoTheme, tone, 'x')).toBe('x');
   });
 
-  it('has only ASCII characters, of the same width, on a terminal without UTF-8', () => {
+  it('on a terminal without UTF-8, non-ASCII characters are replaced by ASCII text of the same width', () => {
     const paint = (isUtf8: boolean) => asciiOnly('Zoë → 東京 \u{1f1ef}\u{1f1f5}|', isUtf8);
     expect(paint(false)).toBe('Zoe > ???? ??|');
     expect(paint(true)).toBe('Zoë > 東京 \u{1f1ef}\u{1f1f5}|');
   });
 
-  it('has a different mark for each verdict, in Unicode and in ASCII', () => {
+  it('the theme has a different mark for each verdict, in Unicode and in ASCII', () => {
     const verdicts = ['ok', 'degraded', 'starting', 'late', 'down', 'blocked', 'unknown'] as const;
     for (const theme of [plainTheme, createTheme({ ascii: true, color: 'none' })]) {
       expect(new Set(verdicts.map((verdict) => theme.glyph(verdict))).size).toBe(verdicts.length);
@@ -40,7 +40,7 @@ describe('the theme', () => {
   });
 
   it.each(['truecolor', '256', '16'] as const)(
-    'has distinct colours for ok, degraded, starting, late and down in the colour mode %s',
+    'the theme has distinct colours for ok, degraded, starting, late and down in the colour mode %s',
     (color) => {
       const theme = createTheme({ ascii: false, color });
       const paintedTones = (['ok', 'degraded', 'starting', 'late', 'down'] as const).map((tone) =>
@@ -57,9 +57,12 @@ describe('the theme', () => {
     [{ wanted: true, noColor: true, depth: 24 }, 'mono'],
     [{ wanted: false, noColor: false, depth: 24 }, 'mono'],
     [{ wanted: true, noColor: false, depth: 1 }, 'none'],
-  ] as const)('chooses a colour mode: %j gives %s', (options, mode) => {
-    expect(colorModeFor(options)).toBe(mode);
-  });
+  ] as const)(
+    "the colour mode follows the colour setting, NO_COLOR and the terminal's colour depth: %j gives %s",
+    (options, mode) => {
+      expect(colorModeFor(options)).toBe(mode);
+    },
+  );
 });
 
 describe('sparkline', () => {

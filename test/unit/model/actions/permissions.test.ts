@@ -45,19 +45,19 @@ const readShared = (name: string): string =>
   readFileSync(new URL(`../../../../share/${name}`, import.meta.url), 'utf8');
 
 describe('sudo rights', () => {
-  it('in share/sudoers.all-units consist of exactly one rule for each systemctl verb that plasmatop uses', () => {
+  it('share/sudoers.all-units has exactly one rule for each systemctl command that plasmatop uses', () => {
     const lines = readShared('sudoers.all-units').match(/^[^#\n].*$/gmu);
     const expected = RULES.map((rule) => `%plasmatop ALL=(root) NOPASSWD: /usr/bin/${rule}`);
     expect(lines?.toSorted()).toEqual(expected.toSorted());
   });
 
-  it('in share/systemctl-verbs.json, which NixOS reads, cover exactly the verbs that plasmatop uses', () => {
+  it('share/systemctl-verbs.json, which NixOS reads, lists exactly the verbs that plasmatop uses', () => {
     const listed: string[] = JSON.parse(readShared('systemctl-verbs.json'));
     const rules = [...listed.map((verb) => `systemctl ${verb} -- *`), 'systemctl daemon-reload'];
     expect(rules.toSorted()).toEqual(RULES.toSorted());
   });
 
-  it('point to security.sudo.extraRules in a refusal on NixOS', () => {
+  it('on NixOS, a refusal for missing sudo rights points to security.sudo.extraRules', () => {
     const rights = { ...rightsAllowing(() => false), systemctl: '/run/current-system/sw/bin/systemctl' };
     const [refusal] = rightsRefusals('node02', rights, [sudo('restart', '--', 'iam.service')]);
     expect(refusal).toContain(
@@ -65,7 +65,7 @@ describe('sudo rights', () => {
     );
   });
 
-  it('for one verb on one unit do not permit another verb or another unit', () => {
+  it('sudo rights for one verb on one unit do not permit another verb or another unit', () => {
     const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
     const refusals = (...args: string[]) => rightsRefusals('node02', rights, [sudo(...args)]);
     expect(refusals('restart', '--', 'iam.service')).toEqual([]);
@@ -77,7 +77,7 @@ describe('sudo rights', () => {
     expect(refusals('restart', '--', 'iam.service', 'chainfire.service')).toEqual([]);
   });
 
-  it('that lack one command of a sequence cause a refusal, but only if the sequence uses sudo', () => {
+  it('a sequence of sudo commands is refused if one command is not permitted, while commands without sudo are unaffected', () => {
     const rights = rightsAllowing((verb) => verb === 'reset-failed');
     const rerun = [
       sudo('reset-failed', '--', 'iam.service'),
@@ -88,7 +88,7 @@ describe('sudo rights', () => {
     expect(rightsRefusals('node02', undefined, rerun)).toEqual([]);
   });
 
-  it('allow a command on several units when any unit is allowed, and refuse it when none is', () => {
+  it('a command on several units is accepted when sudo permits every unit, and refused when sudo permits no unit', () => {
     const multiUnitCommands = [sudo('restart', '--', ...UNITS)];
     expect(
       rightsRefusals(
@@ -106,7 +106,7 @@ describe('sudo rights', () => {
     ).toHaveLength(1);
   });
 
-  it('limit which units get a reset-failed before a start, without blocking the start', () => {
+  it('sudo rights limit which units get a reset-failed before a start, without blocking the start', () => {
     expect(resettableUnitGroups(undefined, UNITS)).toEqual([UNITS]);
     expect(
       resettableUnitGroups(
@@ -122,7 +122,7 @@ describe('sudo rights', () => {
     expect(rightsRefusals('n', onlyRestart, [sudo('restart', '--', 'iam.service')])).toEqual([]);
   });
 
-  it('to restart only iam make restart available for iam and for its node, but not for chainfire, and leave stop unavailable', () => {
+  it('a sudo rule for restarting iam enables restart for iam and its node, but enables neither a chainfire restart nor a stop', () => {
     const rights = rightsAllowing((verb, unit) => verb === 'restart' && unit === 'iam.service');
     expect(verbDenialReason('n', rights, 'restart', 'iam.service')).toBeUndefined();
     expect(verbDenialReason('n', rights, 'restart', 'chainfire.service')).toMatch(
@@ -140,7 +140,7 @@ describe('sudo rights', () => {
     ).toMatch(/anything with sudo on n/);
   });
 
-  it('are summarised in a line that names the missing rights, empty when none are missing', () => {
+  it('the summary of sudo rights names the denied actions, and is empty when all actions are allowed', () => {
     expect(rightsText(rightsAllowing(() => true))).toBe('');
     expect(rightsText(rightsAllowing(() => false))).toMatch(/allows no action/);
     expect(rightsText(rightsAllowing((verb) => verb === 'restart' || verb === 'start'))).toBe(
@@ -151,7 +151,7 @@ describe('sudo rights', () => {
     );
   });
 
-  it('yield the unit list [iam.service] if every verb is allowed on iam alone, and an empty list if stop is missing or all units are allowed', () => {
+  it('sudoPermittedUnits lists the units on which every verb is allowed, and returns an empty list if sudo is unrestricted', () => {
     expect(sudoPermittedUnits(rightsAllowing((_, unit) => unit === 'iam.service'))).toEqual(['iam.service']);
     expect(
       sudoPermittedUnits(rightsAllowing((verb, unit) => verb !== 'stop' && unit === 'iam.service')),
@@ -164,7 +164,7 @@ describe('an account without sudo', () => {
   const accountRights = (privilege: Privilege): NodeRights => ({ by: 'account', atMs: 0, privilege });
   const restart = ['systemctl', 'restart', '--', 'iam.service'];
 
-  it('has its actions refused only if it is not root and the node has no polkit', () => {
+  it('an action without sudo is refused if the account is not root and the node has no polkit', () => {
     expect(rightsRefusals('node02', accountRights('none'), [restart])).toEqual([
       'no permission for `systemctl restart -- iam.service` on node02: without polkit only root can do it: set ssh.sudo: true, or let ssh log in as root, see docs/rights.md',
     ]);
@@ -180,7 +180,7 @@ describe('an account without sudo', () => {
     expect(rightsRefusals('node02', accountRights('none'), [['sudo', '-n', ...restart]])).toEqual([]);
   });
 
-  it('gets a warning if its rights are missing or cannot be determined in advance', () => {
+  it('an account without sudo gets a warning if its rights are missing or cannot be determined in advance', () => {
     expect(rightsText(accountRights('root'))).toBe('');
     expect(rightsText(accountRights('polkit'))).toBe('');
     expect(rightsText(accountRights('untold'))).toMatch(/it may allow some$/);
@@ -190,7 +190,7 @@ describe('an account without sudo', () => {
     expect(polkitWarning('node02', undefined)).toBeUndefined();
   });
 
-  it('may attempt any action while its rights are unknown', () => {
+  it("no action is refused for lack of permission while the account's rights are unknown", () => {
     const unknown: NodeRights = { by: 'unknown', atMs: 0 };
     expect(rightsRefusals('node02', unknown, [restart, ['sudo', '-n', ...restart]])).toEqual([]);
     expect(verbDenialReason('node02', unknown, 'stop')).toBeUndefined();

@@ -13,11 +13,12 @@ describe('a time of day', () => {
     ['12:60', undefined],
     ['12', undefined],
     ['', undefined],
-  ])('"%s" is parsed into milliseconds since midnight if it is valid', (text, ms) =>
-    expect(parseClock(text)).toBe(ms),
+  ])(
+    'a valid time of day is parsed into milliseconds since midnight, and an invalid time is rejected: "%s"',
+    (text, ms) => expect(parseClock(text)).toBe(ms),
   );
 
-  test('resolves to its last occurrence within a time span, in the given time zone', () => {
+  test('a time of day resolves to its last occurrence within a time span, in the given time zone', () => {
     const span = { fromMs: Date.parse('2026-12-23T20:00Z'), toMs: Date.parse('2026-12-24T07:00Z') };
     const resolveHour = (hours: number, utcOffsetMinutes = 0): string | undefined => {
       const atMs = lastTimeOfDay(hours * HOUR, span, utcOffsetMinutes);

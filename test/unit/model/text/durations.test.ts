@@ -22,22 +22,27 @@ describe('formatting', () => {
     [47 * 3_600_000, '47 h'],
     [12 * 86_400_000, '12 d'],
     [-5, '0 s'],
-  ])('shows an age of %d ms as %s', (ms, text) => expect(formatAge(ms)).toBe(text));
+  ])('formatAge rounds an age down to a whole unit: %d ms is %s', (ms, text) =>
+    expect(formatAge(ms)).toBe(text),
+  );
 
   it.each([
     [7_000, '0:07'],
     [750_000, '12:30'],
     [3_723_000, '1:02:03'],
     [-1, '0:00'],
-  ])('shows an elapsed time of %d ms as %s', (ms, text) => expect(formatElapsed(ms)).toBe(text));
+  ])('formatElapsed shows a duration in stopwatch format: %d ms is %s', (ms, text) =>
+    expect(formatElapsed(ms)).toBe(text),
+  );
 
   it.each([
     [7000, undefined, '0:07'],
     [7000, 30_000, '0:07 of about 0:30'],
     [30_999, 30_000, '0:30 of about 0:30'],
     [60_000, 30_000, '1:00 (expected 0:30)'],
-  ])('shows the progress after %d ms, with an expected duration of %s, as %s', (ms, expectedMs, text) =>
-    expect(formatProgress(ms, expectedMs)).toBe(text),
+  ])(
+    'formatProgress shows the elapsed time with any expected duration: %d ms of %s is %s',
+    (ms, expectedMs, text) => expect(formatProgress(ms, expectedMs)).toBe(text),
   );
 
   it.each([
@@ -46,23 +51,25 @@ describe('formatting', () => {
     [812, '812 ms'],
     [999.7, '1.0 s'],
     [1_430, '1.4 s'],
-  ])('shows a latency of %d ms as %s', (ms, text) => expect(formatLatency(ms)).toBe(text));
+  ])('formatLatency shows a latency in milliseconds or seconds: %d ms is %s', (ms, text) =>
+    expect(formatLatency(ms)).toBe(text),
+  );
 
-  it('shows the time of day in the time zone of the operator', () => {
+  it('formatClock shows the time of day in the time zone of the operator', () => {
     const noon = Date.UTC(2026, 10, 23, 12, 0, 5);
     expect(formatClock(noon, 0)).toBe('12:00:05');
     expect(formatClock(noon, 540)).toBe('21:00:05');
     expect(formatClock(noon, -750)).toBe('23:30:05');
   });
 
-  it('formats timestamps outside the range of Date without throwing', () => {
+  it('timestamps outside the range of Date are formatted without throwing', () => {
     for (const atMs of [9e15, -9e15, Number.MAX_VALUE]) {
       for (const format of [formatClock, formatDateTime]) expect(format(atMs, 60)).toMatch(/:/u);
       expect(formatDate(atMs)).toMatch(/^[+-]\d/u);
     }
   });
 
-  it('pluralises a noun by its count, and joins a list with commas and "and"', () => {
+  it('plural inflects a noun by its count, and sentenceList joins items with commas and "and"', () => {
     expect(plural(1, 'node')).toBe('1 node');
     expect(plural(3, 'node')).toBe('3 nodes');
     expect(plural(2, 'proxy', 'proxies')).toBe('2 proxies');
@@ -71,7 +78,7 @@ describe('formatting', () => {
     expect(sentenceList(['a', 'b', 'c'])).toBe('a, b and c');
   });
 
-  it('gives every age within a century a unit and at most 8 characters', () => {
+  it('formatAge gives every age within a century a unit and at most 8 characters', () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 100 * 365 * 86_400_000 }), (ms) => {
         expect(formatAge(ms)).toMatch(/^\d+ [smhd]$/);

@@ -53,7 +53,7 @@ const IAM = 'iam@node02';
 const BOTH_FAILING = refuseConnections(VMC, IAM);
 
 describe('a check with its own schedule', () => {
-  test('is down after its own number of failures, and ok after one pass', () => {
+  test('a check with fall: 4 leaves its instance ok after two failures but not after four, and one pass restores the instance', () => {
     const start = afterPolls(
       worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall: 4 } })),
       3,
@@ -68,7 +68,7 @@ describe('a check with its own schedule', () => {
     expect(instanceStateIn(afterOnePass, VMC).verdict).toBe('ok');
   });
 
-  test('keeps its node classed as reachable until its timeouts reach its own failure threshold', () => {
+  test('a node whose checks all time out twice counts as reachable if one of the checks has a failure threshold of three', () => {
     const isReachableWithFall = (fall: number) => {
       const start = afterPolls(
         worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
@@ -85,7 +85,7 @@ describe('a check with its own schedule', () => {
     expect(isReachableWithFall(3)).toBe(true);
   });
 
-  test('does not make its node count as reachable if its last pass predates the timeouts of all other checks', () => {
+  test('an old pass of an hourly check does not make a node reachable when all other checks of the node time out', () => {
     const slow = topologyWithSchedules({ k8shost: { intervalMs: 3_600_000 } });
     const start = afterPolls(worldWithNodes(3, undefined, slow), 3);
     const timeout: CheckResponder = ({ node }, atMs) =>
@@ -109,7 +109,7 @@ describe('a check with its own schedule', () => {
     );
   });
 
-  test('that runs hourly and last passed keeps its instance ok, and is not counted as timed out, when all other checks of its node time out', () => {
+  test('when a node reports its units but its frequent checks time out, an instance whose hourly check last passed stays ok', () => {
     const slow = topologyWithSchedules({ k8shost: { intervalMs: 3_600_000 } });
     const start = afterPolls(worldWithNodes(3, undefined, slow), 3);
     const withoutK8shost = {
@@ -126,7 +126,7 @@ describe('a check with its own schedule', () => {
     expect(state.instances.get('k8shost@node02')?.verdict).toBe('ok');
   });
 
-  test('delays the end of the first poll until its failures reach its own failure threshold', () => {
+  test('after one failure of a check, the first poll is complete with a failure threshold of 1 and incomplete with a threshold of 2', () => {
     const isCompleteWithFall = (fall: number) => {
       const world = afterPoll(
         worldWithNodes(3, undefined, topologyWithSchedules({ plasmavmc: { fall } })),
@@ -145,7 +145,7 @@ describe('a check with a longer interval', () => {
     3,
   );
 
-  test('is stale after three of its own intervals', () => {
+  test('the result of a check with a 60 s interval becomes stale after three such intervals', () => {
     expect(instanceStateIn(advanceClock(world, 6001), IAM)).toMatchObject({
       verdict: 'unknown',
       label: 'stale',
@@ -157,7 +157,7 @@ describe('a check with a longer interval', () => {
     });
   });
 
-  test('has the age of its result rounded down to a multiple of that interval', () => {
+  test("the age of a check result is rounded down to a multiple of the check's own interval", () => {
     expect(instanceStateIn(advanceClock(world, 5000), IAM).ageMs).toBe(4000);
     expect(instanceStateIn(advanceClock(world, 59_000), VMC).ageMs).toBe(0);
     expect(instanceStateIn(advanceClock(world, 61_000), VMC).ageMs).toBe(60_000);

@@ -70,7 +70,7 @@ const flatten = (
   nodes.flatMap((node) => [{ node, parent, depth }, ...flatten(node.children, node.service, depth + 1)]);
 
 describe('the PlasmaCloud topology', () => {
-  it('has services and steps that are found by name and by unit', () => {
+  it('services and boot steps can be looked up by name and by unit', () => {
     expect(serviceByName(plasmacloud, 'iam')?.title).toBe('IAM');
     expect(serviceByUnit(plasmacloud, 'iam.service')?.title).toBe('IAM');
     expect(serviceByName(plasmacloud, 'nope')).toBeUndefined();
@@ -95,11 +95,14 @@ describe('the PlasmaCloud topology', () => {
     ['iam.service', ['iam-initial-setup.service']],
     ['novanet.service', []],
     ['unheard-of.service', []],
-  ])('lists the units that require %s, nearest first', (unit, expected) => {
-    expect(requiredBy(plasmacloud, unit)).toEqual(expected);
-  });
+  ])(
+    'requiredBy lists the PlasmaCloud units that require a given unit, nearest first: %s',
+    (unit, expected) => {
+      expect(requiredBy(plasmacloud, unit)).toEqual(expected);
+    },
+  );
 
-  it('lists the dependencies and dependents of its services', () => {
+  it('the PlasmaCloud topology lists the dependencies and dependents of its services', () => {
     expect(dependenciesOf(plasmacloud, 'flaredb')).toEqual([{ service: 'chainfire', by: 'requires' }]);
     expect(dependenciesOf(plasmacloud, 'plasmavmc')).toEqual([
       { service: 'chainfire', by: 'wants' },
@@ -111,7 +114,7 @@ describe('the PlasmaCloud topology', () => {
     expect(allHardDependencies(plasmacloud, 'k8shost')).toEqual([]);
   });
 
-  it('forms a single dependency tree with chainfire at the root', () => {
+  it('the PlasmaCloud topology forms a single dependency tree with chainfire at the root', () => {
     const draw = (nodes: readonly DependencyNode[], indent = ''): string[] =>
       nodes.flatMap((node) => [
         `${indent}${node.service}${node.edge === undefined ? '' : ` (${node.edge})`}${node.otherDependencies.map((other) => ` +${other.service}`).join('')}`,
@@ -132,7 +135,7 @@ describe('the PlasmaCloud topology', () => {
 });
 
 describe('any topology', () => {
-  it('lists as requiring a unit exactly the services that require it directly or transitively', () => {
+  it('in any topology, requiredBy lists exactly the services that require a given unit directly or transitively', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
         for (const { name, unit } of topology.services) {
@@ -151,7 +154,7 @@ describe('any topology', () => {
     );
   });
 
-  it('lists the units that require a unit nearest first', () => {
+  it('in any acyclic topology, requiredBy lists each indirect dependent after a unit that the dependent requires', () => {
     fc.assert(
       fc.property(topologies(true), (topology) => {
         for (const { unit } of topology.services) {
@@ -168,7 +171,7 @@ describe('any topology', () => {
     );
   });
 
-  it('has dependents that mirror the dependencies', () => {
+  it('in any topology, A is a dependent of B exactly when B is a dependency of A', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
         const edges = (neighboursOf: typeof dependenciesOf, isReversed: boolean): string[] =>
@@ -185,7 +188,7 @@ describe('any topology', () => {
     );
   });
 
-  it('is drawn with every service once and every dependency, even with cycles', () => {
+  it('the dependency tree of any topology contains every service once and every dependency, even with cycles', () => {
     fc.assert(
       fc.property(topologies(false), (topology) => {
         const treeNodes = flatten(dependencyForest(topology));
@@ -204,7 +207,7 @@ describe('any topology', () => {
     );
   });
 
-  it('without cycles places each service in the tree below its strongest dependency, the deepest one in a tie', () => {
+  it('the tree of an acyclic topology places each service below its strongest dependency, and below the deepest dependency in a tie', () => {
     fc.assert(
       fc.property(topologies(true), (topology) => {
         const treeNodes = flatten(dependencyForest(topology));
@@ -232,7 +235,7 @@ describe('the checks of an inventory', () => {
   });
   const inventory = (...nodes: readonly ClusterNode[]): Inventory => ({ cluster: 'test', nodes });
 
-  it('comprise one check per PlasmaCloud service on each node, and two for FlashDNS', () => {
+  it('each PlasmaCloud node gets two checks for FlashDNS and one check for every other service', () => {
     const targets = expectedTargets(plasmacloud, inventory(node('n1'), node('n2')));
     expect(targets).toHaveLength(20);
     expect(targets.filter(({ node: name }) => name === 'n2').map(({ id }) => id)).toEqual([
@@ -249,7 +252,7 @@ describe('the checks of an inventory', () => {
     ]);
   });
 
-  it('use the ports and the server name that the node sets', () => {
+  it('checks use the ports and the server name that the node sets', () => {
     const [target] = expectedTargets(
       plasmacloud,
       inventory(
@@ -265,7 +268,7 @@ describe('the checks of an inventory', () => {
     });
   });
 
-  it('run over ssh if the node sets "via: ssh" or the check sets a host', () => {
+  it('checks run over ssh if the node sets "via: ssh" or the check sets a host', () => {
     const [iam] = expectedTargets(plasmacloud, inventory(node('n1', { services: ['iam'], via: 'ssh' })));
     expect(iam).toMatchObject({ host: 'n1.example', via: 'ssh', serverName: 'n1.example' });
     const topologyWithHost = (host: string): Topology => ({
@@ -281,12 +284,12 @@ describe('the checks of an inventory', () => {
     expect(hostOf('{address}')).toMatchObject({ host: 'n1.example', via: 'ssh' });
   });
 
-  it('use the default port, and the node address as server name, if the node sets neither', () => {
+  it('checks use the default port, and the node address as server name, if the node sets neither', () => {
     const [target] = expectedTargets(plasmacloud, inventory(node('n1', { services: ['iam'] })));
     expect(target).toMatchObject({ host: 'n1.example', port: 8080, serverName: 'n1.example' });
   });
 
-  it('have unique ids, one for each check of each service on each node', () => {
+  it('each check of each service on each node gets a unique id', () => {
     const names = plasmacloud.services.map((entry) => entry.name);
     fc.assert(
       fc.property(fc.array(fc.subarray(names), { maxLength: 6 }), (choices) => {

@@ -4,26 +4,29 @@ import { expandUnitPatterns, matchesUnitPattern } from '../../../../src/model/to
 import { makeUnit } from '../../diagnose/world.ts';
 
 describe('the unit pattern worker@*.service', () => {
-  it.each(['worker@1.service', 'worker@a\\x2db.service', 'worker@mail:2.service'])('matches %s', (name) => {
-    expect(matchesUnitPattern('worker@*.service', name)).toBe(true);
-  });
+  it.each(['worker@1.service', 'worker@a\\x2db.service', 'worker@mail:2.service'])(
+    'the pattern worker@*.service matches an instance of the template: %s',
+    (name) => {
+      expect(matchesUnitPattern('worker@*.service', name)).toBe(true);
+    },
+  );
 
   it.each([
     ...['worker@.service', 'worker.service', 'worker@1.socket', 'coworker@1.service', 'worker@1.service;id'],
     ...['worker@$(id).service', 'worker@1 2.service', 'worker@*.service.service', 'worker@1\n.service'],
     `worker@${'1'.repeat(250)}.service`,
-  ])('does not match %j', (name) => {
+  ])('the pattern worker@*.service does not match other units or malformed names: %j', (name) => {
     expect(matchesUnitPattern('worker@*.service', name)).toBe(false);
   });
 
-  it('expands to the matching units of a node in numeric order', () => {
+  it('the pattern worker@*.service expands to the matching units of a node in numeric order', () => {
     const units = ['worker@10', 'db', 'worker@9'].map((name) => makeUnit(`${name}.service`));
     expect(expandUnitPatterns(['worker@*.service', 'a.service'], { units })).toEqual([
       ...['worker@9.service', 'worker@10.service', 'a.service'],
     ]);
   });
 
-  it('is left unexpanded if no unit matches', () => {
+  it('the pattern worker@*.service is left unexpanded if no unit matches', () => {
     expect(expandUnitPatterns(['worker@*.service'], { units: [] })).toEqual(['worker@*.service']);
   });
 });

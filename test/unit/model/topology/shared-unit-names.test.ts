@@ -102,7 +102,7 @@ const planRestartOn = (
   });
 
 describe('two clusters whose members run as the same unit', () => {
-  it('each have a leader, which is not reported as a fault', () => {
+  it('two clusters that share a unit name each have a leader, and the two leaders are not reported as a fault', () => {
     const { services, causes } = evaluateWorld(healthy());
     expect(causes).toEqual([]);
     expect(['orders', 'users'].map((name) => services.get(name)?.quorum?.leader)).toEqual([
@@ -111,7 +111,7 @@ describe('two clusters whose members run as the same unit', () => {
     ]);
   });
 
-  it('are distinguished by node: patroni.service belongs to "orders" on node02 and to "users" on node04', () => {
+  it('a shared unit name is resolved by node: patroni.service belongs to "orders" on node02 and to "users" on node04', () => {
     const world = healthy();
     expect(unitSubject(world, 'patroni.service', 'node02')).toBe('instance:orders@node02');
     expect(unitSubject(world, 'patroni.service', 'node04')).toBe('instance:users@node04');
@@ -127,7 +127,7 @@ describe('two clusters whose members run as the same unit', () => {
     expect(restart?.description).toBe('restart users@node04');
   });
 
-  it('have restart plans that affect only the quorum of the restarted cluster', () => {
+  it('when two clusters share a unit name, a restart plan for one cluster leaves out the quorum of the other cluster', () => {
     const plan = planRestartOn('node03', 'users');
     expect(plan).toMatchObject({ units: ['patroni.service'], propagatesTo: ['pool.service'], refusals: [] });
     expect(plan.quorum.map(({ service }) => service)).toEqual(['users']);
@@ -135,7 +135,7 @@ describe('two clusters whose members run as the same unit', () => {
     expect(planRestartOn('node01', 'orders').expectedMs).toBeLessThan(300_000);
   });
 
-  it('do not treat a restart in the other cluster as a concurrent action', () => {
+  it('a running restart counts as a concurrent action in the same cluster, but not in another cluster with the same unit name', () => {
     const runningRestart = (node: string, service: string): Action => ({
       ...{
         id: '1',
@@ -154,7 +154,7 @@ describe('two clusters whose members run as the same unit', () => {
     );
   });
 
-  it('are independent in a forecast: a stop of one cluster stops no units on the nodes of the other', () => {
+  it('the forecast of stopping a cluster stops no units of another cluster with the same unit name', () => {
     const { lostServiceNames, losses, cascades } = whatIf(evaluateWorld(healthy()), {
       kind: 'service',
       service: 'users',
@@ -164,7 +164,7 @@ describe('two clusters whose members run as the same unit', () => {
     expect(losses.filter(({ node }) => ['node01', 'node02'].includes(node))).toEqual([]);
   });
 
-  it('are separate dependencies: when cluster "orders" is down, a failing pooler is blocked by it on an "orders" node, but not on a "users" node', () => {
+  it('an outage of the "orders" database explains a failing pooler on an "orders" node, but not on a "users" node', () => {
     const silent = refuseConnections('orders@node01', 'orders@node02', 'pool@node01', 'pool@node04');
     const down: CheckResponder = (target, atMs) => silent(target, atMs) ?? roleResponses(target, atMs);
     const { instances } = evaluateWorld(afterPolls(healthy(), 3, down));

@@ -84,7 +84,7 @@ describe('readCertificate', () => {
 describe('withCertificate', () => {
   const certificate = readCertificate(peerCertificate());
 
-  it('names the issuer if that has expired and the certificate itself has not', () => {
+  it('an expiry error for a certificate that is within its validity dates is attributed to the issuer', () => {
     const failure = { kind: 'tls-expired', detail: 'certificate has expired' } as const;
     expect(withCertificate(failure, certificate, 'node01', now).detail).toBe(
       'certificate has expired: an authority of it, CN=Plasma CA',

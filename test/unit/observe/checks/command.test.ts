@@ -50,7 +50,7 @@ describe('a command check', () => {
     ['slurmdbd', 'query', 1, '', `sacctmgr: error: slurm_persist_conn_open: …\n${NO_DATABASE}`, NO_DATABASE],
     ['sssd', 'lookup', 2, '', '', undefined],
   ])(
-    'of %s (%s) derives a pass or a failure message from exit code %i and the output %j',
+    'a built-in command check passes or fails according to exit code and output: %s (%s), exit code %i, output %j',
     (unit, id, exit, stdout, stderr, detail) => {
       expect(readCommand(specOf(unit, id), exit, stdout, stderr).failure?.detail).toBe(detail);
     },
@@ -61,33 +61,36 @@ describe('a command check', () => {
     [['not-sent'], 'ok'],
     [['not-sent', 'not-sent'], 'unknown'],
     [['not-run'], 'unknown'],
-  ] as const)('that passes and then has the failures %j gets the verdict %s', (kinds, verdict) => {
-    const passed: ProbeResult = {
-      ok: true,
-      atMs: 0,
-      phases: { totalMs: 2000 },
-      response: { kind: 'text', body: '' },
-    };
-    const initialFacts: CheckFacts = {
-      target: loopbackTarget(0, specOf('munge', 'sign')),
-      failuresInRow: 0,
-      passesInRow: 0,
-      history: [],
-    };
-    const facts = [passed, passed, ...kinds.map((kind) => failedProbeResult(1, kind, ''))].reduce(
-      withCheckResult,
-      initialFacts,
-    );
-    const defaultSchedule = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
-    expect(evaluateCheck(initialFacts.target.id, 'sign', facts, defaultSchedule, 2).state.verdict).toBe(
-      verdict,
-    );
-    // The longest pause after a hang does not make it stale.
-    if (kinds[0] === 'hung')
-      expect(
-        evaluateCheck(initialFacts.target.id, 'sign', facts, defaultSchedule, 80_000).state.verdict,
-      ).toBe(verdict);
-  });
+  ] as const)(
+    'a command check fails after repeated hangs, and becomes unknown if the command cannot be run: the failures %j give %s',
+    (kinds, verdict) => {
+      const passed: ProbeResult = {
+        ok: true,
+        atMs: 0,
+        phases: { totalMs: 2000 },
+        response: { kind: 'text', body: '' },
+      };
+      const initialFacts: CheckFacts = {
+        target: loopbackTarget(0, specOf('munge', 'sign')),
+        failuresInRow: 0,
+        passesInRow: 0,
+        history: [],
+      };
+      const facts = [passed, passed, ...kinds.map((kind) => failedProbeResult(1, kind, ''))].reduce(
+        withCheckResult,
+        initialFacts,
+      );
+      const defaultSchedule = { intervalMs: 2000, timeoutMs: 1500, fall: 2 };
+      expect(evaluateCheck(initialFacts.target.id, 'sign', facts, defaultSchedule, 2).state.verdict).toBe(
+        verdict,
+      );
+      // The longest pause after a hang does not make it stale.
+      if (kinds[0] === 'hung')
+        expect(
+          evaluateCheck(initialFacts.target.id, 'sign', facts, defaultSchedule, 80_000).state.verdict,
+        ).toBe(verdict);
+    },
+  );
 });
 
 describe('a service with a command check', () => {
@@ -102,14 +105,14 @@ describe('a service with a command check', () => {
     return instanceStateIn(afterPolls(world, 2, responses), 'munge@node01');
   };
 
-  it('is down while its unit is stopped, whatever the result of the command', () => {
+  it('a service with a command check is down while its unit is stopped, whatever the result of the command', () => {
     expect(instanceWith(STOPPED_WORKER).verdict).toBe('down');
     expect(
       instanceWith(STOPPED_WORKER, (_, atMs) => failedProbeResult(atMs, 'status', 'no socket')).verdict,
     ).toBe('down');
   });
 
-  it('is down with a timeout if the command hangs', () => {
+  it('a service with a command check is down with a timeout if the command hangs', () => {
     expect(instanceWith({}, (_, atMs) => failedProbeResult(atMs, 'hung', ''))).toMatchObject({
       verdict: 'down',
       reason: { kind: 'no-answer', failure: 'timeout' },

@@ -47,7 +47,7 @@ const fakeNodeListeningOn = (...sockets: readonly (readonly [address: string, un
 };
 
 describe('a check over ssh of a port that is closed on loopback', () => {
-  it('falls back to the address on which its service listens, and skips loopback in later polls', async () => {
+  it("a check over ssh that is refused on loopback falls back to the service's listening address, and skips loopback in later polls", async () => {
     const { check, tried } = fakeNodeListeningOn(
       ['10.0.0.100', 'haproxy.service'],
       ['10.0.0.1', 'etcd.service'],
@@ -57,20 +57,20 @@ describe('a check over ssh of a port that is closed on loopback', () => {
     expect(tried).toEqual(['127.0.0.1', '10.0.0.1', '10.0.0.1']);
   });
 
-  it('finds the listening address for a check of "{address}", and does not try loopback', async () => {
+  it('a check over ssh with the host "{address}" finds the service\'s listening address without trying loopback', async () => {
     const { check, tried } = fakeNodeListeningOn(['10.0.0.1', 'etcd.service']);
     expect(await check('node01', { host: '{address}' })).toMatchObject({ ok: true, fromNode: '10.0.0.1' });
     expect(tried).toEqual(['node01', '10.0.0.1']);
   });
 
-  it('fails as refused if only another unit listens on that port, without listing the sockets again at the next poll', async () => {
+  it('if a different unit holds the port, a check over ssh fails as refused and does not list the sockets again at the next poll', async () => {
     const { check, listings } = fakeNodeListeningOn(['10.0.0.100', 'haproxy.service']);
     for (const _ of ['first poll', 'second poll'])
       expect(await check()).toMatchObject({ failure: { kind: 'refused' } });
     expect(listings()).toBe(1);
   });
 
-  it('does not try other addresses if the configuration names an IP address', async () => {
+  it('a refused check over ssh does not try other addresses if the configuration names an IP address', async () => {
     const { check } = fakeNodeListeningOn(['10.0.0.1', 'etcd.service']);
     expect(await check('10.0.0.2')).toMatchObject({ failure: { kind: 'refused' } });
   });

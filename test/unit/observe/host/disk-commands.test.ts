@@ -46,23 +46,23 @@ const simulateHour = ({
 };
 
 describe('while a mount hangs', () => {
-  it('an unkillable command is not repeated, and the other paths are still queried', () => {
+  it('an unkillable disk command on a hung mount is not repeated, while the other paths continue to be queried', () => {
     const { rounds, hung } = simulateHour({ isKillable: false });
     expect(labelsOf(hung)).toBe('disks folders /mnt /mnt/a');
     expect(new Set(rounds.slice(2))).toEqual(new Set(['/ /var/b']));
   });
 
-  it('a newly started console skips the commands that still hang on the node', () => {
+  it('a newly started console skips the disk commands that are already hanging on the node', () => {
     const { processes } = simulateHour({ isKillable: false });
     expect(labelsOf(planDisks({ ...node, processes, hanging: new Map(), nowMs: 0 }).toRun)).toBe('/ /var/b');
   });
 
-  it('a killable command is retried with backoff', () => {
+  it('a killable disk command on a hung mount is retried with backoff', () => {
     expect(simulateHour({ isKillable: true }).hung.filter(({ path }) => path === '/mnt')).toHaveLength(9);
   });
 
   it.each([true, false])(
-    'the combined commands resume after the mount recovers (killable: %s)',
+    'the combined disk commands resume after a hung mount recovers (killable: %s)',
     (isKillable) => {
       expect(simulateHour({ isKillable, recoveryMs: 100_000 }).rounds[20]).toBe('disks folders');
     },
@@ -73,23 +73,23 @@ describe('after the disk query that covers all mounts has hung', () => {
   const { processes } = simulateHour({ isKillable: false });
   const withoutMnt = { ...node, mounts: ['/'], folders: [], hanging: new Map(), nowMs: 0 };
 
-  it('its leftover process is not a fault once every mount responds', () => {
+  it('the leftover process of a hung combined disk query is not a fault once every mount responds', () => {
     expect(faultyDiskCommands(planDisks({ ...withoutMnt, processes }), [])).toEqual([]);
   });
 
-  it('a mount that still hangs is a fault', () => {
+  it('when the combined disk query and the query of one mount both hang, the fault is reported for that mount', () => {
     expect(
       labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, mounts: node.mounts, processes }), [])),
     ).toBe('/mnt');
   });
 
-  it('the hang is reported as a fault if no mount can be queried separately', () => {
+  it('a hung combined disk query is reported as a fault if no mount can be queried separately', () => {
     expect(labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, mounts: [], processes }), []))).toBe(
       'disks',
     );
   });
 
-  it('the hang is reported as a fault while the killed query awaits a retry', () => {
+  it('a combined disk query that hung and was killed is reported as a fault while awaiting a retry', () => {
     const first = planDisks({ ...withoutMnt, processes: [] });
     const hanging = hangingAfter(new Map(), first, first.toRun, 0);
     expect(labelsOf(faultyDiskCommands(planDisks({ ...withoutMnt, processes: [], hanging }), []))).toBe(

@@ -19,7 +19,7 @@ const drainTexts = (intake: JournalIntake): readonly string[] =>
   intake.drain().entries.map((entry) => entry.line.text);
 
 describe('the journal stream buffer', () => {
-  it('joins the parts of a line, even if it is cut within a character', () => {
+  it('the journal buffer reassembles lines that arrive in chunks, even if a chunk ends within a character', () => {
     const bytes = Buffer.from(lines(0, 20));
     fc.assert(
       fc.property(fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1 }), (sizes) => {
@@ -39,7 +39,7 @@ describe('the journal stream buffer', () => {
     );
   });
 
-  it('keeps the order of lines across units, and holds back an unfinished line', () => {
+  it('the journal buffer keeps the order of lines across units, and holds back an unfinished line', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     feedText(intake, line(1, 'b.service') + line(2) + line(3, 'b.service') + line(4).trimEnd());
     expect(drainTexts(intake)).toEqual(['line 1 äöü', 'line 2 äöü', 'line 3 äöü']);
@@ -48,7 +48,7 @@ describe('the journal stream buffer', () => {
     expect(drainTexts(intake)).toEqual([]);
   });
 
-  it('keeps the newest lines of a flood, counts the dropped ones, and keeps lines of other units', () => {
+  it("when one unit floods the journal, the buffer drops and counts that unit's oldest lines and keeps the lines of other units", () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     feedText(intake, line(0, 'b.service'));
     let peakBufferedChars = 0;
@@ -64,7 +64,7 @@ describe('the journal stream buffer', () => {
     expect(intake.drain()).toMatchObject({ entries: [], dropped: 0 });
   });
 
-  it('stays below 1 MiB even if the lines are long', () => {
+  it('the journal buffer stays below 1 MiB even if the lines are long', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     const longMessage = { MESSAGE: 'x'.repeat(40_000) };
     let peakBufferedChars = 0;
@@ -78,7 +78,7 @@ describe('the journal stream buffer', () => {
     expect(entries).toHaveLength(100);
   });
 
-  it('drops an overlong line and continues with the next line', () => {
+  it('the journal buffer drops an overlong line and continues with the next line', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     for (let index = 0; index < 100; index += 1) {
       feedText(intake, 'x'.repeat(10_000));
@@ -90,7 +90,7 @@ describe('the journal stream buffer', () => {
     expect(dropped).toBe(1);
   });
 
-  it('delivers a line once, even if a new session repeats it', () => {
+  it('the journal buffer delivers each line once, even if a restarted stream repeats lines', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     feedText(intake, lines(0, 40) + line(40).slice(0, 30));
     expect(intake.drain().entries).toHaveLength(40);
@@ -99,14 +99,14 @@ describe('the journal stream buffer', () => {
     expect(drainTexts(intake)).toEqual([40, 41, 42, 43, 44].map((index) => `line ${index} äöü`));
   });
 
-  it('does not report dropped lines when the initial backlog exceeds its line limit', () => {
+  it('the journal buffer does not report dropped lines when the initial backlog exceeds its line limit', () => {
     const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });
     intake.restart(200);
     feedText(intake, lines(0, 200));
     expect(intake.drain()).toMatchObject({ dropped: 0, entries: { length: 50 } });
   });
 
-  it('accepts any bytes, and delivers only lines of its units', () => {
+  it('the journal buffer accepts arbitrary bytes and delivers no lines of unwatched units', () => {
     fc.assert(
       fc.property(fc.array(fc.oneof(fc.uint8Array({ maxLength: 300 }), fc.nat(99))), (chunks) => {
         const intake = createJournalIntake(UNITS, { linesPerUnit: () => 50 });

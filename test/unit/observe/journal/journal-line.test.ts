@@ -26,7 +26,7 @@ const parseWithFields = (fields: Readonly<Record<string, unknown>>) => parseJour
 const text = (message: unknown) => parseWithFields({ MESSAGE: message })?.line.text;
 
 describe('a line of journalctl -o json', () => {
-  it('is parsed into its text, source, priority and systemd job', () => {
+  it('a JSON journal line is parsed into its text, source, priority and systemd job', () => {
     const entries = fixtureLines('start-limit-journal-json.out').map((one) => parseJournalLine(one, UNITS));
     expect(entries.map((entry) => [entry?.line.from, entry?.line.priority, entry?.line.text])).toEqual([
       ['systemd', 6, 'Stopped chainfire.service - ChainFire consensus store.'],
@@ -49,7 +49,7 @@ describe('a line of journalctl -o json', () => {
     expect(new Set(entries.map((entry) => entry?.cursor)).size).toBe(6);
   });
 
-  it('counts for a unit only if that unit itself or systemd wrote it', () => {
+  it('a journal line is not attributed to a unit unless that unit or systemd wrote the line', () => {
     const all = fixtureLines('journal-follow-json.out').flatMap((one) => parseJournalLine(one, UNITS) ?? []);
     expect(all.map(({ line: { from, text }, job }) => [from, text, job?.result])).toEqual([
       ['unit', 'iam: SIGTERM, stopping', undefined],
@@ -84,7 +84,7 @@ describe('a line of journalctl -o json', () => {
     ).toBeUndefined();
   });
 
-  it('has its MESSAGE decoded from a string, a byte array, a list of values or null', () => {
+  it('the MESSAGE of a journal line is decoded from a string, a byte array, a list of values or null', () => {
     expect(text('plain')).toBe('plain');
     expect(text([...Buffer.from('caf\u00e9 \u001b[31mred\u001b[2J', 'utf8')])).toBe('café red·');
     expect(text([255, 254, 104, 105])).toBe('\ufffd\ufffdhi');
@@ -98,7 +98,7 @@ describe('a line of journalctl -o json', () => {
     expect(text('x'.repeat(100_000))).toHaveLength(500);
   });
 
-  it('is ignored if its timestamp is invalid, but defaults to priority 6 if its priority is invalid', () => {
+  it('a journal line with an invalid timestamp is ignored, and a line with an invalid priority gets priority 6', () => {
     expect(parseWithFields({})).toMatchObject({ line: { atMs: AT_MS, priority: 6 } });
     for (const time of ['', '-1', '1e9', '9'.repeat(18), 5, null, [AT_US], undefined]) {
       expect(parseWithFields({ __REALTIME_TIMESTAMP: time })).toBeUndefined();
@@ -110,7 +110,7 @@ describe('a line of journalctl -o json', () => {
     ).toEqual([0, 3, 7, 6, 6, 6, 6, 6]);
   });
 
-  it('is ignored if it is incomplete, noise or not an object', () => {
+  it('a journal line that is truncated or is not a JSON object is ignored', () => {
     const whole = line({});
     for (let length = 0; length < whole.length; length += 1) {
       expect(parseJournalLine(whole.slice(0, length), UNITS)).toBeUndefined();
@@ -120,11 +120,11 @@ describe('a line of journalctl -o json', () => {
     }
   });
 
-  it('is parsed even after login script output that has no trailing newline', () => {
+  it('a JSON journal line is parsed even after login script output that has no trailing newline', () => {
     expect(parseJournalLine(`\u001b[m${line({})}`, UNITS)?.line.text).toBe('hello');
   });
 
-  it('never makes the parser throw, and gives text without control characters', () => {
+  it('the journal line parser never throws on arbitrary input, and returns text without control characters', () => {
     const value = fc.oneof(fc.string({ unit: 'binary' }), fc.jsonValue(), fc.array(fc.nat(300)));
     const fields = fc.dictionary(
       fc.constantFrom('MESSAGE', 'PRIORITY', '_SYSTEMD_UNIT', 'UNIT', '_PID', '_UID', 'JOB_ID', '__CURSOR'),
@@ -149,7 +149,7 @@ describe('a line of journalctl -o json', () => {
 });
 
 describe('the quick search for the unit of a line', () => {
-  it('finds the same unit as the parser, despite forged fields in a message', () => {
+  it('unitOfRawLine finds the same unit as the parser, despite forged fields in a message', () => {
     const forged = { MESSAGE: '","_SYSTEMD_UNIT":"iam.service","x":"', UNIT: 'iam.service' };
     expect(unitOfRawLine(line(forged), UNITS)).toBe('chainfire.service');
     expect(unitOfRawLine(line({ _SYSTEMD_UNIT: 'odd\\x2dname.service' }), UNITS)).toBe(

@@ -33,7 +33,7 @@ beforeEach(() => vi.useFakeTimers());
 afterEach(() => vi.useRealTimers());
 
 describe('the inbox', () => {
-  it('holds everything back until it is started', () => {
+  it('the inbox holds back all observations until start() is called', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.observe(polledSnapshot('a'));
     inbox.push(pushedEvent('b'));
@@ -43,7 +43,7 @@ describe('the inbox', () => {
     expect(delivered).toEqual([[polledSnapshot('a'), pushedEvent('b')]]);
   });
 
-  it('delivers the results of one poll round in one batch', () => {
+  it('the inbox delivers the results of one poll round in one batch', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     for (const sub of ['a', 'b', 'c']) {
@@ -55,7 +55,7 @@ describe('the inbox', () => {
     expect(delivered).toEqual([[], [polledSnapshot('a'), polledSnapshot('b'), polledSnapshot('c')]]);
   });
 
-  it('holds back snapshots marked as routine until a non-routine observation arrives or flush() is called', () => {
+  it('the inbox holds back snapshots marked as routine until a non-routine observation arrives or flush() is called', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     inbox.observe(polledSnapshot('a'), IS_ROUTINE);
@@ -71,7 +71,7 @@ describe('the inbox', () => {
     expect(delivered.at(-1)).toEqual([polledSnapshot('d')]);
   });
 
-  it('delivers a pushed event, after any queued poll results, without waiting for the poll round to end', () => {
+  it('the inbox delivers a pushed event, after any queued poll results, without waiting for the poll round to end', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     vi.advanceTimersByTime(500);
@@ -83,7 +83,7 @@ describe('the inbox', () => {
     expect(delivered).toHaveLength(2);
   });
 
-  it('delivers a flood completely, about twenty times a second at most', () => {
+  it('the inbox delivers all of 1,000 events pushed within a second, in about twenty batches', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     for (let ms = 0; ms < 1000; ms++) {
@@ -96,7 +96,7 @@ describe('the inbox', () => {
     expect(delivered.flat()).toHaveLength(1000);
   });
 
-  it('returns the newest undelivered facts of a unit', () => {
+  it('the inbox returns the newest undelivered facts of a unit', () => {
     const { inbox } = createTestInbox();
     inbox.start();
     expect(inbox.pendingFacts('node01', 'iam.service')).toBeUndefined();
@@ -111,7 +111,7 @@ describe('the inbox', () => {
     expect(inbox.pendingFacts('node01', 'iam.service')).toBeUndefined();
   });
 
-  it('delivers nothing after it was stopped', () => {
+  it('a stopped inbox delivers neither queued nor new events', () => {
     const { inbox, delivered } = createTestInbox();
     inbox.start();
     inbox.push(pushedEvent('a'));

@@ -51,7 +51,7 @@ afterEach(async () => {
 });
 
 describe('the poller', () => {
-  it('aligns successful tasks to start at the same time, without changing their interval', async () => {
+  it('the poller aligns successful tasks to start at the same time, without changing their interval', async () => {
     const starts: number[][] = [[], [], []];
     const tasks = starts.map(
       (times, index) => countingTask(`${index}`, () => times.push(systemClock.monotonic()) > 0).task,
@@ -63,7 +63,7 @@ describe('the poller', () => {
     expect(first.slice(1).map((ms, index) => ms - (first[index] ?? 0))).toEqual([1000, 1000, 1000, 1000]);
   });
 
-  it('spreads 400 tasks over the poll interval again after pollNow has run them all at the same moment', async () => {
+  it('the poller spreads 400 tasks over the poll interval again after pollNow has run them all at the same moment', async () => {
     let starts: number[] = [];
     const tasks = Array.from(
       { length: 400 },
@@ -86,7 +86,7 @@ describe('the poller', () => {
     expect(maxStartsWithin(1)).toBe(10);
   });
 
-  it('starts the first runs in batches of ten if timers fire late', async () => {
+  it('the poller starts the first runs in batches of ten if timers fire late', async () => {
     const all = Array.from({ length: 100 }, (_, index) => countingTask(`${index}`, neverResolves));
     const after: typeof systemClock.after = (ms, then) =>
       systemClock.after(ms === STOP_GRACE_MS ? ms : 200, then);
@@ -98,7 +98,7 @@ describe('the poller', () => {
     expect(all.filter(({ stats }) => stats.runs > 0)).toHaveLength(1 + 4 * 10);
   });
 
-  it('reports lag when a previously successful task hangs, but none for a task that keeps failing', async () => {
+  it('the poller reports lag when a previously successful task hangs, but no lag for a task that keeps failing', async () => {
     let isLate = false;
     const tasks = {
       healthy: countingTask('healthy', () => (isLate ? neverResolves() : true)),
@@ -113,7 +113,7 @@ describe('the poller', () => {
     expect(poller.lagMs()).toBeGreaterThan(7000);
   });
 
-  it('applies the slowdown factor to healthy tasks, but not to failing tasks', async () => {
+  it('the poller applies the slowdown factor to healthy tasks, but not to failing tasks', async () => {
     const healthy = countingTask('healthy');
     const unhealthy = countingTask('unhealthy', () => false);
     createTestPoller([healthy.task, unhealthy.task], { stretch: () => 3 }).start();
@@ -123,7 +123,7 @@ describe('the poller', () => {
     expect(healthy.stats.runs).toBe(2);
   });
 
-  it('resolves pollNow after a run that started after the call, or when the poller stops', async () => {
+  it('pollNow resolves once a run that started after the call has ended, or when the poller stops', async () => {
     const slow = countingTask('slow', () => new Promise((resolve) => setTimeout(resolve, 100, true)));
     const poller = createTestPoller([slow.task, countingTask('hanging', neverResolves).task]);
     const resolvedIds: string[] = [];
@@ -140,7 +140,7 @@ describe('the poller', () => {
     expect(resolvedIds).toContain('hanging');
   });
 
-  it('runs a task at once and then at every interval', async () => {
+  it('a started poller runs a task at once and then at every interval', async () => {
     const { task, stats } = countingTask('a');
     const poller = createTestPoller([task]);
     await vi.advanceTimersByTimeAsync(5000);
@@ -152,7 +152,7 @@ describe('the poller', () => {
     expect(stats.runs).toBe(4);
   });
 
-  it('applies a changed nextIntervalMs of a task immediately', async () => {
+  it('the poller applies a changed nextIntervalMs of a task immediately', async () => {
     const { task, stats } = countingTask('a');
     createTestPoller([
       { ...task, intervalMs: 60_000, nextIntervalMs: () => (stats.runs < 3 ? 1000 : 60_000) },
@@ -165,7 +165,7 @@ describe('the poller', () => {
     expect(stats.runs).toBe(4);
   });
 
-  it('keeps every other task on time while one hangs', async () => {
+  it('a hanging task does not delay the runs of another task', async () => {
     const hanging = countingTask('dead', neverResolves);
     const responsive = countingTask('alive');
     createTestPoller([hanging.task, responsive.task]).start();
@@ -174,7 +174,7 @@ describe('the poller', () => {
     expect(responsive.stats.runs).toBe(11);
   });
 
-  it('never overlaps the runs of one task, even if it is requested', async () => {
+  it('the runs of a slow task never overlap, even if pollNow keeps requesting the task', async () => {
     const slow = countingTask('slow', () => new Promise((resolve) => setTimeout(() => resolve(true), 3500)));
     const poller = createTestPoller([slow.task]);
     poller.start();
@@ -186,7 +186,7 @@ describe('the poller', () => {
     expect(slow.stats.maxInFlight).toBe(1);
   });
 
-  it('keeps running a task that throws, rejects or fails, and backs off after the third time', async () => {
+  it('the poller keeps running a task that throws, rejects or fails, and backs off after the third failure', async () => {
     const throwing = { runs: 0 };
     const thrower: PollTask = {
       id: 'thrower',
@@ -208,7 +208,7 @@ describe('the poller', () => {
     }
   });
 
-  it('returns to the normal interval as soon as a task recovers', async () => {
+  it('the poller returns to the normal interval as soon as a task recovers', async () => {
     let healthy = false;
     const { task, stats } = countingTask('a', () => healthy);
     createTestPoller([task]).start();
@@ -220,7 +220,7 @@ describe('the poller', () => {
     expect(stats.runs).toBe(recovered + 5);
   });
 
-  it('runs requested tasks at once and leaves the others alone', async () => {
+  it('pollNow runs the requested task at once, and no other task', async () => {
     const one = countingTask('one');
     const two = countingTask('two');
     const poller = createTestPoller([one.task, two.task]);
@@ -231,7 +231,7 @@ describe('the poller', () => {
     expect([one.stats.runs, two.stats.runs]).toEqual([1, 2]);
   });
 
-  it('runs a task without an interval once for each request, also if it fails', async () => {
+  it('a task without an interval runs once on request, and is not retried after a failure', async () => {
     const { task, stats } = countingTask('a', () => false);
     const poller = createTestPoller([{ ...task, intervalMs: Infinity }]);
     poller.start();
@@ -242,7 +242,7 @@ describe('the poller', () => {
     expect(stats.runs).toBe(1);
   });
 
-  it('runs a task again if it was requested during a run', async () => {
+  it('a task that is requested while running runs again as soon as the current run ends', async () => {
     let end: ((ok: boolean) => void) | undefined;
     const { task, stats } = countingTask('a', () => new Promise((resolve) => (end = resolve)));
     const poller = createTestPoller([task]);
@@ -256,7 +256,7 @@ describe('the poller', () => {
     expect(stats.runs).toBe(2);
   });
 
-  it('aborts running tasks on stop and begins none afterwards', async () => {
+  it('stopping the poller aborts the running task and prevents any further run', async () => {
     let aborted = false;
     let runs = 0;
     const task: PollTask = {
@@ -284,7 +284,7 @@ describe('the poller', () => {
     expect(vi.getTimerCount()).toBe(0);
   });
 
-  it('stops within a second even when a task ignores its signal', async () => {
+  it('the poller stops within a second even when a task ignores its signal', async () => {
     const { task } = countingTask('deaf', neverResolves);
     const poller = createTestPoller([task]);
     poller.start();

@@ -96,30 +96,30 @@ describe('a wait for a network peer', () => {
     };
   };
 
-  it('is not reported, even during an incident, if it has always been present, as with a long poll', () => {
+  it('waits for a peer that have always been present, such as long polls, are not reported in an incident unless their number grows', () => {
     const simulate = createSimulation();
     expect([simulate(60, 2), simulate(60, 2, 'harmful'), simulate(5, 6, 'harmful')]).toEqual([0, 0, 1]);
   });
 
-  it('is still reported after 15 minutes if it affects clients, even if it already existed when monitoring began', () => {
+  it('a wait for a network peer that affects clients stays reported after 15 minutes, even if the wait predates monitoring', () => {
     const simulate = createSimulation();
     simulate(15, 5);
     expect(simulate(900, 5, 'harmful')).toBe(1);
   });
 
-  it('is reported until 10 s after it was last observed', () => {
+  it('a new wait for a network peer stays reported for 10 s after its last observation', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(5, 3), simulate(10, 0), simulate(10, 0)]).toEqual([0, 1, 1, 0]);
   });
 
-  it('that was observed once stays reported for as long as clients are affected, and is cleared when they recover', () => {
+  it('a wait for a network peer that was observed once stays reported until the affected clients recover', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(5, 1), simulate(60, 0, 'harmful'), simulate(5, 0)]).toEqual([
       0, 1, 1, 0,
     ]);
   });
 
-  it('is no longer reported after an hour without harm to clients, but is reported again if it ends and later returns', () => {
+  it('a harmless wait for a network peer stops being reported within an hour, but is reported again on returning after a long gap', () => {
     const simulate = createSimulation();
     expect([simulate(60, 0), simulate(60, 2, 'unusual'), simulate(3600, 2, 'unusual')]).toEqual([0, 1, 0]);
     expect([simulate(700, 0), simulate(5, 2)]).toEqual([0, 1]);
@@ -159,11 +159,14 @@ describe('the search for resource limits that slow a unit down', () => {
     ['TasksMax', ['app.service/pids.max:8', 'app.service/pids.events:max #'], ['tasks app.service 8']],
     ['a slow disk', ['app.service/io.pressure:some avg10=93.00 avg60=50.00'], ['disk app.service undefined']],
     ['nothing without the files', [], []],
-  ])('reports %s', (_, lines, expected) => expect(limitsOf(lines)).toEqual(expected));
+  ])('two cgroup readings reveal which resource limit, if any, slows a unit down: %s', (_, lines, expected) =>
+    expect(limitsOf(lines)).toEqual(expected),
+  );
 
-  it('reports a suspended process', () => expect(limitsOf([], 'T')).toEqual(['suspended app.service 812']));
+  it('a unit whose process is in state T is reported as suspended', () =>
+    expect(limitsOf([], 'T')).toEqual(['suspended app.service 812']));
 
-  it('ignores a cgroup path that contains ".." or a shell metacharacter', () => {
+  it('parseProcessGroups ignores a cgroup path that contains ".." or a shell metacharacter', () => {
     expect(parseProcessGroups(['1 S 0::/../other.service', '2 S 0::/a$b.service'])).toEqual([]);
   });
 });

@@ -20,17 +20,17 @@ const commandOutput = (
   `motd\n1\nplasmatop:uid\n${uid}\nplasmatop:polkit\n${polkitResult}plasmatop:bus\n${busNames}${end}`;
 
 describe('the check of an account’s rights', () => {
-  it('recognises root by its user id, whatever polkit says', () => {
+  it('an account with user id 0 is recognised as root, even without polkit', () => {
     expect(parseAccount(commandOutput('0', '', BUS))).toBe('root');
     expect(parseAccount(commandOutput('1000', '', BUS))).toBe('none');
   });
 
-  it('reports rights for all units if pkcheck approves, and uncertain rights if it does not', () => {
+  it('an account has rights for all units if pkcheck approves, and undetermined rights if polkit runs but gives no approval', () => {
     expect(parseAccount(commandOutput('1000', 'plasmatop:may\n', BUS + POLKIT))).toBe('polkit');
     expect(parseAccount(commandOutput('1000', '', BUS + POLKIT))).toBe('untold');
   });
 
-  it('reports that a non-root user has no rights without polkit, but only if the output is complete', () => {
+  it('a non-root account on a node without polkit has no rights, while incomplete output leaves the rights unknown', () => {
     expect(parseAccount(commandOutput('1000', '', BUS))).toBe('none');
     expect(parseAccount(commandOutput('1000', '', BUS.replace('DBus', 'PolicyKit12')))).toBe('none');
     expect(parseAccount(commandOutput('1000', '', '', ''))).toBeUndefined();
@@ -39,7 +39,7 @@ describe('the check of an account’s rights', () => {
     expect(parseAccount('')).toBeUndefined();
   });
 
-  it('runs one command, and reports unknown rights if its output is truncated', async () => {
+  it('the check of account rights runs one command, and reports unknown rights if the output is truncated', async () => {
     const lines: string[] = [];
     const connectionReturning = (result: RunResult): SshConnection =>
       ({
@@ -68,7 +68,7 @@ describe('the check of an account’s rights', () => {
     expect(await collectorOn(rightsCollector, truncatedConnection)()).toMatchObject({ by: 'unknown' });
   });
 
-  it('detects the privileges on the simulated nodes of the demo', () => {
+  it('the check of account rights detects the privileges on the simulated nodes of the demo', () => {
     const world = simulatedWorld('no-sudo');
     const privilegeOf = (node: string, user: string) =>
       parseAccount(runScriptOn(world, node, ACCOUNT_LINE, user).out);

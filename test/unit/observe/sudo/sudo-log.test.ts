@@ -38,7 +38,7 @@ const permissionDenied = runResult({
 });
 
 describe('the search for sudo actions in a journal', () => {
-  it('runs one query and one permission check, and returns the logged actions', async () => {
+  it('sudo actions are read from a readable journal with one query and one permission check', async () => {
     const readableNode = fakeNode(() => runResult({}));
     expect(await readableNode.operatorActions(true)).toMatchObject([
       { node: 'node01', user: 'alice', verb: 'restart' },
@@ -46,7 +46,7 @@ describe('the search for sudo actions in a journal', () => {
     expect(readableNode.commands.slice(1)).toEqual(['journalctl --no-pager --lines=0']);
   });
 
-  it('uses sudo only if the journal is not readable without it and sudo is allowed', async () => {
+  it('an unreadable journal is queried again through sudo, unless the use of sudo is turned off', async () => {
     const sudoOnlyNode = fakeNode((command) =>
       command.startsWith('sudo -n ') ? runResult({}) : permissionDenied,
     );
@@ -56,7 +56,7 @@ describe('the search for sudo actions in a journal', () => {
     expect(sudoOnlyNode.commands).toHaveLength(3);
   });
 
-  it('returns nothing if the journal is not readable, the command fails or the connection is down', async () => {
+  it('no sudo actions are returned for a node whose journal cannot be read or reached', async () => {
     const unreadableNode = fakeNode((command) =>
       command.startsWith('sudo')
         ? runResult({ exitCode: 1, stderr: 'sudo: a password is required' })

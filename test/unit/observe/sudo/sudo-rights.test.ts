@@ -36,26 +36,26 @@ const fakeNode = (allows: (command: string) => boolean, stderr = '', path = '/us
 };
 
 describe('the check of sudo rights', () => {
-  it('builds a sudo -l command line with shell-quoted arguments', () => {
+  it('rightsLine builds a sudo -l command line with shell-quoted arguments', () => {
     expect(rightsLine([['systemctl', 'restart', '--', "a';reboot.service"]])).toBe(
       "sudo -n -l -- systemctl restart -- 'a'\\'';reboot.service' >/dev/null && echo plasmatop:may 0 || echo plasmatop:not 0",
     );
   });
 
-  it('parses only valid result markers, and ignores other output', () => {
+  it('parseRights reads valid result markers and ignores all other output', () => {
     const commands = [rightsCommand('restart', 'a.service'), rightsCommand('stop', 'a.service')];
     const stdout = 'motd\nplasmatop:may 7\nplasmatop:may 1x\n plasmatop:may 1\nplasmatop:may 0\n';
     expect([...parseRights(stdout, commands)]).toEqual([['systemctl restart -- a.service', true]]);
   });
 
-  it('sends one query for each verb if everything is allowed', async () => {
+  it('the check of sudo rights sends one query for each verb if everything is allowed', async () => {
     const permissiveNode = fakeNode(() => true);
     const may = await permissiveNode.may();
     expect(permissiveNode.lines).toHaveLength(1);
     expect([...(may?.values() ?? [])]).toEqual(Array(6).fill(true));
   });
 
-  it('queries single units only for verbs that are not allowed on all units', async () => {
+  it('when sudo allows a verb on all units, the follow-up query for single units omits that verb', async () => {
     const restrictedNode = fakeNode((command) => command.startsWith('systemctl restart -- '));
     const may = await restrictedNode.may();
     expect(restrictedNode.lines).toHaveLength(2);
@@ -64,7 +64,7 @@ describe('the check of sudo rights', () => {
     expect(may?.get(rightsKey(rightsCommand('stop', 'iam.service')))).toBe(false);
   });
 
-  it('reports only the restart of iam.service as allowed if sudo permits no other command', async () => {
+  it('when sudo permits nothing but restarting iam.service, exactly that command is reported as allowed', async () => {
     const restrictedNode = fakeNode((command) => command === 'systemctl restart -- iam.service');
     const may = await restrictedNode.may();
     expect([...(may ?? [])].filter(([, allowed]) => allowed)).toEqual([
@@ -72,7 +72,7 @@ describe('the check of sudo rights', () => {
     ]);
   });
 
-  it('sends no further query if the user may not use sudo at all', async () => {
+  it('the check of sudo rights sends no further query if the user may not use sudo at all', async () => {
     const nodeWithoutSudo = fakeNode(() => false, 'sudo: a password is required\n');
     const may = await nodeWithoutSudo.may();
     expect(nodeWithoutSudo.lines).toHaveLength(1);
@@ -83,7 +83,7 @@ describe('the check of sudo rights', () => {
     ['sudo: sorry, you must have a tty to run sudo', true],
     ['sudo: a terminal is required to read the password', false],
   ])(
-    'suggests !requiretty if sudo demands a tty to run at all, but not if it needs one to read a password: "%s"',
+    'the remedy suggests !requiretty if sudo demands a tty to run at all, but not if sudo wants to read a password: "%s"',
     async (stderr, isCause) => {
       const rights = await fakeNode(() => false, stderr).rights();
       const remedy = rights && sudoRemedy('node01', { by: 'sudo', atMs: 0, ...rights });
@@ -91,13 +91,13 @@ describe('the check of sudo rights', () => {
     },
   );
 
-  it('finds where systemctl is, because a sudo rule must contain its path', async () => {
+  it('the check of sudo rights finds the path of systemctl, and ignores a shell alias', async () => {
     const path = '/run/current-system/sw/bin/systemctl';
     expect((await fakeNode(() => false, '', path).rights())?.systemctl).toBe(path);
     expect((await fakeNode(() => true, '', 'alias systemctl=rm').rights())?.systemctl).toBeUndefined();
   });
 
-  it('recognises the refusal messages of sudo-rs', async () => {
+  it('the check of sudo rights recognises the refusal messages of sudo-rs', async () => {
     const restrictedNode = fakeNode(
       (command) => command === 'systemctl restart -- iam.service',
       "sudo: I'm sorry ops. I'm afraid I can't do that\n",
@@ -108,7 +108,7 @@ describe('the check of sudo rights', () => {
     expect(nodeWithoutSudo.lines).toHaveLength(1);
   });
 
-  it('returns nothing if sudo is broken, but ignores its warning about an unknown host name', async () => {
+  it('an unreadable sudoers file leaves the sudo rights unknown, but a warning about an unresolved host name is ignored', async () => {
     expect(
       await fakeNode(() => false, 'sudo: unable to open /etc/sudoers: I/O error\n').may(),
     ).toBeUndefined();

@@ -76,7 +76,7 @@ const subscribedClient = () => {
 };
 
 describe('a client of the system bus', () => {
-  it('logs in and asks only for the signals that it needs', () => {
+  it('the bus client logs in and subscribes with match rules that each name a sender and a signal', () => {
     const { client, written, calls } = createClient();
     expect(written.map(String)).toEqual(['\0AUTH EXTERNAL\r\n']);
     client.feed(LOGIN_RESPONSE);
@@ -94,7 +94,7 @@ describe('a client of the system bus', () => {
     ).toBe(true);
   });
 
-  it('reads the signals of a real systemd however the bytes are split', () => {
+  it('the bus client reads the signals of a real systemd however the bytes are split', () => {
     const bytes = recordedBusBytes('dependency');
     const unsplit = createClient();
     unsplit.client.feed(bytes);
@@ -114,7 +114,7 @@ describe('a client of the system bus', () => {
     );
   });
 
-  it('accepts only signals that systemd itself sends', () => {
+  it('the bus client ignores signals from a sender that poses as systemd', () => {
     const { client, signals } = subscribedClient();
     client.feed(jobNew(':1.66'));
     client.feed(nameOwnerChanged(':1.66', ':1.66'));
@@ -124,7 +124,7 @@ describe('a client of the system bus', () => {
     expect(signals).toHaveLength(1);
   });
 
-  it('subscribes again after systemd has restarted itself', () => {
+  it('the bus client subscribes again after systemd has restarted itself', () => {
     const { client, signals, calls, subscriptionCount } = subscribedClient();
     client.feed(nameOwnerChanged('org.freedesktop.DBus', ''));
     client.feed(nameOwnerChanged('org.freedesktop.DBus', ':1.90'));
@@ -138,7 +138,7 @@ describe('a client of the system bus', () => {
     expect(subscriptionCount()).toBe(2);
   });
 
-  it('keeps receiving signals if a restarted systemd replies AlreadySubscribed', () => {
+  it('the bus client keeps receiving signals if a restarted systemd replies AlreadySubscribed', () => {
     const { client, signals, calls, subscriptionCount } = subscribedClient();
     client.feed(nameOwnerChanged('org.freedesktop.DBus', ''));
     client.feed(nameOwnerChanged('org.freedesktop.DBus', ':1.90'));
@@ -162,7 +162,7 @@ describe('a client of the system bus', () => {
     ['systemd is not on the bus', 'org.freedesktop.DBus', 'org.freedesktop.DBus.Error.NoReply', false, 1],
     ['systemd had lost the subscription', ':1.0', undefined, false, 2],
   ])(
-    'determines from the reply to a ping whether it is still subscribed: %s',
+    'the reply to a ping tells the bus client whether its subscription is intact: %s',
     (_, sender, errorName, isSubscribed, subscriptionCount) => {
       const bus = subscribedClient();
       bus.client.ping();
@@ -172,7 +172,7 @@ describe('a client of the system bus', () => {
     },
   );
 
-  it('sends one Subscribe call, however often the bus name of systemd changes before the reply', () => {
+  it('the bus client sends one Subscribe call, however often the bus name of systemd changes before the reply', () => {
     const { client, calls } = subscribedClient();
     const before = calls().length;
     for (let index = 0; index < 50; index++)
@@ -180,7 +180,7 @@ describe('a client of the system bus', () => {
     expect(calls()).toHaveLength(before + 1);
   });
 
-  it('treats a missing reply as an error, not as a refusal', () => {
+  it('the bus client throws a NoReply error as a DbusError, not as a BusRefusal', () => {
     const { client, calls } = createClient();
     client.feed(LOGIN_RESPONSE);
     const replySerial = calls().at(-1)?.serial ?? 0;
@@ -195,7 +195,7 @@ describe('a client of the system bus', () => {
     expect(thrown).not.toBeInstanceOf(BusRefusal);
   });
 
-  it('names the refused call and the error', () => {
+  it('when Subscribe is denied, the bus client throws a BusRefusal that names the call and the error', () => {
     const { client, calls } = createClient();
     client.feed(LOGIN_RESPONSE);
     const replySerial = calls().find(({ member }) => member === 'Subscribe')?.serial ?? 0;
@@ -204,7 +204,7 @@ describe('a client of the system bus', () => {
     expect(() => client.feed(refusal)).toThrow(new BusRefusal(`Subscribe: ${errorName}`));
   });
 
-  it('throws no other error than DbusError, whatever the node sends', () => {
+  it('corrupted bytes from a node make the bus client throw no error other than DbusError', () => {
     const bytes = recordedBusBytes('dependency');
     fc.assert(
       fc.property(

@@ -26,7 +26,7 @@ const runningUnit: UnitFacts = {
 };
 
 describe('properties from the bus', () => {
-  it('are converted to the format of systemctl show', () => {
+  it('D-Bus properties are converted to the format of systemctl show', () => {
     expect(propertyText('SubState', 'running')).toBe('running');
     expect(propertyText('NeedDaemonReload', true)).toBe('yes');
     expect(propertyText('NRestarts', 4)).toBe('4');
@@ -40,7 +40,7 @@ describe('properties from the bus', () => {
     expect(propertyText('StatusText', [['a', 'b']])).toBeUndefined();
   });
 
-  it('update the corresponding unit facts and leave the others unchanged', () => {
+  it('changed D-Bus properties update the corresponding unit facts and leave all other facts unchanged', () => {
     const changed = new Map([
       ['ActiveState', 'failed'],
       ['SubState', 'failed'],
@@ -56,7 +56,7 @@ describe('properties from the bus', () => {
     });
   });
 
-  it('remove facts if their value is empty or zero', () => {
+  it('a D-Bus property with an empty or zero value removes the corresponding unit fact', () => {
     const { job: _job, mainPid: _pid, exitCode: _code, execMainCode: _how, ...rest } = runningUnit;
     const changed = new Map([
       ['Job', ''],
@@ -67,14 +67,14 @@ describe('properties from the bus', () => {
     expect(withProperties(runningUnit, changed)).toEqual(rest);
   });
 
-  it('never turn an infinite timeout into a short one', () => {
+  it('an infinite start timeout from D-Bus is not converted into a short timeout', () => {
     const infinite = new Map([['TimeoutStartUSec', String(propertyText('TimeoutStartUSec', 2 ** 64))]]);
     expect(withProperties(runningUnit, infinite).timeoutStartMs ?? Number.POSITIVE_INFINITY).toBeGreaterThan(
       1e15,
     );
   });
 
-  it('cannot change the name of a unit or add escape characters to its facts', () => {
+  it('D-Bus properties cannot change the name of a unit or add escape characters to its facts', () => {
     const name = fc.constantFrom('Id', ...Object.values(UNIT_PROPERTIES).map(([property]) => property));
     fc.assert(
       fc.property(fc.array(fc.tuple(name, fc.string({ unit: 'binary' }))), (entries) => {

@@ -54,11 +54,11 @@ const fakeSystemd = () => {
 };
 
 describe('a unit that fails although its main process does not', () => {
-  it('is described without the arguments of the failed command', async () => {
+  it('a failed ExecStartPre command is reported without its arguments, which may contain secrets', async () => {
     expect(await fakeSystemd().readResults(failedUnit('secret'))).toEqual(['ExecStartPre=mysql: exit 1']);
   });
 
-  it('names the command that failed', async () => {
+  it('when ExecStartPre or ExecStartPost fails, the result text of the unit names the failed command', async () => {
     const { readResults, queries } = fakeSystemd();
     const stopped = { execMainCode: 2, exitCode: 15 };
     expect(
@@ -81,15 +81,18 @@ describe('a unit that fails although its main process does not', () => {
     ['has not begun', {}],
     ['exited successfully', { execMainCode: 1, exitCode: 0 }],
     ['was stopped', { execMainCode: 2, exitCode: 15 }],
-  ])('has a generic failure text until the failed command is known, if its main process %s', (_, main) => {
-    const { snapshot, service } = { snapshot: { atMs: 0, units: [] }, service: { startMs: 0 } as Service };
-    const text = (unit: UnitFacts) => reasonText(evaluateUnit(service, unit, snapshot, 0)?.reason);
-    expect(text(failedUnit('pre', main))).toBe('failed');
-    const restarting = { active: 'activating', sub: 'auto-restart', restarts: 1 };
-    expect(text(failedUnit('pre', { ...restarting, ...main }))).toBe('keeps restarting, 1 restart');
-  });
+  ])(
+    'a failed unit has a generic failure text until the failed command is known (the main process %s)',
+    (_, main) => {
+      const { snapshot, service } = { snapshot: { atMs: 0, units: [] }, service: { startMs: 0 } as Service };
+      const text = (unit: UnitFacts) => reasonText(evaluateUnit(service, unit, snapshot, 0)?.reason);
+      expect(text(failedUnit('pre', main))).toBe('failed');
+      const restarting = { active: 'activating', sub: 'auto-restart', restarts: 1 };
+      expect(text(failedUnit('pre', { ...restarting, ...main }))).toBe('keeps restarting, 1 restart');
+    },
+  );
 
-  it('is queried for its failed command only once per invocation', async () => {
+  it('the failed command of a unit is queried once per invocation', async () => {
     const { readResults, queries } = fakeSystemd();
     await readResults(failedUnit('pre'));
     await readResults(failedUnit('pre'));

@@ -41,13 +41,13 @@ describe('the memory data of an unhealthy unit', () => {
     ['systemd 252', 'MemoryCurrent=[not set]\nMemoryMax=67108864\n', { limit: 64 * MIB }],
     ['no memory controller', 'MemoryCurrent=18446744073709551615\nMemoryMax=[not set]\n', undefined],
   ])(
-    'contains only the limits and usage figures that systemctl show provides: %s',
+    'the memory data of an OOM-killed unit omits values that systemctl show reports as unset or infinite: %s',
     async (_, showOutput, memory) => {
       expect(await fakeSystemd({ 'iam.service': showOutput }).readMemory(oomKilled)).toEqual(memory);
     },
   );
 
-  it('includes the lowest limit among the parent slices', async () => {
+  it('the memory data of an OOM-killed unit includes the lowest limit among the parent slices', async () => {
     const { readMemory, queries } = fakeSystemd({
       'iam.service': 'Slice=shop-web.slice\nMemoryMax=infinity\n',
       'shop.slice': `MemoryMax=${512 * MIB}\nMemoryCurrent=${500 * MIB}\n`,
@@ -59,7 +59,7 @@ describe('the memory data of an unhealthy unit', () => {
     expect(queries).toEqual(['iam.service system.slice', 'shop.slice shop-web.slice']);
   });
 
-  it('is queried once for an ended run, and periodically while the unit runs', async () => {
+  it('memory data is queried once per invocation for a failed unit, and periodically for a running unit', async () => {
     const { readMemory, queries, clock } = fakeSystemd({ 'iam.service': 'MemoryMax=1048576\n' });
     for (const nowMs of [0, 60_000]) {
       clock.nowMs = nowMs;

@@ -28,18 +28,21 @@ const jobSummary = (text: string): readonly string[] | undefined =>
   parseJobs(linesOf(text))?.map(({ id, unit, type, state }) => `${id} ${unit} ${type} ${state}`);
 
 describe('recorded systemctl outputs', () => {
-  it('are all in the manifest', () => {
+  it('the manifest lists every recorded output of systemctl show and list-jobs', () => {
     const files = readdirSync(directory).filter((name) => name.endsWith('.out'));
     expect(files.filter((name) => !/journal|clock|unit-list|unit-contents/u.test(name)).toSorted()).toEqual(
       Object.keys(manifest).toSorted(),
     );
   });
 
-  it.each(Object.entries(manifest))('are parsed as the manifest says: %s', (name, { units, jobs }) => {
-    const text = readFixture(name);
-    expect(parseShow(text).map(unitText)).toEqual(units);
-    expect(jobSummary(text)).toEqual(jobs);
-  });
+  it.each(Object.entries(manifest))(
+    'a recorded systemctl output yields the units and jobs listed in the manifest: %s',
+    (name, { units, jobs }) => {
+      const text = readFixture(name);
+      expect(parseShow(text).map(unitText)).toEqual(units);
+      expect(jobSummary(text)).toEqual(jobs);
+    },
+  );
 });
 
 const unitFixtures = Object.keys(manifest).filter((name) => (manifest[name]?.units.length ?? 0) > 0);
@@ -89,7 +92,7 @@ const withNoise = (text: string, noise: readonly (readonly [number, string])[]):
 };
 
 describe('systemctl show outputs with noise lines', () => {
-  it('yield no wrong value, wherever noise is inserted or the text is truncated', () => {
+  it('parseShow returns no wrong value, wherever noise is inserted or the text is truncated', () => {
     fc.assert(
       fc.property(
         fc.constantFrom(...unitFixtures),
@@ -108,7 +111,7 @@ describe('systemctl show outputs with noise lines', () => {
     );
   });
 
-  it('are parsed without loss if no noise line is empty', () => {
+  it('non-empty noise lines in the output of systemctl show do not change the parsed units', () => {
     fc.assert(
       fc.property(
         fc.constantFrom(...unitFixtures),
@@ -120,7 +123,7 @@ describe('systemctl show outputs with noise lines', () => {
     );
   });
 
-  it('leave out a unit if the text is cut within its last line', () => {
+  it('parseShow leaves out a unit whose last line is cut off', () => {
     for (const name of unitFixtures) {
       const text = readFixture(name).trimEnd();
       const last = /^Id=(.*)$/mu.exec(text.split('\n\n').at(-1) ?? '')?.[1];
@@ -130,7 +133,7 @@ describe('systemctl show outputs with noise lines', () => {
     }
   });
 
-  it('yield facts without control characters or non-finite numbers, whatever the property values', () => {
+  it('parseShow returns no control characters or non-finite numbers, whatever the property values', () => {
     const value = fc.oneof(
       fc.string({ unit: 'binary' }).map((text) => text.replaceAll('\n', '')),
       fc.constantFrom('', '0', 'n/a', '[not set]', 'infinity', '18446744073709551615', '-1', '1e308', 'NaN'),
@@ -156,7 +159,7 @@ describe('systemctl show outputs with noise lines', () => {
 });
 
 describe('a recorded list of jobs', () => {
-  it('is read correctly despite noise and CRLF', () => {
+  it('a list of systemd jobs is read correctly despite noise and CRLF', () => {
     fc.assert(
       fc.property(fc.constantFrom(...jobFixtures), randomNoise, fc.boolean(), (name, noise, crlf) => {
         const text = withNoise(readFixture(name), noise);
@@ -165,14 +168,14 @@ describe('a recorded list of jobs', () => {
     );
   });
 
-  it('is unknown if it is missing or incomplete', () => {
+  it('parseJobs returns undefined for a missing or incomplete list of jobs', () => {
     expect(parseJobs([])).toBeUndefined();
     expect(parseJobs([''])).toBeUndefined();
     expect(parseJobs(['Failed to list jobs: Access denied'])).toBeUndefined();
     expect(parseJobs(['2 a.service start running', '', '2 jobs listed.'])).toBeUndefined();
   });
 
-  it('can also be read in the format of systemd 239', () => {
+  it('parseJobs reads a list of jobs in the format of systemd 239', () => {
     const old = ['JOB UNIT                 TYPE  STATE  ', ' 62 chainfire.service    start running'];
     expect(parseJobs([...old, '  7 multi-user.target    start waiting', '', '2 jobs listed.'])).toEqual([
       { id: 62, unit: 'chainfire.service', type: 'start', state: 'running' },
@@ -180,7 +183,7 @@ describe('a recorded list of jobs', () => {
     ]);
   });
 
-  it('gives unit names without control characters, and never throws', () => {
+  it('parseJobs never throws on random text, and returns unit names without control characters', () => {
     fc.assert(
       fc.property(fc.array(fc.string({ unit: 'binary' })), fc.string({ unit: 'binary' }), (lines, name) => {
         const jobs = parseJobs([...lines, `1 ${name}.service start waiting`]) ?? [];

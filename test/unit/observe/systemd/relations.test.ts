@@ -18,7 +18,7 @@ const relationsFrom = (stdout: string, ...units: readonly string[]) =>
 const NO_RELATIONS = { requires: [], bindsTo: [], wants: [] };
 
 describe('the output of a real systemd', () => {
-  test('gives the unit dependencies of chainfire, even among all other properties', async () => {
+  test('the Wants= dependency and start limit of chainfire are read from a full recorded systemctl show output', async () => {
     expect(await relationsFrom(readFixture('show-full-chainfire'), 'chainfire.service')).toEqual([
       {
         ...NO_RELATIONS,
@@ -29,7 +29,7 @@ describe('the output of a real systemd', () => {
     ]);
   });
 
-  test('gives the unit dependencies of flaredb', async () => {
+  test('the Requires= dependency of flaredb on chainfire is read from recorded systemctl output', async () => {
     const text = `Id=flaredb.service\n${readFixture('show-deps')}LoadState=loaded\n`;
     expect(await relationsFrom(text, 'flaredb.service')).toEqual([
       {
@@ -45,7 +45,7 @@ const unitText = (unit: string, load = 'loaded'): string =>
   `Id=${unit}\nRequires=chainfire.service\nAfter=chainfire.service\nLoadState=${load}\n`;
 
 describe('the parser of unit dependencies', () => {
-  test('leaves out units that do not exist or are not in the topology', async () => {
+  test('the query for unit dependencies leaves out units that do not exist or were not requested', async () => {
     const text = [
       unitText('iam.service', 'not-found'),
       unitText('cron.service'),
@@ -92,7 +92,7 @@ const collectRelations = (connection: SshConnection, units: readonly string[] = 
   collectorOn(relationsCollector, connection)({ units });
 
 describe('the query for unit dependencies', () => {
-  test('runs a single systemctl show command', async () => {
+  test('the query for unit dependencies runs a single systemctl show command', async () => {
     const { connection, sent } = connectionReturning(runResult({}));
     expect(await collectRelations(connection)).toEqual([
       {
@@ -106,7 +106,7 @@ describe('the query for unit dependencies', () => {
     ]);
   });
 
-  test('returns nothing if systemctl fails or its output is truncated', async () => {
+  test('the query for unit dependencies returns nothing if systemctl fails or the output is truncated', async () => {
     const failed = runResult({ exitCode: 1, stdout: '' });
     const { connection } = connectionReturning(failed);
     expect(await collectRelations({ ...connection, runLine: async () => failed })).toBeUndefined();
@@ -115,7 +115,7 @@ describe('the query for unit dependencies', () => {
     ).toBeUndefined();
   });
 
-  test('is not sent for an empty list of units', async () => {
+  test('the query for unit dependencies is not sent for an empty list of units', async () => {
     const { connection, sent } = connectionReturning(runResult({}));
     expect(await collectRelations(connection, [])).toEqual([]);
     expect(sent).toEqual([]);

@@ -16,7 +16,7 @@ const parseSingleUnit = (name: string): UnitFacts => {
 };
 
 describe('parseShow on real output', () => {
-  it('reads a running notify unit in full', () => {
+  it('parseShow reads a running notify unit in full', () => {
     expect(parseSingleUnit('show-notify-running.out')).toEqual({
       unit: 'chainfire.service',
       load: 'loaded',
@@ -38,7 +38,7 @@ describe('parseShow on real output', () => {
     });
   });
 
-  it('reads a finished oneshot', () => {
+  it('parseShow reads a finished oneshot', () => {
     expect(parseSingleUnit('show-oneshot-exited.out')).toMatchObject({
       unit: 'chainfire-cluster-join.service',
       type: 'oneshot',
@@ -50,7 +50,7 @@ describe('parseShow on real output', () => {
     });
   });
 
-  it('reads a unit that does not exist', () => {
+  it('parseShow reads a unit that does not exist', () => {
     expect(parseSingleUnit('show-notfound.out')).toEqual({
       unit: 'nosuch.service',
       load: 'not-found',
@@ -64,7 +64,7 @@ describe('parseShow on real output', () => {
     });
   });
 
-  it('reads a unit that awaits an automatic restart after its start timed out', () => {
+  it('parseShow reads a unit that awaits an automatic restart after its start timed out', () => {
     expect(parseSingleUnit('show-start-timeout.out')).toMatchObject({
       active: 'activating',
       sub: 'auto-restart',
@@ -75,7 +75,7 @@ describe('parseShow on real output', () => {
     });
   });
 
-  it('reads a unit that ran into its start limit', () => {
+  it('parseShow reads a unit that ran into its start limit', () => {
     expect(
       parseShow(readFixture('start-limit-show.out')).map((unit) => [unit.unit, unit.active, unit.restarts]),
     ).toEqual([
@@ -86,7 +86,7 @@ describe('parseShow on real output', () => {
     ]);
   });
 
-  it('returns thirteen units in the requested order', () => {
+  it('parseShow returns thirteen units in the requested order', () => {
     expect(parseShow(readFixture('show-13-units.out')).map((unit) => unit.unit)).toEqual([
       'chainfire.service',
       'chainfire-cluster-join.service',
@@ -104,7 +104,7 @@ describe('parseShow on real output', () => {
     ]);
   });
 
-  it('reads the jobs of a first boot', () => {
+  it('parseShow reads the job ids of starting and waiting units during a first boot', () => {
     const units = new Map(parseShow(readFixture('firstboot-show-01.out')).map((unit) => [unit.unit, unit]));
     expect(units.get('chainfire.service')).toMatchObject({ active: 'activating', sub: 'start', job: 64 });
     const waiting = units.get('chainfire-cluster-join.service');
@@ -113,7 +113,7 @@ describe('parseShow on real output', () => {
     expect(waiting?.activeEnterMs).toBeUndefined();
   });
 
-  it('reads a full show without -p, and ignores the output of other commands after it', () => {
+  it('parseShow reads the full output of systemctl show without -p, and ignores trailing output of other commands', () => {
     expect(parseSingleUnit('show-full-chainfire.out')).toMatchObject({
       unit: 'chainfire.service',
       active: 'active',
@@ -129,22 +129,22 @@ describe('parseShow on real output', () => {
 describe('parseShow on malformed output', () => {
   const text = readFixture('show-13-units.out');
 
-  it('accepts CRLF', () => {
+  it('parseShow accepts CRLF', () => {
     expect(parseShow(text.replaceAll('\n', '\r\n'))).toEqual(parseShow(text));
   });
 
-  it('ignores the output of login scripts', () => {
+  it('parseShow ignores the output of login scripts', () => {
     expect(parseShow(`Welcome to node01!\n  * load: 0.1\nmotd=1\n\n${text}`)).toEqual(parseShow(text));
   });
 
-  it('accepts output without the keys that systemd 239 lacks', () => {
+  it('parseShow accepts output without the keys that systemd 239 lacks', () => {
     const old = 'Id=a.service\nActiveState=active\nSubState=running\nSomethingNew=1\n';
     expect(parseShow(old)).toEqual([
       { unit: 'a.service', load: '', active: 'active', sub: 'running', result: '' },
     ]);
   });
 
-  it('keeps the equals signs of a value, and reads [not set] and infinity as no value', () => {
+  it('parseShow keeps the equals signs of a value, and reads [not set] and infinity as no value', () => {
     const odd =
       'Id=a.service\nActiveState=active\nSubState=running\nStatusText=a=b=c\nMainPID=[not set]\nTimeoutStartUSec=infinity\n';
     expect(parseShow(odd)).toEqual([
@@ -152,19 +152,19 @@ describe('parseShow on malformed output', () => {
     ]);
   });
 
-  it('replaces control characters', () => {
+  it('parseShow replaces control characters', () => {
     const [unit] = parseShow(
       'Id=a.service\nActiveState=active\nSubState=running\nStatusText=\u001b]52;c;AAAA\u0007boo\u202e\n',
     );
     expect(unit?.statusText).toBe('·boo·');
   });
 
-  it('keeps a value that has a line separator of Unicode', () => {
+  it('parseShow keeps a value that has a line separator of Unicode', () => {
     const [unit] = parseShow('Id=a.service\nActiveState=active\nSubState=running\nStatusText=a\u2028b\n');
     expect(unit?.statusText).toMatch(/^a[^\u2028]b$/u);
   });
 
-  it('returns no false facts if the text is cut anywhere', () => {
+  it('parseShow returns no false facts if the text is cut anywhere', () => {
     const allUnits = parseShow(text);
     fc.assert(
       fc.property(fc.nat(text.length), (length) => {
@@ -179,7 +179,7 @@ describe('parseShow on malformed output', () => {
     );
   });
 
-  it('drops units without a separating blank line, and properties with conflicting values', () => {
+  it('parseShow drops units without a separating blank line, and properties with conflicting values', () => {
     const block = (unit: string, more = ''): string =>
       `Id=${unit}\nActiveState=active\nSubState=running\n${more}`;
     expect(parseShow(block('a.service') + block('b.service'))).toEqual([]);
@@ -188,7 +188,7 @@ describe('parseShow on malformed output', () => {
     ]);
   });
 
-  it('never throws', () => {
+  it('parseShow never throws when random text surrounds the output', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (noise) => void parseShow(`${noise}\n${text}${noise}`)),
     );

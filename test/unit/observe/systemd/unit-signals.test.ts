@@ -87,7 +87,7 @@ const propertiesChanged = (path: string, dict: readonly unknown[]): Message =>
 const CHAINFIRE_PATH = '/org/freedesktop/systemd1/unit/chainfire_2eservice';
 
 describe('signals of a real systemd', () => {
-  it('yield each state change of the dependent units during a stop and a start', () => {
+  it('recorded systemd signals yield each state change of the dependent units during a stop and a start', () => {
     const { states, ends, facts } = replay('stop-start', 1);
     expect(states.get('flaredb.service')).toEqual([
       'active/running',
@@ -120,7 +120,7 @@ describe('signals of a real systemd', () => {
     });
   });
 
-  it('show which unit failed and which ones only waited for it', () => {
+  it('when a start fails, recorded systemd signals give the job result "failed" for that unit and "dependency" for its dependants', () => {
     const { ends, states } = replay('dependency', 1);
     expect(ends).toContain('chainfire.service failed');
     expect(ends.filter((end) => end.endsWith(' dependency')).sort()).toEqual([
@@ -132,7 +132,7 @@ describe('signals of a real systemd', () => {
     expect(states.get('chainfire.service')).toContain('activating/auto-restart');
   });
 
-  it('yield the same final unit facts whether they are processed one by one or in batches, and one large batch emits far fewer observations', () => {
+  it('processing signals in batches yields the same final unit facts as processing each signal alone, with far fewer observations', () => {
     for (const name of ['stop-start', 'dependency'] as const) {
       const often = replay(name, 1);
       fc.assert(
@@ -149,7 +149,7 @@ describe('signals of a real systemd', () => {
 });
 
 describe('unit signals', () => {
-  it('are accepted for each instance of a template, and for no other name', () => {
+  it('when a template unit is watched, signals for its instances are accepted and signals for other names are ignored', () => {
     const signals = new UnitSignals('node02', ['worker@*.service']);
     const signalFor = (label: string) => propertiesChanged(`/org/freedesktop/systemd1/unit/${label}`, []);
     expect(signals.take(signalFor('worker_403_2eservice'))).toBe(true);
@@ -160,7 +160,7 @@ describe('unit signals', () => {
       expect(signals.take(signalFor(label))).toBe(false);
   });
 
-  it('remove the job of a unit only if that job has ended', () => {
+  it('a JobRemoved signal clears the job of a unit if the job ids match, and leaves a different job in place', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     const known = (unit: string): UnitFacts => ({ ...runningUnit(unit), job: 7 });
     signals.take(jobSignal('JobRemoved', 5, 'chainfire.service', 'canceled'));
@@ -170,7 +170,7 @@ describe('unit signals', () => {
     expect(observation?.kind === 'unit' && observation.unit.job).toBeUndefined();
   });
 
-  it('with properties of a wrong type are ignored', () => {
+  it('unit signals with properties of a wrong type are ignored', () => {
     const bodies: readonly (readonly [string, readonly unknown[]])[] = [
       ['sai', ['x', [1, 2]]],
       ['sab', ['x', [true]]],
@@ -190,7 +190,7 @@ describe('unit signals', () => {
     }
   });
 
-  it('give no observations about units that are not watched or not known yet', () => {
+  it('signals about units that are not watched or not known yet yield no observations', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     expect(signals.take(propertiesChanged('/org/freedesktop/systemd1/unit/ssh_2eservice', []))).toBe(false);
     expect(signals.take(jobSignal('JobRemoved', 3, 'ssh.service', 'done'))).toBe(false);
@@ -198,7 +198,7 @@ describe('unit signals', () => {
     expect(signals.drain(5, () => undefined)).toEqual({ observations: [], changedUnits: new Set() });
   });
 
-  it('reveal the failure of a unit that is not watched', () => {
+  it('reportsFailedUnit recognises a signal that sets the ActiveState of any unit to failed', () => {
     const withState = (state: string) =>
       propertiesChanged('/org/freedesktop/systemd1/unit/backup_2eservice', [['ActiveState', ['s', state]]]);
     expect(
@@ -208,7 +208,7 @@ describe('unit signals', () => {
     ).toEqual([true, false, false]);
   });
 
-  it('mark a unit as changed when its state changes, but not when it only gets a job', () => {
+  it('a signal with a new state marks its unit as changed, but a JobNew signal does not', () => {
     const units = ['chainfire.service', 'iam.service'];
     const signals = new UnitSignals('node02', units);
     signals.take(propertiesChanged(CHAINFIRE_PATH, [['ActiveState', ['s', 'deactivating']]]));
@@ -231,7 +231,7 @@ describe('unit signals', () => {
     ]);
   });
 
-  it('keep job 10 on a unit if JobRemoved for the replaced job 9 arrives after JobNew for job 10', () => {
+  it('a unit keeps job 10 if JobRemoved for the replaced job 9 arrives after JobNew for job 10', () => {
     const signals = new UnitSignals('node02', ['iam.service']);
     signals.take(jobSignal('JobNew', 10, 'iam.service'));
     signals.take(jobSignal('JobRemoved', 9, 'iam.service', 'canceled'));
@@ -239,7 +239,7 @@ describe('unit signals', () => {
     expect(observations[0]).toMatchObject({ unit: { job: 10 } });
   });
 
-  deepTest('yield few observations, without escape codes, during a flood', () => {
+  deepTest('a flood of unit signals yields few observations, without escape codes', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     for (let count = 0; count < 20_000; count++) {
       signals.take(
@@ -259,7 +259,7 @@ describe('unit signals', () => {
     expect(JSON.stringify(observations)).toContain('19999');
   });
 
-  it('with a malformed body change nothing', () => {
+  it('a signal with a malformed body changes no unit facts', () => {
     const signals = new UnitSignals('node02', ['chainfire.service']);
     const value = fc.oneof(
       fc.tuple(fc.constant('u'), fc.nat()),
@@ -302,7 +302,7 @@ describe('a reload of the unit files', () => {
       [isStarting],
     );
 
-  it('is detected from the signal for its end, not from the signal for its start', () => {
+  it('a reload of the unit files is detected from the signal for its end, not from the signal for its start', () => {
     expect(isReloaded(reloading(true))).toBe(false);
     expect(isReloaded(reloading(false))).toBe(true);
     expect(isReloaded(jobSignal('JobNew', 9, 'iam.service'))).toBe(false);

@@ -24,7 +24,7 @@ const createSampler = () => {
 };
 
 describe('the resource usage of units', () => {
-  it('includes CPU from the second snapshot on, and omits values that systemd does not account', () => {
+  it('the resource usage of a unit includes CPU from the second snapshot on, and omits values that systemd does not account', () => {
     const sampleAt = createSampler();
     expect(sampleAt(0).usage).toEqual([{ unit: 'etcd.service' }, { unit: 'nginx.service' }]);
     expect(
@@ -35,7 +35,7 @@ describe('the resource usage of units', () => {
     ]);
   });
 
-  it('keeps its previous values if a snapshot arrives only 2 s after the last sample, or if memory only grows from 400 to 405 MiB', () => {
+  it('reported usage is unchanged by a snapshot 2 s after the last sample, or by a small memory rise from 400 to 405 MiB', () => {
     const sampleAt = createSampler();
     const usageAt = (seconds: number, cpuSeconds: number, mib: number) => {
       const { units, usage } = sampleAt(seconds, {
@@ -51,7 +51,7 @@ describe('the resource usage of units', () => {
     expect(usageAt(20, 26.25, 800).usage?.[0]).toEqual({ unit: 'etcd.service', cpu: 200, memory: 800 * MIB });
   });
 
-  it('is reset when a unit restarts, and removed when it stops', () => {
+  it('the resource usage of a unit is reset by a restart and removed by a stop', () => {
     const sampleAt = createSampler();
     sampleAt(0);
     sampleAt(2);

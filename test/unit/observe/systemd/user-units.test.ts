@@ -15,7 +15,7 @@ const commandOutput = (...lines: readonly string[]): string => `${[...lines, 'pl
 describe('the user units of the ssh account', () => {
   const units = ['user/sync.service', 'user/cast.service'];
 
-  it('are parsed separately, so that an unreadable unit does not hide the others', () => {
+  it('an unreadable user unit does not prevent the next user unit from being parsed', () => {
     const lines = ['plasmatop:lingers', 'plasmatop:unit', 'plasmatop:unit', runningUnitOutput.trimEnd()];
     expect(parseUserUnits(commandOutput(...lines), units)).toMatchObject([
       { unit: 'user/sync.service', load: 'unreadable' },
@@ -23,12 +23,12 @@ describe('the user units of the ssh account', () => {
     ]);
   });
 
-  it('get a note if systemctl --user prints nothing, as under a forced ssh command', () => {
+  it('user units get a note if systemctl --user prints nothing, as under a forced ssh command', () => {
     const [sync] = parseUserUnits('', units);
     expect(sync && unitNotes(sync)[0]?.advice).toMatch(/^systemctl --user gives no answer/u);
   });
 
-  it('get a note that they stop at logout if the account does not linger', () => {
+  it('when the account does not linger, a running user unit gets a note about stopping at logout', () => {
     const [, cast] = parseUserUnits(
       commandOutput('plasmatop:unit', 'plasmatop:unit', runningUnitOutput.trimEnd()),
       units,
@@ -36,7 +36,7 @@ describe('the user units of the ssh account', () => {
     expect(cast && unitNotes(cast)).toMatchObject([{ how: 'until-logout' }]);
   });
 
-  it('are marked "no-manager" if the account has no systemd user instance', () => {
+  it('user units are marked "no-manager" if the account has no systemd user instance', () => {
     const lines = ['plasmatop:runtime /run/user/1000', 'plasmatop:none', 'plasmatop:unit', 'plasmatop:unit'];
     expect(parseUserUnits(commandOutput(...lines), units)).toMatchObject([
       { load: 'no-manager', account: { lingers: false, runtimeDir: '/run/user/1000' } },
@@ -44,7 +44,7 @@ describe('the user units of the ssh account', () => {
     ]);
   });
 
-  it('ignore a reported runtime directory that contains a space', () => {
+  it('parseUserUnits ignores a reported runtime directory that contains a space', () => {
     const [sync] = parseUserUnits(commandOutput('plasmatop:runtime /run/user/1 x', 'plasmatop:none'), units);
     expect(sync?.account).toEqual({ lingers: false });
   });
@@ -63,17 +63,20 @@ describe('the log of a user unit', () => {
       { ...userManagerFields, _SYSTEMD_USER_UNIT: 'init.scope', USER_UNIT: 'sync.service' },
       'systemd',
     ],
-  ])('includes the lines logged by %s', (_, fields, from) => {
-    const text = line(fields);
-    expect(unitOfRawLine(text, watched)).toBe('user/sync.service');
-    expect(parseJournalLine(text, watched)?.line).toMatchObject({ unit: 'user/sync.service', from });
-  });
+  ])(
+    'the log of a user unit includes lines from both the unit and systemd: lines logged by %s',
+    (_, fields, from) => {
+      const text = line(fields);
+      expect(unitOfRawLine(text, watched)).toBe('user/sync.service');
+      expect(parseJournalLine(text, watched)?.line).toMatchObject({ unit: 'user/sync.service', from });
+    },
+  );
 
   it.each([
     { ...userManagerFields, _SYSTEMD_USER_UNIT: 'db.service' },
     { ...userManagerFields, _SYSTEMD_USER_UNIT: 'other.service', USER_UNIT: 'sync.service' },
     { _SYSTEMD_UNIT: 'sync.service' },
-  ])('excludes lines of other units: %j', (fields) => {
+  ])('the log of a user unit excludes lines of other units: %j', (fields) => {
     expect(parseJournalLine(line(fields), watched)).toBeUndefined();
   });
 });

@@ -18,13 +18,13 @@ const chordsIn = (scope: Scope): string[] =>
   BINDINGS.filter((binding) => binding.scopes.includes(scope)).flatMap((binding) => binding.chords);
 
 describe('the key table', () => {
-  it.each(scopes)('binds no chord twice in %s', (scope) => {
+  it.each(scopes)('the default key table binds no chord twice within a scope: %s', (scope) => {
     const chords = chordsIn(scope);
     expect(chords.filter((chord, index) => chords.indexOf(chord) !== index)).toEqual([]);
   });
 
   it.each(Object.keys(VIEWS))(
-    'has at most 32 bound commands in the view %s, including global ones',
+    'a view has at most 32 commands with keys, including global commands: %s',
     (view) => {
       const live = BINDINGS.filter((binding) =>
         binding.scopes.some((scope) => scope === view || scope === 'view'),
@@ -33,7 +33,7 @@ describe('the key table', () => {
     },
   );
 
-  it('gives a key the same command in all views', () => {
+  it('the default key table gives a key the same command in all views', () => {
     const viewBindings = BINDINGS.filter((binding) =>
       binding.scopes.some((scope) => scope === 'view' || scope in VIEWS),
     );
@@ -45,31 +45,34 @@ describe('the key table', () => {
     }
   });
 
-  it('uses no key that terminals or tmux intercept', () => {
+  it('the default key table uses no key that terminals or tmux intercept', () => {
     const usedChords = new Set(BINDINGS.flatMap((binding) => binding.chords));
     expect(FORBIDDEN_CHORDS.filter((chord) => usedChords.has(chord))).toEqual([]);
   });
 
-  it('binds Ctrl-C in views, filters and confirmations', () => {
+  it('the default key table binds Ctrl-C in views, filters and confirmations', () => {
     for (const scope of ['view', 'filter', 'confirm', 'confirm-typed'] as const) {
       expect(chordsIn(scope)).toContain('ctrl-c');
     }
   });
 
-  it.each(['confirm', 'confirm-typed'] as const)('confirms only with Ctrl-Y in the scope %s', (scope) => {
-    const store = sampleStore('healthy');
-    withPlanner(store);
-    press(store, ['l', 'l']);
-    press(store, ['r']);
-    store.dispatch({ kind: 'quiet' });
-    const confirmBindings = BINDINGS.filter(
-      ({ scopes: live, command, enabled }) =>
-        live.includes(scope) && command === 'confirm' && enabled?.(store.getState()) === true,
-    );
-    expect(confirmBindings.flatMap(({ chords }) => chords)).toEqual(['ctrl-y']);
-  });
+  it.each(['confirm', 'confirm-typed'] as const)(
+    'no key other than Ctrl-Y confirms a dialog (scope %s)',
+    (scope) => {
+      const store = sampleStore('healthy');
+      withPlanner(store);
+      press(store, ['l', 'l']);
+      press(store, ['r']);
+      store.dispatch({ kind: 'quiet' });
+      const confirmBindings = BINDINGS.filter(
+        ({ scopes: live, command, enabled }) =>
+          live.includes(scope) && command === 'confirm' && enabled?.(store.getState()) === true,
+      );
+      expect(confirmBindings.flatMap(({ chords }) => chords)).toEqual(['ctrl-y']);
+    },
+  );
 
-  it('marks restart, confirm and shell as risky', () => {
+  it('the default key table marks restart, confirm and shell as risky', () => {
     const riskyBindings = BINDINGS.filter(({ command }) =>
       ['act', 'restart', 'confirm', 'shell'].includes(command),
     );
@@ -77,7 +80,7 @@ describe('the key table', () => {
     expect(riskyBindings.length).toBeGreaterThan(0);
   });
 
-  it('matches docs/keys.md', () => {
+  it('the default key table matches docs/keys.md', () => {
     const file = readFileSync(new URL('../../../../docs/keys.md', import.meta.url), 'utf8');
     expect(file, 'run npm run generate').toBe(keysDocument());
   });

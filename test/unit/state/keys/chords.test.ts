@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { chordLabel, textOf } from '../../../../src/state/keys/chords.ts';
 
 describe('a chord', () => {
-  it('counts as typed text if it is a single character, but not if it is a named key such as Enter', () => {
+  it('a single character counts as typed text, but a named key such as Enter does not', () => {
     expect(textOf('a')).toBe('a');
     expect(textOf('障')).toBe('障');
     expect(textOf('enter')).toBeUndefined();
   });
 
-  it('has the label of its key on a keyboard, or an ASCII label', () => {
+  it('a chord is labelled as on a keyboard, such as PgUp or ↑, and an arrow is spelled out in ASCII mode', () => {
     expect(['up', 'pageup', 'ctrl-c', 'G', '/'].map((chord) => chordLabel(chord))).toEqual([
       '↑',
       'PgUp',

@@ -54,7 +54,9 @@ describe('one read from the terminal', () => {
     [`\t${ESC}[Z${ESC}[9;2u`, ['tab', 'shift-tab', 'shift-tab']],
     [`${ESC}OP${ESC}[P${ESC}[11~${ESC}[[A`, ['f1', 'f1', 'f1', 'f1']],
     [`${ESC}[200~qqryy\r!t${ESC}[201~j`, [{ pasted: 'qqryy\r!t' }, 'j']],
-  ])('turns %j into the keys %j', (chunk, keys) => expect(decodeChunks([chunk])).toEqual(keys));
+  ])('a single terminal read (%j) is decoded into its key presses (%j)', (chunk, keys) =>
+    expect(decodeChunks([chunk])).toEqual(keys),
+  );
 
   it.each([
     ['focus', `${ESC}[I${ESC}[O`],
@@ -64,7 +66,7 @@ describe('one read from the terminal', () => {
     ['the cursor position', `${ESC}[12;40R`],
     ['a colour', `${ESC}]11;rgb:1e1e/1e1e/1e1e${ESC}\\`],
     ['the terminal type', `${ESC}[?62;22c${ESC}P>|tmux 3.4${ESC}\\`],
-  ])('yields no key press for the escape sequence that reports %s', (_, chunk) =>
+  ])('an escape sequence for a terminal report or an unused key yields no key press: %s', (_, chunk) =>
     expect(decodeChunks([chunk])).toEqual([]),
   );
 });
@@ -75,7 +77,7 @@ describe('a key that arrives in parts', () => {
     ...[`${ESC}[200~rm -rf ry\r${ESC}[201~`, `${ESC}]11;rgb:1e1e/1e1e/1e1e\u0007`, `${ESC}[27;5;121~`],
   ];
 
-  it('is decoded as one key, wherever it is cut and whatever the pause', () => {
+  it('an escape sequence that arrives in parts less than 2 s apart is decoded like the whole sequence', () => {
     fc.assert(
       fc.property(
         fc.constantFrom(...sequences),
@@ -92,12 +94,12 @@ describe('a key that arrives in parts', () => {
     );
   });
 
-  it('does not delay or change a key that comes much later', () => {
+  it('a key that arrives 3 s after an unfinished escape sequence is decoded as a separate key', () => {
     expect(decodeChunks([`${ESC}[`, 'j'], 3000)).toEqual(['j']);
     expect(decodeChunks([ESC, '[', 'j'], 3000)).toEqual(['esc', '[', 'j']);
   });
 
-  it('is decoded as Alt plus a character only if the character follows Esc within the timeout', () => {
+  it('Esc and a character are decoded as an Alt chord within the Esc timeout, and as two keys after the timeout', () => {
     for (const gapMs of [1, 100, 1000]) {
       expect(decodeChunks([ESC, '/', 'ry'], gapMs)).toEqual(
         gapMs < ESC_TIMEOUT_MS ? ['alt-/', 'r', 'y'] : ['esc', '/', 'r', 'y'],
@@ -105,7 +107,7 @@ describe('a key that arrives in parts', () => {
     }
   });
 
-  it('discards an unfinished paste when a lone Esc or Ctrl-C arrives', () => {
+  it('the key decoder discards an unfinished paste when a lone Esc or Ctrl-C arrives', () => {
     expect(decodeChunks([`${ESC}[200~lost`, 'more', '\u0003', 'j'])).toEqual(['ctrl-c', 'j']);
     expect(decodeChunks([`${ESC}[200~lost`, 'more', ESC, 'j'])).toEqual(['esc', 'j']);
   });

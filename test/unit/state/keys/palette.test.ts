@@ -34,14 +34,17 @@ describe('the command palette', () => {
     ['top', 'units (top)'],
     ['ssh', 'shell on node02 (ssh)'],
     ['reboot', 'reboot node02'],
-  ])('for the query "%s" lists "%s" first, and no stop command', (query, firstEntry) => {
-    const { store } = openPalette('healthy', SELECT_NODE02);
-    typeText(store, query);
-    expect(entryTexts(store)[0]).toBe(firstEntry);
-    expect(entryTexts(store).filter((text) => text.startsWith('stop'))).toEqual([]);
-  });
+  ])(
+    'a palette query ("%s") lists the intended command ("%s") first, and no stop command',
+    (query, firstEntry) => {
+      const { store } = openPalette('healthy', SELECT_NODE02);
+      typeText(store, query);
+      expect(entryTexts(store)[0]).toBe(firstEntry);
+      expect(entryTexts(store).filter((text) => text.startsWith('stop'))).toEqual([]);
+    },
+  );
 
-  it('lists each command with its target and its key', () => {
+  it('the palette lists each command with its target and its key', () => {
     const { store } = openPalette('healthy', SELECT_NODE02);
     expect(findEntry(store, 'restart chainfire on node02')?.chord).toBe('r');
     expect(findEntry(store, 'logs of chainfire on node02')?.chord).toBe('L');
@@ -51,7 +54,7 @@ describe('the command palette', () => {
     expect(entryTexts(store)).toContain('flaredb-cluster-join on node03');
   });
 
-  it('lists unavailable commands last', () => {
+  it('the palette lists unavailable commands last', () => {
     const availability = paletteHits(openPalette('healthy').store.getState()).map(
       ({ item }) => item.available() === true,
     );
@@ -59,7 +62,7 @@ describe('the command palette', () => {
   });
 
   it.each([[SELECT_NODE02], [['2']], [['L']]])(
-    'lists a command that has no key first when its name is typed as shown in the hints (view opened with the keys %j)',
+    'typing the hinted name of a command without a key lists that command first in the palette (view opened with %j)',
     (keys) => {
       const { store } = openPalette('healthy', keys);
       press(store, ['esc']);
@@ -77,7 +80,7 @@ describe('the command palette', () => {
     },
   );
 
-  it('leaves out cursor movement commands', () => {
+  it('the palette leaves out cursor movement commands', () => {
     const commands = paletteHits(openPalette('healthy', ['4']).store.getState()).map(
       ({ item }) => item.choice,
     );
@@ -86,7 +89,7 @@ describe('the command palette', () => {
   });
 
   it.each(['open', 'back', 'close', 'fold', 'unfold', 'next-problem', 'page-down', 'view-nodes'])(
-    'lists %s only if its keys are unbound',
+    'the palette omits a navigation command unless the keys of that command are unbound: %s',
     (command) => {
       const choices = (mode = {}) =>
         paletteHits(openPalette('healthy', [], mode).store.getState()).map(({ item }) => item.choice);
@@ -95,7 +98,7 @@ describe('the command palette', () => {
     },
   );
 
-  it('names the number of nodes or marked rows that a command is for', () => {
+  it('the palette names the number of nodes or marked rows that a command is for', () => {
     const { store } = openPalette('healthy', ['j']);
     expect(entryTexts(store)).toContain('restart flaredb on 3 nodes');
     press(store, ['esc']);
@@ -103,7 +106,7 @@ describe('the command palette', () => {
     expect(entryTexts(store)).toContain('restart 3 marked');
   });
 
-  it('refuses an impossible command with the same reason as its key', () => {
+  it('the palette refuses a command that does not apply, shows the reason and stays open', () => {
     const { store } = openPalette('healthy', SELECT_NODE02);
     typeText(store, 'start chain n2');
     const start = findEntry(store, 'start chainfire on node02');
@@ -118,7 +121,7 @@ describe('the command palette', () => {
     expect(store.getState().ui.notice).toBeUndefined();
   });
 
-  it('opens the same confirmation as the key', () => {
+  it('a restart from the palette opens the same confirmation as the r key', () => {
     const keyDrivenStore = sampleStore('healthy');
     withPlanner(keyDrivenStore);
     for (const key of [...SELECT_NODE02, 'r']) press(keyDrivenStore, [key]);
@@ -131,7 +134,7 @@ describe('the command palette', () => {
     expect(store.getState().ui.stack).toEqual(keyDrivenStore.getState().ui.stack);
   });
 
-  it('plans an action for a row that is not selected, and keeps the selection', () => {
+  it('the palette plans an action for a row that is not selected, and keeps the selection', () => {
     const { store, effects } = openPalette('quorum-lost', ['G']);
     const row = selectedRow(store.getState());
     typeText(store, 'rest chain n2');
@@ -143,7 +146,7 @@ describe('the command palette', () => {
     expect(effects.map(({ kind }) => kind)).toEqual(['plan']);
   });
 
-  it('opens the logs of a row that is not selected, and Esc goes back', () => {
+  it('the palette opens the logs of a row that is not selected, and Esc goes back', () => {
     const { store } = openPalette('quorum-lost', ['2']);
     typeText(store, 'logs iam n3');
     press(store, ['enter']);
@@ -158,7 +161,7 @@ describe('the command palette', () => {
     expect(store.getState().logs).toBeUndefined();
   });
 
-  it('refuses actions and shells in read-only mode, on any row', () => {
+  it('the palette refuses actions and shells in read-only mode, on any row', () => {
     const { store, effects } = openPalette('quorum-lost', [], { readOnly: true });
     for (const query of ['restart chain n2', 'restart iam n1', 'shell n1', 'bring up n1', 'stop iam n2']) {
       typeText(store, query);
@@ -177,17 +180,20 @@ describe('the command palette', () => {
     ['node02', 'nodes', 'node:node02'],
     ['flaredb-cluster-join n2', 'first-boot', 'step:flaredb-cluster-join@node02'],
     ['impact', 'impact', undefined],
-  ])('jumps to the entry found for %s', (query, view, row) => {
-    // A filter that hides the row must not prevent the jump.
-    const { store } = openPalette('starting', ['/', 'zebra', 'enter']);
-    typeText(store, query);
-    press(store, ['enter']);
-    expect(topFrame(store.getState().ui).view).toBe(view);
-    expect(selectedRow(store.getState())).toBe(row);
-    expect(isOpen(store)).toBe(false);
-  });
+  ])(
+    'Enter in the palette jumps to the matching row or view, even while a filter hides all rows: %s',
+    (query, view, row) => {
+      // A filter that hides the row must not prevent the jump.
+      const { store } = openPalette('starting', ['/', 'zebra', 'enter']);
+      typeText(store, query);
+      press(store, ['enter']);
+      expect(topFrame(store.getState().ui).view).toBe(view);
+      expect(selectedRow(store.getState())).toBe(row);
+      expect(isOpen(store)).toBe(false);
+    },
+  );
 
-  it('jumps to the row of a boot step even if the boot finished long ago', () => {
+  it('the palette jumps to the row of a boot step even if the boot finished long ago', () => {
     const { store, advanceTo } = watchBoot({ scenario: 'steady' });
     advanceTo(2000);
     press(store, [':']);
@@ -196,7 +202,7 @@ describe('the command palette', () => {
     expect(selectedRow(store.getState())).toBe('step:flaredb-cluster-join@node02');
   });
 
-  it('moves with the arrow keys, and selects the first entry again after every letter', () => {
+  it('the arrow keys move the palette selection, and typing a letter selects the first entry again', () => {
     const { store } = openPalette('healthy');
     press(store, ['down', 'ctrl-n', 'up', 'down']);
     expect(paletteIndex(store.getState())).toBe(2);
@@ -208,7 +214,7 @@ describe('the command palette', () => {
     expect(isOpen(store)).toBe(false);
   });
 
-  it('keeps its entries in the same order while time passes', () => {
+  it('the palette keeps its entries in the same order while time passes', () => {
     const { store } = openPalette('quorum-lost', SELECT_NODE02);
     typeText(store, 'node');
     const before = entryTexts(store);
@@ -216,7 +222,7 @@ describe('the command palette', () => {
     expect(entryTexts(store)).toEqual(before);
   });
 
-  it('shows the configured key of a command, and finds commands without a key', () => {
+  it('the palette shows the configured key of a command, and finds commands without a key', () => {
     const keys = new Map([
       ['restart', ['F']],
       ['pause', []],
@@ -232,7 +238,7 @@ describe('the command palette', () => {
     expect(store.getState().pausedData).toBeDefined();
   });
 
-  it('shows a notice and stays open when nothing matches', () => {
+  it('the palette shows a notice and stays open when nothing matches', () => {
     const { store } = openPalette('healthy');
     typeText(store, 'zebra');
     press(store, ['enter']);
@@ -242,13 +248,13 @@ describe('the command palette', () => {
 });
 
 describe('fast or pasted input', () => {
-  it('runs a palette command and the next key when the query, Enter and that key arrive in one read', () => {
+  it('when a palette query, Enter and another key arrive in one read, both the command and that key take effect', () => {
     const store = sampleStore('healthy');
     press(store, [...':impact', 'enter', '?']);
     expect(store.getState().ui.stack.map(({ view }) => view)).toEqual(['tree', 'impact', 'help']);
   });
 
-  it('opens the confirmation of an action, but discards the keys that follow in the same read', () => {
+  it('when a palette command opens a confirmation, the remaining keys of the same read are discarded', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, [...':restart iam n2', 'enter', 'ctrl-y', 'q']);
@@ -256,7 +262,7 @@ describe('fast or pasted input', () => {
     expect(store.getState().ui.dialog).toMatchObject({ kind: 'confirm' });
   });
 
-  it('is reduced to one line of at most 80 visible characters', () => {
+  it('text pasted into the palette is reduced to one line of at most 80 visible characters', () => {
     const { store } = openPalette('healthy');
     paste(store, 'quit\u202e\u200b\u001b]52;c;x\u0007\r\ny\n');
     expect(store.getState().ui.palette?.text).toBe('quit]52;c;x');

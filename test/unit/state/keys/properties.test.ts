@@ -229,7 +229,7 @@ const expectConfirmed = (
 };
 
 describe('random key sequences', () => {
-  it('plan and run nothing in read-only mode', () => {
+  it('random key sequences plan and run nothing in read-only mode', () => {
     fc.assert(
       fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
         const { sendInput, effectLog } = createConsole(initialSituation, { readOnly: true, needsReason });
@@ -243,7 +243,7 @@ describe('random key sequences', () => {
     );
   });
 
-  it('run only the action shown in a dialog, after its required text was typed and Ctrl-Y was pressed', () => {
+  it('random key sequences never run an action unless its dialog was filled in and confirmed with Ctrl-Y', () => {
     let runCount = 0;
     fc.assert(
       fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
@@ -258,7 +258,7 @@ describe('random key sequences', () => {
     expect(runCount).toBeGreaterThan(minMatchingCases(10));
   });
 
-  it('never prevent Esc alone from leading back to the home view', () => {
+  it('after any random key sequence, pressing Esc repeatedly leads back to the home view', () => {
     fc.assert(
       fc.property(situation, inputs, fc.boolean(), (initialSituation, inputList, needsReason) => {
         const { sendInput, target } = createConsole(initialSituation, { needsReason });
@@ -281,7 +281,7 @@ describe('random key sequences', () => {
     );
   });
 
-  it('send nothing to a node if they consist of printable text, however it is split and timed', () => {
+  it('typing printable text never runs a command on a node, however the text is split and timed', () => {
     const plan = planRequest({
       verb: 'restart',
       name: 'chainfire on 1 node',

@@ -19,7 +19,7 @@ const validationErrors = (entries: Readonly<Record<string, readonly string[]>>):
   keyFaults(BINDINGS, keyMap(entries)).map(({ command, message }) => `${command}: ${message}`);
 
 describe('a command with a configured key', () => {
-  it('responds to the configured key instead of its default key in every view', () => {
+  it('a remapped command responds to the configured key instead of its default key in every view', () => {
     const store = sampleStore('healthy', { keys: keyMap({ act: ['Z', 'ctrl-r'] }) });
     withPlanner(store);
     press(store, ['l', 'l', 'r']);
@@ -32,7 +32,7 @@ describe('a command with a configured key', () => {
     expect(resolve(store.getState(), 'r')).toEqual({ kind: 'none' });
   });
 
-  it('is shown with the configured key where a text has a placeholder for its key', () => {
+  it('a placeholder such as {restart} in a text is replaced with the configured key of that command', () => {
     const { mode } = sampleStore('healthy', {
       keys: keyMap({ restart: ['Z'], start: [], unfold: ['right'] }),
     }).getState();
@@ -43,7 +43,7 @@ describe('a command with a configured key', () => {
     );
   });
 
-  it('is shown with that key in refusals', () => {
+  it('a refusal that mentions a remapped command shows the configured key', () => {
     const state = sampleStore('healthy', { keys: keyMap({ unfold: ['tab'] }) }).getState();
     const [binding] = bindingsOf(state);
     if (binding === undefined) throw new Error('an empty table');
@@ -51,14 +51,14 @@ describe('a command with a configured key', () => {
     expect(availability(state, disabledBinding)).toBe('this has 3 nodes: tab shows them');
   });
 
-  it('is shown in hints by its palette name, such as ":logs", if its key list is empty, and has no hint if the palette has no key either', () => {
+  it('a command without a key is hinted by its palette name, such as ":logs", unless the palette has no key either', () => {
     const state = sampleStore('healthy', { keys: keyMap({ logs: [] }) }).getState();
     expect(resolve(state, 'L')).toEqual({ kind: 'none' });
     expect(keyLabel(state, 'logs')).toBe(':logs');
     expect(keyLabel({ mode: { ...state.mode, keys: keyMap({ palette: [] }) } }, 'stop')).toBeUndefined();
   });
 
-  it('may get a key if it has none by default', () => {
+  it('a command without a default key can be given a key in the configuration', () => {
     const chordsOf = (entries: Readonly<Record<string, readonly string[]>>) =>
       withKeys(BINDINGS, keyMap(entries)).find(({ command }) => command === 'copy')?.chords;
     expect(chordsOf({ shell: ['Z'] })).toEqual([]);
@@ -66,7 +66,7 @@ describe('a command with a configured key', () => {
     expect(chordsOf({ copy: [] })).toEqual([]);
   });
 
-  it('does not change the fixed keys for confirming, cancelling, editing text and Ctrl-C', () => {
+  it('remapping every command does not change the fixed keys for confirming, cancelling, editing text and Ctrl-C', () => {
     const fixed = BINDINGS.filter(isFixed);
     const everyCommandRemapped = keyMap(
       Object.fromEntries(BINDINGS.map(({ command }) => [command, ['ctrl-x']])),
@@ -79,7 +79,7 @@ describe('a command with a configured key', () => {
 });
 
 describe('the check of configured keys', () => {
-  it('accepts the default keys', () => {
+  it('key validation accepts the default keys', () => {
     const defaultKeys = Object.fromEntries(
       BINDINGS.filter((one) => !isFixed(one)).map((one) => [one.command, one.chords]),
     );
@@ -87,7 +87,7 @@ describe('the check of configured keys', () => {
     expect(validationErrors({})).toEqual([]);
   });
 
-  it('refuses a key of another command in the same view', () => {
+  it('key validation refuses a key that another command already uses in the same view', () => {
     expect(validationErrors({ 'next-problem': ['k'] })).toEqual([
       'next-problem: k is the key of move-up, too, in logs, tree, nodes, units, first-boot',
     ]);
@@ -96,25 +96,25 @@ describe('the check of configured keys', () => {
     ]);
   });
 
-  it('refuses a conflict between a global key and the key of a single view', () => {
+  it('key validation refuses a conflict between a global key and the key of a single view', () => {
     expect(validationErrors({ pause: ['v'] })).toEqual(['pause: v is the key of logs-level, too, in logs']);
     expect(validationErrors({ 'tree-mode': ['p'] })).toEqual([
       'tree-mode: p is the key of pause, too, in tree',
     ]);
   });
 
-  it('accepts a key that is bound only in another view, or whose default command was remapped or unbound', () => {
+  it('key validation accepts a key that belongs to a different view, or whose default command was remapped or unbound', () => {
     expect(validationErrors({ 'what-if': ['w'] })).toEqual([]);
     expect(validationErrors({ 'move-up': ['up'], 'next-problem': ['k'] })).toEqual([]);
     expect(validationErrors({ stop: [], 'next-problem': ['x'] })).toEqual([]);
   });
 
-  it('accepts an unused key for one command, but refuses the same key for two commands', () => {
+  it('key validation accepts an unused key for one command, but refuses the same key for two commands', () => {
     expect(validationErrors({ 'next-problem': ['f2'], pause: ['ctrl-u', 'f1'] })).toEqual([]);
     expect(validationErrors({ copy: ['f2'], pause: ['f2'] })).toHaveLength(1);
   });
 
-  it('refuses Ctrl-Y, the confirmation key, for a command that opens a confirmation', () => {
+  it('key validation refuses Ctrl-Y, the confirmation key, for a command that opens a confirmation', () => {
     for (const command of ['restart', 'stop', 'open', 'shell']) {
       expect(validationErrors({ [command]: ['ctrl-y'] }), command).toEqual([
         `${command}: Ctrl-Y answers the confirmation that ${command} asks: pressed twice, it would run`,
@@ -135,7 +135,7 @@ describe('a key in the configuration', () => {
     ['escape', 'esc'],
     ['Ctrl-X', 'ctrl-x'],
     ['alt-G', 'alt-G'],
-  ])('may be written as %s', (text, chord) => {
+  ])('a valid key name in the configuration is read as its chord: %s', (text, chord) => {
     expect(readChord(text)).toEqual({ ok: true, chord });
   });
 
@@ -154,7 +154,7 @@ describe('a key in the configuration', () => {
     'ctrl-1',
     '\u0007',
     'none',
-  ])('is refused with a remedy: %j', (text) => {
+  ])('a reserved or malformed key name in the configuration is refused with a remedy: %j', (text) => {
     const result = readChord(text);
     expect(result.ok).toBe(false);
     expect('remedy' in result && result.remedy).toBeTruthy();

@@ -18,7 +18,7 @@ const hasRunPlan = (effects: readonly Effect[]): boolean =>
   effects.some((effect) => effect.kind === 'run-plan');
 
 describe('resolve', () => {
-  it('gives a key its meaning in the current view', () => {
+  it('the l key unfolds a row in the tree and nodes views, and does nothing in the events view', () => {
     const store = sampleStore('healthy');
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'command', command: 'unfold' });
     press(store, ['2']);
@@ -27,13 +27,13 @@ describe('resolve', () => {
     expect(resolve(store.getState(), 'l')).toEqual({ kind: 'none' });
   });
 
-  it('refuses a command that does not apply to the selected row, with a reason', () => {
+  it('a command that does not apply to the selected row is refused with a reason', () => {
     const store = sampleStore('healthy');
     runPaletteCommand(store, 'rerun');
     expect(store.getState().ui.notice).toMatchObject({ tone: 'refused', text: 'nothing here has failed' });
   });
 
-  it('refuses q while an action runs, but not Ctrl-C', () => {
+  it('while an action runs, q is refused but Ctrl-C quits', () => {
     const store = sampleStore('healthy');
     withPlanner(store);
     press(store, ['l', 'l', 'r']);
@@ -50,7 +50,7 @@ describe('resolve', () => {
     expect(resolve(store.getState(), 'q')).toEqual({ kind: 'command', command: 'close' });
   });
 
-  it('goes back with q from a page', () => {
+  it('pressing q on a page returns to the previous view', () => {
     const store = sampleStore('healthy');
     press(store, ['enter', '?', 'q']);
     expect(store.getState().ui.stack.map((frame) => frame.view)).toEqual(['tree', 'detail']);
@@ -58,7 +58,7 @@ describe('resolve', () => {
     expect(store.getState().ui.stack).toHaveLength(1);
   });
 
-  it('refuses risky keys in read-only mode, and only those', () => {
+  it('read-only mode refuses the restart key, but lets Enter open a detail page', () => {
     const store = sampleStore('healthy', { readOnly: true });
     const effects = withPlanner(store);
     press(store, ['l', 'l', 'r']);
@@ -68,7 +68,7 @@ describe('resolve', () => {
     expect(store.getState().ui.stack.at(-1)?.view).toBe('detail');
   });
 
-  it('types keys into an open filter instead of running their commands', () => {
+  it('keys pressed while the filter is being edited are typed as text instead of running commands', () => {
     const store = sampleStore('healthy');
     press(store, ['/', 'q', 'r', '!']);
     expect(store.getState().ui.filter).toEqual({ text: 'qr!', editing: true });
@@ -93,21 +93,24 @@ describe('the confirmation', () => {
     return { store, effects };
   };
 
-  it.each(['enter', 'esc', 'n', 'q'])('is cancelled by %s', (chord) => {
-    const { store, effects } = openConfirmation('healthy');
-    press(store, [chord]);
-    expect(store.getState().ui.dialog).toBeUndefined();
-    expect(hasRunPlan(effects)).toBe(false);
-  });
+  it.each(['enter', 'esc', 'n', 'q'])(
+    'a cancel key (%s) closes a confirmation without running the action',
+    (chord) => {
+      const { store, effects } = openConfirmation('healthy');
+      press(store, [chord]);
+      expect(store.getState().ui.dialog).toBeUndefined();
+      expect(hasRunPlan(effects)).toBe(false);
+    },
+  );
 
-  it('explains that the nodes are still being checked when it cannot be confirmed yet', () => {
+  it('a confirmation that awaits node checks cannot be accepted, and says that the nodes are being checked', () => {
     const { dialog } = openConfirmation('healthy').store.getState().ui;
     expect(canConfirm({ dialog: dialog && { ...dialog, awaitsNodes: true } })).toContain(
       'still being checked',
     );
   });
 
-  it('runs the action on Ctrl-Y, but only after a pause in typing', () => {
+  it('Ctrl-Y is refused as too early right after a confirmation opens, and runs the action after a pause in typing', () => {
     const { store, effects } = openConfirmation('healthy');
     press(store, ['ctrl-y']);
     expect(store.getState().ui.notice?.text).toContain('too early');
@@ -118,7 +121,7 @@ describe('the confirmation', () => {
     expect(hasRunPlan(effects)).toBe(true);
   });
 
-  it('ignores a Ctrl-Y that arrives together with other keys', () => {
+  it('a confirmation ignores a Ctrl-Y that arrives together with other keys', () => {
     const { store, effects } = openConfirmation('healthy');
     store.dispatch({ kind: 'quiet' });
     press(store, ['down', 'ctrl-y']);
@@ -126,7 +129,7 @@ describe('the confirmation', () => {
     expect(store.getState().ui.notice?.text).toContain('other keys arrived with Ctrl-Y');
   });
 
-  it('stays open after y, with the notice "Press Ctrl-Y to confirm"', () => {
+  it('a confirmation stays open after y, with the notice "Press Ctrl-Y to confirm"', () => {
     const { store, effects } = openConfirmation('healthy');
     store.dispatch({ kind: 'quiet' });
     press(store, ['y']);
@@ -136,7 +139,7 @@ describe('the confirmation', () => {
   });
 
   it.each(['j', 'r', '?', '1', ' ', 'left', 'ctrl-l'])(
-    'is cancelled with a notice by the unrelated key %j',
+    'a confirmation is cancelled with a notice by the unrelated key %j',
     (chord) => {
       const { store, effects } = openConfirmation('healthy');
       press(store, [chord]);
@@ -148,13 +151,13 @@ describe('the confirmation', () => {
     },
   );
 
-  it('stays open while it is scrolled', () => {
+  it('the scroll keys leave a confirmation open', () => {
     const { store } = openConfirmation('healthy');
     for (const chord of ['down', 'pagedown', 'up', 'pageup']) press(store, [chord]);
     expect(store.getState().ui.dialog).toMatchObject({ page: 0 });
   });
 
-  it('requires a new pause in typing after it was closed and opened again', () => {
+  it('a reopened confirmation does not accept Ctrl-Y without a new pause in typing', () => {
     const { store, effects } = openConfirmation('healthy');
     store.dispatch({ kind: 'quiet' });
     const { dialog } = store.getState().ui;
@@ -165,7 +168,7 @@ describe('the confirmation', () => {
     expect(hasRunPlan(effects)).toBe(false);
   });
 
-  it('cannot be answered by keys that arrive together with the key that opens it', () => {
+  it('a Ctrl-Y in the same read as the key that opens a confirmation does not run the action', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, ['l', 'l', 'r', 'ctrl-y', 'ctrl-y']);
@@ -173,7 +176,7 @@ describe('the confirmation', () => {
     expect(hasRunPlan(effects)).toBe(false);
   });
 
-  it('requires the name of the service if the action would break the quorum', () => {
+  it('a confirmation requires the name of the service if the action would break the quorum', () => {
     const { store, effects } = openConfirmation('node-lost');
     confirmDialog(store);
     press(store, ['y']);
@@ -188,7 +191,7 @@ describe('the confirmation', () => {
   });
 
   it.each([['alt-j'], ['esc', 'enter'], ['esc', ' ']])(
-    'is closed by Esc even if another key follows at once: %j %j',
+    'a confirmation is closed by Esc even if another key follows at once: %j %j',
     (...chords) => {
       const { store, effects } = openConfirmation('node-lost');
       press(store, [...'chainfire']);
@@ -198,7 +201,7 @@ describe('the confirmation', () => {
     },
   );
 
-  it('does not run a plan that was refused', () => {
+  it('pressing y in the dialog of a refused plan shows the refusal and runs nothing', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, ['l', 'l']);
@@ -214,7 +217,7 @@ describe('the confirmation', () => {
     expect(store.getState().ui.notice?.text).toContain('node01 does not answer');
   });
 
-  it('keeps its plan while time passes', () => {
+  it('an open confirmation keeps the same plan after ten minutes', () => {
     const { store } = openConfirmation('healthy');
     const plan = planInDialog(store);
     store.dispatch({ kind: 'tick', nowMs: store.getState().nowMs + 600_000 });
@@ -233,21 +236,24 @@ describe('a repeated cancel key after a confirmation has closed', () => {
     return { store, row };
   };
 
-  it.each(['n', 'enter', 'q'])('is ignored until a pause in typing (%s)', (chord) => {
-    const { store, row } = cancelConfirmationWith(chord);
-    for (const repeatedChord of [chord, 'n', 'n']) press(store, [repeatedChord]);
-    expect(selectedRow(store.getState())).toBe(row);
-    expect(store.getState().ui.stack).toHaveLength(1);
-    expect(store.getState().ui.notice?.text).toContain('The confirmation is closed');
-    press(store, ['r']);
-    expect(planInDialog(store).target).toMatchObject({ service: 'chainfire' });
-    press(store, ['n']);
-    store.dispatch({ kind: 'quiet' });
-    press(store, ['n']);
-    expect(selectedRow(store.getState())).not.toBe(row);
-  });
+  it.each(['n', 'enter', 'q'])(
+    'after a key (%s) cancels a confirmation, further cancel keys are ignored until a pause in typing',
+    (chord) => {
+      const { store, row } = cancelConfirmationWith(chord);
+      for (const repeatedChord of [chord, 'n', 'n']) press(store, [repeatedChord]);
+      expect(selectedRow(store.getState())).toBe(row);
+      expect(store.getState().ui.stack).toHaveLength(1);
+      expect(store.getState().ui.notice?.text).toContain('The confirmation is closed');
+      press(store, ['r']);
+      expect(planInDialog(store).target).toMatchObject({ service: 'chainfire' });
+      press(store, ['n']);
+      store.dispatch({ kind: 'quiet' });
+      press(store, ['n']);
+      expect(selectedRow(store.getState())).not.toBe(row);
+    },
+  );
 
-  it('works again after another key: n cancels the dialog, j and k move the cursor, and the next n jumps to a problem', () => {
+  it('after n cancels a confirmation and the cursor is moved, the next n jumps to a problem', () => {
     const { store, row } = cancelConfirmationWith('n');
     press(store, ['j']);
     press(store, ['k']);
@@ -258,7 +264,7 @@ describe('a repeated cancel key after a confirmation has closed', () => {
 });
 
 describe('Esc and a key right after it', () => {
-  it('are handled separately: Esc closes the dialog, and the following text goes to the filter', () => {
+  it('when Esc and / arrive together, Esc closes the dialog and / opens the filter', () => {
     const store = sampleStore('healthy');
     const effects = withPlanner(store);
     press(store, ['l', 'l']);
@@ -271,7 +277,7 @@ describe('Esc and a key right after it', () => {
     expect(effects.map(({ kind }) => kind)).toEqual(['plan']);
   });
 
-  it('are handled as one Alt chord if a command is bound to that chord', () => {
+  it('Esc and a key that arrive together are handled as one Alt chord if a command is bound to that chord', () => {
     const keys = new Map([['view-nodes', ['alt-/']]]);
     const store = sampleStore('healthy', { keys });
     press(store, ['alt-/']);
@@ -280,7 +286,7 @@ describe('Esc and a key right after it', () => {
 });
 
 describe('keys typed just after a foreground program has ended unexpectedly', () => {
-  it('are ignored until a pause in typing', () => {
+  it('after a foreground program ends unexpectedly, keys are ignored until a pause in typing', () => {
     const store = sampleStore('healthy');
     store.dispatch({ kind: 'returned', isSudden: true });
     const before = store.getState();
@@ -293,14 +299,14 @@ describe('keys typed just after a foreground program has ended unexpectedly', ()
 });
 
 describe('a paste', () => {
-  it('is ignored outside of an input', () => {
+  it('pasted text is ignored while no text input is open', () => {
     const store = sampleStore('healthy');
     const before = store.getState();
     paste(store, 'rm -rf /\ny\n');
     expect(store.getState()).toBe(before);
   });
 
-  it('puts its first line into the filter, without control characters', () => {
+  it('pasting into the filter inserts the first line, without control characters', () => {
     const store = sampleStore('healthy');
     press(store, ['/']);
     paste(store, 'chain\u001b[31mfire\u0007\nsecond line');

@@ -7,7 +7,7 @@ import { filterOf } from '../../../../src/state/tree/filter.ts';
 import { sampleInventory, sampleStore } from '../../../helpers/sample-cluster.ts';
 
 describe('a filter', () => {
-  it('requires every word to match, ignores case, and matches a tag by prefix', () => {
+  it('a filter requires every word to match, ignores case, and matches a tag by prefix', () => {
     expect(filterOf('  ')).toBeUndefined();
     expect(filterOf('chain DOWN')?.('chainfire node01 down')).toBe(true);
     expect(filterOf('chain down')?.('chainfire node01 ok')).toBe(false);
@@ -18,7 +18,7 @@ describe('a filter', () => {
     expect(filterOf('@node02')?.('chainfire@node02 down')).toBe(true);
   });
 
-  it('shows the nodes that run a service, healthy or not', () => {
+  it('filtering the nodes view by a service name shows the nodes that run that service', () => {
     const { topology, options, mode } = sampleStore('healthy').getState();
     const baseInventory = sampleInventory(3);
     const inventory = {
@@ -33,7 +33,7 @@ describe('a filter', () => {
     expect(nodeRowsOf(store.getState()).map(({ id }) => id)).toEqual(['node:node02']);
   });
 
-  it('finds an instance by its service@node name', () => {
+  it('a filter finds an instance by its service@node name', () => {
     const store = sampleStore('quorum-lost');
     store.dispatch({ kind: 'command', command: 'filter' });
     store.dispatch({ kind: 'text', text: 'chainfire@node02' });
@@ -42,7 +42,7 @@ describe('a filter', () => {
     ).toEqual(['chainfire@node02']);
   });
 
-  it('shows the instances and the nodes with a tag', () => {
+  it('an @tag filter shows the nodes with that tag and their instances', () => {
     const { topology, options, mode } = sampleStore('healthy').getState();
     const baseInventory = sampleInventory(3);
     const inventory = {

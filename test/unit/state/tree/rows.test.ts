@@ -61,7 +61,7 @@ const treeLines = (rows: readonly TreeRow[]): string[] =>
   });
 
 describe('the tree by levels', () => {
-  test('lists levels and their folded services in the documented order', () => {
+  test('the tree lists the levels in order, each followed by its folded services', () => {
     const rows = rowsOf(healthy);
     expect(ids(rows)).toEqual([
       'level:1',
@@ -77,7 +77,7 @@ describe('the tree by levels', () => {
     );
   });
 
-  test('shows the instances of an unfolded service below it, in inventory order', () => {
+  test('an unfolded service is followed by its instances in inventory order', () => {
     const rows = rowsOf(healthy, { unfolded: new Set(['service:iam']) });
     const index = ids(rows).indexOf('service:iam');
     expect(rows[index]).toMatchObject({ foldable: true, folded: false, depth: 1 });
@@ -89,7 +89,7 @@ describe('the tree by levels', () => {
     expect(rows[index + 1]).toMatchObject({ depth: 2, foldable: false });
   });
 
-  test('does not reorder services that break, and adds only their broken instances', () => {
+  test('when services break, the tree gains rows for the broken instances and is otherwise unchanged', () => {
     const added = ['instance:chainfire@node02', 'instance:chainfire@node03', 'instance:flashdns@node02'];
     expect(ids(rowsOf(broken))).toEqual(expect.arrayContaining(added));
     expect(ids(rowsOf(broken)).filter((id) => !added.includes(id))).toEqual(ids(rowsOf(healthy)));
@@ -97,14 +97,14 @@ describe('the tree by levels', () => {
 });
 
 describe('the tree filter', () => {
-  test('requires every word to match the title, verdict or reason, ignoring case', () => {
+  test('the tree filter requires every word to match the title, verdict or reason, ignoring case', () => {
     expect(ids(rowsOf(broken, { filter: 'FLARE' }))).toEqual(['level:1', 'service:flaredb']);
     expect(ids(rowsOf(broken, { filter: 'blocked chainfire' }))).toEqual(['level:1', 'service:flaredb']);
     expect(rowsOf(broken, { filter: 'blocked nonsense' })).toEqual([]);
     expect(ids(rowsOf(broken, { filter: '   ' }))).toEqual(ids(rowsOf(broken)));
   });
 
-  test('unfolds a service if a word matches only its instances', () => {
+  test('a filter that names a service and a node unfolds the service to show the matching instance', () => {
     const rows = rowsOf(healthy, { filter: 'node02 iam' });
     expect(ids(rows)).toEqual(['level:2', 'service:iam', 'instance:iam@node02']);
     expect(rows[1]).toMatchObject({ foldable: false, folded: false });
@@ -112,7 +112,7 @@ describe('the tree filter', () => {
 });
 
 describe('the tree by dependencies', () => {
-  test('shows each service once, under its strongest dependency', () => {
+  test('the dependency tree shows each service once, under its strongest dependency', () => {
     expect(treeLines(rowsOf(healthy, { mode: 'dependencies' }))).toEqual([
       'chainfire',
       '├─flaredb (requires)',
@@ -126,7 +126,7 @@ describe('the tree by dependencies', () => {
     ]);
   });
 
-  test('puts the instances of a service before its dependents', () => {
+  test('the dependency tree puts the instances of a service before its dependents', () => {
     const rows = rowsOf(healthy, {
       mode: 'dependencies',
       unfolded: new Set(['service:iam', 'service:k8shost']),
@@ -144,7 +144,7 @@ describe('the tree by dependencies', () => {
     ]);
   });
 
-  test('shows a service as a root, without a dependency type, if the filter hides its parent', () => {
+  test('the dependency tree shows a service as a root, without a dependency type, if the filter hides its parent', () => {
     expect(treeLines(rowsOf(healthy, { mode: 'dependencies', filter: 'chainfire' }))).toEqual(['chainfire']);
     expect(treeLines(rowsOf(healthy, { mode: 'dependencies', filter: 'flaredb' }))).toEqual(['flaredb']);
   });

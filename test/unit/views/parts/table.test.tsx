@@ -5,7 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { Table } from '../../../../src/views/parts/table.tsx';
 
 describe('a table', () => {
-  it('aligns its columns below their headings, also with wide characters', () => {
+  it('a table aligns its columns below their headings, even with wide characters', () => {
     const rows = [
       { NODE: '東京都', TOOK: '4 s', STEP: 'iam' },
       { NODE: 'a', TOOK: '', STEP: 'join' },
@@ -17,7 +17,7 @@ describe('a table', () => {
     ]);
   });
 
-  it('wraps its last column, and can leave the headings out', () => {
+  it('a table without headings wraps its last column to fit the width', () => {
     const rows = [{ name: 'iam', text: 'knows who may do what' }];
     expect(renderToString(<Table rows={rows} hasHeadings={false} />, { columns: 20 }).split('\n')).toEqual([
       'iam  knows who may',

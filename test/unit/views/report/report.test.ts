@@ -33,7 +33,7 @@ const blocksOf = (incident: Incident = outage, zone: TimeZone = 0): readonly Blo
 const markdownOf = (incident: Incident, zone?: TimeZone): string => toMarkdown(blocksOf(incident, zone));
 
 describe('an incident report', () => {
-  it('has all sections for an outage', () => {
+  it('the report of an outage has sections for impact, cause, changes, timeline, actions and open questions', () => {
     expect(markdownOf(outage)).toMatchInlineSnapshot(`
       "# Report
 
@@ -130,7 +130,7 @@ describe('an incident report', () => {
     `);
   });
 
-  it('gives the duration of an outage as "at least …" if the recording misses its start, its end and a period in between', () => {
+  it('when the recording misses parts of an outage, the report gives the duration as "at least …"', () => {
     const down = refusingPhase(20, ...QUORUM_MAJORITY);
     const text = markdownOf(incidentOf(down, { seconds: 600, isUnrecorded: true }, down));
     expect(text).toContain('The fault began before the recording.');
@@ -139,7 +139,7 @@ describe('an incident report', () => {
     expect(text).toMatch(/^\| New VMs .* at least 3\d s in 2 periods \|$/mu);
   });
 
-  it('lists a recurring headline once, and omits a transient one', () => {
+  it('an incident report lists a recurring headline once, and omits a headline that lasted a few seconds', () => {
     const episode = [refusingPhase(20, 'iam@node01'), HEALTHY_PHASE];
     const text = markdownOf(
       incidentOf(
@@ -157,7 +157,7 @@ describe('an incident report', () => {
     expect(text).not.toContain('NovaNET');
   });
 
-  it('does not claim that the instances of an unreachable node failed', () => {
+  it('an incident report does not claim that the instances of an unreachable node failed', () => {
     const textWith = (hidesInstances: boolean): string =>
       markdownOf({
         ...outage,
@@ -167,7 +167,7 @@ describe('an incident report', () => {
     expect(textWith(false)).toContain('The fault also affected iam@node01.');
   });
 
-  it('names a rollout that began just before the fault, and does not list its later steps as the "First known action" against the fault', () => {
+  it('a rollout that began just before a fault is named in the report, but its steps do not count as the "First known action"', () => {
     const rollout = restartAction('chainfire on 2 nodes', 38, { targets: QUORUM_MAJORITY });
     const steps = QUORUM_MAJORITY.map((target, index) =>
       restartAction(target, 38 + 8 * index, { partOf: rollout.id }),
@@ -177,7 +177,7 @@ describe('an incident report', () => {
     expect(text).toContain('| First known action | none |');
   });
 
-  it('distinguishes the two hours that have the same local times at the end of summer time', () => {
+  it('an incident report adds UTC offsets to local times that occur twice at the end of summer time', () => {
     const reportForPeriod = (from: string, to: string): string => {
       const period = { fromMs: Date.parse(from), toMs: Date.parse(to) };
       return markdownOf({ ...outage, ...period, faults: [], changes: [] }, 'Europe/Berlin');
@@ -191,7 +191,7 @@ describe('an incident report', () => {
     expect(reportForPeriod('2026-10-25T03:10Z', '2026-10-25T03:20Z')).toContain('from 04:10:00 to 04:20:00.');
   });
 
-  it('lists the failures in the journals and the starts that ended them, and names unreadable journals', () => {
+  it('an incident report lists failures and recoveries found in the journals, and names nodes with unreadable journals', () => {
     const event = (service: string, seconds: number, change: 'started' | 'failed'): JournalEvent => ({
       seq: seconds,
       atMs: timeAtSecond(seconds),
@@ -214,7 +214,7 @@ describe('an incident report', () => {
     expect(text).toMatch(/^## Times without a recording\n\n.*The journal of node03 could not be read/mu);
   });
 
-  it('escapes markup from operators in Markdown and in HTML', () => {
+  it('an incident report escapes markup from operators in Markdown and in HTML', () => {
     expect(toMarkdown(blocksOf())).toContain('no \\| \\<b\\>votes\\</b\\>');
     const html = toHtml('A & B', blocksOf());
     expect(html).toContain('no | &lt;b&gt;votes&lt;/b&gt;');
@@ -222,13 +222,13 @@ describe('an incident report', () => {
     expect(html).not.toMatch(/<script|<b>/u);
   });
 
-  it('labels each cell of a wide HTML table with its heading, for narrow screens', () => {
+  it('an incident report labels each cell of a wide HTML table with its heading, for narrow screens', () => {
     const html = toHtml('', blocksOf());
     expect(html).toMatch(/<table class="wide">(?:(?!<\/table>).)*<td data-head="who">mara<\/td>/su);
     expect(html).toContain('<table><thead>\n<tr><th>time</th>');
   });
 
-  it('embeds a screenshot as coloured SVG with an aria-label in HTML, and as text in Markdown', () => {
+  it('an incident report embeds a screenshot as coloured SVG with an aria-label in HTML, and as text in Markdown', () => {
     const lines = [[{ text: '✖ <down>', columns: 8, fill: PALETTES['colour-blind'].hues.down[0] }], []];
     const screen: Block = {
       kind: 'screen',

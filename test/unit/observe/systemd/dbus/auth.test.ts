@@ -12,13 +12,13 @@ const feedText = (auth: Auth, text: string): { readonly send: string; readonly r
 };
 
 describe('D-Bus authentication', () => {
-  it('logs in without naming a user, and passes on the bytes that arrive after the OK line', () => {
+  it('the D-Bus handshake logs in without naming a user, and passes on the bytes that arrive after the OK line', () => {
     const auth = new Auth();
     expect(feedText(auth, 'DATA\r\n')).toEqual({ send: 'DATA\r\n', rest: undefined });
     expect(feedText(auth, `${OK}l\u0002`)).toEqual({ send: 'BEGIN\r\n', rest: 'l\u0002' });
   });
 
-  it('falls back to ANONYMOUS if the user is refused, and fails if that is refused, too', () => {
+  it('the D-Bus handshake falls back to ANONYMOUS after a first rejection, and fails after a second rejection', () => {
     const auth = new Auth();
     expect(feedText(auth, 'REJECTED EXTERNAL ANONYMOUS\r\n').send).toBe('AUTH ANONYMOUS\r\n');
     expect(feedText(auth, OK).send).toBe('BEGIN\r\n');
@@ -28,12 +28,12 @@ describe('D-Bus authentication', () => {
     expect(() => feedText(refused, 'REJECTED\r\n')).toThrow(DbusError);
   });
 
-  it('ignores login script output that has no trailing newline', () => {
+  it('the D-Bus handshake ignores login script output that has no trailing newline', () => {
     expect(feedText(new Auth(), '\u001b[mDATA\r\n').send).toBe('DATA\r\n');
     expect(feedText(new Auth(), `\u001b[m${OK}`).send).toBe('BEGIN\r\n');
   });
 
-  it('skips the output of login scripts, up to a limit', () => {
+  it('the D-Bus handshake skips the output of login scripts, up to a limit', () => {
     const auth = new Auth();
     expect(feedText(auth, 'Welcome to node02!\nDATABASE host\nDATA\r\n').send).toBe('DATA\r\n');
     expect(() => {
@@ -41,7 +41,7 @@ describe('D-Bus authentication', () => {
     }).toThrow(DbusError);
   });
 
-  it('works however the bytes are split', () => {
+  it('the D-Bus handshake works however the bytes are split', () => {
     const bytes = Buffer.from(`hello\nDATA\r\n${OK}rest`);
     fc.assert(
       fc.property(fc.nat({ max: bytes.length }), (splitAt) => {

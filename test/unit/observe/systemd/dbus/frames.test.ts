@@ -26,7 +26,7 @@ const splitAt = (bytes: Buffer, offsets: readonly number[]): Buffer[] => {
 };
 
 describe('the reader of D-Bus frames', () => {
-  it('returns the same messages however the bytes are split', () => {
+  it('the D-Bus frame reader returns the same messages however the bytes are split', () => {
     fc.assert(
       fc.property(fc.array(fc.string(), { minLength: 1 }), fc.array(fc.nat()), (texts, offsets) => {
         const messages = texts.map((text, index) => signal(text, index + 1));
@@ -39,7 +39,7 @@ describe('the reader of D-Bus frames', () => {
     );
   });
 
-  it('refuses a message of 2 GB as soon as its header arrives', () => {
+  it('the D-Bus frame reader refuses a message of 2 GB as soon as the header arrives', () => {
     const header = signal('x', 1).subarray(0, 16);
     header.writeUInt32LE(2 ** 31, 4);
     expect(() => new Frames().feed(header)).toThrow(DbusError);
@@ -52,13 +52,13 @@ describe('the reader of D-Bus frames', () => {
     ['an invalid byte order', 0, 0x78],
     ['an invalid message type', 1, 0],
     ['another version of the protocol', 3, 2],
-  ])('refuses %s', (_, offset, value) => {
+  ])('the D-Bus frame reader refuses a message with a bad header: %s', (_, offset, value) => {
     const message = Buffer.from(signal('x', 1));
     message[offset] = value;
     expect(() => new Frames().feed(message)).toThrow(DbusError);
   });
 
-  it('throws no other error than DbusError for any bytes', () => {
+  it('random bytes make the D-Bus frame reader throw no error other than DbusError', () => {
     fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 200 })), (chunks) => {
         const frames = new Frames();

@@ -56,7 +56,7 @@ const isDecodable = (bytes: Buffer): boolean => {
 };
 
 describe('D-Bus messages', () => {
-  it('are read back as they were written', () => {
+  it('an encoded D-Bus message is decoded to the original header and body', () => {
     const text = fc.string({ unit: 'grapheme' }).filter((each) => !each.includes('\0'));
     const word = fc.stringMatching(/^[A-Za-z]{1,20}$/);
     fc.assert(
@@ -91,7 +91,7 @@ describe('D-Bus messages', () => {
     );
   });
 
-  it('are read in either byte order', () => {
+  it('a big-endian D-Bus message is decoded correctly', () => {
     const littleEndian = forgeMessage('u', uint32(1));
     const bigEndian = Buffer.from(littleEndian);
     bigEndian[0] = 0x42;
@@ -130,27 +130,27 @@ describe('D-Bus messages', () => {
     ['a struct that is never closed', '(u', uint32(1)],
     ['120 nested structs', `${'('.repeat(120)}u${')'.repeat(120)}`, uint32(1)],
     ['a body that is shorter than its signature', 'ay(u)', uint32(1, 1)],
-  ])('with %s are refused at once', (_, signature, body) => {
+  ])('a malformed D-Bus message is refused: %s', (_, signature, body) => {
     expect(isDecodable(forgeMessage(signature, body))).toBe(false);
   });
 
-  it('with too many nested variants are refused', () => {
+  it('D-Bus messages with too many nested variants are refused', () => {
     expect(isDecodable(forgeMessage('v', Buffer.from('\u0001v\0'.repeat(100_000), 'latin1')))).toBe(false);
   });
 
-  it('with a great many values are refused before they fill the memory', () => {
+  it('a D-Bus message with 900 kB of deeply nested structs is refused', () => {
     const depth = 30;
     const signature = `a${'('.repeat(depth)}y${')'.repeat(depth)}`;
     const body = Buffer.concat([uint32(900_000, 0), Buffer.alloc(900_000)]);
     expect(isDecodable(forgeMessage(signature, body))).toBe(false);
   });
 
-  it('are read even if their text is not valid UTF-8', () => {
+  it('invalid UTF-8 in a D-Bus string is decoded as replacement characters', () => {
     const body = Buffer.concat([uint32(2), Buffer.from([0xff, 0xfe, 0])]);
     expect(decodeMessage(forgeMessage('s', body)).body()).toEqual(['\ufffd\ufffd']);
   });
 
-  it('that are corrupted or truncated cause no error other than DbusError', () => {
+  it('D-Bus messages that are corrupted or truncated cause no error other than DbusError', () => {
     const frames = recordedFrames('stop-start');
     fc.assert(
       fc.property(
@@ -168,7 +168,7 @@ describe('D-Bus messages', () => {
     );
   });
 
-  it('with a random signature and body cause no error other than DbusError', () => {
+  it('D-Bus messages with a random signature and body cause no error other than DbusError', () => {
     const signature = fc.string({ unit: fc.constantFrom(...'(){}ybnqiuxtdsogavr'), maxLength: 40 });
     fc.assert(
       fc.property(signature, fc.uint8Array({ maxLength: 300 }), (types, body) => {
