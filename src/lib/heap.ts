@@ -4,30 +4,40 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from 'n
 
 const MB = 1024 * 1024;
 
-/** Turns off parallel minor collections and the recompilation of WebAssembly, which cost more than they save. */
-const FIXED_FLAGS = '--no-parallel-scavenge --no-wasm-tier-up --no-wasm-dynamic-tiering';
+/** Turns off the recompilation of WebAssembly, which costs more than it saves. */
+const FIXED_FLAGS = '--no-wasm-tier-up --no-wasm-dynamic-tiering';
 
-/**
- * The size of the young generation, which V8 would grow to 64 MB, and how much the old one grows between two
- * collections. A large heap gets more room, because its collections are slow enough to delay keys.
- */
-const LIMITS = {
-  small: { youngBytes: 8 * MB, growthPercent: 25 },
-  large: { youngBytes: 32 * MB, growthPercent: 60 },
+type Limits = {
+  /** The size of the young generation. */
+  readonly youngBytes: number;
+  /** How much the old generation grows between two collections. */
+  readonly growthPercent: number;
+  /** Whether minor collections use several threads, which shortens their pauses but costs CPU time. */
+  readonly isParallel: boolean;
 };
+
+const LIMITS = {
+  small: { youngBytes: 8 * MB, growthPercent: 25, isParallel: false },
+  // The collections of a large heap are slow enough to delay keys.
+  large: { youngBytes: 64 * MB, growthPercent: 60, isParallel: true },
+} satisfies Record<string, Limits>;
 const LARGE_HEAP_BYTES = 90 * MB;
 
 /** Node discards its compile cache if the flags change while modules load, so they stay the same for this long, ms. */
 const START_MS = 4000;
 
-const flagsFor = (growthPercent: number, mayYoungGrow: boolean): string =>
-  `--heap-growing-percent=${growthPercent} --semi-space-growth-factor=${mayYoungGrow ? 2 : 1}`;
+const flagsFor = ({ growthPercent, isParallel }: Limits, mayYoungGrow: boolean): string =>
+  [
+    `--heap-growing-percent=${growthPercent}`,
+    `--semi-space-growth-factor=${mayYoungGrow ? 2 : 1}`,
+    isParallel ? '--parallel-scavenge' : '--no-parallel-scavenge',
+  ].join(' ');
 
 const currentFlags = (): string => {
   const youngSpace = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
   const oldBytes = getHeapStatistics().used_heap_size - (youngSpace?.space_used_size ?? 0);
-  const { youngBytes, growthPercent } = oldBytes < LARGE_HEAP_BYTES ? LIMITS.small : LIMITS.large;
-  return flagsFor(growthPercent, (youngSpace?.space_size ?? 0) < 0.75 * youngBytes);
+  const limits = oldBytes < LARGE_HEAP_BYTES ? LIMITS.small : LIMITS.large;
+  return flagsFor(limits, (youngSpace?.space_size ?? 0) < 0.75 * limits.youngBytes);
 };
 
 /**
@@ -35,7 +45,7 @@ const currentFlags = (): string => {
  * is switched on or off after each collection.
  */
 export const limitHeapGrowth = (): void => {
-  let flags = flagsFor(LIMITS.small.growthPercent, false);
+  let flags = flagsFor(LIMITS.small, false);
   setFlagsFromString(`${FIXED_FLAGS} ${flags}`);
   const observer = new PerformanceObserver(() => {
     const nextFlags = currentFlags();
