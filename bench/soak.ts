@@ -73,7 +73,10 @@ const injectAndRepair = async (
   );
 };
 
-const readMemory = async (session: ProcessSession, file: string): Promise<NodeJS.MemoryUsage> => {
+/** In bytes. `code` is the part of `heapUsed` that holds compiled code. */
+type Memory = NodeJS.MemoryUsage & { readonly code: number };
+
+const readMemory = async (session: ProcessSession, file: string): Promise<Memory> => {
   rmSync(file, { force: true });
   session.kill('SIGUSR2');
   for (let tries = 0; tries < 600 && !existsSync(file); tries++) await sleep(100);
@@ -84,12 +87,12 @@ const readMemory = async (session: ProcessSession, file: string): Promise<NodeJS
 const soak = async (demo: Demo, session: ProcessSession, file: string): Promise<readonly number[]> => {
   const heaps: number[] = [];
   await session.until(healthyOn(NODES));
-  console.log(tableLine(['minute', 'heap', 'buffers', 'resident', 'header'], true));
+  console.log(tableLine(['minute', 'heap', 'of which code', 'buffers', 'resident', 'header'], true));
   for (let round = 1; round <= MINUTES / ROUND_MINUTES; round++) {
     for (const [at, fault] of FAULTS.entries())
       await injectAndRepair(fault, demo.nodes[(round + 3 * at) % NODES] ?? '', demo, session);
-    const { heapUsed, external, rss } = await readMemory(session, file);
-    const sizes = [heapUsed, external, rss].map((bytes) => `${(bytes / 1e6).toFixed(1)} MB`);
+    const { heapUsed, code, external, rss } = await readMemory(session, file);
+    const sizes = [heapUsed, code, external, rss].map((bytes) => `${(bytes / 1e6).toFixed(1)} MB`);
     console.log(tableLine([`${round * ROUND_MINUTES}`, ...sizes, session.screen()[1]?.slice(1, 60) ?? '']));
     heaps.push(heapUsed);
   }
