@@ -16,14 +16,21 @@ import type { Action, ActionRequest, OtherConsoleAction, Plan, SkippedUnit } fro
 import { targetShortName } from '../../model/actions/action-name.ts';
 import { type CustomCommand, isBuiltInReboot, timeLimitedArgv } from '../../model/actions/custom-command.ts';
 import { isLimitedToNamedUnits, isRoot, resettableUnitGroups } from '../../model/actions/permissions.ts';
-import { RESUME, SUDO_ARGV, type SudoMode, verbCommands, verbs } from '../../model/actions/verbs.ts';
+import {
+  manualCommandLine,
+  RESUME,
+  SUDO_ARGV,
+  type SudoMode,
+  verbCommands,
+  verbs,
+} from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import type { InstanceId } from '../../model/inventory.ts';
 import { isSystemdSilent, nodeByName } from '../../model/lookup.ts';
 import type { NodeRights, UnitFacts } from '../../model/observation.ts';
 import { changedUnits, interruptedUnits, startedUnits } from '../../model/planned-change.ts';
 import { settingValues } from '../../model/propagation.ts';
-import { type SshLineSettings, sshCommandLine } from '../../model/text/shell-quote.ts';
+import type { SshLineSettings } from '../../model/text/shell-quote.ts';
 import { expectedStartupMs, serviceByUnit } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import { instancesWithUnits, isSameService, topologyOn } from '../../model/topology/shared-unit-names.ts';
@@ -200,7 +207,7 @@ export const guardedAction = (request: PlanInput) => {
     ...refusalsFor({ ...context, ...affected, commands, rights, running }),
     ...systemdRefusals,
   ];
-  return { context, affected, changeSet, effects, allUnits, startingUnits, mode, commands, refusals };
+  return { context, affected, changeSet, effects, allUnits, startingUnits, commands, refusals };
 };
 
 /** Returns the instances on other nodes that earlier steps start or restart. */
@@ -225,25 +232,11 @@ const assess = (request: PlanInput, changeSet: ChangeSet, running: readonly Acti
   return { ...forecast, changes, risk: forecast.risk ?? residualRisk({ target, changes }) };
 };
 
-/** Returns the ssh command line with which the operator could run the command by hand. */
-const displayedCommandLine = (
-  context: ActionContext,
-  command: readonly string[],
-  mode: SudoMode,
-  ssh: SshLineSettings | undefined,
-): string => {
-  const node = context.clusterNode ?? { name: context.target.node };
-  if (mode !== 'asks') return sshCommandLine(node, command, ssh);
-  // An operator types the password on a terminal, which hides it.
-  const interactiveCommand = ['sudo', ...command.slice(command.indexOf('systemctl'))];
-  return sshCommandLine(node, interactiveCommand, { ...ssh, hasTerminal: true });
-};
-
 /** Plans one action. The action may run only if the plan's `refusals` are empty. */
 export const planAction = (request: PlanInput): Plan => {
   const { verb, target, ssh } = request;
   const spec = verbs[verb];
-  const { context, affected, changeSet, effects, allUnits, startingUnits, mode, commands, refusals } =
+  const { context, affected, changeSet, effects, allUnits, startingUnits, commands, refusals } =
     guardedAction(request);
   const { topology } = context;
   const { units } = affected;
@@ -277,7 +270,9 @@ export const planAction = (request: PlanInput): Plan => {
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected, // units, propagatesTo, starts, leavesStopped, leftDown, pending
     commands,
-    commandLines: commands.map((command) => displayedCommandLine(context, command, mode, ssh)),
+    commandLines: commands.map((command) =>
+      manualCommandLine(context.clusterNode ?? { name: target.node }, [command], ssh),
+    ),
     expectedMs: expectedStartupMs(topology, startingUnits),
     ...forecast, // quorum, users, changes
     refusals,

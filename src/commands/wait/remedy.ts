@@ -1,9 +1,8 @@
 /** Builds the command that `plasmatop wait` suggests after a permanent failure. Pure. */
 import type { Config } from '../../config/types.ts';
-import { systemctlPrefix } from '../../model/actions/verbs.ts';
+import { manualCommandLine, systemctlPrefix } from '../../model/actions/verbs.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import type { NodeUnits } from '../../model/observation.ts';
-import { remoteSequence, shellQuote, sshCommandLine } from '../../model/text/shell-quote.ts';
 import { isUserUnit, systemdName } from '../../model/topology/service-units.ts';
 import { unitIn } from '../../model/unit-state.ts';
 import { type FinalFailure, REMEDY_VERBS } from './failure.ts';
@@ -20,10 +19,9 @@ export const remedyFor = (
   // Starting the last unit of the boot also starts every other system unit that has not started.
   const target = kind === 'not-started' && !isUserUnit(unit) ? topology.firstBoot.ready.unit : unit;
   const account = isUserUnit(target) ? (unitIn(snapshot, target)?.account ?? { lingers: false }) : undefined;
-  const prefix = systemctlPrefix({ sudo: ssh.sudo ? 'silent' : 'none', account });
+  const sudoMode = ssh.sudoNeedsPassword ? 'asks' : 'silent';
+  const prefix = systemctlPrefix({ sudo: ssh.sudo ? sudoMode : 'none', account });
   const commands = REMEDY_VERBS[kind].map((verb) => [...prefix, verb, systemdName(target)]);
   const host = nodeByName(inventory, node) ?? { name: node };
-  return commands.length === 1
-    ? sshCommandLine(host, commands.flat(), ssh)
-    : `${sshCommandLine(host, [], ssh)}${shellQuote(remoteSequence(commands))}`;
+  return manualCommandLine(host, commands, ssh);
 };

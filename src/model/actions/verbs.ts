@@ -5,6 +5,8 @@
 
 import type { AccountSystemd } from '../observation.ts';
 import type { UnitChange } from '../planned-change.ts';
+import type { SshLineSettings, SshRoute } from '../text/shell-quote.ts';
+import { remoteSequence, shellQuote, sshCommandLine } from '../text/shell-quote.ts';
 import { systemdName } from '../topology/service-units.ts';
 import type { UnitName } from '../topology.ts';
 
@@ -236,6 +238,26 @@ export const SUDO_ARGV: Readonly<Record<SudoMode, readonly string[]>> = {
   none: [],
   silent: ['sudo', '-n'],
   asks: ['sudo', '-S', '--prompt='],
+};
+
+/**
+ * Returns the command line with which an operator can run `commands` (each an unquoted argv) on the node by hand. A
+ * sudo that would read its password from stdin prompts on a terminal instead, which hides the password.
+ */
+export const manualCommandLine = (
+  node: SshRoute,
+  commands: readonly (readonly string[])[],
+  ssh?: SshLineSettings,
+): string => {
+  const readsPassword = (command: readonly string[]): boolean =>
+    SUDO_ARGV.asks.every((word, index) => command[index] === word);
+  const typedCommands = commands.map((command) =>
+    readsPassword(command) ? ['sudo', ...command.slice(SUDO_ARGV.asks.length)] : command,
+  );
+  const settings = { ...ssh, hasTerminal: commands.some(readsPassword) };
+  return commands.length === 1
+    ? sshCommandLine(node, typedCommands.flat(), settings)
+    : `${sshCommandLine(node, [], settings)}${shellQuote(remoteSequence(typedCommands))}`;
 };
 
 type CommandScope = {

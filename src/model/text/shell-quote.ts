@@ -38,7 +38,11 @@ export type SshLineSettings = {
   readonly hasTerminal?: boolean;
 };
 
-type SshRoute = { readonly name: string; readonly ssh?: string; readonly sshOptions?: readonly string[] };
+export type SshRoute = {
+  readonly name: string;
+  readonly ssh?: string;
+  readonly sshOptions?: readonly string[];
+};
 
 /**
  * The command that an operator types on the jump host to run `argv` on a node as the console does. It leaves out

@@ -28,3 +28,10 @@ it('sets XDG_RUNTIME_DIR for a user unit if the login does not', () => {
     /env .*XDG_RUNTIME_DIR=\/run\/user\/1000.* systemctl --user status sync\.service/u,
   );
 });
+
+it('the suggested repair command lets sudo prompt on a terminal if sudo needs a password', () => {
+  const withPassword = { ...config, ssh: { ...config.ssh, sudoNeedsPassword: true } };
+  expect(remedyFor({ node: 'web', unit: 'iam.service', kind: 'failed' }, withPassword, undefined)).toBe(
+    "ssh -t web -- 'sudo systemctl reset-failed iam.service; sudo systemctl restart iam.service'",
+  );
+});
