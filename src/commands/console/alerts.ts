@@ -181,10 +181,10 @@ const withoutGuess = ({ users = '', guess = '' }: Headline): string => users.rep
 
 type AlertDecision = { readonly state: AlertState; readonly alert?: Alert };
 
-const currentGrade = ({ verdict, services }: Cluster): Grade | undefined => {
-  // The verdict is only "degraded" while requests still work, but a lost quorum must alert as "down".
+/** The cluster's verdict is only "degraded" while requests still work, but a lost quorum must alert as "down". */
+const alertVerdict = ({ verdict, services }: Cluster): Verdict => {
   const hasLostQuorum = [...services.values()].some(({ quorum }) => quorum?.status === 'lost');
-  return verdict === 'degraded' && hasLostQuorum ? 'down' : GRADES[verdict];
+  return verdict === 'degraded' && hasLostQuorum ? 'down' : verdict;
 };
 
 /** Returns the causes outside maintenance, and an additional `undefined` if no cause explains the grade. */
@@ -203,15 +203,21 @@ const hasLastedLongEnough = (fault: Fault, cluster: Cluster, state: AlertState):
 /** Alerts about a further cause while the grade stays the same. */
 const alertForNewCause = (
   state: AlertState,
-  { verdict, headline, atMs }: Cluster,
+  cluster: Cluster,
   dueCauses: readonly Finding[],
 ): AlertDecision => {
   const finding = state.grade === 'healthy' ? undefined : findNewCause(state, dueCauses);
   if (finding === undefined) return { state };
+  const { headline, atMs } = cluster;
   const cause = `${finding.where}: ${causeText(finding)}`;
   return {
     state: { ...state, reportedAtMs: new Map([...state.reportedAtMs, [finding.id, atMs]]) },
-    alert: { verdict, sentence: finding.summary, users: withoutGuess(headline), cause },
+    alert: {
+      verdict: alertVerdict(cluster),
+      sentence: finding.summary,
+      users: withoutGuess(headline),
+      cause,
+    },
   };
 };
 
@@ -224,7 +230,7 @@ const alertForGrade = (
   grade: Grade,
   dueCauses: readonly Finding[],
 ): AlertDecision => {
-  const { verdict, headline, atMs } = cluster;
+  const { headline, atMs } = cluster;
   const isHealthy = grade === 'healthy';
   const topic = (isHealthy ? state.topic : dueCauses[0]?.id) ?? headline.sentence;
   const { hasUnreportedRecovery: _, ...clearedState } = state;
@@ -241,7 +247,7 @@ const alertForGrade = (
   return {
     state: { ...clearedState, grade, topic, reportedAtMs },
     alert: {
-      verdict,
+      verdict: alertVerdict(cluster),
       sentence: `${prefix}${headline.sentence}`,
       users: withoutGuess(headline),
       cause: headline.cause ?? '',
@@ -251,7 +257,7 @@ const alertForGrade = (
 
 /** Updates how long each fault has lasted, and decides whether a new grade or a new cause is due for an alert. */
 const alertFor = (previous: AlertState, cluster: Cluster): AlertDecision => {
-  const grade = currentGrade(cluster);
+  const grade = GRADES[alertVerdict(cluster)];
   const faults = activeFaults(cluster, grade);
   const lastDownAtMs = grade === 'down' ? cluster.atMs : previous.lastDownAtMs;
   const state = trackFaultsAndReboots({ ...previous, lastDownAtMs }, cluster, faults.flatMap(faultKeys));

@@ -216,9 +216,9 @@ describe('an entry point', () => {
       world = afterPolls(world, 1, refuseConnections('etcd@node01', ...(round < 50 ? [] : ['etcd@node02'])));
       const next = nextAlert(state, evaluateWorld(world));
       state = next.state;
-      sentences.push(next.alert?.sentence);
+      if (next.alert) sentences.push(`${next.alert.verdict}: ${next.alert.sentence}`);
     }
-    expect(sentences.join()).toMatch(pattern`is ${DOWN_ON} node01.*${LOST_QUORUM}`);
+    expect(sentences.join()).toMatch(pattern`^degraded: .*is ${DOWN_ON} node01.*,down: .*${LOST_QUORUM}`);
   });
 
   it('new log errors of a user unit that serves an entry point appear in the headline', () => {
