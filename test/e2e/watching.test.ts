@@ -167,6 +167,18 @@ it('plasmatop wait lists the missing units on Ctrl-C, exits with 141 on a closed
   expect(await sshClientsOf(piped.pid ?? 0)).toEqual([]);
 });
 
+it('plasmatop status and doctor do not exit with 0 on a closed pipe while the cluster is not healthy', async () => {
+  const { configFile } = await startEditableCluster('--scenario', 'first-boot');
+  for (const command of ['status', 'doctor']) {
+    const piped = execa(process.execPath, [program, command, '--config', configFile], {
+      reject: false,
+      buffer: false,
+    });
+    piped.stdout.destroy();
+    expect((await piped).exitCode, command).toBeGreaterThan(0);
+  }
+});
+
 it('plasmatop metrics exports certificate expiry, warns about a public listen address, and leaves no ssh process', async () => {
   const cluster = await startEditableCluster('--scenario', 'cert-expiry');
   const session = cluster.open(['metrics', '--listen', '[::]:0']);

@@ -159,6 +159,7 @@ export const command = defineCommand({
     ['1', 'warnings: the console works, with limits'],
     ['2', 'something does not work'],
   ],
+  reportsByExitCode: true,
   takesFleet: true,
   run: doctor,
 });

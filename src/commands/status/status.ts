@@ -51,6 +51,7 @@ export const command = defineCommand({
     ['2', 'down or blocked'],
     ['3', 'unknown'],
   ],
+  reportsByExitCode: true,
   takesFleet: true,
   run: async (context) => {
     const fileConfig = readConfig(context);
