@@ -121,10 +121,11 @@ export const applyServiceSettings = (
       return {
         ...check,
         ...(overrides.slow !== undefined && { slowMs: overrides.slow }),
-        ...(timing.intervalMs !== defaults.intervalMs && {
+        ...(overrides.interval !== undefined && {
           intervalMs: Math.max(minIntervalMs, timing.intervalMs),
         }),
-        ...(timing.timeoutMs !== defaults.timeoutMs && {
+        // The default timeout depends on the interval, so it can change without being set.
+        ...((overrides.timeout !== undefined || timing.timeoutMs !== defaults.timeoutMs) && {
           timeoutMs: Math.min(maxTimeoutMs, timing.timeoutMs),
         }),
       };

@@ -72,7 +72,7 @@ describe('the thresholds for warnings', () => {
   const slowThresholdsOf = (loaded: Config, name: string) =>
     loaded.topology.services.find((service) => service.name === name)?.checks.map(({ slowMs }) => slowMs);
 
-  it('come from the topology, unless the file sets them for a service', () => {
+  it('a "slow" threshold configured for one service applies to all checks of that service and leaves other services unchanged', () => {
     const defaults = configFrom('nodes: [a]');
     const overridden = configFrom('nodes: [a]\nservices: { flashdns: { slow: 50ms } }');
     expect(slowThresholdsOf(overridden, 'flashdns')).toEqual([50, 50]);
@@ -84,12 +84,15 @@ describe('the thresholds for warnings', () => {
     ['services: { flashdsn: { slow: 50ms } }', /there is no service flashdsn/u, /flashdns/u],
     ['services: { flashdns: { slow: fast } }', /is not a duration/u, /500ms/u],
     ['services: { flashdns: { slwo: 5s } }', /unknown key "slwo"/u, /slow/u],
-  ])('are refused with an unknown name or a wrong value: %s', (text, message, remedy) => {
-    const [first] = problemsIn(`nodes: [a]\n${text}`);
-    expect(first?.message).toMatch(message);
-    expect(first?.remedy).toMatch(remedy);
-    expect(first?.line).toBe(2);
-  });
+  ])(
+    'a "slow" setting with an unknown service, an invalid duration or a misspelt key is refused: %s',
+    (text, message, remedy) => {
+      const [first] = problemsIn(`nodes: [a]\n${text}`);
+      expect(first?.message).toMatch(message);
+      expect(first?.remedy).toMatch(remedy);
+      expect(first?.line).toBe(2);
+    },
+  );
 });
 
 describe('the check schedule of a service', () => {
@@ -99,7 +102,7 @@ describe('the check schedule of a service', () => {
       ?.checks.map(({ id, intervalMs, timeoutMs }) => [id, intervalMs, timeoutMs]);
   const none = undefined;
 
-  it('uses the interval and timeout of the service, and leaves other services on the defaults', () => {
+  it('an interval and a timeout configured for one service apply to its checks, and other services keep the defaults', () => {
     const overridden = configFrom('nodes: [a]\nservices: { flashdns: { interval: 10s, timeout: 5s } }');
     expect(scheduleOf(overridden, 'flashdns')).toEqual([
       ['dns', 10_000, 5000],
@@ -108,7 +111,12 @@ describe('the check schedule of a service', () => {
     expect(scheduleOf(overridden, 'iam')).toEqual([['health', none, none]]);
   });
 
-  it('derives the timeout from the interval if no timeout is set', () => {
+  it('an interval and a timeout configured for one service are set on its checks even if they equal the global values', () => {
+    const explicit = configFrom('nodes: [a]\nservices: { iam: { interval: 2s, timeout: 1500ms } }');
+    expect(scheduleOf(explicit, 'iam')).toEqual([['health', 2000, 1500]]);
+  });
+
+  it('a service with an interval but no timeout gets a timeout derived from that interval', () => {
     const quick = configFrom('nodes: [a]\nservices: { iam: { interval: 1s } }');
     expect(scheduleOf(quick, 'iam')).toEqual([['health', 1000, 750]]);
     const slow = configFrom('nodes: [a]\npoll: { interval: 1s }\nservices: { iam: { interval: 10s } }');
@@ -128,15 +136,18 @@ describe('the check schedule of a service', () => {
       'services.flashdns.interval',
     ],
     ['services: { iam: { interval: 50ms } }', 'an interval of 50 ms is too short', 'services.iam.interval'],
-  ])('is refused with exactly one problem for %s', (text, message, path) => {
-    expect(problemsIn(`nodes: [a]\n${text}`).map((one) => [one.message, one.path])).toEqual([
-      [message, path],
-    ]);
-  });
+  ])(
+    'a service whose check interval is below the minimum or below the timeout is refused with exactly one problem: %s',
+    (text, message, path) => {
+      expect(problemsIn(`nodes: [a]\n${text}`).map((one) => [one.message, one.path])).toEqual([
+        [message, path],
+      ]);
+    },
+  );
 });
 
 describe('tags', () => {
-  it('select their nodes with @ in --nodes', () => {
+  it('--nodes @storage selects the nodes tagged storage, and a misspelt tag is refused with a suggestion', () => {
     write(
       'plasmatop.yaml',
       'nodes: [{ name: node01, tags: [rack-r07, storage] }, { name: node02, tags: [storage] }, node03]',
@@ -157,7 +168,7 @@ it('recordHours: 0 disables recording, but keeps the default retention for exist
 });
 
 describe('the banner', () => {
-  it('is absent by default, and has the configured text', () => {
+  it('the banner is absent by default, and "banner: PRODUCTION" sets the banner text', () => {
     expect(configFrom('nodes: [a]').ui).not.toHaveProperty('banner');
     expect(configFrom('nodes: [a]\nbanner: PRODUCTION').ui.banner).toBe('PRODUCTION');
   });
@@ -168,7 +179,7 @@ describe('the banner', () => {
     [`banner: ${'X'.repeat(21)}`, /1 to 20 characters/u],
     ['banner: "a\\u001b[31m"', /control character/u],
     ['theme: high-contrast', /none of default, light, colour-blind/u],
-  ])('reports an invalid banner or theme with its line: %s', (text, message) => {
+  ])('an invalid banner or theme is reported with its line number: %s', (text, message) => {
     const [first] = problemsIn(`nodes: [a]\n${text}`);
     expect(first?.message).toMatch(message);
     expect(first?.line).toBe(2);
@@ -176,7 +187,7 @@ describe('the banner', () => {
 });
 
 describe('configured key bindings', () => {
-  it('may be one key, several or none, written as a name, a character or a digit', () => {
+  it('a command can be bound to one key, several keys or none, each written as a name, a character or a digit', () => {
     const { ui } = configFrom(
       'nodes: [node01]\nkeys:\n  restart: Z\n  unfold: [right, Ctrl-X, "&"]\n  view-tree: 9\n  shell: none\n',
     );
@@ -188,7 +199,7 @@ describe('configured key bindings', () => {
     ]);
   });
 
-  it('are refused with their line: not a key, reserved, in use, listed twice, unknown command', () => {
+  it('an invalid key binding, such as a reserved key or an unknown command, is refused with its line number', () => {
     const keyProblems = (text: string): readonly string[] =>
       problemsIn(`nodes: [node01]\nkeys:\n${text}`).map(
         ({ line, path, message, remedy }) => `${line} ${path}: ${message} / ${remedy}`,
@@ -231,7 +242,7 @@ describe('the documentation', () => {
     chmodSync(write('iam-headers.txt', 'Authorization: Bearer token\n'), 0o600);
   };
 
-  it('has a complete example that loads', () => {
+  it('the complete example in configuration.md loads with the values that the example sets', () => {
     writeNamedFiles();
     const loaded = configFrom(yamlOf(readDoc('configuration.md')));
     expect(loaded).toMatchObject({
@@ -275,7 +286,7 @@ describe('the documentation', () => {
     expect(loaded.inventory.nodes[0]?.services).toHaveLength(9);
   });
 
-  it('shows the real defaults in its example', () => {
+  it('the poll, display and ssh defaults shown in configuration.md match the real defaults', () => {
     const example = yamlOf(readDoc('configuration.md'));
     const { poll, ssh, ui, tls, readOnly } = configFrom('nodes: [node01]');
     writeNamedFiles();
@@ -289,7 +300,7 @@ describe('the documentation', () => {
     expect(exampleConfig.ssh).toMatchObject({ ...ssh, user: 'ops', options: ['ServerAliveInterval=5'] });
   });
 
-  it('has an example of a topology that loads', () => {
+  it('the example in topology.md loads without problems', () => {
     const loaded = loadTopology({ path: 'topology.md', text: yamlOf(readDoc('topology.md')) });
     expect(loaded.ok ? [] : loaded.problems).toEqual([]);
   });
@@ -312,19 +323,19 @@ describe('the configuration file', () => {
     ...overrides,
   });
 
-  it('is the one named by --config, relative to the working directory', () => {
+  it('a file named by --config is resolved against the working directory and takes precedence over all other locations', () => {
     writeConfigsAt('flag', 'env', 'cwd', 'xdg', 'home');
     const variable = env({ PLASMATOP_CONFIG: join(directory, locations.env) });
     expect(loadValid({ file: locations.flag, env: variable }).cluster).toBe('flag');
   });
 
-  it('is the one named by $PLASMATOP_CONFIG if there is no --config', () => {
+  it('the file named by $PLASMATOP_CONFIG is loaded if --config is not given', () => {
     writeConfigsAt('env', 'cwd', 'xdg', 'home');
     expect(loadValid({ env: env({ PLASMATOP_CONFIG: join(directory, locations.env) }) }).cluster).toBe('env');
     expect(loadValid({ env: env({ PLASMATOP_CONFIG: '' }) }).cluster).toBe('cwd');
   });
 
-  it('is otherwise searched for in the working directory, then in XDG, then in the home directory', () => {
+  it('the configuration file is searched for in the working directory, then in $XDG_CONFIG_HOME, then in ~/.config', () => {
     writeConfigsAt('cwd', 'xdg', 'home');
     expect(loadValid({ env: env() }).cluster).toBe('cwd');
     rmSync(join(directory, locations.cwd));
@@ -333,7 +344,7 @@ describe('the configuration file', () => {
     expect(loadValid({ env: { XDG_CONFIG_HOME: 'relative' } }).cluster).toBe('home');
   });
 
-  it('must exist if --config or $PLASMATOP_CONFIG names it', () => {
+  it('loading fails if --config or $PLASMATOP_CONFIG names a file that does not exist', () => {
     writeConfigsAt('cwd');
     expect(loadProblems({ file: 'nope.yaml' })).toMatchObject([
       { file: join(directory, 'nope.yaml'), message: 'cannot be read: no such file' },
@@ -344,7 +355,7 @@ describe('the configuration file', () => {
     ]);
   });
 
-  it('is not skipped if it cannot be read', () => {
+  it('an unreadable plasmatop.yaml in the working directory is reported, not skipped in favour of the file in ~/.config', () => {
     writeConfigsAt('cwd', 'home');
     const file = join(directory, locations.cwd);
     chmodSync(file, 0);
@@ -361,7 +372,7 @@ describe('the configuration file', () => {
     }
   });
 
-  it('is refused if every user can write to it, even if a flag or variable names it', () => {
+  it('a world-writable configuration file is refused, even when named by --config or $PLASMATOP_CONFIG', () => {
     writeConfigsAt('cwd');
     const file = join(directory, locations.cwd);
     chmodSync(file, 0o666);
@@ -373,21 +384,24 @@ describe('the configuration file', () => {
     expect(loadValid({ file: locations.cwd }).cluster).toBe('cwd');
   });
 
-  it.skipIf(process.getuid?.() !== 0)('is refused if a foreign group or owner controls it', () => {
-    writeConfigsAt('cwd');
-    const file = join(directory, locations.cwd);
-    chownSync(file, 0, 54_321);
-    chmodSync(file, 0o664);
-    expect(loadProblems({ file })).toMatchObject([
-      { message: 'group 54321 may write to it: not used', remedy: `chmod g-w ${file}` },
-    ]);
-    chownSync(file, 54_321, 0);
-    chmodSync(file, 0o644);
-    expect(loadProblems()).toMatchObject([{ message: 'it belongs to another user (uid 54321): not used' }]);
-    expect(loadValid({ file }).cluster).toBe('cwd');
-  });
+  it.skipIf(process.getuid?.() !== 0)(
+    'a configuration file is refused if another group has write access, or if the search finds a file of another user',
+    () => {
+      writeConfigsAt('cwd');
+      const file = join(directory, locations.cwd);
+      chownSync(file, 0, 54_321);
+      chmodSync(file, 0o664);
+      expect(loadProblems({ file })).toMatchObject([
+        { message: 'group 54321 may write to it: not used', remedy: `chmod g-w ${file}` },
+      ]);
+      chownSync(file, 54_321, 0);
+      chmodSync(file, 0o644);
+      expect(loadProblems()).toMatchObject([{ message: 'it belongs to another user (uid 54321): not used' }]);
+      expect(loadValid({ file }).cluster).toBe('cwd');
+    },
+  );
 
-  it('may not contain secrets: keys that look like one are refused, and their values are not shown', () => {
+  it('a configuration key that looks like a secret, such as "password", is refused without showing the value', () => {
     for (const key of ['password', 'sshPassphrase', 'api_key', 'authToken']) {
       const [problem] = problemsIn(`nodes: [a]\nssh: { ${key}: hunter2 }`);
       expect(problem).toMatchObject({ line: 2, path: `ssh.${key}`, message: `unknown key "${key}"` });
@@ -396,7 +410,7 @@ describe('the configuration file', () => {
     }
   });
 
-  it('may not name a private key that others can read', () => {
+  it('a TLS private key that other users can read is refused with the remedy "chmod 600"', () => {
     write('client.pem', client.cert);
     const key = write('client-key.pem', client.key);
     const text = 'nodes: [a]\ntls: { cert: client.pem, key: client-key.pem }';
@@ -415,13 +429,13 @@ describe('the configuration file', () => {
     expect(configFrom(text).tls.key).toBe(client.key);
   });
 
-  it('is not skipped if it is a directory', () => {
+  it('a directory named plasmatop.yaml is reported as a problem, not skipped in favour of the file in ~/.config', () => {
     writeConfigsAt('home');
     mkdirSync(join(directory, 'plasmatop.yaml'));
     expect(loadProblems()).toMatchObject([{ file: join(directory, 'plasmatop.yaml') }]);
   });
 
-  it('is reported as missing, with all places where it was searched and a remedy', () => {
+  it('if no configuration file exists, the error lists the searched paths and suggests --nodes or the demo', () => {
     const [problem] = loadProblems({ env: env() });
     for (const place of [locations.cwd, locations.xdg])
       expect(problem?.message).toContain(join(directory, place));
@@ -443,7 +457,7 @@ describe('the discovered topology', () => {
     ],
   };
 
-  it('supplies services and ports if the file lists only nodes, and keeps the node settings', () => {
+  it('a file that lists nothing but nodes gets services and ports from discovery, and keeps its node settings', () => {
     write('plasmatop.yaml', 'nodes: [{ name: a, ssh: ops@a }, b]');
     const { needsDiscovery, topology, inventory } = loadValid({ discovered });
     expect({ needsDiscovery, name: topology.name }).toEqual({ needsDiscovery: true, name: 'shop' });
@@ -457,18 +471,21 @@ describe('the discovered topology', () => {
     'topology: plasmacloud\nnodes: [a]',
     'nodes: [{ name: a, services: [iam] }]',
     'nodes: [a]\nservices: { iam: { slow: 1s } }',
-  ])('is ignored if the file describes the services: %s', (text) => {
-    write('plasmatop.yaml', text);
-    const { needsDiscovery, topology } = loadValid({ discovered });
-    expect({ needsDiscovery, name: topology.name }).toEqual({
-      needsDiscovery: undefined,
-      name: 'plasmacloud',
-    });
-  });
+  ])(
+    'the discovered topology is ignored if the configuration file names a topology or a service: %s',
+    (text) => {
+      write('plasmatop.yaml', text);
+      const { needsDiscovery, topology } = loadValid({ discovered });
+      expect({ needsDiscovery, name: topology.name }).toEqual({
+        needsDiscovery: undefined,
+        name: 'plasmacloud',
+      });
+    },
+  );
 });
 
 describe('command-line flags', () => {
-  it('accept IPv6 addresses in --nodes', () => {
+  it('--nodes accepts IPv6 addresses', () => {
     const { inventory } = loadValid({ nodes: '::1,fe80::1' });
     expect(inventory.nodes.map(({ name, address }) => [name, address])).toEqual([
       ['::1', '::1'],
@@ -476,7 +493,7 @@ describe('command-line flags', () => {
     ]);
   });
 
-  it('make a configuration file unnecessary if they include --nodes', () => {
+  it('--nodes without a configuration file gives a valid configuration with default settings', () => {
     const loaded = loadValid({ nodes: 'node01, 10.0.0.2,fd00::1' });
     expect(loaded.file).toBeUndefined();
     expect(loaded.cluster).toBe('plasmacloud');
@@ -491,7 +508,7 @@ describe('command-line flags', () => {
     );
   });
 
-  it('are refused if --nodes adds a node while two services use the same unit name, because it is unknown which of them the node runs', () => {
+  it('when two services share a unit name, a node that is not assigned to just one of the two services is refused', () => {
     write(
       'two.yaml',
       'name: two\nservices: [{ name: orders, unit: patroni.service }, { name: users, unit: patroni.service }]',
@@ -516,7 +533,7 @@ describe('command-line flags', () => {
     expect(loadProblems()[0]?.message).toBe(`${message}, and Prometheus cannot tell which one a node runs`);
   });
 
-  it('select nodes of the file by --nodes, and add nodes that the file does not have', () => {
+  it('--nodes keeps the settings of a node from the configuration file, and adds a node that the file does not list', () => {
     write('plasmatop.yaml', 'nodes: [{ name: a, address: 10.0.0.1 }, b]\ntls: { serverName: "{node}.x" }');
     expect(loadValid({ nodes: 'c,a' }).inventory.nodes).toMatchObject([
       { name: 'c', address: 'c', serverName: 'c.x' },
@@ -536,7 +553,7 @@ describe('command-line flags', () => {
     ['a,,b', /a name is empty/u],
     ['', /a name is empty/u],
     ['a,b,a', /node a is listed twice/u],
-  ])('are refused with --nodes %j', (nodes, message) => {
+  ])('--nodes is refused if a name is invalid, empty or repeated: %j', (nodes, message) => {
     const reported = loadProblems({ nodes });
     expect(reported[0]?.message).toMatch(message);
     expect(formatProblems(reported)).toMatch(/^--nodes: [\x20-\x7e\u00b7]+\n {2}remedy: /u);
@@ -549,13 +566,16 @@ describe('command-line flags', () => {
     [{ LANG: 'de_DE.utf8' }, false],
     [{ LANG: 'en_US.UTF-8', LC_CTYPE: 'C' }, true],
     [{ LANG: 'C', LC_ALL: 'C.UTF-8' }, false],
-  ])('default to --ascii unless the locale is UTF-8: %j', (env, ascii) => {
-    write('plasmatop.yaml', 'nodes: [a]');
-    expect(loadValid({ env }).ui.ascii).toBe(ascii);
-    expect(loadValid({ env, ascii: true }).ui.ascii).toBe(true);
-  });
+  ])(
+    'ASCII mode is the default unless the locale is UTF-8, and --ascii forces ASCII mode in any locale: %j',
+    (env, ascii) => {
+      write('plasmatop.yaml', 'nodes: [a]');
+      expect(loadValid({ env }).ui.ascii).toBe(ascii);
+      expect(loadValid({ env, ascii: true }).ui.ascii).toBe(true);
+    },
+  );
 
-  it('override the file, but do not switch off its read-only mode', () => {
+  it('command-line flags override the configuration, but cannot switch off "readOnly: true" in the file', () => {
     write('plasmatop.yaml', 'nodes: [a]\nreadOnly: true');
     expect(loadValid({ readOnly: false, insecure: true, ascii: true, color: false })).toMatchObject({
       readOnly: true,
@@ -567,7 +587,7 @@ describe('command-line flags', () => {
     expect(loadValid({ readOnly: true }).readOnly).toBe(true);
   });
 
-  it('resolve --topology against the working directory, and the topology key against the configuration file', () => {
+  it('--topology is resolved against the working directory, and the "topology" key against the directory of the configuration file', () => {
     const topologyTemplate = `name: NAME\ntitle: T\nlevels: [{ number: 1, title: a, description: b }]
 services: [{ name: s, title: S, level: 1, purpose: p, unit: s.service, type: simple, start: 1s }]`;
     write('here.yaml', topologyTemplate.replace('NAME', 'here'));
@@ -595,7 +615,7 @@ describe('the credentials of a service', () => {
   const SECRET = 's3cr3t-t0k3n';
   const writeSecret = (text: string): void => chmodSync(write('iam.txt', text), 0o600);
 
-  it('come from files, and a change of any of them changes the configuration', () => {
+  it('the credentials of a service are read from files, and editing the headers file changes the loaded configuration', () => {
     writeSecret(`# for the health check\r\nAuthorization: Bearer ${SECRET}\r\n\r\nX-Org:  a \nx-org: b\n`);
     write('ca.pem', ca.cert);
     write('client.pem', client.cert);
@@ -616,7 +636,7 @@ describe('the credentials of a service', () => {
     expect(loadValid({ file: 'plasmatop.yaml' })).not.toEqual(before);
   });
 
-  it('are refused if others can read them', () => {
+  it('a headers file that other users can read is refused with the remedy "chmod 600"', () => {
     chmodSync(write('iam.txt', `Authorization: Bearer ${SECRET}`), 0o640);
     expect(problemsIn('nodes: [a]\nservices: { iam: { headers: iam.txt } }')).toMatchObject([
       {
@@ -632,16 +652,19 @@ describe('the credentials of a service', () => {
     ['without a value', 'Authorization:'],
     ['with a control character', `Authorization: ${SECRET}\x07`],
     ['that controls the connection', 'Transfer-Encoding: chunked'],
-  ])('are refused for a header line %s, quoting only the line number', (_, line) => {
-    writeSecret(`X-Org: a\n${line}\n`);
-    const reported = problemsIn('nodes: [a]\nservices: { iam: { headers: iam.txt } }');
-    expect(reported).toMatchObject([{ message: 'line 2 of "iam.txt" is not a valid HTTP header' }]);
-    expect(formatProblems(reported)).not.toContain(SECRET);
-  });
+  ])(
+    'an invalid line in a headers file is reported by line number, without revealing the secret: a header %s',
+    (_, line) => {
+      writeSecret(`X-Org: a\n${line}\n`);
+      const reported = problemsIn('nodes: [a]\nservices: { iam: { headers: iam.txt } }');
+      expect(reported).toMatchObject([{ message: 'line 2 of "iam.txt" is not a valid HTTP header' }]);
+      expect(formatProblems(reported)).not.toContain(SECRET);
+    },
+  );
 });
 
 describe('configured values', () => {
-  it('shorten the default timeout if the poll interval is short', () => {
+  it('a poll interval of 1 s or less shortens the default timeout to three quarters of the interval', () => {
     expect(configFrom('nodes: [a]\npoll: { interval: 1s }').poll).toMatchObject({
       intervalMs: 1000,
       timeoutMs: 750,
@@ -656,18 +679,18 @@ describe('configured values', () => {
     });
   });
 
-  it('list the services of a node in the order of the topology', () => {
+  it('the services of a node are listed in the order of the topology, not of the configuration file', () => {
     const [node] = configFrom('nodes: [{ name: a, services: [iam, chainfire] }]').inventory.nodes;
     expect(node?.services).toEqual(['chainfire', 'iam']);
   });
 
-  it('may begin with ~/ for the home directory', () => {
+  it('an audit file path that begins with ~/ is resolved against the home directory', () => {
     expect(configFrom('nodes: [a]\naudit: { file: ~/audit.jsonl }').audit.file).toBe(
       join(directory, 'home/audit.jsonl'),
     );
   });
 
-  it('apply the top-level "via" setting to each node that does not override it', () => {
+  it('the top-level "via" setting applies to each node without a "via" setting of its own', () => {
     const text = 'nodes: [{ name: a, via: direct }, b]\nvia: ssh';
     expect(configFrom(text).inventory.nodes.map(({ via }) => via)).toEqual(['direct', 'ssh']);
     expect(configFrom('nodes: [{ name: a, via: ssh }, b]').inventory.nodes.map(({ via }) => via)).toEqual([
@@ -676,7 +699,7 @@ describe('configured values', () => {
     ]);
   });
 
-  it('prefer the server name of a node to the common one', () => {
+  it('the serverName of a node takes precedence over tls.serverName', () => {
     const { nodes } = configFrom(
       'nodes: [{ name: a, serverName: "x.{node}" }, b]\ntls: { serverName: common }',
     ).inventory;
@@ -806,26 +829,32 @@ const NODE_MISTAKES: readonly (readonly [string, string, RegExp, RegExp])[] = [
 ];
 
 describe('a mistake in the configuration file', () => {
-  it.each(MISTAKES)('is reported with its line and a remedy: %s', (text, path, message, remedy) => {
-    chmodSync(write('client.pem', client.cert), 0o600);
-    writeKey();
-    const reported = problemsIn(`# a comment\nnodes: [a]\n${text}\n`);
-    expect(reported).toHaveLength(1);
-    expect(reported[0]).toMatchObject({ file: join(directory, 'plasmatop.yaml'), line: 3, path });
-    expect(reported[0]?.column).toBeGreaterThanOrEqual(1);
-    expect(reported[0]?.message).toMatch(message);
-    expect(reported[0]?.remedy).toMatch(remedy);
-  });
+  it.each(MISTAKES)(
+    'an invalid setting is reported once, with its line number and a remedy: %s',
+    (text, path, message, remedy) => {
+      chmodSync(write('client.pem', client.cert), 0o600);
+      writeKey();
+      const reported = problemsIn(`# a comment\nnodes: [a]\n${text}\n`);
+      expect(reported).toHaveLength(1);
+      expect(reported[0]).toMatchObject({ file: join(directory, 'plasmatop.yaml'), line: 3, path });
+      expect(reported[0]?.column).toBeGreaterThanOrEqual(1);
+      expect(reported[0]?.message).toMatch(message);
+      expect(reported[0]?.remedy).toMatch(remedy);
+    },
+  );
 
-  it.each(NODE_MISTAKES)('is reported with its node and a remedy: %s', (text, path, message, remedy) => {
-    const reported = problemsIn(`cluster: x\nnodes:\n  - first\n  - ${text}\n`);
-    expect(reported).toHaveLength(1);
-    expect(reported[0]).toMatchObject({ line: 4, path: `nodes[1]${path === '' ? '' : `.${path}`}` });
-    expect(reported[0]?.message).toMatch(message);
-    expect(reported[0]?.remedy).toMatch(remedy);
-  });
+  it.each(NODE_MISTAKES)(
+    'an invalid node entry is reported once, with its position in the node list and a remedy: %s',
+    (text, path, message, remedy) => {
+      const reported = problemsIn(`cluster: x\nnodes:\n  - first\n  - ${text}\n`);
+      expect(reported).toHaveLength(1);
+      expect(reported[0]).toMatchObject({ line: 4, path: `nodes[1]${path === '' ? '' : `.${path}`}` });
+      expect(reported[0]?.message).toMatch(message);
+      expect(reported[0]?.remedy).toMatch(remedy);
+    },
+  );
 
-  it('is reported if nodes are missing, empty or listed twice', () => {
+  it('a configuration is refused if the node list is missing, is empty or repeats a node', () => {
     expect(problemsIn('cluster: x')).toMatchObject([{ path: 'nodes', message: '"nodes" is missing' }]);
     expect(problemsIn('nodes: []')).toMatchObject([{ path: 'nodes', message: '"nodes" contains no node' }]);
     expect(problemsIn('nodes:\n  - a\n  - b\n  - name: a\n')).toMatchObject([
@@ -833,7 +862,7 @@ describe('a mistake in the configuration file', () => {
     ]);
   });
 
-  it('is reported together with all others, in the order of the lines', () => {
+  it('five mistakes in one configuration file are all reported in line order, each with a remedy', () => {
     const reported = problemsIn(
       'clustr: x\nnodes:\n  - name: -a\n    adress: b\npoll: { fall: -1 }\nui: 3\n',
     );
@@ -845,15 +874,15 @@ describe('a mistake in the configuration file', () => {
     ).toHaveLength(5);
   });
 
-  it('is printed as file:line:column, without control characters from the file', () => {
+  it('an unknown key with control characters is reported as file:line:column, without the control characters', () => {
     const text = formatProblems(problemsIn('nodes: [a]\n"x\\e]52;c;aGk=\\a": 1\n'));
     expect(text).toMatch(/plasmatop\.yaml:2:1: .*unknown key/u);
     expect(text).not.toMatch(/[\x00-\x09\x0b-\x1f\x7f-\x9f]/u);
   });
 });
 
-describe('any content of the configuration file', () => {
-  it('never makes the loader throw, and each refusal has a reason and a remedy', () => {
+describe('arbitrary file content', () => {
+  it('random text in the configuration file never makes the loader throw, and each refusal has a problem with a remedy', () => {
     const fragment = fc.oneof(
       fc.constantFrom(
         'nodes',
