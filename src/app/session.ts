@@ -230,7 +230,7 @@ export const createSession = ({
         connections,
         audit,
         otherConsoles,
-        readObstacles: (plan) => collectFor('send', [plan]),
+        readStartConditions: (plan) => collectFor('send', [plan]),
         inspect: (connection, units, options) =>
           inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
         password: ssh.sudo && ssh.sudoNeedsPassword ? password : undefined,

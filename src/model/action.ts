@@ -174,7 +174,13 @@ export const planSchema = z.object({
 export type Plan = Shape<typeof planSchema>;
 
 const phaseSchema = z.enum(['waiting', 'audit', 'running', 'watching', 'done']);
-/** `waiting`: nothing was sent yet, because other actions come first. */
+/**
+ * - `waiting`: nothing was sent yet, because other actions come first.
+ * - `audit`: the plan is checked on new responses from the cluster, and the intent is written to the audit log.
+ * - `running`: the main command was sent, and has not returned.
+ * - `watching`: the result of the command is being verified.
+ * - `done`: the action has an outcome.
+ */
 export type ActionPhase = Shape<typeof phaseSchema>;
 
 const outcomeSchema = z.enum(ACTION_OUTCOMES);

@@ -26,7 +26,6 @@ const isRotatedFile = (candidate: string, name: string): boolean => {
   const extension = extname(name);
   const stem = basename(name, extension);
   return (
-    extension !== '' &&
     uncompressedName.startsWith(stem) &&
     uncompressedName.endsWith(extension) &&
     ROTATION_SUFFIX.test(uncompressedName.slice(stem.length, -extension.length))
@@ -80,7 +79,7 @@ const linesInOrder = (contents: readonly string[]): readonly string[] =>
 export const readFullAudit = async (file: string): Promise<ParsedAudit> => {
   const contents = new Map<number, string>();
   for (let tries = 0; tries < MAX_ATTEMPTS; tries += 1) {
-    const unreadFiles = (await listAuditFiles(file)).filter(({ ino }) => tries === 0 || !contents.has(ino));
+    const unreadFiles = (await listAuditFiles(file)).filter(({ ino }) => !contents.has(ino));
     if (unreadFiles.length === 0) break;
     for (const auditFile of unreadFiles) {
       const text = await readIfUnmoved(auditFile);

@@ -2,9 +2,11 @@
 
 import type { Verb } from '../../model/action.ts';
 import { unitLabel, unitsSummary } from '../../model/actions/action-name.ts';
-import type { UnitFacts } from '../../model/observation.ts';
+import type { NodeUnits, UnitFacts } from '../../model/observation.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { topologyAt } from '../../model/topology/shared-unit-names.ts';
+import type { UnitName } from '../../model/topology.ts';
+import type { Topology } from '../../model/topology-schema.ts';
 import {
   awaitsActivation,
   awaitsAutoRestart,
@@ -17,6 +19,8 @@ import {
   isInactive,
   isMissing,
   isRunning,
+  isUnreadable,
+  unitIn,
 } from '../../model/unit-state.ts';
 import { commandTimeoutMs, recoveryTimeoutMs } from '../run/runner-options.ts';
 import { failed, type Goal, NO_DATA, pending, REACHED, type SentAction, succeeded } from './goal.ts';
@@ -29,6 +33,24 @@ const hasStopped = (unit: UnitFacts): boolean =>
 /** Whether systemd ended the unit after `TimeoutStopSec=`, as it does with a server that still has an open request. */
 const wasForcedToStop = (unit: UnitFacts | undefined, before: UnitFacts | undefined): boolean =>
   unit !== undefined && hasFailed(unit) && hasTimedOut(unit) && !hasFailed(before);
+
+/** Names the dependants that stopped too, and separately those that systemctl could not show. May be empty. */
+const stoppedDependantsNote = (
+  topology: Topology,
+  dependants: readonly UnitName[],
+  snapshot: NodeUnits | undefined,
+): string => {
+  const unreadableUnits = dependants.filter((name) => isUnreadable(unitIn(snapshot, name)));
+  const stopped = unitsSummary(
+    topology,
+    dependants.filter((name) => !unreadableUnits.includes(name)),
+  );
+  const unreadable = unitsSummary(topology, unreadableUnits);
+  return [
+    stopped && `; ${stopped} stopped with it`,
+    unreadable && `; the state of ${unreadable} could not be read`,
+  ].join('');
+};
 
 /** Requires that the named units, and those that systemd stops with them, are down without having failed. */
 const stopGoal = ({ options, plan, snapshotBefore, lostResult }: SentAction): Goal => ({
@@ -52,8 +74,7 @@ const stopGoal = ({ options, plan, snapshotBefore, lostResult }: SentAction): Go
   showsEffect: (current, previous) => current.active !== previous?.active,
   timeoutMs: commandTimeoutMs(options, plan),
   conclude: (tookMs, { snapshot }) => {
-    const dependants = unitsSummary(options.topology, plan.propagatesTo);
-    const dependantsNote = dependants === '' ? '' : `; ${dependants} stopped with it`;
+    const dependantsNote = stoppedDependantsNote(options.topology, plan.propagatesTo, snapshot);
     const forcedUnits = [...plan.units, ...plan.propagatesTo].filter((name) =>
       wasForcedToStop(readableUnitIn(snapshot, name), readableUnitIn(snapshotBefore, name)),
     );

@@ -63,6 +63,15 @@ const refusal = (objections: readonly string[]): ActionEnd => ({
   message: objections.join('; '),
 });
 
+const waitingMessage = (actionNames: readonly string[]): string =>
+  `waits until ${sentenceList(actionNames)} ${actionNames.length > 1 ? 'end' : 'ends'}`;
+
+/** Resolves when another action has changed, or any action was cancelled. */
+const nextWake = (execution: Execution): Promise<void> =>
+  new Promise((resolve) => {
+    execution.wake = resolve;
+  });
+
 /** Adds to the result's message that it could not be written to the audit log, if so. */
 const withAuditProblem = (end: ActionEnd, auditResult: AuditResult): ActionEnd =>
   auditResult.ok ? end : { ...end, message: `${end.message} (not in the audit: ${auditResult.problem})` };
@@ -131,47 +140,51 @@ export const createRunner = (options: RunnerOptions) => {
     return { objections, waitsFor: current.precedingActions ?? [] };
   };
 
-  /** Like `replan`, but stale responses refuse nothing, because the cluster is polled again before the command. */
-  const replanToleratingStaleData = (plan: Plan, request: ExecuteOptions, id?: string) => {
+  /**
+   * The first of two checks, which refuses a hopeless action before it waits for others. Stale responses are no ground
+   * for that, so only the policy can refuse while there are any. The second check, `checkWithFreshResults`, polls the
+   * cluster just before the command is sent, and makes no such exception.
+   */
+  const preliminaryCheck = (plan: Plan, request: ExecuteOptions, id?: string) => {
     const result = replan(plan, request, id);
     const hasStaleResults = [...options.cluster().instances.values()].some(({ stale }) => stale);
     return hasStaleResults ? { ...result, objections: policyObjections(options, request.reason) } : result;
   };
 
-  /** Admits the action, and waits until those that it conflicts with have ended. Resolves with any objections. */
+  /**
+   * Whether a preceding action has not ended, or another action is being sent to the node. Several actions can wait for
+   * the same one, and each then lets the others finish sending instead of being refused.
+   */
+  const mustWait = ({ target }: Plan, preceding: readonly { readonly id: string }[]): boolean =>
+    preceding.some(({ id }) => activeExecutions.has(id)) ||
+    running().some((other) => other.plan.target.node === target.node && !isIdleAction(other));
+
+  /**
+   * Adds the action to the active ones if it passes the preliminary check, and waits until those that it conflicts with
+   * have ended. Resolves with any objections. Nothing is awaited between a check and the change that it permits,
+   * because a second action could otherwise pass the same check.
+   */
   const awaitTurn = async (execution: Execution): Promise<readonly string[]> => {
     const { request, abort } = execution;
     const { id, plan } = execution.action;
-    let check = replanToleratingStaleData(plan, request);
-    if (check.objections.length > 0) {
+    let check = preliminaryCheck(plan, request);
+    if (check.objections.length > 0 && policyObjections(options, request.reason).length === 0) {
       // The objection may stem from another console's action, which can have ended or be announced by now.
-      if (policyObjections(options, request.reason).length === 0) await options.otherConsoles?.refresh();
-      check = replanToleratingStaleData(plan, request);
+      await options.otherConsoles?.refresh();
+      check = preliminaryCheck(plan, request);
     }
-    if (check.objections.length === 0) activeExecutions.set(id, execution);
-    // When several actions have waited for the same one, each lets the others finish sending instead of being refused.
-    const isNodeBusy = (): boolean =>
-      running().some((other) => other.plan.target.node === plan.target.node && !isIdleAction(other));
-    while (check.objections.length === 0 && check.waitsFor.length > 0 && !abort.signal.aborted) {
-      const { waitsFor } = check;
-      const names = sentenceList(waitsFor.map(actionName));
-      update(execution, {
-        phase: 'waiting',
-        message: `waits until ${names} ${waitsFor.length > 1 ? 'end' : 'ends'}`,
-      });
-      const isBlocked = (): boolean =>
-        waitsFor.some((other) => activeExecutions.has(other.id)) || isNodeBusy();
-      while (isBlocked() && !abort.signal.aborted) {
-        await new Promise<void>((resolve) => {
-          execution.wake = resolve;
-        });
-      }
-      check = replanToleratingStaleData(plan, request, id);
+    if (check.objections.length > 0) return check.objections;
+    activeExecutions.set(id, execution);
+
+    while (check.waitsFor.length > 0) {
+      update(execution, { phase: 'waiting', message: waitingMessage(check.waitsFor.map(actionName)) });
+      while (mustWait(plan, check.waitsFor) && !abort.signal.aborted) await nextWake(execution);
+      check = preliminaryCheck(plan, request, id);
+      if (check.objections.length > 0 || abort.signal.aborted) return check.objections;
     }
-    // The phase changes before anything is awaited, so that the next waiting action finds the node busy.
-    if (check.objections.length === 0 && !abort.signal.aborted)
-      update(execution, { phase: 'audit', message: CHECKING, startedAtMs: clock.now() });
-    return check.objections;
+    // From this phase on, the next waiting action finds the node busy.
+    update(execution, { phase: 'audit', message: CHECKING, startedAtMs: clock.now() });
+    return [];
   };
 
   const auditFields = ({ action: { id, plan }, request: { reason, part } }: Execution) => ({
@@ -280,7 +293,7 @@ export const createRunner = (options: RunnerOptions) => {
     const needsSudo = plan.commands.some(([program]) => program === 'sudo');
     const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
-    await options.readObstacles?.(plan);
+    await options.readStartConditions?.(plan);
     const compare = await beginComparison(options, plan, connection, signal);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithFreshResults(
@@ -336,7 +349,7 @@ export const createRunner = (options: RunnerOptions) => {
   return {
     /** Returns the reasons why the plan would be refused now; empty if it would run. */
     objections: (plan: Plan, request: ExecuteOptions): readonly string[] =>
-      replanToleratingStaleData(plan, request).objections,
+      preliminaryCheck(plan, request).objections,
     /** Runs the plan, and resolves with the ended action. Never rejects. */
     execute: (plan: Plan, request: ExecuteOptions = {}): Promise<Action> => {
       const completion = execute(plan, request).finally(() => pendingRuns.delete(completion));

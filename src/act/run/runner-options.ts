@@ -19,7 +19,7 @@ export type RunnerOptions = {
   /** The actions of other consoles. If absent, only this console's actions are considered. */
   readonly otherConsoles?: OtherConsoles;
   /** Reads the start conditions, settings and files of the plan's units from the node into the facts. Never rejects. */
-  readonly readObstacles?: (plan: Plan) => Promise<void>;
+  readonly readStartConditions?: (plan: Plan) => Promise<void>;
   /**
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health
    * checks count.

@@ -110,6 +110,33 @@ it('an action writes a lease note on the nodes while it runs, and removes it aft
   expect(notes()).toEqual([]);
 });
 
+describe('the lease note of a restart', () => {
+  const RESTART = 'sudo -n systemctl restart -- chainfire.service';
+  const notesIn = ({ world }: ReturnType<typeof simulate>) =>
+    world.nodes().flatMap(({ manager }) => [...(manager?.shared.values() ?? [])].map(({ text }) => text));
+
+  const startHangingRestart = async (...flags: string[]) => {
+    const cluster = simulate();
+    cluster.fakeSsh.intercept = ({ line }) => (line === RESTART ? HANGING_COMMAND : undefined);
+    const restart = cluster.start('restart', 'chainfire@node02', '--yes', ...flags);
+    await cluster.clock.until(() => expect(mutatingCommands(cluster)).toContain(RESTART));
+    return { cluster, restart };
+  };
+
+  it('a lease note is renewed on every node while its command runs', async () => {
+    const { cluster } = await startHangingRestart();
+    await cluster.clock.advance(LEASE_MS / 2);
+    expect(notesIn(cluster)).toEqual(Array(3).fill(expect.stringContaining('&for=20&')));
+  });
+
+  it('a lease note stays on the nodes without renewal after the console stops watching the command', async () => {
+    const { cluster, restart } = await startHangingRestart('--timeout', '10s');
+    await restart.ended();
+    await cluster.clock.advance(LEASE_MS / 2);
+    expect(notesIn(cluster)).toEqual(Array(3).fill(expect.stringContaining('&for=0&')));
+  });
+});
+
 it('a confirmation lists recent sudo commands of other users, but not the commands of this console', async () => {
   const { screen, onNode, clock } = await openSimulated({ columns: 100, rows: 30, speed: 10 });
   await selectOnNode02(screen, 'fiberlb');

@@ -5,12 +5,14 @@ import {
   chownSync,
   existsSync,
   linkSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
@@ -274,4 +276,38 @@ describe('several processes that write at once', () => {
     expect(statSync(file).size).toBeLessThanOrEqual(MAX_SIZE);
     expect(existsSync(`${file}.lock`)).toBe(false);
   }, 60_000);
+});
+
+it('a failed rotation is reported, and no record is lost or repeated when a later rotation succeeds', async () => {
+  const file = tempAuditFile();
+  const problems: string[] = [];
+  const audit = openAudit(file, { name: 'ops' }, { maxSize: 400, onProblem: (text) => problems.push(text) });
+  // The directory prevents the creation of the next audit file.
+  mkdirSync(`${file}.new`);
+  for (const id of ['a', 'b']) expect(await audit.write(intentRecord(id))).toEqual({ ok: true });
+  rmSync(`${file}.new`, { recursive: true });
+  await audit.write(intentRecord('c'));
+  expect(problems).toEqual([expect.stringContaining('the audit was not rotated')]);
+  expect(idsIn(file)).toEqual(['a', 'b', 'c']);
+});
+
+it.each([
+  ['a recent lock from another host prevents a rotation', ['lock'], 0, false],
+  ['an expired lock from another host does not prevent a rotation', ['lock'], 120_000, true],
+  [
+    'an interrupted removal of an expired lock does not prevent a rotation',
+    ['lock', 'lock.removal'],
+    120_000,
+    true,
+  ],
+])('%s', async (_, suffixes, ageMs, isRotated) => {
+  const file = tempAuditFile();
+  const lockedAt = new Date(Date.now() - ageMs);
+  for (const suffix of suffixes) {
+    writeFileSync(`${file}.${suffix}`, '1 1 another-host\n');
+    utimesSync(`${file}.${suffix}`, lockedAt, lockedAt);
+  }
+  const audit = openAudit(file, { name: 'ops' }, { maxSize: 400 });
+  for (const id of ['a', 'b', 'c', 'd']) await audit.write(intentRecord(id));
+  expect(existsSync(`${file}.1`)).toBe(isRotated);
 });

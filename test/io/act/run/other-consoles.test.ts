@@ -3,7 +3,7 @@
  * link in /dev/shm of a node. The nodes are test SSH servers that run a real shell.
  */
 
-import { mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ServerChannel } from 'ssh2';
@@ -155,6 +155,25 @@ it('refuses one of two concurrent restarts of quorum members if the consoles sha
   for (const channel of [...alice.restarts, ...bob.restarts]) finishCommand(channel, 1, '', 'Job failed');
   await Promise.all(actions);
   expect(alice.auditRecords().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
+});
+
+it('a restart that is refused because the audit log cannot be written leaves no lease note', async () => {
+  const shm = sharedMemory();
+  const alice = await startConsole(shm, ALICE, 'alice', join(import.meta.filename, 'audit.jsonl'));
+  expect(await alice.runner.execute(alice.plan('chainfire@node01'))).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringContaining('the audit cannot be written'),
+  });
+  await waitFor(() => expect(readdirSync(shm)).toEqual([]));
+});
+
+it('a restart is audited and sent even if another process keeps the audit log locked', async () => {
+  const auditFile = join(sharedMemory(), 'audit.jsonl');
+  writeFileSync(`${auditFile}.lock`, '1 1 another-host\n');
+  const alice = await startConsole(sharedMemory(), ALICE, 'alice', auditFile);
+  alice.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+  await alice.runner.execute(alice.plan('chainfire@node01'));
+  expect(alice.auditRecords()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', exitCode: 1 }]);
 });
 
 describe('a forged lease note that has a new id each time it is read', () => {

@@ -68,7 +68,7 @@ describe('a restart whose start is skipped', () => {
   it('a restart is refused if a systemd condition of the unit became unmet after the confirmation', async () => {
     const queriedUnits: string[] = [];
     const fixture: RunnerSetUp = await setUpRunner({
-      readObstacles: async ({ unit }) => {
+      readStartConditions: async ({ unit }) => {
         queriedUnits.push(unit);
         observeUnmetCondition(fixture, 'fiberlb.service');
       },

@@ -6,6 +6,7 @@
  */
 import { expect, it } from 'vitest';
 import type { Verb } from '../../../../src/model/action.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { setUpRunner } from './set-up-runner.ts';
 
@@ -89,4 +90,15 @@ it('a reboot command succeeds after a soft reboot, although the boot ID is uncha
     reply(0);
   });
   expect(await runner.execute(plan)).toMatchObject({ outcome: 'succeeded' });
+});
+
+it('a custom command that loses its ssh connection has an unknown outcome, although the services are healthy', async () => {
+  const { server, runner, planOf } = await setUpRunner();
+  server.handle(() => server.drop());
+  const customCommand = { ...REBOOT, name: 'upgrade', run: ['upgrade'], reboots: false };
+  const plan = planOf({ verb: 'run', customCommand, target: { kind: 'node', node: 'node02' } });
+  expect(await runner.execute(plan)).toMatchObject({
+    outcome: 'unknown',
+    message: expect.stringContaining('its end is not known'),
+  });
 });

@@ -1,5 +1,5 @@
 /**
- * Tests that a reload or a rerun succeeds only on evidence of its effect. The texts are those of the real programs.
+ * Tests that an action succeeds only on evidence of its effect. The texts are those of the real programs.
  * Each test plays node02: `server` replies to the runner's ssh commands, and `poller` sets the unit states and failing
  * checks that later polls report. A unit's systemd invocation ID is 'before' until a test changes it to simulate a new
  * run.
@@ -7,6 +7,7 @@
 import { expect, it } from 'vitest';
 import type { LogLine } from '../../../../src/model/observation.ts';
 import type { Inspection } from '../../../../src/observe/processes/inspect.ts';
+import { socketsIn } from '../../../../src/observe/sockets/sockets.ts';
 import { openSimulated, simulate } from '../../harness/simulated.ts';
 import { confirmDialog, untilUnitState } from '../helpers.ts';
 import { setUpRunner } from './set-up-runner.ts';
@@ -38,12 +39,16 @@ const inspection = (processes: Processes, ...texts: readonly string[]): Inspecti
     .toReversed(),
 });
 
-/** Reloads a unit, and returns the outcome. The first inspection is read before the command; the last one repeats. */
+/** Returns an `inspect` function. The first inspection is read before the command; the last one repeats. */
+const inspectInOrder = (inspections: Inspection[]) => async () =>
+  (inspections.length > 1 ? inspections.shift() : inspections[0]) as Inspection;
+
+/** Reloads a unit, and returns the outcome. */
 const reloadOutcome = async (inspections: Inspection[], statusText = 'Ready.') => {
   const facts = { invocation: 'before', canReload: true, mainPid: 1, statusText: 'Ready.' };
   const { server, runner, planOf, poller } = await setUpRunner({
     units: { [UNIT]: facts },
-    inspect: async () => (inspections.length > 1 ? inspections.shift() : inspections[0]) as Inspection,
+    inspect: inspectInOrder(inspections),
   });
   server.handle((_command, reply) => {
     poller.units = { [UNIT]: { ...facts, statusText } };
@@ -163,3 +168,22 @@ it.each([
     });
   },
 );
+
+const NO_PORT = inspection({});
+const LISTENING = { ...NO_PORT, sockets: socketsIn(['tcp LISTEN 0 128 0.0.0.0:5000 *:* ino:1']) };
+const UNREADABLE = { sockets: undefined, lines: undefined };
+
+it.each<[string, string, Inspection[], string]>([
+  ['a port stays closed', 'not-healthy', [NO_PORT], 'no longer listens on port 5000'],
+  ['a port opens late', 'succeeded', [NO_PORT, LISTENING], 'recovered'],
+  ['the unit cannot be inspected', 'succeeded', [UNREADABLE], 'ports and log not compared'],
+])('if the health checks pass after a restart but %s, the outcome is %s', async (_, outcome, after, text) => {
+  const { server, runner, plan, poller } = await setUpRunner({
+    inspect: inspectInOrder([LISTENING, ...after]),
+  });
+  server.handle((_command, reply) => {
+    poller.invocation = 'after';
+    reply(0);
+  });
+  expect(await runner.execute(plan())).toMatchObject({ outcome, message: expect.stringContaining(text) });
+});

@@ -49,6 +49,16 @@ describe('a stop', () => {
     ]);
   });
 
+  it('a stop does not claim to have stopped a dependent whose state systemctl cannot show', async () => {
+    const { server, runner, planOf, poller } = await setUpRunner();
+    server.handle((_command, reply) => {
+      poller.units = { [IAM]: DEAD, [SETUP]: { load: 'unreadable' } };
+      reply(0);
+    });
+    const { message } = await runner.execute(planOf(instanceRequest('stop', 'iam')));
+    expect(message).toMatch(/ s; the state of iam-initial-setup could not be read$/u);
+  });
+
   it.each([
     ['timeout', 'succeeded', /; iam reached systemd's stop timeout$/u],
     ['core-dump', 'failed', /^iam: stopped, but failed/u],

@@ -31,3 +31,8 @@ it('keeps waiting while systemd is about to start the unit again', () => {
   expect(statusAfterRestart([UNIT], facts).isFinal).toBeFalsy();
   expect(statusAfterRestart([UNIT], { ...facts, sub: 'failed' }).isFinal).toBe(true);
 });
+
+it('a restart fails if the service exits with 0 after starting, although its health checks pass', () => {
+  const facts = { active: 'inactive', sub: 'dead', result: 'success', invocation: 'b' };
+  expect(statusAfterRestart([UNIT], facts)).toMatchObject({ outcome: 'failed', detail: 'stopped again' });
+});

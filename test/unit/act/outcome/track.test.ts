@@ -123,3 +123,10 @@ it('requests the confirming poll instead of waiting for the next regular one', a
   poll();
   expect(await end).toMatchObject({ outcome: 'succeeded' });
 });
+
+it('a recovery does not succeed if no second poll confirms it before the timeout', async () => {
+  const { end, poll, advanceClock } = startWatch();
+  poll();
+  advanceClock(HOUR_MS);
+  expect(await end).toMatchObject({ outcome: 'not-healthy' });
+});
