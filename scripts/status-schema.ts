@@ -46,7 +46,7 @@ const headline = z.strictObject({
     .string()
     .optional()
     .describe(
-      'This text says how many services have no health check and are checked only by an open port or by their systemd state.',
+      'Only for a healthy cluster: what plasmatop could not read or check, and how many services are checked only by an open port or by their systemd state.',
     ),
   cause: z
     .string()
@@ -66,7 +66,7 @@ const headline = z.strictObject({
     .string()
     .optional()
     .describe(
-      'This text says what to do when plasmatop cannot read the state of the services, and so cannot suggest a next step.',
+      'The advice for the problem in `summary` if no cause is linked to it, for example when plasmatop cannot read the state of the services.',
     ),
 });
 
@@ -116,9 +116,13 @@ const path = z
     state: z
       .enum(['passes', 'slow', 'uncertain', 'dead', 'unwatched'])
       .describe(`The state of the whole path. ${HOP_STATES}`),
-    summary: z.string().describe('How far a request gets, in one sentence. Empty if no hop is monitored.'),
+    summary: z
+      .string()
+      .describe(
+        'How far a request gets. Empty if no hop is monitored, or if no hop is dead but the capability of the path is lost.',
+      ),
     failsAt: service.optional().describe('The service at which a request fails. Absent if no hop is dead.'),
-    workingDownstream: z.array(service).describe('The later services on the path that work.'),
+    workingDownstream: z.array(service).describe('The working services after the first dead hop, if any.'),
     fallbacks: z
       .array(z.strictObject({ service, text: z.string().describe('The description of the mitigation.') }))
       .describe('The mitigations that the topology lists for the lost services.'),
@@ -134,7 +138,7 @@ const path = z
           state: z
             .enum(['passes', 'slow', 'uncertain', 'dead', 'unwatched'])
             .describe(`The state of the hop. ${HOP_STATES}`),
-          reason: z.string().describe('The reason for the state. Empty if the request passes.'),
+          reason: z.string().describe('The reason for the state. Empty for `passes` and `unwatched`.'),
           reached: z.boolean().describe('True if no earlier hop is dead.'),
         }),
       )
@@ -151,7 +155,9 @@ const cause = z.strictObject({
   kind: z
     .enum(DETECTORS.map(({ kind }) => kind))
     .describe(DETECTORS.map(({ kind, condition }) => `\`${kind}\`: ${condition}`).join('\n')),
-  verdict: z.enum(['down', 'degraded', 'late', 'starting', 'unknown']).describe(`The severity. ${VERDICTS}`),
+  verdict: z
+    .enum(['down', 'blocked', 'degraded', 'late', 'starting', 'unknown', 'ok'])
+    .describe(`The severity, which is \`ok\` for an anomaly that raises no alarm. ${VERDICTS}`),
   summary: z.string().describe('The summary describes the problem in one sentence.'),
   subjects: z
     .array(z.string())
@@ -194,7 +200,7 @@ const cause = z.strictObject({
         label: z
           .enum(Object.keys(CLUE_GRADES))
           .describe(
-            '`log`: an error in a log. `status`: the status text of the unit. `change`: a recent change. `before`: a preceding event. `differs`: a difference from healthy nodes. `guess`: a possible explanation. `warning`: a related risk or a gap in the evidence.',
+            '`log`: an error or another new line that a unit keeps logging. `status`: the status text of the unit. `change`: a recent change. `before`: a preceding event. `differs`: a difference from healthy nodes. `guess`: a possible explanation. `warning`: a related risk or a gap in the evidence.',
           ),
         grade: z
           .enum(['observed', 'inferred', 'guessed'])
@@ -217,20 +223,20 @@ const cause = z.strictObject({
     .string()
     .optional()
     .describe(
-      'This text explains the error in `log` if plasmatop recognises it, for example that another process uses the port.',
+      'The specific reason for the failure, from a recognised error in `log` or from the state of the node, for example that another process uses the port.',
     ),
   sinceMs: ms.describe(`When the problem began or was first seen, ${EPOCH}.`),
   predatesConsole: z
     .literal(true)
     .optional()
     .describe(
-      'This field is present if the problem began before plasmatop started. In that case, `sinceMs` comes from systemd or from the certificate.',
+      'This field is present if the problem is known to have begun before plasmatop started. In that case, `sinceMs` comes from a source such as systemd, a log or a certificate.',
     ),
   inMaintenance: z
     .literal(true)
     .optional()
     .describe(
-      'This field is present if maintenance covers the problem, or all of its causes. A cause of an outage is not covered, unless it only concerns system units or jobs.',
+      'This field is present if maintenance covers the problem, or all of its causes. A cause of an outage is not covered, unless it only concerns system units or jobs and explains no other failure.',
     ),
   recurrence: z
     .strictObject({
@@ -244,7 +250,9 @@ const cause = z.strictObject({
     ),
   changeInterval: z
     .strictObject({ fromMs: ms, toMs: ms })
-    .describe('The state changed between the last good poll (`fromMs`) and the first bad poll (`toMs`).'),
+    .describe(
+      'The estimated onset, usually from the last good poll (`fromMs`) to the first bad one (`toMs`).',
+    ),
   sharedTag: z
     .strictObject({
       tag: z.string().describe('The name of the tag.'),
@@ -279,7 +287,7 @@ const quorum = z.strictObject({
   status: z
     .enum(['held', 'lost', 'forming', 'unknown'])
     .describe(
-      '`held`: there are enough votes. `lost`: there are too few. `forming`: the members are still starting. `unknown`: there is too little data.',
+      '`held`: there are enough votes. `lost`: there are too few, or the members have no leader. `forming`: the members are still starting or choosing a leader. `unknown`: there is too little data.',
     ),
   everHeld: z
     .boolean()
@@ -339,7 +347,7 @@ const serviceState = z.strictObject({
     })
     .optional()
     .describe(
-      'The dependency `dependency` was unavailable and has been available again since `sinceMs`. This service may need more time to recover.',
+      'The dependency `dependency` was unavailable and has been available again since `sinceMs`, which is absent until the dependency serves again. This service may need more time to recover.',
     ),
   instances: z.array(instance).describe('The ids of the instances of the service.'),
   sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),
@@ -481,7 +489,7 @@ const unitFacts = z
       })
       .optional()
       .describe(
-        "This field is present while the unit crashes and restarts repeatedly, until it has stayed up for a while. Times are in milliseconds on the node's monotonic clock, and `gapMs` is the number of milliseconds between the last two crashes.",
+        "This field is present after one or more crashes with an automatic restart, until the unit has stayed up for a while. Times are in milliseconds on the node's monotonic clock, and `gapMs` is the number of milliseconds between the last two crashes.",
       ),
   })
   .describe(
@@ -521,12 +529,16 @@ const instanceState = z.strictObject({
   ageMs: z
     .number()
     .optional()
-    .describe('The age of the newest check result in milliseconds, in whole poll intervals.'),
+    .describe(
+      'The age of the newest check result in milliseconds, rounded down to whole poll intervals. If an outdated response makes an otherwise healthy instance unknown, the age of that response.',
+    ),
   stale: z.boolean().describe('True if the data about the instance is outdated.'),
   latencyMs: z
     .number()
     .optional()
-    .describe('The duration of the slowest check at its last poll, in milliseconds.'),
+    .describe(
+      'The duration of the slowest check that passed its last poll, in milliseconds. Absent if none did.',
+    ),
   raft: z
     .enum(['leader', 'follower', 'candidate', 'learner', 'removed'])
     .optional()
@@ -567,14 +579,16 @@ const instanceState = z.strictObject({
     .describe(`The earliest expiry of a certificate of the instance, ${EPOCH}.`),
   insecure: z
     .boolean()
-    .describe('The value is true if a check of this instance ran without verifying the TLS certificate.'),
+    .describe(
+      'The value is true if a check of this instance ran without verifying the TLS certificate at all. `allowUnknownCa` does not count.',
+    ),
 });
 
 const sshFailure = z.strictObject({
   kind: z
     .enum(sshFailureKindSchema.options)
     .describe(
-      '`host-key-changed`, `host-key-unknown`: the host key is not trusted. `auth`: the login was denied. `interactive-auth`: the login needs a code or a password. `agent`: the agent refused to sign. `unsupported`: plasmatop cannot work with the server. `approval`: the login waits for a step in a browser. `no-commands`: the node runs no commands. `expired`: the account or its credential has expired. `refused`, `timeout`, `unreachable`, `dns`: the network error of that name. `config`: the ssh configuration is invalid. `busy`: the server has reached a limit. `closed`: the connection ended. `no-client`: ssh cannot be run on this host. `no-systemd`: systemd does not respond. `cancelled`: plasmatop ended the attempt.',
+      '`host-key-changed`, `host-key-unknown`: the host key is not trusted. `auth`: the login was denied. `interactive-auth`: the login needs a code or a password. `agent`: the agent refused to sign. `unsupported`: plasmatop cannot work with the server. `approval`: the login waits for a step in a browser. `no-commands`: the node runs no commands. `expired`: the account or its credential has expired. `refused`, `timeout`, `unreachable`, `dns`: the network error of that name. `config`: the ssh configuration is invalid, the port has no compatible ssh server, or sh cannot start for a node that is this host. `busy`: a limit on connections or sessions was reached, or the server dropped the connection before the key exchange. `closed`: the node blocks logins, as during a boot or shutdown, or the connection ended for another reason. `no-client`: ssh cannot be run on this host. `no-systemd`: systemd does not respond. `cancelled`: plasmatop or the operator ended the attempt.',
     ),
   detail: z.string().describe('The error message, usually from ssh.'),
   remedy: z.string().describe('How to fix the failure.'),
@@ -622,7 +636,7 @@ const hostFacts = z
           mounts: z
             .array(z.string())
             .describe(
-              'These are the mount points of the file system. The original mount point comes first, followed by any bind mounts.',
+              'These are the mount points of the file system. The one that df lists comes first. Read-only and writable mounts have separate entries.',
             ),
           sizeKib: kib,
           freeKib: kib.describe('The space that unprivileged processes can use, in KiB.'),
@@ -716,12 +730,12 @@ const nodeState = z.strictObject({
   sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),
   overdue: z
     .strictObject({
-      checks: z.number().describe('The number of checks that time out.'),
+      checks: z.number().describe('The number of checks of the unhealthy instances on the node.'),
       instances: z.array(instance).describe('The instances that systemd reports as active.'),
     })
     .optional()
     .describe(
-      'This field is present if the node is reachable over ssh but all of its checks time out, although systemd reports the listed instances as active. `checks` is the number of those checks.',
+      'This field is present if the node is reachable over ssh but all of its checks time out, although systemd reports the listed instances, at least two, as active.',
     ),
   connection: z
     .union([
@@ -752,7 +766,7 @@ const nodeState = z.strictObject({
           kind: z
             .enum(['full', 'no-inodes', 'read-only', 'filling'])
             .describe(
-              '`full`: no space is left. `no-inodes`: no inodes are left. `read-only`: the file system is unexpectedly read-only. `filling`: the file system will soon be full.',
+              '`full`: the free space is at most 16 MiB and at most 2% of the size. `no-inodes`: no inodes are left. `read-only`: the file system is unexpectedly read-only. `filling`: the file system will soon be full.',
             ),
           mount: z.string().describe('This is the mount point of the file system.'),
           services: z.array(service).describe('These services store data on the file system.'),
@@ -784,7 +798,7 @@ const nodeState = z.strictObject({
           atMs: z
             .number()
             .describe(
-              "The shutdown is scheduled for this time, in milliseconds since the Unix epoch requiredUnit the node's clock.",
+              "The shutdown is scheduled for this time, in milliseconds since the Unix epoch by the node's clock.",
             ),
         }),
         z.strictObject({
@@ -903,7 +917,11 @@ export const statusSchema = z
     counts: z
       .record(verdict, z.number())
       .describe('This object gives the number of instances with each verdict.'),
-    insecure: z.boolean().describe('True if any check runs without verifying the TLS certificate.'),
+    insecure: z
+      .boolean()
+      .describe(
+        'True if any check runs without verifying the TLS certificate at all. `allowUnknownCa` does not count.',
+      ),
     capabilities: z
       .array(capability)
       .describe('The state of each function that the cluster offers to its users.'),
@@ -914,7 +932,7 @@ export const statusSchema = z
     warnings: z
       .array(cause)
       .describe(
-        'This list contains problems that no failing instance shows: warnings about services that pass their checks, and user requests that fail.',
+        'This list contains problems that no failing instance shows: warnings about nodes or about services that pass their checks, user requests that fail, and anomalies that prove no fault.',
       ),
     verdictWithoutMaintenance: verdict
       .optional()

@@ -21,11 +21,11 @@ capabilities:
   id: The name by which impact and mitigations refer to the capability.
   title: A plural noun, as in "Orders fail".
   forOperators: If true, only operators use the capability, and it is mentioned only if users lose nothing.
-  flow: If true, the capability is lost when any service in flow is lost.
+  flow: If true, the capability is lost when any service that receives a hop of flow is lost.
 
 bootTargets:
   unit: The name of the target unit.
-  after: The unit after which the target is reached.
+  after: The unit after which the target is reached. It does not affect the evaluation of a boot.
   tasks: What happens at this target, for display.
 
 firstBoot:
@@ -80,7 +80,7 @@ services:
   restartAfter: The delay before an automatic restart, as in RestartSec=.
   excerpt: The text of the unit file, which is only displayed.
   ports: The ports on which the service listens.
-  startAfter: The service from whose start the expected start time counts.
+  startAfter: The service from whose start the expected start time counts. It is only displayed.
   backend: The service that stores the data of this one.
   quorum: Present if the service works only while enough of its members do.
   replication: With async, a primary acknowledges writes before its replicas have them. With sync, all members have them by then. The default is async if the members report roles but need no majority.
@@ -89,7 +89,7 @@ services:
   system: If true, the service belongs to the operating system.
   job: If true, the service need not be running, and only its failure is a fault.
   impact: What users lose when the service fails.
-  level: The level of the service. The default is one above its highest dependency.
+  level: The level of the service. The default is one above its highest dependency, or 0 for a service of the operating system.
   unit: The systemd unit, or a list of units. A * stands for all instances of a template.
   scope: With system, the units belong to the system manager. With user, they belong to systemctl --user of the ssh account.
   needs: The services without which this one cannot work, on any node.
@@ -146,7 +146,7 @@ checks: &checks
   site: The host name for TLS and the Host header.
   allowUnknownCa: If true, a self-signed certificate or a private CA is accepted. The dates and the host name are still verified.
   fall: The number of consecutive failures after which the check counts as failed. The default is 2.
-  slow: The latency above which the instance is degraded. The default is 750ms, or 2s with site. A command has no default limit.
+  slow: The latency above which the instance is degraded. The default is 750ms, or 2s with site and in a check of the users block. A command has no default limit.
   path: The URL path to request.
   status: The accepted HTTP status, a class of statuses (2xx, 3xx or 4xx), or a list of these. The default is 200.
   json: If true, the body must be a JSON object.
@@ -171,7 +171,7 @@ samples:
   name: The name of the metric or the column.
   by: The label or column that names each sample.
   equals: The value that every sample must have.
-  any: If true, one matching sample is enough among those with the same name.
+  any: If true, one matching sample is enough among those with the same value in the label or column that by names.
   message: The text that precedes the names of the failing samples, such as "no server for".
   servers: For a load balancer, the column with the state of each server, or the metric that counts servers by state.
 

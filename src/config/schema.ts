@@ -156,7 +156,7 @@ const nodeSchema = strict({
   ),
   tags: key(
     z.array(lineSchema),
-    'Labels of your choice. In --nodes, --node and the filter of the console, @TAG stands for all nodes with that tag. If the failing nodes are exactly those with one tag, plasmatop names the tag in the cause.',
+    'Labels of your choice. In --nodes, --node and the filter of the console, @TAG stands for all nodes with that tag. If several nodes fail within 10 seconds and share a tag that some other node lacks, plasmatop names the tag in the cause.',
     { examples: [['rack-r07']] },
   ),
 }).meta({ description: 'A node with all its settings.' });
@@ -165,9 +165,11 @@ export const DEFAULT_RECORD_HOURS = 24;
 
 /** plasmatop.yaml with its fixed defaults: durations are in ms. */
 export const configSchema = strict({
-  cluster: key(lineSchema, 'Name of the cluster, shown in the header. Default: the name of the topology.', {
-    examples: ['prod-tokyo'],
-  }),
+  cluster: key(
+    lineSchema,
+    'Name of the cluster, shown in the header. Default: the name of the topology; with discovered services, "cluster", or the name of the node if there is only one.',
+    { examples: ['prod-tokyo'] },
+  ),
   topology: key(
     fileSchema,
     'The topology file, which describes the services and their dependencies. Two words can stand in its place: found discovers the services on the nodes at each start, and plasmacloud is the built-in topology of the demo cluster. Default: found, but plasmacloud if this file has services or ports, or has prometheus without nodes.',
@@ -271,13 +273,13 @@ export const configSchema = strict({
       }),
       options: setting(
         z.array(sshOptionSchema),
-        'Options for ssh -o, as Key=value. Only options that choose the route and the login are allowed, such as Port, ProxyJump and IdentityFile; put others in ssh_config. ConnectTimeout is 5 seconds unless it is set here or in ssh_config.',
+        'Options for ssh -o, as Key=value. Only certain options for the route, the connection and the login are allowed, such as Port, ProxyJump and IdentityFile; put others in ssh_config. ConnectTimeout is 5 seconds, or 10 with a ProxyCommand, unless it is set here or in ssh_config.',
         [],
         { examples: [['ServerAliveInterval=5']] },
       ),
       sudo: setting(
         z.boolean(),
-        'true: run actions with sudo -n systemctl. false: run systemctl as the ssh account.',
+        'true: run actions with sudo, and try sudo -n journalctl if the ssh account may not read the journal. false: run systemctl and journalctl as the ssh account.',
         true,
       ),
       sudoNeedsPassword: setting(
@@ -287,12 +289,12 @@ export const configSchema = strict({
       ),
       follow: setting(
         z.boolean(),
-        "true: follow the journal and systemd's signals, which keeps two processes running on each node. false: only poll systemd, and do not follow the journal.",
+        "true: follow the journal and systemd's signals, which keeps two processes running on each node. false: only poll systemd, and follow the journal only for an open log view or logs -f.",
         true,
       ),
       checkRights: setting(
         z.boolean(),
-        'true: ask sudo on each node in advance which actions the ssh account may run (or polkit, if sudo is false). false: try each action without asking.',
+        'true: ask sudo on each node in advance which actions the ssh account may run (or polkit, if sudo is false), except in read-only mode or if sudo needs a password. false: try each action without asking.',
         true,
       ),
     },
@@ -322,7 +324,7 @@ export const configSchema = strict({
         { examples: [['/usr/local/bin/page-me']] },
       ),
     },
-    'How an open console notifies you when the cluster fails or recovers. Each cause is notified at most once a minute.',
+    'How an open console notifies you when the cluster fails or recovers. Each cause is notified at most once a minute, unless the cluster goes from degraded to down.',
   ),
   recordHours: setting(
     hoursSchema,
@@ -366,7 +368,7 @@ export const configSchema = strict({
       ),
       syslog: setting(
         z.boolean(),
-        'true: also send each record to the system log, with logger -t plasmatop -p authpriv.notice. The file is still written.',
+        'true: also send a summary of each record to the system log, with logger -t plasmatop -p authpriv.notice. The file is still written.',
         false,
       ),
       reason: setting(

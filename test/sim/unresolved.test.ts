@@ -83,3 +83,10 @@ it('q does not quit during an action; Ctrl-C quits, reports that systemd continu
   );
   expect(audit()).toMatchObject([{ phase: 'intent' }, { phase: 'outcome', outcome: 'cancelled' }]);
 });
+
+it("the JSON plan names the target of another console's action as text, like every other target", async () => {
+  const cluster = simulate();
+  rewriteAuditLog(cluster, (await auditRecordsOfRestart(cluster)).slice(0, 1), process.ppid);
+  const { stdout } = await cluster.run('restart', 'iam@node02', '--dry-run', '--json');
+  expect(stdout).toMatch(/"concurrentActions":\[\{[^{}]*"target":"iam@node02"/u);
+});

@@ -100,7 +100,11 @@ const stepJson = ({ plan, role }: PlannedStep) => ({
   target: targetName(plan.target),
   role,
   ...pick(plan, 'verb', 'isJob', 'unit', 'units', 'commands', 'commandLines', 'changes'),
-  ...pick(plan, 'propagatesTo', 'starts', 'leavesStopped', 'hazards', 'effects', 'concurrentActions'),
+  ...pick(plan, 'propagatesTo', 'starts', 'leavesStopped', 'hazards', 'effects'),
+  concurrentActions: plan.concurrentActions?.map((action) => ({
+    ...pick(action, 'id', 'from', 'verb', 'sinceMs'),
+    target: targetName(action.target),
+  })),
   ...pick(plan, 'quorum', 'expectedMs', 'refusals', 'confirmationText', 'risk'),
   pendingJobs: plan.pending,
   skippedUnits: plan.skips,

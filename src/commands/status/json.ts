@@ -64,14 +64,14 @@ const causeJson = (cause: Finding, cluster: Cluster) => ({
     'log',
     'obstacle',
     'sinceMs',
-    'predatesConsole',
     'changeInterval',
     'sharedTag',
     'recurrence',
     'recoveringAfter',
     'explains',
   ),
-  inMaintenance: cause.inMaintenance,
+  predatesConsole: cause.predatesConsole || undefined,
+  inMaintenance: cause.inMaintenance || undefined,
 });
 
 export const maintenanceJson = (maintenance: Maintenance) => ({
@@ -80,7 +80,8 @@ export const maintenanceJson = (maintenance: Maintenance) => ({
 });
 
 const stepJson = (step: NextStep, { options }: Cluster) => ({
-  ...pick(step, 'id', 'cause', 'action', 'message', 'lastResort', 'nodes', 'expectedMs'),
+  ...pick(step, 'id', 'cause', 'message', 'lastResort', 'nodes', 'expectedMs'),
+  action: step.action && pick(step.action, 'verb', 'target'),
   reason: step.why,
   restoresQuorum: step.regains,
   command: step.action && actionCommand(step.action, options.clusterFlags),
@@ -130,7 +131,8 @@ const unitJson = (unit: UnitFacts) => ({
   ...pick(unit, 'timeoutStartMs', 'restartMs', 'nextRestartMs'),
   failedRun: unitEndJson(unit.failedRun),
   crashes: unit.crashes && { ...unit.crashes, end: unitEndJson(unit.crashes.end) },
-  ...pick(unit, 'condition', 'conditionMs', 'assertion', 'triggers'),
+  ...pick(unit, 'condition', 'conditionMs', 'assertion'),
+  triggers: unit.triggers?.map((trigger) => pick(trigger, 'unit', 'active', 'lastMs', 'nextMs', 'nextDate')),
 });
 
 const instanceJson = (instance: InstanceState, cluster: Cluster) => ({
@@ -183,10 +185,10 @@ const nodeJson = (node: NodeState, cluster: Cluster) => {
   };
 };
 
-/** Formats the whole state. Times are ms since the epoch; durations are ms. `schema` counts breaking changes. */
-export const statusJson = (cluster: Cluster): string => {
+/** Returns the whole state. Times are ms since the epoch; durations are ms. `schema` counts breaking changes. */
+const statusDocument = (cluster: Cluster) => {
   const { inventory, headline } = cluster;
-  const fields = {
+  return {
     schema: 1,
     cluster: inventory.cluster,
     atMs: cluster.atMs,
@@ -211,5 +213,10 @@ export const statusJson = (cluster: Cluster): string => {
     nodes: [...cluster.nodes.values()].map((node) => nodeJson(node, cluster)),
     next: plannedSteps(cluster).map((step) => stepJson(step, cluster)),
   };
-  return `${JSON.stringify(fields, undefined, 2)}\n`;
 };
+
+export type StatusDocument = ReturnType<typeof statusDocument>;
+
+/** Formats the whole state as indented JSON, with a final newline. */
+export const statusJson = (cluster: Cluster): string =>
+  `${JSON.stringify(statusDocument(cluster), undefined, 2)}\n`;

@@ -81,7 +81,7 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
     ...detectorFor({
       kind: 'port-in-use',
       title: 'Port in use',
-      condition: 'A unit fails while another unit holds its port.',
+      condition: 'A unit fails while its port is held by a unit that belongs to no watched service.',
     }),
     hasUnitsDown: true,
     // Once the port is free, a unit on which systemd has given up still needs a start.
@@ -94,7 +94,7 @@ export const DIAGNOSTIC_DETECTORS: readonly Detector[] = [
     ...detectorFor({
       kind: 'port-filtered',
       title: 'Port filtered',
-      condition: 'A service listens and has no accept queue, but connections to it are dropped.',
+      condition: 'A service listens and its accept queue is empty, but connections to it are dropped.',
     }),
     isNetworkFault: true,
   },

@@ -320,7 +320,7 @@ export const LIMIT_DETECTORS: readonly Detector[] = [
     kind: 'connection-hog',
     title: 'One client holds most connections',
     condition:
-      'One client has at least six connections to a slow or failing server, more than half of all, and three times its usual number if that is known.',
+      'One client has at least six connections to a slow or failing server, more than half of all, and over three times its usual number if that is known.',
     ...SLOWDOWN_FLAGS,
     isInferred: true,
     detect: (cluster) =>

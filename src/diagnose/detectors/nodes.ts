@@ -88,7 +88,10 @@ const bootingOrStoppingNodes = (cluster: ClusterHealth): readonly Detection[] =>
       ...blameNodes(nodes, cluster),
       verdict: stoppingCount > 0 ? 'degraded' : 'starting',
       priority: isWholeCluster ? 'no-contact' : 'node-lost',
-      why: 'refuses all connections, no systemd data yet',
+      why:
+        stoppingCount === nodes.length
+          ? 'a shutdown has begun'
+          : 'refuses all connections, no systemd data yet',
       summary: ({ subject }) => `${subject} ${predicate}.`,
       overridesMatrix: isWholeCluster,
     },
@@ -229,7 +232,8 @@ export const NODE_DETECTORS: readonly Detector[] = [
   {
     kind: 'booting',
     title: 'Node booting or shutting down',
-    condition: 'A node refuses all connections, including ssh.',
+    condition:
+      'No service of a node answers. Either systemd reports a shutdown, or ssh is down and checks have been refused for less than a minute.',
     isStarting: true,
     isInferred: true,
     detect: bootingOrStoppingNodes,

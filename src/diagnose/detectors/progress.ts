@@ -252,7 +252,7 @@ export const PROGRESS_DETECTORS: readonly Detector[] = [
       kind: 'unconfirmed',
       title: 'Health not confirmed',
       condition:
-        'Nothing has failed, but the first checks or the first reading of the logs are not complete.',
+        'The first checks or the first reading of the logs are not complete, or no service runs apart from the operating system.',
     },
     'warning',
     (cluster) => {

@@ -149,7 +149,7 @@ export const recurring: Detector = {
   kind: 'recurring',
   title: 'Intermittent fault',
   condition:
-    'A crash, a restart, a reboot or another cause has occurred at least three times in short succession.',
+    'In short succession, a unit has crashed at least twice, or a restart, a reboot or another cause has occurred at least three times.',
   isBetweenEpisodes: true,
   suggestsUndo: true,
   detect: (cluster, history) => {

@@ -84,7 +84,7 @@ export const PROCESS_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'process-stuck',
     title: 'Main process stuck',
-    condition: 'The main process of an active unit is suspended, frozen or out of file descriptors.',
+    condition: 'The main process of an active unit is gone, suspended, frozen or out of file descriptors.',
     matches: ({ reason }) => {
       const innerReason = reason?.kind === 'units' ? reason.first.because : reason;
       return innerReason?.kind === 'process' && { variant: innerReason.fault };

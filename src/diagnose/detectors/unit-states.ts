@@ -75,7 +75,8 @@ export const UNIT_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'late',
     title: 'Start is late',
-    condition: 'An instance has been starting for more than twice its usual time.',
+    condition:
+      'An instance has been starting for more than twice its usual time, or for longer than TimeoutStartSec.',
     isTransient: true,
     matches: ({ verdict }) =>
       verdict === 'late' && {
@@ -143,7 +144,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
   instanceDetector({
     kind: 'stopped',
     title: 'Unit stopped',
-    condition: 'A unit that should run is inactive or stopping, and has not failed.',
+    condition: 'A unit that should run is inactive or stopping, or has exited on SIGTERM.',
     hasUnitsDown: true,
     needsOnlyStart: true,
     isDeliberate: true,

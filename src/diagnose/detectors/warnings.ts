@@ -315,7 +315,8 @@ export const NOTICE_DETECTORS: readonly Detector[] = [
     {
       kind: 'retired',
       title: 'Instance retired',
-      condition: 'A unit was stopped and disabled on a node, so it is no longer expected there.',
+      condition:
+        'The unit of a discovered service was removed from a node, or stopped and disabled, so it is no longer expected there.',
     },
     (cluster) =>
       healthyWithReason(cluster).flatMap((one) => (one.reason?.kind === 'retired' ? instanceLine(one) : [])),

@@ -136,7 +136,8 @@ const RULES: readonly Rule[] = [
   {
     kind: 'busy',
     pattern: /kex_exchange_identification|ssh_exchange_identification|MaxStartups/u,
-    remedy: 'sshd on the node rejects new connections (MaxStartups): plasmatop will retry',
+    remedy:
+      'the connection ends before the login, possibly due to MaxStartups or a ban: plasmatop will retry',
   },
 ];
 
