@@ -9,6 +9,7 @@ import { concurrentLeadersOf } from '../../src/diagnose/health/split.ts';
 import { loneLeader, saferActionText } from '../../src/diagnose/steps/alternatives.ts';
 import type { NextStep } from '../../src/diagnose/steps/proposal.ts';
 import type { Plan } from '../../src/model/action.ts';
+import type { FindingKind } from '../../src/model/finding-kind.ts';
 import { restartStep } from '../helpers/screen-text.ts';
 import { type Incident, startIncident } from '../unit/diagnose/situations/incident.ts';
 import { SITUATIONS, type Situation } from '../unit/diagnose/situations/table.ts';
@@ -19,7 +20,12 @@ const planOf = (incident: Incident, { action }: NextStep): Plan | undefined =>
   action && planAction({ ...incident.appState(), ...action, sudo: false });
 
 /** Only causes of these kinds can be fixed with commands. */
-const FIXABLE_CAUSE_KINDS: ReadonlySet<string> = new Set(['failed', 'stopped', 'not-started', 'step']);
+const FIXABLE_CAUSE_KINDS: ReadonlySet<string> = new Set<FindingKind>([
+  'failed',
+  'stopped',
+  'stopped-with-dependency',
+  'boot-step-failed',
+]);
 
 const isFixable = ({ causes }: Situation): boolean =>
   causes.length > 0 && causes.every((cause) => FIXABLE_CAUSE_KINDS.has(cause.split(' ')[0] ?? ''));

@@ -99,7 +99,7 @@ const causesIn = (world: World) => evaluateWorld(world).causes.map(({ kind, wher
 describe('a load balancer without backends', () => {
   const BOOTING = { migrate: runningFor(20_000), api: QUEUED };
 
-  it('counts as starting while other units start for the first time', () => {
+  it('a load balancer that returns 503 counts as starting while other units start for the first time', () => {
     const world = worldWithUnits(BOOTING, apiDown);
     expect(instanceStateIn(world, 'balancer@node01')).toMatchObject({
       verdict: 'starting',
@@ -108,21 +108,21 @@ describe('a load balancer without backends', () => {
     expect(evaluateWorld(world).headline.verdict).toBe('starting');
   });
 
-  it('is down if nothing is starting', () => {
+  it('a load balancer that returns 503 while no unit is starting makes the headline verdict "down"', () => {
     expect(evaluateWorld(worldWithUnits({}, balancerReturns503)).headline.verdict).toBe('down');
   });
 
-  it('is down if it has worked before, even while something else starts', () => {
+  it('a previously healthy load balancer that returns 503 is down, even while other units start', () => {
     const world = worldWithUnits(BOOTING, apiDown, worldWithUnits({}));
     expect(evaluateWorld(world).services.get('balancer')?.verdict).toBe('down');
   });
 
-  it('is down if it has been running for longer than a boot takes', () => {
+  it('a load balancer that returns 503 after 950 s of uptime is down, even while other units start', () => {
     const world = worldWithUnits({ ...BOOTING, balancer: activeFor(950_000) }, apiDown);
     expect(evaluateWorld(world).services.get('balancer')?.verdict).toBe('down');
   });
 
-  it('is down if it was restarted after the boot', () => {
+  it('a restarted load balancer that returns 503 is down, even while other units start', () => {
     const world = worldWithUnits(
       { ...BOOTING, balancer: { ...UP, activeExitMs: NODE_CLOCK_MS - 121_000 } },
       apiDown,
@@ -130,7 +130,7 @@ describe('a load balancer without backends', () => {
     expect(evaluateWorld(world).services.get('balancer')?.verdict).toBe('down');
   });
 
-  it('counts as starting for 30 s after the last unit came up, then as down', () => {
+  it('a load balancer that returns 503 counts as starting for 30 s after the last unit came up, then as down', () => {
     const verdictAfter = (upMs: number) => {
       const booting = [1, 2, 3, 4, 5, 6].reduce(
         (world) => worldWithUnits(BOOTING, apiDown, world),
@@ -147,7 +147,7 @@ describe('a load balancer without backends', () => {
 describe('a step that fails before its service starts', () => {
   const world = worldWithUnits({ migrate: FAILED, api: IDLE }, apiDown);
 
-  it('is the only cause', () => {
+  it('a failed boot step that keeps its service from starting is reported as the single cause', () => {
     expect(causesIn(world)).toEqual(['boot-step-failed: migrate on node01']);
     expect(instanceStateIn(world, 'api@node01')).toMatchObject({
       verdict: 'down',
@@ -155,7 +155,7 @@ describe('a step that fails before its service starts', () => {
     });
   });
 
-  it('is rerun by the fix, which then starts the service by name', () => {
+  it('the fix for a failed boot step reruns the step and then starts the waiting service by name', () => {
     const { steps } = planRequest({ verb: 'fix', cluster: evaluateWorld(world), sudo: false });
     expect(steps.map(({ plan }) => plan.commands.at(-1)?.join(' '))).toEqual([
       'systemctl restart --no-block -- migrate.service',
@@ -163,7 +163,7 @@ describe('a step that fails before its service starts', () => {
     ]);
   });
 
-  it('is not blamed for the service being down if the service has run and was then stopped', () => {
+  it('a failed boot step is not blamed for a service that has run and was then stopped', () => {
     const stopped = {
       ...IDLE,
       ...UP,
@@ -174,7 +174,7 @@ describe('a step that fails before its service starts', () => {
     expect(instanceStateIn(laterWorld, 'api@node01').missingStep).toBeUndefined();
   });
 
-  it('leaves its service reported as "not restarted" once the step was rerun successfully and has exited', () => {
+  it('a service that stays inactive after its boot step has exited successfully counts as stopped with a dependency', () => {
     const finishedRun = {
       ...IDLE,
       type: 'oneshot',
@@ -188,7 +188,7 @@ describe('a step that fails before its service starts', () => {
   });
 });
 
-it('blames a failed database, not the boot steps and services that wait for it', () => {
+it('a failed database is reported as the cause, and the boot steps and services waiting for the database are not', () => {
   const dbAndApiDown: CheckResponder = (target, atMs) =>
     target.service === 'db' ? failingProbe(atMs, 'refused') : apiDown(target, atMs);
   const world = worldWithUnits(
@@ -198,7 +198,7 @@ it('blames a failed database, not the boot steps and services that wait for it',
   expect(causesIn(world)).toEqual(['failed: db on node01']);
 });
 
-it('blames the database, not its join step that failed 100 s ago, when the healthy database begins to refuse connections', () => {
+it('a healthy database that begins to refuse connections is the cause, not its join step that failed 100 s earlier', () => {
   const states = {
     db: { ...UP, type: 'notify' },
     'db-join': { ...FAILED, inactiveEnterMs: NODE_CLOCK_MS - 100_000 },
@@ -210,7 +210,7 @@ it('blames the database, not its join step that failed 100 s ago, when the healt
   ]);
 });
 
-it('reports a step that has never run although its service is up', () => {
+it('an enabled boot step that has never run is reported as a cause, even though its service is up', () => {
   expect(causesIn(worldWithUnits({ 'db-join': { ...IDLE, unitFile: 'enabled' } }))).toEqual([
     'stopped-with-dependency: db-join on node01',
   ]);
@@ -225,13 +225,13 @@ describe('a step that keeps running', () => {
       target: { kind: 'step', step: 'migrate', node: 'node01' },
     });
 
-  it('is not a cause and cannot be rerun within its first minute', () => {
+  it('a boot step that has been running for 50 s is not a cause and cannot be rerun', () => {
     const world = worldWithUnits({ migrate: runningFor(50_000), api: QUEUED }, apiDown);
     expect(causesIn(world)).toEqual([]);
     expect(planMigrateRerun(world).refusals).toEqual(['migrate on node01 is running']);
   });
 
-  it('is a cause after one minute, and its rerun must be confirmed by typing its name', () => {
+  it('a boot step that has been running for 70 s is reported as late, and a rerun requires typing the name of the step', () => {
     const world = worldWithUnits({ migrate: runningFor(70_000), api: QUEUED }, apiDown);
     expect(causesIn(world)).toEqual(['boot-step-late: migrate on node01']);
     expect(evaluateWorld(world).headline.verdict).toBe('late');
@@ -239,7 +239,7 @@ describe('a step that keeps running', () => {
     expect(planRequest({ verb: 'fix', cluster: evaluateWorld(world), sudo: false }).steps).toEqual([]);
   });
 
-  it('is not exported as a failed step', () => {
+  it('the metric plasmatop_node_failed_steps counts a failed boot step, but not a late boot step', () => {
     const failedSteps = (migrate: Partial<UnitFacts>) => {
       const world = worldWithUnits({ migrate, api: QUEUED }, apiDown);
       const scrape = { ...world, cluster: evaluateWorld(world), buildLabels: {} };
@@ -248,25 +248,25 @@ describe('a step that keeps running', () => {
     expect([failedSteps(runningFor(70_000)), failedSteps(FAILED)]).toEqual([[0], [1]]);
   });
 
-  it('removes the estimate of the remaining boot time once it is late', () => {
+  it('the boot progress has no estimate of the remaining time once a running step is late', () => {
     const etaAfter = (ms: number) =>
       bootProgress(evaluateWorld(worldWithUnits({ migrate: runningFor(ms), api: QUEUED }, apiDown))).etaMs;
     expect([etaAfter(50_000), etaAfter(70_000)]).toEqual([expect.any(Number), undefined]);
   });
 
-  it('is no cause while another step has failed, for which it may be waiting', () => {
+  it('when one boot step is late and another has failed, the failed step is the single cause', () => {
     const world = worldWithUnits({ migrate: runningFor(70_000), api: QUEUED, 'db-join': FAILED }, apiDown);
     expect(causesIn(world)).toEqual(['boot-step-failed: db-join on node01']);
   });
 
-  it('for 70 s does not make its service count as starting: the service is down if its checks time out', () => {
+  it('a previously healthy service whose checks time out is down, not starting, while its join step has been running for 70 s', () => {
     const dbTimesOut: CheckResponder = ({ service }, atMs) =>
       service === 'db' ? failingProbe(atMs, 'timeout') : undefined;
     const world = worldWithUnits({ 'db-join': runningFor(70_000) }, dbTimesOut, worldWithUnits({}));
     expect(instanceStateIn(world, 'db@node01').verdict).toBe('down');
   });
 
-  it('makes its service count as starting while the service refuses connections, and is the cause if the step fails', () => {
+  it('a database that refuses connections counts as starting while its join step runs, and the step is the cause if the step fails', () => {
     const dbRefuses: CheckResponder = ({ service }, atMs) =>
       service === 'db' ? failingProbe(atMs, 'refused') : undefined;
     expect(
@@ -278,7 +278,7 @@ describe('a step that keeps running', () => {
   });
 });
 
-it('the tree lists a boot step under its expanded service, only for the nodes that run it', () => {
+it('the tree lists a boot step under its expanded service, with one row for each node that runs the step', () => {
   const cluster = evaluateWorld(
     withSnapshot(worldWithTopology(topology, { nodes: 2 }), 'node01', [makeUnit('migrate', DONE)]),
   );
@@ -289,7 +289,7 @@ it('the tree lists a boot step under its expanded service, only for the nodes th
   ]);
 });
 
-it('the boot progress shows the duration of a step that is inactive after its only run', () => {
+it('the boot progress shows the duration of a step that ran once and became inactive', () => {
   const finishedRun = { type: 'oneshot', ...IDLE, execMainCode: 1, exitCode: 0 };
   const world = worldWithUnits({
     migrate: {
@@ -310,7 +310,7 @@ describe('a service that is stopped while a step runs', () => {
     instanceStateIn(worldWithUnits({ db, 'db-join': step }, dbRefuses, worldWithUnits({})), 'db@node01')
       .verdict;
 
-  it('counts as starting, because the step may have stopped it to copy data', () => {
+  it('a service that stops while its boot step runs counts as starting, because the step may need the stop to copy data', () => {
     expect(verdictOf(stoppedAt(NODE_CLOCK_MS - 15_000), runningFor(20_000))).toBe('starting');
   });
 
@@ -327,12 +327,15 @@ describe('a service that is stopped while a step runs', () => {
       { ...runningFor(20_000), inactiveEnterMs: 1 },
     ],
     ['the step has finished', stoppedAt(NODE_CLOCK_MS - 15_000), DONE],
-  ])('is down if %s', (_, db, step) => {
-    expect(verdictOf(db, step)).toBe('down');
-  });
+  ])(
+    'a stopped service is down, not starting, when the first run of its boot step does not explain the stop: %s',
+    (_, db, step) => {
+      expect(verdictOf(db, step)).toBe('down');
+    },
+  );
 });
 
-describe('before any service has been discovered', () => {
+describe('a cluster without discovered services', () => {
   const world = worldWithTopology(
     {
       ...topology,
@@ -345,11 +348,11 @@ describe('before any service has been discovered', () => {
     { kind: 'connection', node: 'node01', connection: { state: 'up', sinceMs: world.nowMs } },
   ]);
 
-  it('does not claim that users are unaffected', () => {
+  it('a cluster without discovered services is not reported as having no user impact', () => {
     expect(hasNoUserImpact(evaluateWorld(withSnapshot(empty, 'node01', [])))).toBe(false);
   });
 
-  it('does not claim that the services work when a unit has failed', () => {
+  it('when a unit fails in a cluster without discovered services, the headline says that the impact on users is not known', () => {
     const host = { atMs: world.nowMs, fileSystems: [], failedUnits: ['seed.service'] };
     const { headline } = evaluateWorld(
       withObservations(withSnapshot(empty, 'node01', []), [{ kind: 'host', node: 'node01', host }]),

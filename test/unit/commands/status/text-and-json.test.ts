@@ -28,7 +28,7 @@ const iamRefusesConnections: ProbeOverrides = (target, atMs) =>
   target.service === 'iam' ? failingProbe(atMs, 'refused') : undefined;
 
 describe('the impact on users', () => {
-  test('is listed with mitigations and with the service at which a request fails', () => {
+  test('the status text of an iam outage lists the impact on users, the mitigations and the service at which a request fails', () => {
     const text = textOf(
       worldWithResults((target, atMs) =>
         target.service === 'iam' || target.instance === 'chainfire@node03'
@@ -50,14 +50,14 @@ describe('the impact on users', () => {
     );
   });
 
-  test('is omitted while everything works, and while every check times out', () => {
+  test('the status text has no Impact section when every check passes or when every check times out', () => {
     expect(textOf(worldWithResults())).not.toContain('Impact');
     expect(textOf(worldWithResults((_target, atMs) => failingProbe(atMs, 'timeout')))).not.toContain(
       'Impact',
     );
   });
 
-  test('is accompanied by an aligned table of the failing instances', () => {
+  test('the status text lists two failing instances in an aligned table', () => {
     const text = textOf(
       worldWithResults((target, atMs) =>
         ['plasmavmc@node01', 'iam@node02'].includes(target.instance)
@@ -68,7 +68,7 @@ describe('the impact on users', () => {
     expect(text).toMatch(/Failing\n {2}iam@node02 {8}down {2}\S.*\n {2}plasmavmc@node01 {2}down {2}\S/u);
   });
 
-  test('is in the JSON output, also while everything works', () => {
+  test('the JSON output describes the request path of a healthy or failing cluster, and the capabilities lost in an iam outage', () => {
     const outage = jsonOf(worldWithResults(iamRefusesConnections));
     expect(outage.schema).toBe(1);
     expect(outage.capabilities).toHaveLength(13);
@@ -106,7 +106,7 @@ describe('the impact on users', () => {
 });
 
 describe('next steps', () => {
-  test('are listed with their nodes and their reason', () => {
+  test('the text and the JSON advise checking power and network when all checks of a node time out', () => {
     const world = worldWithResults((target, atMs) =>
       target.node === 'node02' ? failingProbe(atMs, 'timeout') : undefined,
     );
@@ -123,13 +123,13 @@ describe('next steps', () => {
     ]);
   });
 
-  test('are left out when there are none', () => {
+  test('a healthy cluster has no next steps in the text or in the JSON', () => {
     expect(textOf(worldWithResults())).not.toMatch(/Next/u);
     expect(jsonOf(worldWithResults())).toMatchObject({ next: [] });
   });
 });
 
-test('two leaders are listed as failing, in the text and in the counts', () => {
+test('two chainfire instances that both claim to be leader are degraded in the status text and in the JSON counts', () => {
   const splitBrainWorld = worldWithResults((target, atMs) =>
     target.instance === 'chainfire@node03' ? passingProbe(target, atMs, { raft: 'leader' }) : undefined,
   );
@@ -148,7 +148,7 @@ describe('causes', () => {
     target.service === 'chainfire' && target.node !== 'node01' ? failingProbe(atMs, 'refused') : undefined,
   );
 
-  test('are shown with the symptoms that they explain', () => {
+  test('the status text of a lost quorum shows the cause, the affected instances and the chain from symptom to cause', () => {
     const outage = afterPolls(world, 3, (target, atMs) => {
       if (target.instance === 'chainfire@node01') return unhealthyResponse(atMs, { raft: 'candidate' });
       if (target.service === 'chainfire') return failingProbe(atMs, 'refused');
@@ -166,7 +166,7 @@ describe('causes', () => {
     );
   });
 
-  test('are in the JSON output under stable names', () => {
+  test('a cause in the JSON output has a fixed set of field names', () => {
     const json = jsonOf(world);
     expect(Object.keys(json.causes[0]).sort()).toEqual(
       'causedBy chain changeInterval clues explains grade id kind location nodes reason services sinceMs subjects summary verdict'.split(
@@ -179,7 +179,7 @@ describe('causes', () => {
     });
   });
 
-  test('and contradictions are omitted from the status text of a healthy cluster', () => {
+  test('the status text of a healthy cluster has no Causes or Contradictions section', () => {
     expect(textOf(worldWithResults())).not.toMatch(/Causes|Contradictions/u);
   });
 });

@@ -390,7 +390,7 @@ describe.each(namesIn(DEFINITIONS_FOLDER))('known/%s.yaml', (file) => {
     fixtures.some(({ unhealthy, refused }) => !unhealthy && !refused) &&
     fixtures.some(({ unhealthy, limitation }) => unhealthy && !limitation);
 
-  it('lists tested versions and a user impact only if healthy and unhealthy fixtures exist', () => {
+  it('a software definition lists tested versions and a user impact exactly when both healthy and unhealthy fixtures exist', () => {
     const versions = new Set(fixtures.map((one) => /(?<= )(?:RELEASE\.)?\d[^\s,]*/u.exec(one.software)?.[0]));
     expect(software.tested?.toSorted()).toEqual(
       hasHealthyAndUnhealthyFixtures ? [...versions].sort() : undefined,
@@ -401,14 +401,14 @@ describe.each(namesIn(DEFINITIONS_FOLDER))('known/%s.yaml', (file) => {
   });
 
   // Without that impact, a restart on one of several nodes would need only a simple confirmation.
-  it('has healthy and unhealthy fixtures if it declares a per-node impact', () => {
+  it('a software definition that declares a per-node impact has both healthy and unhealthy fixtures', () => {
     expect(
       hasHealthyAndUnhealthyFixtures || !rawDefinitionIn(file).impact?.some(({ perNode }) => perNode),
     ).toBe(true);
   });
 
   it.each(fixtures.filter(({ name }) => !DISCOVERY_ONLY_FIXTURES.includes(name)))(
-    'reports the expected health for the fixture $name',
+    'the health derived from a recorded response matches what the fixture declares: $name',
     async (fixture) => {
       const { name, unhealthy = false, limitation, refused = false } = fixture;
       if (hasOnlyPortChecks(file)) expect('exit' in fixture && fixture.exit !== 0).toBe(unhealthy);
@@ -418,7 +418,7 @@ describe.each(namesIn(DEFINITIONS_FOLDER))('known/%s.yaml', (file) => {
 });
 
 describe('a recorded response', () => {
-  it('belongs to a software definition and has an expected result in this test', () => {
+  it('every fixture belongs to a software definition, and every fixture that a check reads has an expected result in this file', () => {
     expect(namesIn(FIXTURES_FOLDER).filter((name) => definitionFileOf(name) === undefined)).toEqual([]);
     const checkedFixtures = namesIn(FIXTURES_FOLDER).filter(
       (name) => !hasOnlyPortChecks(definitionFileOf(name) ?? ''),
@@ -429,7 +429,7 @@ describe('a recorded response', () => {
   });
 
   it.each(Object.entries(EXPECTED_READINGS))(
-    '%s yields the expected health reason and role: %j',
+    'the recorded response %s yields the expected health reason and role: %j',
     async (name, [, , expectedText, role]) => {
       const reading = await readingOf(name);
       expect(reading.reason === undefined ? 'ok' : reasonText(reading.reason)).toBe(expectedText);
@@ -440,7 +440,7 @@ describe('a recorded response', () => {
 
 describe('known software', () => {
   it.each(shippedSoftware().map((known) => [known.title, known] as const))(
-    '%s makes a valid topology, with and without its checks',
+    'the software definition %s makes a valid topology, with and without its checks',
     (_, known) => {
       for (const checks of [
         uniqueChecks(known),
@@ -452,11 +452,11 @@ describe('known software', () => {
     },
   );
 
-  it('is loaded as one definition for each file in the definitions folder', () => {
+  it('one software definition is loaded for each file in known/', () => {
     expect(shippedSoftware()).toHaveLength(namesIn(DEFINITIONS_FOLDER).length);
   });
 
-  it('refers only to check ids that it defines', () => {
+  it('every check id that a software definition refers to is declared in the same definition', () => {
     for (const { checks, commands = [], blindSpots = {}, votesIf, group } of shippedSoftware()) {
       const groupCheck = group !== undefined && 'check' in group ? group.check : [];
       const referencedIds = Object.keys(blindSpots).concat(votesIf?.check ?? [], groupCheck);
@@ -464,7 +464,7 @@ describe('known software', () => {
     }
   });
 
-  it('has no regular expression with catastrophic backtracking', () => {
+  it('no shipped software definition has a regular expression with catastrophic backtracking', () => {
     const patterns = shippedSoftware().flatMap(({ checks, commands = [], group }) => [
       ...commands.flatMap((check) =>
         check.kind === 'command' ? [check.matches ?? '', check.fails ?? ''] : [],
@@ -476,7 +476,7 @@ describe('known software', () => {
     expect(patterns.filter((pattern) => slowLoop(pattern, 'u') !== undefined)).toEqual([]);
   });
 
-  it('fails to load if two definition files are invalid, with an error that names the file and the line of both mistakes', () => {
+  it('loading a folder with two invalid definitions throws an error that names the file and line of both mistakes', () => {
     const folder = mkdtempSync(join(tmpdir(), 'known-'));
     onTestFinished(() => rmSync(folder, { recursive: true }));
     const head = 'title: Mine\npurpose: works\nunits: [mine]\nchecks:\n';
@@ -487,7 +487,7 @@ describe('known software', () => {
     );
   });
 
-  it('is identified uniquely by its unit name, with or without a template instance', () => {
+  it('each known unit name, with or without a template instance, identifies exactly one software definition', () => {
     const units = shippedSoftware().flatMap((known) => known.units.map((unit) => [unit, known] as const));
     for (const [unit, known] of units) {
       expect(knownSoftware(`${unit}.service`)).toBe(known);

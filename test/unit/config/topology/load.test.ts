@@ -68,7 +68,7 @@ const topologyReplacing = (from: string, to: string): string => {
 const lineOf = (text: string, part: string): number => text.slice(0, text.indexOf(part)).split('\n').length;
 
 describe('a valid topology', () => {
-  it('is loaded with durations in ms and with defaults', () => {
+  it('a valid topology is loaded with its durations converted to numbers and with defaults for omitted settings', () => {
     const loaded = loadTopology({ text: VALID_TOPOLOGY });
     expect(loaded).toMatchObject({
       ok: true,
@@ -95,11 +95,14 @@ describe('a valid topology', () => {
     });
   });
 
-  it.each(['notify-reload', 'exec', 'idle', 'dbus', 'forking'])('may have units of Type=%s', (type) => {
-    expect(problemsIn(topologyReplacing('type: simple', `type: ${type}`))).toEqual([]);
-  });
+  it.each(['notify-reload', 'exec', 'idle', 'dbus', 'forking'])(
+    'a topology accepts a service with the systemd unit type %s',
+    (type) => {
+      expect(problemsIn(topologyReplacing('type: simple', `type: ${type}`))).toEqual([]);
+    },
+  );
 
-  it('contains no undefined value', () => {
+  it('a loaded topology contains no undefined value', () => {
     const loaded = loadTopology({ text: VALID_TOPOLOGY });
     if (!loaded.ok) throw new Error('refused');
     expect(JSON.parse(JSON.stringify(loaded.topology))).toStrictEqual(loaded.topology);
@@ -306,7 +309,7 @@ describe('the units of a service', () => {
     return loaded.ok ? loaded.topology.services : loaded.problems;
   };
 
-  it('can be written as one name, as a list, or as a template pattern such as web@*.service', () => {
+  it('the units of a service can be written as one name, as a list, or as a template pattern such as web@*.service', () => {
     expect(servicesOrProblemsFor('web.service')[0]).not.toHaveProperty('moreUnits');
     expect(servicesOrProblemsFor('[web.service]')[0]).toMatchObject({ unit: 'web.service' });
     expect(servicesOrProblemsFor('[web.service, web.socket]')).toMatchObject([
@@ -316,7 +319,7 @@ describe('the units of a service', () => {
   });
 
   it.each(["'*.service'", "'web*.service'", "'web@*@*.service'", '[]', '[web]', '{ a: b }'])(
-    'are refused if written as %s',
+    'a malformed "unit" value is refused with a remedy that shows a valid pattern: %s',
     (unit) => {
       expect(servicesOrProblemsFor(unit)).toMatchObject([
         { remedy: expect.stringContaining('ceph-osd@*.service') },
@@ -324,7 +327,7 @@ describe('the units of a service', () => {
     },
   );
 
-  it('get the prefix user/ with "scope: user", as do the units in "after", and are refused in that scope if they are a pattern', () => {
+  it('"scope: user" adds the prefix user/ to the names in "unit" and "after", and does not allow a unit pattern', () => {
     expect(servicesOrProblemsFor('web.service, scope: user, after: [database.service]')).toMatchObject([
       { unit: 'user/web.service', after: ['user/database.service'] },
     ]);
@@ -333,7 +336,7 @@ describe('the units of a service', () => {
     ]);
   });
 
-  it('must not match the unit pattern of another service', () => {
+  it('a unit that matches the unit pattern of another service is refused', () => {
     const more = "'web@*.service' }\n  - { name: one, unit: web@1.service";
     expect(servicesOrProblemsFor(more)).toMatchObject([
       { message: 'unit web@1.service fits web@*.service, too' },
@@ -341,7 +344,7 @@ describe('the units of a service', () => {
   });
 });
 
-it('allows two services to share a unit name, but not a service and a first-boot step', () => {
+it('two services may share a unit name, but a service and a first-boot step may not', () => {
   const text = (unit: string): string => `name: two
 services: [{ name: orders, unit: patroni.service }, { name: users, unit: patroni.service }]
 firstBoot:
@@ -356,7 +359,7 @@ firstBoot:
 
 describe('a mistake in a topology file', () => {
   it.each(MISTAKES)(
-    'is reported with its line and a remedy when %s is replaced by %s',
+    'a mistake in a topology is reported with its line number and a remedy: %s replaced by %s',
     (from, to, place, message, remedy) => {
       const text = topologyReplacing(from, to);
       const problems = problemsIn(text);
@@ -369,13 +372,13 @@ describe('a mistake in a topology file', () => {
     },
   );
 
-  it('is reported with its column', () => {
+  it('a misspelt service type is reported with its path, line and column', () => {
     expect(problemsIn(topologyReplacing('type: simple', 'type: sipmle'))).toMatchObject([
       { path: 'services[1].type', line: 41, column: 11 },
     ]);
   });
 
-  it('is reported together with all others, in the order of the lines', () => {
+  it('several mistakes in one topology are reported together, in line order', () => {
     const text = topologyReplacing('type: notify', 'type: no')
       .replace('kind: tcp', 'kind: up')
       .replace('name: small', 'nam: x');
@@ -384,7 +387,7 @@ describe('a mistake in a topology file', () => {
     expect(lines).toEqual(lines.toSorted((a, b) => (a ?? 0) - (b ?? 0)));
   });
 
-  it('is reported for a cycle through the Before= of a first-boot step', () => {
+  it('an ordering cycle through the Before= of a first-boot step is reported with the units of the cycle', () => {
     const text = `${topologyReplacing('after: [network-online.target]', 'after: [join.service]')}firstBoot:
   ready: { unit: multi-user.target, title: Ready }
   steps:
@@ -401,7 +404,7 @@ describe('a mistake in a topology file', () => {
     ]);
   });
 
-  it('is reported once if it is a cycle', () => {
+  it('a cycle that exists in both "after" and "requires" is reported once', () => {
     const text = topologyReplacing(
       'after: [network-online.target]',
       'after: [front.service]\n    requires: [front.service]',
@@ -421,13 +424,16 @@ describe('text that is not a topology', () => {
     ['name: a\n---\nname: b', /document/iu],
     ['\t\tname: x', /./u],
     ['a: &a [x]\nb: [*a, *nope]', /alias/iu],
-  ])('is refused: %j', (text, message) => {
-    const problems = problemsIn(text);
-    expect(problems.map((problem) => problem.message).join('\n')).toMatch(message);
-    expect(problems.every((problem) => (problem.line ?? 0) >= 1 && problem.remedy !== '')).toBe(true);
-  });
+  ])(
+    'text that is not a single valid YAML mapping is refused with a line number and a remedy: %j',
+    (text, message) => {
+      const problems = problemsIn(text);
+      expect(problems.map((problem) => problem.message).join('\n')).toMatch(message);
+      expect(problems.every((problem) => (problem.line ?? 0) >= 1 && problem.remedy !== '')).toBe(true);
+    },
+  );
 
-  it('is refused without expansion if it is a YAML alias bomb', () => {
+  it('a YAML alias bomb is refused with the advice to write the values out', () => {
     const bomb = ['a0: &a0 [x, x, x, x, x, x, x, x, x]']
       .concat(
         Array.from({ length: 9 }, (_, i) => `a${i + 1}: &a${i + 1} [${Array(9).fill(`*a${i}`).join(', ')}]`),

@@ -66,7 +66,7 @@ describe('systemctl show', () => {
     );
   });
 
-  test('prints output during a simulated boot that parseSnapshot reads into the boot id, the unit states and the queued jobs', () => {
+  test('the snapshot command on a booting node prints output from which parseSnapshot reads the boot id, unit states and queued jobs', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     const units = [...topology.services, ...topology.firstBoot.steps].map((each) => each.unit);
@@ -91,7 +91,7 @@ describe('systemctl show', () => {
 });
 
 describe('systemctl start, stop, restart', () => {
-  test('block until the job ends', () => {
+  test('systemctl restart blocks until the job of the named unit ends', () => {
     const world = simulatedWorld('steady');
     const running = startScriptOn(world, NODE, 'sudo -n systemctl restart -- chainfire.service');
     expect(running.poll()).toEqual({ out: '', err: '' });
@@ -102,7 +102,7 @@ describe('systemctl start, stop, restart', () => {
     expect(sh(world, 'systemctl is-active chainfire flaredb').out).toBe('active\nactivating\n');
   });
 
-  test('do not block with --no-block', () => {
+  test('systemctl restart --no-block returns at once, while the job is running', () => {
     const world = simulatedWorld('steady');
     expect(startScriptOn(world, NODE, 'systemctl restart --no-block fiberlb').poll()).toEqual({
       out: '',
@@ -114,7 +114,7 @@ describe('systemctl start, stop, restart', () => {
     );
   });
 
-  test('exit with 5 for a unit that does not exist, but still handle the others', () => {
+  test('systemctl restart exits with 5 for an unknown unit, and systemctl stop continues with the next unit after an unknown unit', () => {
     const world = simulatedWorld('steady');
     expect(sh(world, 'sudo -n systemctl restart nosuch')).toEqual({
       out: '',
@@ -127,7 +127,7 @@ describe('systemctl start, stop, restart', () => {
     expect(sh(world, 'systemctl is-active fiberlb')).toMatchObject({ out: 'inactive\n', code: 3 });
   });
 
-  test('exit with 1 and the message of systemd if a job fails', () => {
+  test("systemctl start and restart exit with 1 and print systemd's message if the job fails", () => {
     const world = simulatedWorld('steady');
     injectStartFailure(world, 'chainfire.service');
     expect(sh(world, 'sudo -n systemctl restart chainfire')).toEqual({
@@ -143,7 +143,7 @@ describe('systemctl start, stop, restart', () => {
     });
   });
 
-  test('report a cancelled job', () => {
+  test('a waiting systemctl start reports its job as cancelled when the unit is stopped', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     const start = startScriptOn(world, NODE, 'systemctl start novanet');
@@ -152,7 +152,7 @@ describe('systemctl start, stop, restart', () => {
     expect(start.poll()).toEqual({ out: '', err: 'Job for novanet.service canceled.\n', code: 1 });
   });
 
-  test('start a failed unit again after reset-failed', () => {
+  test('systemctl restart succeeds for a failed unit after systemctl reset-failed', () => {
     const world = simulatedWorld('steady');
     injectStartFailure(world, 'chainfire.service');
     sh(world, 'systemctl restart chainfire');
@@ -184,7 +184,7 @@ describe('the simulated shell', () => {
     });
   });
 
-  test('supports systemctl reload, disable, freeze and cat', () => {
+  test('the simulated systemctl supports reload, disable, freeze and cat', () => {
     const world = simulatedWorld('steady');
     const systemctl = (line: string) => runScriptOn(world, 'node02', `sudo -n systemctl ${line}`);
     expect([systemctl('reload fiberlb').code, systemctl('reload iam').code]).toEqual([0, 3]);
@@ -194,7 +194,7 @@ describe('the simulated shell', () => {
     expect(systemctl('cat iam').out).toContain('# /etc/systemd/system/iam.service\n[Unit]');
   });
 
-  test('applies a changed unit file only after daemon-reload', () => {
+  test('a changed unit file has no effect until systemctl daemon-reload is run', () => {
     const world = simulatedWorld('steady');
     const showReloadState = (): string =>
       runScriptOn(world, 'node02', 'systemctl show -p NeedDaemonReload,Requires flaredb').out;
@@ -209,7 +209,7 @@ describe('the simulated shell', () => {
     expect(showReloadState()).toMatch(/^Requires=sysinit\.target .*\nNeedDaemonReload=no\n$/u);
   });
 
-  test('supports systemctl list-jobs and --failed', () => {
+  test('systemctl list-jobs reports no jobs on an idle node, and systemctl --failed lists a failed unit', () => {
     const world = simulatedWorld('steady');
     expect(sh(world, 'systemctl list-jobs').out).toBe('No jobs running.\n');
     injectStartFailure(world, 'chainfire.service');
@@ -226,11 +226,14 @@ describe('the simulated shell', () => {
     ['systemctl restart --frob x', 1, "systemctl: unrecognized option '--frob'\n"],
     ['nosuch -x', 127, 'sh: 1: nosuch: not found\n'],
     ['cat /etc/shadow', 1, 'cat: /etc/shadow: No such file or directory\n'],
-  ])('prints the real error message and exit code for: %s', (script, code, err) => {
-    expect(sh(simulatedWorld('steady'), script)).toMatchObject({ code, err });
-  });
+  ])(
+    'an invalid command gives the same error message and exit code as on a real node: %s',
+    (script, code, err) => {
+      expect(sh(simulatedWorld('steady'), script)).toMatchObject({ code, err });
+    },
+  );
 
-  test('continues after a failure with ; but not with &&', () => {
+  test('after a failed command, the shell skips the command following && and runs the command following ;', () => {
     const world = simulatedWorld('steady');
     expect(sh(world, 'false && echo a; hostname; echo \'b  c\' "d"; exit 7; echo never')).toEqual({
       out: 'node02\nb  c d\n',
@@ -239,7 +242,7 @@ describe('the simulated shell', () => {
     });
   });
 
-  test('prints nothing more after its node has lost power', () => {
+  test('a running script prints nothing more after its node has lost power', () => {
     const world = simulatedWorld('steady');
     const running = startScriptOn(world, NODE, 'systemctl restart chainfire; hostname');
     running.poll();
@@ -259,7 +262,7 @@ describe('several units in one command', () => {
   const invocations = (world: World) =>
     services.map((unit) => sh(world, `systemctl show -P InvocationID ${unit}`).out);
 
-  test('are stopped together with a dependent unit that was not named, which stays inactive when the same units are started again', () => {
+  test('stopping all services in one command stops a dependent boot step, which stays inactive when the services are started again', () => {
     const world = simulatedWorld('steady');
     expect(sh(world, `sudo -n systemctl stop -- ${allUnits}`)).toEqual(silentSuccess);
     expect(states(world)).toEqual(new Set(['inactive']));
@@ -269,7 +272,7 @@ describe('several units in one command', () => {
     expect(sh(world, 'systemctl is-active iam-initial-setup').out).toBe('inactive\n');
   });
 
-  test('are all restarted by systemctl restart, in whatever order they are named', () => {
+  test('systemctl restart with several units restarts every unit, in either order of the arguments', () => {
     for (const names of [services, services.toReversed()]) {
       const world = simulatedWorld('steady');
       const before = invocations(world);
@@ -281,7 +284,7 @@ describe('several units in one command', () => {
     }
   });
 
-  test('start with the units that they require, directly or indirectly', () => {
+  test('systemctl start iam starts the units that iam requires, directly or indirectly', () => {
     const world = simulatedWorld('steady');
     sh(world, 'systemctl stop chainfire iam');
     expect(sh(world, 'systemctl start iam')).toEqual(silentSuccess);

@@ -59,7 +59,7 @@ const journalMessages = (world: World, unit: string): readonly string[] =>
     .map((entry) => entry.message);
 
 describe('a restart', () => {
-  test('propagates to dependent units, but its job ends as soon as the unit itself is up', () => {
+  test('a restart of chainfire propagates to dependent units, but the job ends as soon as chainfire is up', () => {
     const world = simulatedWorld('steady');
     const before = new Map(DEPENDENTS.map((unit) => [unit, managerOf(world).unit(unit)?.invocation]));
     const job = queueJob(world, 'restart', CHAINFIRE);
@@ -81,7 +81,7 @@ describe('a restart', () => {
     expect(managerOf(world).queue.all()).toEqual([]);
   });
 
-  test('of a stopped unit does not start its dependents', () => {
+  test('restarting a stopped unit does not start the dependent units', () => {
     const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
@@ -91,7 +91,7 @@ describe('a restart', () => {
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
   });
 
-  test('that fails leaves its dependents stopped, with the result dependency', () => {
+  test('a failed restart leaves the dependent units stopped, and their start jobs end with the result "dependency"', () => {
     const world = simulatedWorld('steady');
     const jobCountBefore = managerOf(world).queue.installed;
     world.inject(exitFault(CHAINFIRE));
@@ -112,7 +112,7 @@ describe('a restart', () => {
 });
 
 describe('stop and start jobs', () => {
-  test('differ in that a stop propagates to dependent units and a start does not', () => {
+  test('stopping a unit stops the dependent units, but starting the unit again leaves the dependent units stopped', () => {
     const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
@@ -130,7 +130,7 @@ describe('stop and start jobs', () => {
     expect(states(world, DEPENDENTS)).toEqual(DEPENDENTS.map(() => 'inactive/dead'));
   });
 
-  test('stop units in the reverse of their start order', () => {
+  test('a unit and its dependents stop in the reverse of their start order', () => {
     const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     expect(states(world, [CHAINFIRE, FLAREDB, IAM])).toEqual([
@@ -146,7 +146,7 @@ describe('stop and start jobs', () => {
     ]);
   });
 
-  test('bring all stopped services back when multi-user.target is started, without restarting a running service', () => {
+  test('starting multi-user.target starts all stopped services without restarting a running service', () => {
     const world = simulatedWorld('steady');
     const invocationBefore = managerOf(world).unit('plasmavmc.service')?.invocation;
     world.request(NODE, 'stop', CHAINFIRE);
@@ -162,7 +162,7 @@ describe('stop and start jobs', () => {
     expect(managerOf(world).unit('plasmavmc.service')?.invocation).toBe(invocationBefore);
   });
 
-  test('end with the result dependency if a required unit fails to start', () => {
+  test('a start job ends with the result "dependency" if a required unit fails to start', () => {
     const world = simulatedWorld('steady');
     world.request(NODE, 'stop', CHAINFIRE);
     world.advance(2000);
@@ -172,7 +172,7 @@ describe('stop and start jobs', () => {
     expect(managerOf(world).queue.result(job)).toBe('dependency');
   });
 
-  test('replace each other: a start cancels a running stop and waits for the process to end', () => {
+  test('a start job cancels the running stop job of the same unit and waits for the process to end', () => {
     const world = simulatedWorld('steady');
     const stop = queueJob(world, 'stop', 'fiberlb.service');
     const start = queueJob(world, 'start', 'fiberlb.service');
@@ -182,7 +182,7 @@ describe('stop and start jobs', () => {
     expect(managerOf(world).queue.result(start)).toBe('done');
   });
 
-  test('are not created for a unit that does not exist', () => {
+  test('a restart request for a unit that does not exist returns not-found instead of a job', () => {
     expect(simulatedWorld('steady').request(NODE, 'restart', 'nosuch.service')).toEqual({
       kind: 'not-found',
       unit: 'nosuch.service',
@@ -191,7 +191,7 @@ describe('stop and start jobs', () => {
 });
 
 describe('finished oneshot units', () => {
-  test('ignore a start, but run again with their dependents on a restart', () => {
+  test('a finished oneshot unit ignores a start, but runs again with its dependents on a restart', () => {
     const world = simulatedWorld('steady');
     const joinInvocation = managerOf(world).unit(JOIN)?.invocation;
     const dependentInvocation = managerOf(world).unit(FLAREDB_JOIN)?.invocation;
@@ -204,7 +204,7 @@ describe('finished oneshot units', () => {
     expect(managerOf(world).unit(FLAREDB_JOIN)?.invocation).not.toBe(dependentInvocation);
   });
 
-  test('stop their dependents if a restart fails, and do not start them after a later success', () => {
+  test('a failed restart of a oneshot unit stops a dependent unit, which stays stopped after a successful retry', () => {
     const world = simulatedWorld('steady');
     world.inject(exitFault(JOIN, { code: 1 }));
     world.request(NODE, 'restart', JOIN);
@@ -218,7 +218,7 @@ describe('finished oneshot units', () => {
 });
 
 describe('a failing unit', () => {
-  test('is restarted RestartSec after a kill, and its dependents keep running until that restart', () => {
+  test('a unit killed by SIGKILL is restarted after RestartSec, and its dependents keep running until that restart', () => {
     const world = simulatedWorld('steady');
     world.kill(NODE, CHAINFIRE, SIGKILL);
     expect(managerOf(world).unit(CHAINFIRE)).toMatchObject({
@@ -239,14 +239,14 @@ describe('a failing unit', () => {
     );
   });
 
-  test('is not restarted after SIGTERM, which counts as a clean end', () => {
+  test('a unit killed by SIGTERM ends with the result "success" and is not restarted', () => {
     const world = simulatedWorld('steady');
     world.kill(NODE, 'fiberlb.service', SIGTERM);
     world.advance(60_000);
     expect(managerOf(world).unit('fiberlb.service')).toMatchObject({ active: 'inactive', result: 'success' });
   });
 
-  test('fails at the start limit, and may start again after reset-failed or after the interval', () => {
+  test('a unit that keeps crashing fails at the start limit, and can start again after reset-failed or after the limit interval', () => {
     const world = simulatedWorld('steady');
     world.inject(exitFault(CHAINFIRE, { kills: true }));
     world.advance(70_000);
@@ -282,7 +282,7 @@ describe('a failing unit', () => {
     expect(managerOf(world).queue.result(jobAfterInterval)).toBe('done');
   });
 
-  test('does not start before its next automatic restart, even if a start is requested', () => {
+  test('a start job for a killed unit waits until the automatic restart is due', () => {
     const world = simulatedWorld('steady');
     world.kill(NODE, 'novanet.service', SIGKILL);
     const job = queueJob(world, 'start', 'novanet.service');
@@ -295,7 +295,7 @@ describe('a failing unit', () => {
 });
 
 describe('the boot of a node', () => {
-  test('runs jobs in their order, and the system is starting until the last one is done', () => {
+  test('a booting node runs its start jobs in order, and the system state changes from "starting" to "running"', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     expect(managerOf(world, 'node01').systemState).toBe('starting');
@@ -306,7 +306,7 @@ describe('the boot of a node', () => {
     expect(managerOf(world, 'node01').systemState).toBe('running');
   });
 
-  test('starts the remaining units after a stop has cancelled the queued start of one unit', () => {
+  test('stopping a unit during the boot cancels its queued start, and the remaining units start as usual', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     world.request(NODE, 'stop', 'novanet.service');
@@ -316,7 +316,7 @@ describe('the boot of a node', () => {
     expect(unitStateOf(world, NODE, 'plasmavmc.service')).toBe('active/running');
   });
 
-  test('keeps a requested restart of k8shost queued until the units that are ordered before k8shost have started', () => {
+  test('a restart of k8shost during the boot stays queued until the units ordered before k8shost have started', () => {
     const world = simulatedWorld('first-boot');
     world.advance(8000);
     const job = queueJob(world, 'restart', 'k8shost.service');
@@ -326,7 +326,7 @@ describe('the boot of a node', () => {
     expect(managerOf(world).queue.result(job)).toBe('done');
   });
 
-  test('shows a unit of Type=simple as active before it serves', () => {
+  test('a starting unit of Type=simple is active before its port is open', () => {
     const world = simulatedWorld('first-boot');
     while (unitStateOf(world, NODE, IAM) !== 'active/running') world.advance(world.nowMs + 100);
     expect(world.endpoint(NODE, 'iam')).toEqual({ kind: 'closed' });
@@ -335,7 +335,7 @@ describe('the boot of a node', () => {
   });
 });
 
-test('the journal of a unit keeps the newest lines only', () => {
+test('after a unit logs 400 lines, its journal keeps at most the newest 300', () => {
   const world = simulatedWorld('steady');
   for (let index = 0; index < 400; index += 1) managerOf(world).log(CHAINFIRE, 6, `line ${index}`);
   const lines = journalMessages(world, CHAINFIRE);

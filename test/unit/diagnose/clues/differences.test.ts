@@ -75,7 +75,10 @@ describe('the difference between a failing instance and its healthy peers', () =
     ['the program lb differs on node03', withProgram, withProgram, withFile('/usr/bin/lb', 'b', 'program')],
     ['node03 still runs the old program', {}, {}, runsReplacedProgram],
     ['the others still run the old program', runsReplacedProgram, runsReplacedProgram, {}],
-  ])('is reported as "%s"', (text, ...manifests) => expect(differenceClue(...manifests)).toBe(text));
+  ])(
+    'a failing instance whose files or package differ from its healthy peers gets a clue that names the difference: "%s"',
+    (text, ...manifests) => expect(differenceClue(...manifests)).toBe(text),
+  );
 
   it.each<[string, ...NodeManifest[]]>([
     ['a file that differs between all nodes', configWithHash('a'), configWithHash('b'), configWithHash('c')],
@@ -95,5 +98,8 @@ describe('the difference between a failing instance and its healthy peers', () =
     ['a manifest from before the fault', {}, {}, { ...withDropIn, atMs: NOW_MS - 600_000 }],
     ['the program of an earlier run', {}, {}, { ...runsReplacedProgram, invocation: 'earlier' }],
     ['a drop-in that a healthy node also has', withDropIn, {}, withDropIn],
-  ])('is not reported for %s', (_, ...manifests) => expect(differenceClue(...manifests)).toBeUndefined());
+  ])(
+    'a failing instance gets no clue from an inconclusive comparison with its healthy peers: %s',
+    (_, ...manifests) => expect(differenceClue(...manifests)).toBeUndefined(),
+  );
 });

@@ -56,7 +56,7 @@ describe('the chain of evidence', () => {
     makeUnit('iam', {}),
   ]);
 
-  test('for iam lists its 503 first, then the stopped flaredb, and last the failed chainfire that caused both', () => {
+  test('the evidence for iam lists its 503 first, then the stopped flaredb, and last the failed chainfire that caused both', () => {
     expect(evidenceLines(world, 'iam@node02')).toEqual([
       'iam@node02: 503 database disconnected',
       'flaredb@node02: stopped with chainfire',
@@ -65,7 +65,7 @@ describe('the chain of evidence', () => {
     expect(evidenceLines(world, 'iam@node01')).toEqual([]);
   });
 
-  test('quotes the last error of the newest run, or its last log line if it has none', () => {
+  test('the evidence for a failed unit quotes the last error of the newest run, or the last line if that run logged no error', () => {
     const line = (priority: number, text: string, invocation: string) =>
       ({ unit: 'chainfire.service', atMs: 1, priority, text, from: 'unit', invocation }) as const;
     const evidence = (...lines: readonly ReturnType<typeof line>[]) =>
@@ -77,7 +77,7 @@ describe('the chain of evidence', () => {
     expect(evidence(line(3, 'old', 'a'), line(6, 'started', 'b'))[0]).toContain('last log: started !');
   });
 
-  test('names the votes of a lost quorum and every cause behind it', () => {
+  test('the evidence for an instance affected by a lost quorum gives the vote count and both crashes that caused the loss', () => {
     const { crash, wait, state } = startIncident();
     crash('chainfire.service', ['node02']);
     crash('flaredb.service', ['node03']);
@@ -92,14 +92,14 @@ describe('the chain of evidence', () => {
     ]);
   });
 
-  test('counts and names the instances that a cause explains', () => {
+  test('the cause for a failed chainfire counts and names the two dependent instances that are affected', () => {
     const [cause] = evaluateWorld(world).causes;
     expect(cause && explainsText(cause)).toBe('2 instances: flaredb@node02, iam@node02');
   });
 });
 
 describe('unrelated faults', () => {
-  test('are separate causes, each with the interval in which it began', () => {
+  test('two unrelated services that fail at different times are separate causes, each with its own start interval', () => {
     const first = afterPolls(healthyWorld(), 3, refusedBy('novanet@node03'));
     const [iam, novanet] = evaluateWorld(
       afterPolls(first, 2, refusedBy('iam@node01', 'novanet@node03')),
@@ -116,7 +116,7 @@ describe('a fault that began before the console started', () => {
   ): World => withSnapshot(afterPolls(worldWithNodes(3), 3, responder), 'node02', [makeUnit('iam', facts)]);
   const failed = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 3 } as const;
 
-  test('is dated by the time at which systemd saw the unit stop', () => {
+  test('a unit failure from before the console started is dated by the time at which systemd saw the unit stop', () => {
     const stopped = {
       ...failed,
       activeExitMs: NODE_CLOCK_MS - 600_000,
@@ -127,7 +127,7 @@ describe('a fault that began before the console started', () => {
     expect(causes[0]).toMatchObject({ predatesConsole: true });
   });
 
-  test('is dated "first seen" if systemd gives no time or the process is running again', () => {
+  test('a fault from before the console started is dated "first seen" if systemd has no stop time or the process runs again', () => {
     const restarted = {
       activeExitMs: NODE_CLOCK_MS - 600_000,
       inactiveEnterMs: NODE_CLOCK_MS - 599_000,
@@ -141,7 +141,7 @@ describe('a fault that began before the console started', () => {
     }
   });
 
-  test('is dated by the expiry of the certificate that causes it', () => {
+  test('a certificate that expired 2 h before the console started gives a cause dated "2 h ago"', () => {
     const certificate = {
       subject: 'CN=node02',
       issuer: 'CN=ca',
@@ -170,7 +170,7 @@ describe('nodes that share a tag', () => {
     (target, atMs) =>
       nodes.includes(target.node) ? failingProbe(atMs, 'timeout') : undefined;
 
-  test('are reported as "Both nodes of r07" when the two nodes with the rack tag r07 become unreachable together', () => {
+  test('the headline says "Both nodes of r07" when the two nodes with the rack tag r07 become unreachable together', () => {
     const state = evaluateWorld(afterPolls(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node02')));
     expect(state.causes).toMatchObject([{ kind: 'unreachable', sharedTag: { tag: 'r07', all: true } }]);
     expect(state.headline.sentence).toBe(
@@ -181,7 +181,7 @@ describe('nodes that share a tag', () => {
     );
   });
 
-  test('are not named by the tag if every node has it or they failed at different times', () => {
+  test('unreachable nodes are not named by a shared tag if the whole cluster has that tag or the nodes failed at different times', () => {
     const acrossRacks = evaluateWorld(afterPolls(worldWithTwoRacks(), 3, timeoutsOn('node01', 'node05')));
     expect(acrossRacks.causes[0]?.sharedTag).toBeUndefined();
     const failedAtDifferentTimes = afterPolls(
@@ -201,7 +201,7 @@ describe('certificate faults', () => {
         ? failingProbe(atMs, 'tls-expired')
         : undefined;
 
-  test('on all nodes are one cause, which the headline names first', () => {
+  test('expired certificates on all three nodes are reported as one cause, which the headline names', () => {
     const state = evaluateWorld(afterPolls(healthyWorld(), 3, expired('node01', 'node02', 'node03')));
     expect(state.causes).toMatchObject([
       { kind: 'certificate-invalid', subjects: ['node01', 'node02', 'node03'].map(parseSubject) },
@@ -212,7 +212,7 @@ describe('certificate faults', () => {
     });
   });
 
-  test('are blamed on the instance, not on its node, if only iam on node02 presents an untrusted certificate', () => {
+  test('an untrusted certificate on a single instance is blamed on that instance, not on the node', () => {
     const state = evaluateWorld(
       afterPolls(healthyWorld(), 3, (target, atMs) =>
         target.instance === 'iam@node02' ? failingProbe(atMs, 'tls-untrusted') : undefined,
@@ -234,7 +234,7 @@ describe('an endpoint that answers while its unit is stopped', () => {
       monotonicMs,
     );
 
-  test('is a warning, because another process holds the port', () => {
+  test('an endpoint that responds while its unit is stopped gets a stray-process warning, and the instance is degraded', () => {
     const state = evaluateWorld(withFiberlbStoppedAt(healthyWorld(), 900_000, NODE_CLOCK_MS));
     expect(state.warnings).toMatchObject([
       { kind: 'stray-process', subjects: [parseSubject('fiberlb@node02')] },
@@ -243,13 +243,16 @@ describe('an endpoint that answers while its unit is stopped', () => {
     expect(state.instances.get('fiberlb@node02')?.verdict).toBe('degraded');
   });
 
-  test.each(['auto-restart', 'start'])('is a warning while the unit keeps failing to start (%s)', (sub) => {
-    const looping = makeUnit('fiberlb', { active: 'activating', sub, restarts: 4 });
-    const state = evaluateWorld(withSnapshot(healthyWorld(), 'node02', [looping]));
-    expect(state.warnings).toMatchObject([{ kind: 'failing-starts' }]);
-  });
+  test.each(['auto-restart', 'start'])(
+    'an endpoint that responds while its unit keeps failing to start gets a failing-starts warning (%s)',
+    (sub) => {
+      const looping = makeUnit('fiberlb', { active: 'activating', sub, restarts: 4 });
+      const state = evaluateWorld(withSnapshot(healthyWorld(), 'node02', [looping]));
+      expect(state.warnings).toMatchObject([{ kind: 'failing-starts' }]);
+    },
+  );
 
-  test('gets a stray-process warning only once a poll after the stop has succeeded, not for a response from before the stop', () => {
+  test('a stopped unit gets a stray-process warning for a response received after the stop, but not for a response from before', () => {
     const before = withSnapshot(healthyWorld(), 'node02', [makeUnit('fiberlb')], NODE_CLOCK_MS);
     const stopped = withFiberlbStoppedAt(
       { ...before, nowMs: before.nowMs + 1000 },
@@ -272,7 +275,7 @@ describe('the error that a failed unit logged', () => {
   };
   const failed = withSnapshot(afterPolls(healthyWorld(), 3, refusedBy('iam@node02')), 'node02', [failedUnit]);
 
-  test('is quoted in the cause and in the headline', () => {
+  test('the error that a failed unit logged is quoted in the cause and in the headline', () => {
     const { causes, headline } = evaluateWorld(withLogLine(failed, 'node02', 'no space left on device'));
     expect(causes).toMatchObject([{ kind: 'failed', log: 'no space left on device' }]);
     expect(headline.cause).toBe(
@@ -280,7 +283,7 @@ describe('the error that a failed unit logged', () => {
     );
   });
 
-  test('is quoted in the headline as "Address already in use", while "another process uses its port" appears only as a guessed clue', () => {
+  test('the headline quotes a logged "Address already in use", and marks the explanation "another process uses its port" as a guess', () => {
     const inUse = 'OSError: [Errno 98] Address already in use';
     const cluster = evaluateWorld(withLogLine(failed, 'node02', inUse));
     expect(cluster.headline.sentence).toBe(downSentence('IAM', 'node02', failedWithExit(3)));
@@ -290,20 +293,20 @@ describe('the error that a failed unit logged', () => {
     ]);
   });
 
-  test('is paraphrased in the headline if it names a file with denied permission', () => {
+  test('when a failed unit logs "permission denied" for a file, the headline says that the unit lacks permission for a file', () => {
     const { headline } = evaluateWorld(withLogLine(failed, 'node02', 'open /etc/iam/key: permission denied'));
     expect(headline.sentence).toBe(
       downSentence('IAM', 'node02', 'it has no permission for a file that it needs'),
     );
   });
 
-  test('gets no guessed explanation if it is a missing Python module', () => {
+  test('a logged error about a missing Python module is quoted without a guessed explanation', () => {
     const text = "ModuleNotFoundError: No module named 'yaml_settings'";
     const cluster = evaluateWorld(withLogLine(failed, 'node02', text));
     expect([cluster.causes[0]?.log, ...headlineClues(cluster)]).toEqual([text]);
   });
 
-  test('is the last traceback line, "Cannot assign requested address", and the bind call above it suggests a missing listen address', () => {
+  test('a traceback that ends in "Cannot assign requested address" after a bind call leads to the guess of a missing listen address', () => {
     const earlierLines = ['no such file or directory: extra.toml', '    self.socket.bind(address)'];
     const last = 'OSError: [Errno 99] Cannot assign requested address';
     const world = [...earlierLines, last].reduce(
@@ -315,14 +318,14 @@ describe('the error that a failed unit logged', () => {
     ]);
   });
 
-  test('is quoted in full after the exit code, however long it is', () => {
+  test('the headline quotes a long error of a failed unit in full, after the exit code', () => {
     const text = 'cannot open /var/lib/iam/wal-000042: bad magic at offset 4096';
     expect(evaluateWorld(withLogLine(failed, 'node02', text)).headline.cause).toBe(
       `iam on node02 · ${failedWithExit(3)}: ${text} · ${firstSeen('2 s')}`,
     );
   });
 
-  test('is left out if several units of the cause logged different errors', () => {
+  test('a cause quotes no log line if its two failed units logged different errors', () => {
     const both = withSnapshot(
       withSnapshot(afterPolls(healthyWorld(), 3, refusedBy('iam@node01', 'iam@node02')), 'node01', [
         failedUnit,

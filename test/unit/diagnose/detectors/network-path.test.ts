@@ -63,7 +63,7 @@ const worldWithTimeouts = (nodes: readonly string[], services?: readonly string[
 const causeKinds = (world: World): readonly string[] => evaluateWorld(world).causes.map(({ kind }) => kind);
 
 describe('a node that answers ssh but no check', () => {
-  test('is one cause that explains every instance on it', () => {
+  test('a node that responds to ssh while all its checks time out is one cause, which explains all nine instances on the node', () => {
     const { causes, headline, instances, nodes } = evaluateWorld(worldWithTimeouts(['node02']));
     expect(causes).toMatchObject([
       {
@@ -89,7 +89,7 @@ describe('a node that answers ssh but no check', () => {
     });
   });
 
-  test("points to the network of the console's host when all nodes are affected", () => {
+  test("when all nodes respond to ssh but every check times out, the headline blames the link from the console's host", () => {
     const { causes, headline } = evaluateWorld(worldWithTimeouts(ALL_NODES));
     expect(causes).toMatchObject([
       { kind: 'checks-timing-out', subjects: ALL_NODES.map(parseSubject), verdict: 'unknown' },
@@ -101,7 +101,7 @@ describe('a node that answers ssh but no check', () => {
     });
   });
 
-  test('is named by its rack when the whole rack is affected', () => {
+  test('when both nodes of a rack respond to ssh but their checks time out, the headline names the rack', () => {
     const base = worldWithNodes(4);
     const nodes = base.inventory.nodes.map((node, index) => ({ ...node, tags: [index < 2 ? 'r07' : 'r08'] }));
     const racks = { ...base, inventory: { ...base.inventory, nodes } };
@@ -115,7 +115,7 @@ describe('a node that answers ssh but no check', () => {
   });
 });
 
-test('the network path to a node whose checks time out is not blamed until a check that had failed with "no route" has timed out twice too', () => {
+test('the network path to a node is not blamed until the last check, which had failed with "no route", has timed out twice', () => {
   const noRoute: CheckResponder = (target, atMs) =>
     target.node === 'node02'
       ? failingProbe(atMs, target.service === 'k8shost' ? 'unreachable' : 'timeout')
@@ -171,13 +171,13 @@ test('the reason of a failed iam unit changes from blocked "by flaredb" to "fail
 });
 
 describe('the network path', () => {
-  test('is not the cause when the node runs a single service, whose process may hang', () => {
+  test('timeouts of all checks on a node are blamed on the network path if the node runs two services, but not a single service', () => {
     expect(causeKinds(worldWithTimeouts(['node02'], ['iam']))).toEqual(['unhealthy']);
     expect(causeKinds(worldWithTimeouts(['node02'], ['iam', 'novanet']))).toEqual(['checks-timing-out']);
   });
 
   test.each(['refused', 'unreachable', 'status', 'dns'] as const)(
-    'is not the cause when all checks of a node time out except one, which fails with: %s',
+    'the network path is not blamed when one check of a node fails with another error while the rest time out: %s',
     (kind) => {
       const responder: CheckResponder = (target, atMs) => {
         const failure: ProbeFailureKind = target.service === 'k8shost' ? kind : 'timeout';
@@ -188,7 +188,7 @@ describe('the network path', () => {
     },
   );
 
-  test('is not the cause when the units are inactive or not known to systemd', () => {
+  test('the network path is not blamed for timeouts on a node whose units have all failed or are missing from the snapshot', () => {
     const checks = afterPolls(afterPolls(worldWithNodes(3), 3), 2, timeoutsOn('node02'));
     expect(
       causeKinds(withActiveUnits(checks, ['node02'], { active: 'failed', result: 'exit-code' })),
@@ -196,7 +196,7 @@ describe('the network path', () => {
     expect(causeKinds(withSnapshot(checks, 'node02', []))).not.toContain('checks-timing-out');
   });
 
-  test('is not the cause without a recent snapshot: the node is unreachable', () => {
+  test('a node whose checks time out is reported as unreachable if its last snapshot predates the timeouts or is over 15 s old', () => {
     const before = afterPolls(
       withActiveUnits(afterPolls(worldWithNodes(3), 3), ALL_NODES),
       2,
@@ -207,7 +207,7 @@ describe('the network path', () => {
     expect(causeKinds(advanceClock(worldWithTimeouts(['node02']), 15_001))).toEqual(['unreachable']);
   });
 
-  test('is not the cause after a single failed poll', () => {
+  test('a single poll in which all checks of a node time out produces no cause', () => {
     const world = withActiveUnits(
       afterPoll(afterPolls(worldWithNodes(3), 3), timeoutsOn('node02')),
       ALL_NODES,
@@ -217,7 +217,7 @@ describe('the network path', () => {
 });
 
 describe('a network path fault', () => {
-  test('lists the working ssh, the active units and the timed-out checks as evidence', () => {
+  test('the evidence for a network path fault lists the working ssh, the active units and the timed-out checks', () => {
     const world = advanceClock(worldWithTimeouts(['node02'], ['iam', 'flashdns']), 1000);
     const cluster = evaluateWorld(world);
     const evidence = evidenceChainOf(cluster, 'iam@node02');
@@ -229,7 +229,7 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('says "1 got a connection" in its evidence if one check connected before it timed out', () => {
+  test('the evidence for a network path fault says "1 got a connection" if one check connected before timing out', () => {
     const responder: CheckResponder = (target, atMs) => {
       if (target.node !== 'node02') return undefined;
       const timedOut = failingProbe(atMs, 'timeout');
@@ -240,7 +240,7 @@ describe('a network path fault', () => {
     expect(evidence[2]?.message).toMatch(/; 1 got a connection$/u);
   });
 
-  test('is solved by measuring the link, then checking the firewall, and last by a longer timeout', () => {
+  test('the next steps for a network path fault are to measure the link, check the firewall and, as a last resort, raise the timeout', () => {
     const world = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
     const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ message, why, lastResort }) => [message, why, lastResort])).toEqual([
@@ -254,7 +254,7 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('is blamed on memory, not the network, when the node has no memory left', () => {
+  test('timeouts on a node with no memory left are blamed on memory, not on the network', () => {
     const timedOut = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
     const host = { atMs: timedOut.nowMs, fileSystems: [], memoryKib: { total: 1000, available: 5 } };
     const world = withObservations(timedOut, [{ kind: 'host', node: 'node02', host }]);
@@ -267,7 +267,7 @@ describe('a network path fault', () => {
     ]);
   });
 
-  test('is blamed on the CPU, not the network, when the node is overloaded', () => {
+  test('timeouts on a node are blamed on the CPU at a CPU pressure of 99, but on the network at a pressure of 50', () => {
     const timedOut = worldWithTimeouts(['node02'], ['iam', 'flashdns']);
     const host = { atMs: timedOut.nowMs, fileSystems: [], pressure: { cpu: 99 } };
     const world = withObservations(timedOut, [{ kind: 'host', node: 'node02', host }]);
@@ -285,7 +285,7 @@ describe('a network path fault', () => {
     ).toMatch(/link/u);
   });
 
-  test("is blamed on the CPU, not the console's network, when all nodes are overloaded", () => {
+  test("timeouts on all nodes are blamed on the CPU, not on the console's network, when every node is overloaded", () => {
     const timedOut = worldWithTimeouts(ALL_NODES);
     const host = { atMs: timedOut.nowMs, fileSystems: [], pressure: { cpu: 99 } };
     const world = withObservations(
@@ -295,7 +295,7 @@ describe('a network path fault', () => {
     expect(evaluateWorld(world).headline.cause).toMatch(/^node01, node02, node03 · the CPU is overloaded/u);
   });
 
-  test('on two of three nodes has next steps of which only the first is marked as restoring the lost quorums', () => {
+  test('when checks time out on two of three nodes, the first next step is marked as restoring the quorums and later steps are not', () => {
     const world = worldWithTimeouts(['node02', 'node03']);
     const steps = nextSteps(evaluateWorld(world));
     expect(steps.map(({ regains }) => regains)).toEqual([['chainfire', 'flaredb'], [], []]);
@@ -314,7 +314,7 @@ describe('the events of a network path fault', () => {
   const before = (): World => withActiveUnits(afterPolls(worldWithNodes(3), 3), ALL_NODES);
   const during = worldWithTimeouts(['node02']);
 
-  test('report the node once when it fails and once when it returns', () => {
+  test('a network path fault produces one node event when the checks time out and one when the checks pass again', () => {
     expect(eventsBetween(before(), during)).toEqual([
       'node02 down answers ssh, but none of 10 checks in time',
     ]);
@@ -323,7 +323,7 @@ describe('the events of a network path fault', () => {
     ]);
   });
 
-  test('report a service that stays down after the others have returned', () => {
+  test('a service that keeps timing out after the other checks of its node recover gets its own "down" event', () => {
     const one: CheckResponder = (target, atMs) =>
       target.instance === 'novanet@node02' ? failingProbe(atMs, 'timeout') : undefined;
     // The earlier timeouts were attributed to the node, so the service needs one more poll to count as down.
@@ -333,7 +333,7 @@ describe('the events of a network path fault', () => {
     ]);
   });
 
-  test('report the node as unreachable when its checks keep timing out and no new systemd snapshot arrives', () => {
+  test('a node gets an "unreachable" event when its checks keep timing out and no new systemd snapshot arrives', () => {
     expect(eventsBetween(during, afterPolls(during, 8, timeoutsOn('node02')))).toEqual([
       'node02 down unreachable, 9 instances affected',
     ]);

@@ -57,7 +57,7 @@ const obstacleOrGuess: typeof obstacleOf = (...given) => {
 };
 
 describe('the detected reason why a failed unit cannot start', () => {
-  test('is a full disk if it ran for 10 min and logged "no space left" 1 s before exiting, but not if the line is 200 s old or it was killed', () => {
+  test('a full disk is blamed when a long-running unit logs "no space left" 1 s before exiting, but not 200 s before', () => {
     const times = { inactiveExitMs: 0, activeEnterMs: 0, activeExitMs: 600_000 };
     const end = logLine('Main process exited, code=exited, status=1/FAILURE', {
       from: 'systemd',
@@ -74,7 +74,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(why('no space left on device', 599_000, { result: 'signal', exitCode: 9 })).toBeUndefined();
   });
 
-  test('has the remedy "read its log" if the unit fails at once, unless it logged a refused connection', () => {
+  test('a unit that fails right after a restart gets the advice to read its log, unless the log shows a refused connection', () => {
     const restarted = { ...FAILED, activeEnterMs: 0, activeExitMs: 600_000, inactiveExitMs: 600_010 };
     expect(obstacleOrGuess(makeUnit('iam', restarted), [])?.remedy).toBe(READ_LOG);
     expect(obstacleOrGuess(makeUnit('iam', restarted), [logLine('db: connection refused')])).toBeUndefined();
@@ -125,18 +125,21 @@ describe('the detected reason why a failed unit cannot start', () => {
       'parsing YAML file /etc/p.yml: yaml: line 1: did not find expected node content',
       'its configuration has an error',
     ],
-  ])('is found in the log line "%s"', (text, why) => {
-    expect(obstacleOrGuess(makeUnit('iam', FAILED), [logLine(text), logLine('exiting')])?.why).toBe(why);
-  });
+  ])(
+    'a well-known error in the log of a failed unit is mapped to the reason for the failure: "%s"',
+    (text, why) => {
+      expect(obstacleOrGuess(makeUnit('iam', FAILED), [logLine(text), logLine('exiting')])?.why).toBe(why);
+    },
+  );
 
-  test('is not a DNS failure when a Python module is missing', () => {
+  test('a missing Python module in the log of a failed unit is not mistaken for a DNS failure', () => {
     const missing = logLine("ModuleNotFoundError: No module named 'yaml'");
     expect(obstacleOrGuess(makeUnit('iam', FAILED), [missing, logLine('exiting')])?.why ?? '').not.toContain(
       'resolve',
     );
   });
 
-  test('is not a missing file for which the program used defaults', () => {
+  test('a missing file is not blamed for a failure if the log says that the program used defaults instead', () => {
     const optional = logLine('open /etc/iam/extra.toml: no such file or directory, using defaults');
     expect(
       obstacleOrGuess(makeUnit('iam', FAILED), [optional, logLine('fatal: invalid token_ttl')]),
@@ -155,16 +158,19 @@ describe('the detected reason why a failed unit cannot start', () => {
     ['FATAL: role "iam" does not exist: unknown user'],
     ['GET /list 400 invalid parameter "page"'],
     ['ERROR: unrecognized configuration parameter "app.user"'],
-  ])('is not an earlier error after which the program went on: "%s"', (last) => {
-    const lines = ['open /var/lib/iam/cache: no such file or directory', 'connecting to db', last];
-    expect(reasonForLog(...lines)).toBeUndefined();
-  });
+  ])(
+    'a missing file is not blamed if the program continued and then logged a different error: "%s"',
+    (last) => {
+      const lines = ['open /var/lib/iam/cache: no such file or directory', 'connecting to db', last];
+      expect(reasonForLog(...lines)).toBeUndefined();
+    },
+  );
 
   test.each([
     ['generating a self-signed certificate', undefined],
     ['wal watcher: write /srv/wal: no space left on device', 'its disk is full'],
     ['mkdir /srv/watcher/new: no space left on device', 'its disk is full'],
-  ])('is not derived from a misleading keyword in "%s"', (text, why) => {
+  ])('a misleading keyword in a log line does not determine the reason for a failure: "%s"', (text, why) => {
     expect(reasonForLog(text, 'exiting')).toBe(why);
   });
 
@@ -177,10 +183,13 @@ describe('the detected reason why a failed unit cannot start', () => {
     ["HAProxy's configuration parser", '[ALERT] (1) : config : Fatal errors found in configuration.'],
     ['npm', 'npm error code ELIFECYCLE', 'npm error errno 1'],
     ['Node.js', "Emitted 'error' event on Server instance at:", '    at emitErrorNT (net.js:1:2)'],
-  ])('is the original error, not the follow-up errors that %s logs', (_, ...after) => {
-    const lines = ['bind: Address already in use', ...after];
-    expect(reasonForLog(...lines)).toBe('another process uses its port');
-  });
+  ])(
+    'a port in use is detected even if the program logs follow-up errors after the bind error: %s',
+    (_, ...after) => {
+      const lines = ['bind: Address already in use', ...after];
+      expect(reasonForLog(...lines)).toBe('another process uses its port');
+    },
+  );
 
   /** The output of Node.js 24 when it exits on an unhandled error. */
   const nodeCrashLog = (message: string, code: string, syscall: string): readonly string[] => [
@@ -217,13 +226,16 @@ describe('the detected reason why a failed unit cannot start', () => {
       nodeCrashLog('self-signed certificate', 'DEPTH_ZERO_SELF_SIGNED_CERT', ''),
       'a certificate that it needs is refused',
     ],
-  ])('is in the message of an error, not in what Node.js prints below it: %#', (texts, why) => {
-    expect(reasonForLog(...texts)).toBe(why);
-    const lines = texts.map((text) => logLine(text));
-    expect(`Error: ${errorLine(makeUnit('iam', FAILED), lines)}`).toBe(texts[3]);
-  });
+  ])(
+    'the reason for a Node.js crash is taken from the error message, not from the stack and properties printed below: %#',
+    (texts, why) => {
+      expect(reasonForLog(...texts)).toBe(why);
+      const lines = texts.map((text) => logLine(text));
+      expect(`Error: ${errorLine(makeUnit('iam', FAILED), lines)}`).toBe(texts[3]);
+    },
+  );
 
-  test('is found before 20 shutdown lines, but not in a line from a minute earlier', () => {
+  test('an error logged just before 20 shutdown lines is blamed for the failure, but an error from a minute earlier is not', () => {
     const end = Array.from({ length: 20 }, (_, index) =>
       logLine(`shutting down part ${index}`, { atMs: 60_000 + index }),
     );
@@ -239,14 +251,17 @@ describe('the detected reason why a failed unit cannot start', () => {
   test.each([
     ['Python 3.10', []],
     ['Python 3.13', ['    ~~~~~~~~~~~~~~~~^^^^^^^^^^^^^^^^^^^^^']],
-  ])('is a denied port bind if the traceback of %s shows a bind call', (_, marks) => {
-    const trace = ['    self.socket.bind(self.server_address)', ...marks];
-    expect(reasonForLog(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
-      'it has no permission to bind its port',
-    );
-  });
+  ])(
+    'a PermissionError after a bind call in a traceback is read as a missing permission to bind the port: %s',
+    (_, marks) => {
+      const trace = ['    self.socket.bind(self.server_address)', ...marks];
+      expect(reasonForLog(...trace, 'PermissionError: [Errno 13] Permission denied')).toBe(
+        'it has no permission to bind its port',
+      );
+    },
+  );
 
-  test('names the file system if exactly one is out of space or inodes', () => {
+  test('the reason for a "no space left" failure names the file system if exactly one file system is out of space or inodes', () => {
     const disk = (mount: string, freeKib: number, freeInodes = 9) => ({
       ...{ mounts: [mount], sizeKib: 1_000_000, freeKib, freeInodes },
     });
@@ -265,7 +280,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(obstacleWithDisks(disk('/', 0), disk('/tmp', 0))?.why).toBe('its disk is full');
   });
 
-  test("is the node's clock if a certificate seems expired and that clock differs from the other nodes", () => {
+  test("an expired-certificate error is blamed on the node's clock if that clock is three days ahead of the other nodes", () => {
     const hostWithOffset = (clockMs: number) => ({ now: { atMs: 0, fileSystems: [], clockMs } });
     let text = 'x509: certificate has expired or is not yet valid';
     const why = (offsetMs: number, ...others: readonly number[]) =>
@@ -284,7 +299,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     }
   });
 
-  test("is read from systemd's log lines if the program was never executed", () => {
+  test("a unit that failed before its program was executed gets the reason from systemd's log lines", () => {
     const systemdLines = [
       logLine('iam.service: Failed to load environment files: No such file or directory', {
         from: 'systemd',
@@ -307,13 +322,16 @@ describe('the detected reason why a failed unit cannot start', () => {
     [203, 'its program is missing, or cannot be executed'],
     [234, 'systemd cannot run it, exit 234'],
     [3, undefined],
-  ])('is derived from exit code %i, also after the start limit was hit', (exitCode, why) => {
-    expect(obstacleOrGuess(makeUnit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
-    const given = { ...FAILED, result: 'start-limit-hit', exitCode, execMainCode: 1 };
-    expect(obstacleOrGuess(makeUnit('iam', given), [])?.why).toBe(why);
-  });
+  ])(
+    'the exit code (%i) of a failed unit with an empty log gives the same diagnosis before and after the start limit is hit',
+    (exitCode, why) => {
+      expect(obstacleOrGuess(makeUnit('iam', { ...FAILED, exitCode }), [])?.why).toBe(why);
+      const given = { ...FAILED, result: 'start-limit-hit', exitCode, execMainCode: 1 };
+      expect(obstacleOrGuess(makeUnit('iam', given), [])?.why).toBe(why);
+    },
+  );
 
-  test('is the memory limit after an OOM kill, whatever the unit logged', () => {
+  test("an OOM kill is blamed on the memory limit of the unit, the limit of its slice or the node's memory, not on a logged error", () => {
     const killed = { ...FAILED, result: 'oom-kill' };
     const limited = { ...killed, memory: { limit: 64 * 1024 ** 2, peak: 64 * 1024 ** 2 } };
     expect(obstacleOrGuess(makeUnit('iam', limited), [logLine('permission denied')])).toEqual({
@@ -332,7 +350,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(first({ limit: 64 * 1024 ** 2, peak: 9 * 1024 ** 2 })).toMatch(/^free memory on its node/u);
   });
 
-  test('is not taken from an "address already in use" line if an earlier run or systemd logged it, or if the unit is now active', () => {
+  test('an "address already in use" line is ignored if logged by an earlier run, by systemd or by an active unit', () => {
     const inUse = 'bind: address already in use';
     expect(
       obstacleOrGuess(makeUnit('iam', FAILED), [logLine(inUse, { invocation: 'a' }), logLine('panic')]),
@@ -341,7 +359,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(obstacleOrGuess(makeUnit('iam'), [logLine(inUse)])).toBeUndefined();
   });
 
-  test('is, with an empty log, "6 start attempts have failed" after five restarts, none after one, and a missing program for exit code 203', () => {
+  test('a failed unit with an empty log gets the reason "6 start attempts have failed" after five restarts, and no reason after one restart', () => {
     const reasonAfterRestarts = (restarts: number, overrides: Partial<UnitFacts> = {}) =>
       obstacleOrGuess(makeUnit('iam', { ...FAILED, restarts, ...overrides }), [])?.why;
     expect(reasonAfterRestarts(1)).toBeUndefined();
@@ -349,7 +367,7 @@ describe('the detected reason why a failed unit cannot start', () => {
     expect(reasonAfterRestarts(0, { exitCode: 203 })).toBe('its program is missing, or cannot be executed');
   });
 
-  test('does not count earlier restarts as failed starts if the unit then ran for an hour', () => {
+  test('earlier restarts do not count as failed starts if the unit then ran for an hour', () => {
     const reasonAfterUptime = (upMs: number, overrides: Partial<UnitFacts> = {}) => {
       const activeExitMs = 1000 + upMs;
       const times = { activeEnterMs: 1000, activeExitMs, inactiveEnterMs: activeExitMs + 5 };
@@ -376,14 +394,14 @@ describe('the next steps for a unit that cannot start', () => {
   const stepsIn = (world: World) =>
     nextSteps(evaluateWorld(world)).map(({ message, why, action }) => [message, why, action?.verb]);
 
-  test('are to read the log and then restart, without advice guessed from the log', () => {
+  test('the next steps for a failed unit that logged a port conflict are to read the log and restart, with no guessed remedy', () => {
     expect(stepsIn(worldWithIamDown(FAILED, 'bind: address already in use'))).toEqual([
       [readLogStep('iam on node02'), 'it has logged an error', undefined],
       [restartStep('iam', 'node02'), failedWithExit(1), 'rerun'],
     ]);
   });
 
-  test('leave the start to systemd while it retries a unit whose port is in use', () => {
+  test('no restart is suggested while systemd retries a unit whose port is in use', () => {
     const trying = { ...FAILED, active: 'activating', sub: 'auto-restart', restarts: 2 };
     expect(stepsIn(worldWithIamDown(trying, 'bind: address already in use'))).toEqual([
       [readLogStep('iam on node02'), 'it has logged an error', undefined],
@@ -393,7 +411,7 @@ describe('the next steps for a unit that cannot start', () => {
     ]);
   });
 
-  test('begin with repairing the failed mount that the unit requires', () => {
+  test('when a unit cannot start because a required mount has failed, the first next step is to repair the mount', () => {
     const stopped = { active: 'inactive', sub: 'dead', result: 'success', inactiveEnterMs: 5000 };
     const world = worldWithIamDown(stopped);
     expect(stepsIn(world)).toEqual([[restartStep('iam', 'node02'), 'stopped', 'restart']]);
@@ -420,7 +438,7 @@ describe('the next steps for a unit that cannot start', () => {
     );
   });
 
-  test('blame a failed mount only for the units that require it, not for a unit that was stopped by hand', () => {
+  test('a failed mount is blamed for units whose start failed on a dependency, but not for a unit that was stopped by hand', () => {
     const world = afterPolls(worldWithNodes(3), 3);
     const stopped = ['novanet', 'fiberlb', 'lightningstor'];
     const dead = { active: 'inactive', sub: 'dead', inactiveEnterMs: 5000 };
@@ -443,7 +461,7 @@ describe('the next steps for a unit that cannot start', () => {
     ]);
   });
 
-  test('repair a failed mount before starting several units, as the confirmation of that start also advises', () => {
+  test('when a failed mount blocks one of two stopped units, the next steps and the start confirmation advise repairing the mount first', () => {
     const world = afterPolls(worldWithNodes(3), 3);
     const gone = {
       active: 'inactive',
@@ -484,7 +502,7 @@ describe('the next steps for a unit that cannot start', () => {
     expect(saferActionText(plan, cluster)).toBe(`repair srv-db.mount (systemctl status) first: ${why}`);
   });
 
-  test('begin with the log when six starts by systemd have failed', () => {
+  test('after six failed start attempts, the first next step is to read the log of the unit', () => {
     expect(stepsIn(worldWithIamDown({ ...FAILED, restarts: 5 }))[0]).toEqual([
       readLogStep('iam on node02'),
       '6 start attempts have failed, exit 1',

@@ -20,7 +20,7 @@ const withUnitChange = (
 });
 
 describe('a first boot', () => {
-  test('begins with chainfire, and everything else waits for it', () => {
+  test('at the beginning of a first boot, chainfire is starting and the later units are shown as waiting', () => {
     const progress = progressOf(firstBootSnapshot(1));
     expect(progress).toMatchObject({ phase: 'booting', done: 1, total: 15, isLongPast: false });
     expect(statesOf(progress).slice(0, 4)).toEqual([
@@ -40,7 +40,7 @@ describe('a first boot', () => {
     expect((progress.etaMs ?? 0) / 1000).toBeCloseTo(50.8, 1);
   });
 
-  test('measures times from the start of the first service, by the clock of the node', () => {
+  test('boot times are measured from the start of the first service, by the clock of the node', () => {
     const progress = progressOf(firstBootSnapshot(6));
     const chainfire = entryOf(progress, 'chainfire');
     expect(chainfire).toMatchObject({ state: 'done', beginMs: 0, expectedMs: 10_000, message: 'took 0:10' });
@@ -53,14 +53,14 @@ describe('a first boot', () => {
     expect(progress.nodes[0]?.elapsedMs).toBeCloseTo(14_702, 0);
   });
 
-  test('never loses progress from one snapshot to the next', () => {
+  test('the number of finished units never decreases over the twelve snapshots of a first boot', () => {
     const done = Array.from({ length: 12 }, (_, index) => progressOf(firstBootSnapshot(index + 1)).done);
     expect(done).toEqual(done.toSorted((a, b) => a - b));
     expect(done[0]).toBe(1);
     expect(done.at(-1)).toBe(12);
   });
 
-  test('shows "queued to stop" for a unit whose queued job is a stop', () => {
+  test('a unit with a queued stop job is shown as "queued to stop"', () => {
     const snapshot = firstBootSnapshot(6);
     const id = snapshot.units.find(({ unit }) => unit === 'k8shost.service')?.job ?? 0;
     const entryWithJob = (type: string, unit = 'k8shost.service'): string => {
@@ -75,7 +75,7 @@ describe('a first boot', () => {
     expect(entryWithJob('stop', 'other.service')).toBe(waits);
   });
 
-  test('names a unit that has no job because its start was cancelled', () => {
+  test('a unit whose start job was cancelled is shown as "not queued by systemd" during the boot, and as not started afterwards', () => {
     const booting = progressOf(firstBootSnapshot(6));
     expect(entryOf(booting, 'novanet')).toMatchObject({ state: 'waiting', message: 'not queued by systemd' });
     const finishedBoot = progressOf({ ...firstBootSnapshot(12), systemState: 'running' });
@@ -85,14 +85,14 @@ describe('a first boot', () => {
     expect(finishedBoot.heldBy?.message).toBe('novanet on node01: down, and nothing will start it');
   });
 
-  test('does not wait for a service that systemd skipped', () => {
+  test('a service that systemd skipped is shown as not started, and a later unit does not wait for that service', () => {
     const skipped = { active: 'inactive', sub: 'dead', job: 0, condition: false, conditionMs: 1_350_000 };
     const progress = progressOf(withUnitChange(firstBootSnapshot(6), 'flaredb.service', skipped));
     expect(entryOf(progress, 'flaredb').state).toBe('not-started');
     expect(entryOf(progress, 'lightningstor').waitsFor).toBeUndefined();
   });
 
-  test('is not late before twice the documented time', () => {
+  test('a starting unit becomes late after twice its documented start time', () => {
     const snapshot = firstBootSnapshot(1);
     const chainfireAfterSeconds = (seconds: number) =>
       entryOf(progressOf({ ...snapshot, monotonicMs: 1_340_798 + seconds * 1000 }), 'chainfire');
@@ -108,7 +108,7 @@ describe('a first boot', () => {
     expect(progressOf({ ...snapshot, monotonicMs: 1_360_000 }).etaMs).toBe(43_000);
   });
 
-  test('marks the node that is furthest behind', () => {
+  test('of three booting nodes, the node that is furthest behind is marked as last', () => {
     const snapshot = firstBootSnapshot(2);
     const ahead = { ...snapshot, monotonicMs: (snapshot.monotonicMs ?? 0) + 1000 };
     const { nodes } = progressOf(ahead, snapshot, firstBootSnapshot(1));
@@ -139,7 +139,7 @@ describe('a failed boot entry', () => {
     ),
   };
 
-  test('stays failed while systemd retries it, and the steps that require it are not started', () => {
+  test('a failed boot step is shown as failed while systemd waits to retry, and a dependent step is shown as not started', () => {
     const progress = progressOf(finishedBoot);
     expect(progress.phase).toBe('unfinished');
     expect(entryOf(progress, 'chainfire-cluster-join')).toMatchObject({
@@ -160,7 +160,7 @@ describe('a failed boot entry', () => {
     expect(progress.nodes[0]?.remainingMs).toBeUndefined();
   });
 
-  test('counts its restarts, also during the next start', () => {
+  test('a failing boot step shows its restart count between attempts, during an attempt and after the last attempt', () => {
     const unit = 'chainfire-cluster-join.service';
     expect(
       entryOf(progressOf(withUnitChange(finishedBoot, unit, { restarts: 3 })), 'chainfire-cluster-join')
@@ -182,14 +182,14 @@ describe('a failed boot entry', () => {
     );
   });
 
-  test('takes precedence over a slow entry as the reason why the boot is delayed', () => {
+  test('when one node is starting a unit and another has a failed step, the failed step is named as delaying the boot', () => {
     const progress = progressOf(firstBootSnapshot(6), finishedBoot);
     expect(progress.phase).toBe('booting');
     expect(progress.heldBy?.node).toBe('node02');
     expect(progress.etaMs).toBeUndefined();
   });
 
-  test('is shown for a service whose unit does not exist, but not for a boot step whose unit does not exist', () => {
+  test('a service whose unit does not exist is shown as failed, but a boot step whose unit does not exist is left out', () => {
     const missingUnit = { load: 'not-found', active: 'inactive', sub: 'dead' } as const;
     const snapshot = withUnitChange(
       withUnitChange(firstBootSnapshot(12), 'k8shost.service', missingUnit),
@@ -226,7 +226,7 @@ describe('a finished boot', () => {
   };
   const HOUR = 3_600_000;
 
-  test('reports its duration, and blames no entry that was on time', () => {
+  test('a boot that finished on time reports its duration and names no unit as the slowest', () => {
     const progress = progressOf(ready);
     expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15, isLongPast: false });
     expect(progress.tookMs).toBeCloseTo(25_502, 0);
@@ -259,7 +259,7 @@ describe('a finished boot', () => {
     ready,
   );
 
-  test('is complete when the first-boot steps have an unmet Condition, as in every later boot', () => {
+  test('a boot is complete when systemd skipped the first-boot steps for an unmet Condition, as in every later boot', () => {
     const progress = progressOf(laterBoot);
     expect(progress).toMatchObject({ phase: 'ready', done: 15, total: 15 });
     expect(entryOf(progress, 'iam-initial-setup')).toMatchObject({
@@ -268,7 +268,7 @@ describe('a finished boot', () => {
     });
   });
 
-  test('is not complete when systemd skipped a service, or a step with an unmet Assert', () => {
+  test('a boot is unfinished when systemd skipped a service for an unmet Condition and a step for an unmet Assert', () => {
     const progress = progressOf(
       withUnitChange(withUnitChange(laterBoot, 'k8shost.service', skipped), 'iam-initial-setup.service', {
         condition: true,
@@ -282,12 +282,12 @@ describe('a finished boot', () => {
     expect(entryOf(progress, 'iam-initial-setup').message).toMatch(/: an Assert of the unit was not met$/u);
   });
 
-  test('is marked as long past, and stays in the phase "ready", if it ended an hour before the snapshot', () => {
+  test('a boot that ended an hour before the snapshot is marked as long past and stays in the phase "ready"', () => {
     expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).isLongPast).toBe(true);
     expect(progressOf({ ...ready, monotonicMs: 1_368_000 + HOUR }).phase).toBe('ready');
   });
 
-  test('does not begin again when services are restarted days later', () => {
+  test('restarting services two days after the boot leaves the boot in the phase "ready"', () => {
     const twoDaysLaterMs = 1_368_000 + 48 * HOUR;
     const restartTimes = {
       inactiveEnterMs: twoDaysLaterMs - 20_000,
@@ -309,7 +309,7 @@ describe('a finished boot', () => {
     expect(progress.nodes[0]?.elapsedMs).toBeGreaterThan(48 * HOUR);
   });
 
-  test('marks the units that an operator stopped as not-started', () => {
+  test('units that an operator stopped after the boot are shown as not started', () => {
     const stopped = {
       monotonicMs: 1_000_000,
       systemState: 'running',
@@ -327,7 +327,7 @@ describe('a finished boot', () => {
     expect(entryOf(progress, 'k8shost').state).toBe('done');
   });
 
-  test('is marked as an earlier boot if it ended an hour ago and another node is booting now', () => {
+  test('a node that finished booting an hour ago is marked as being from an earlier boot while another node is booting', () => {
     const old = { ...ready, monotonicMs: 1_368_000 + HOUR };
     const [first, second] = progressOf(old, firstBootSnapshot(6)).nodes;
     expect(first?.isFromEarlierBoot).toBe(true);
@@ -346,7 +346,7 @@ describe('a unit that a timer or a socket starts', () => {
   const idle = { active: 'inactive', sub: 'dead' };
 
   test.each([idle, { active: 'activating', sub: 'start', job: 7 }])(
-    'is left out of the boot progress if a timer starts it: %j',
+    'a unit that a timer starts is left out of the boot progress: %j',
     (now) => {
       const job = { ...now, type: 'oneshot', triggers: [{ unit: 'novanet.timer' }] };
       expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', job))).toMatchObject({
@@ -356,7 +356,7 @@ describe('a unit that a timer or a socket starts', () => {
     },
   );
 
-  test('lets the boot finish while it is inactive if a socket triggers it, unlike an inactive unit without a trigger', () => {
+  test('an inactive unit with a socket trigger lets the boot finish, but an inactive unit without a trigger does not', () => {
     const socketActivated = { ...idle, triggers: [{ unit: 'novanet.socket' }] };
     expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', socketActivated)).phase).toBe('ready');
     expect(progressOf(withUnitChange(finishedBoot, 'novanet.service', idle)).phase).toBe('unfinished');
@@ -364,14 +364,14 @@ describe('a unit that a timer or a socket starts', () => {
 });
 
 describe('nodes without data', () => {
-  test('are unknown, and the progress is empty until one node has data', () => {
+  test('when no node has a snapshot, every boot entry is unknown and the phase is "unseen"', () => {
     const progress = progressOf(undefined, undefined);
     expect(progress).toMatchObject({ phase: 'unseen', done: 0, total: 30 });
     expect(statesOf(progress).every((line) => line.endsWith(' unknown'))).toBe(true);
     expect(progress.heldBy).toBeUndefined();
   });
 
-  test('count as unfinished', () => {
+  test('the units of a node without a snapshot count towards the boot total, but not as done', () => {
     const progress = progressOf(firstBootSnapshot(12), undefined);
     expect(progress.total).toBe(30);
     expect(progress.nodes[1]).toMatchObject({ hasSnapshot: false, done: 0 });

@@ -65,7 +65,7 @@ const failedUnitResults = (
 };
 
 describe('the evaluation of a cluster from Prometheus data', () => {
-  it('is healthy while everything works', () => {
+  it('a fleet in which every unit is active is healthy and has no faults', () => {
     expect(evaluate({})).toMatchObject({
       verdict: 'ok',
       sentence: 'All 9 services on 30 nodes work.',
@@ -74,7 +74,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     });
   });
 
-  it('reports when Prometheus has no nodes or no services of the cluster', () => {
+  it('when the queries return no nodes or no units, the summary says that Prometheus knows no node or no service', () => {
     expect(evaluate({ nodes: [], units: [] }).sentence).toBe('Prometheus knows no node of this cluster.');
     expect(evaluate({ units: [] })).toMatchObject({
       verdict: 'unknown',
@@ -82,7 +82,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     });
   });
 
-  it('names the rack that the failures share, and counts the remaining instances', () => {
+  it('when a service fails on all nodes of a rack, the summary names the rack and counts the working instances', () => {
     const rack = Array.from({ length: 10 }, (_, index) => ['flashdns', 2, index] as const);
     const fleet = evaluate(failedUnitResults([...rack, ['fiberlb', 1, 4]]));
     expect(fleet).toMatchObject({
@@ -93,14 +93,14 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(fleet.causes[1]?.sentence).toBe('FiberLB failed on node1-4.');
   });
 
-  it('merges failures of one service in several racks into one cause', () => {
+  it('failures of one service in three racks are merged into one cause', () => {
     const spread = [1, 2, 3].flatMap((rack) => [0, 1].map((index) => ['flashdns', rack, index] as const));
     expect(evaluate(failedUnitResults(spread)).causes.map(({ sentence }) => sentence)).toEqual([
       'FlashDNS failed on 6 nodes in 3 groups.',
     ]);
   });
 
-  it('blames a dependency on another node only if all its instances are down', () => {
+  it('a failed database on another node explains a failed web service if every database instance is down, and not otherwise', () => {
     const site = topologyFromYaml(
       '{ name: site, services: [{ name: db, unit: db.service }, { name: web, unit: web.service, needs: [db] }] }',
     );
@@ -123,7 +123,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect([causesWith(1), causesWith(2)]).toEqual([['db'], ['db', 'web']]);
   });
 
-  it('does not list a service as a cause if its dependency on the same node has failed', () => {
+  it('a failed service is not listed as a cause if its dependency on the same node has failed', () => {
     const { causes, faults } = evaluate(
       failedUnitResults([
         ['chainfire', 1, 1],
@@ -135,7 +135,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(faults).toHaveLength(3);
   });
 
-  it('reports no fault for a reloading unit, for which no state metric is set', () => {
+  it('a reloading unit, for which no state metric is set, is not reported as a fault', () => {
     const inactive = unitSample('iam', nodeLabels(1, 1));
     const fleet = evaluate({
       inactiveUnitList: [inactive],
@@ -144,7 +144,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(fleet).toMatchObject({ verdict: 'ok', faults: [] });
   });
 
-  it('uses probes to distinguish a dead node from a dead exporter', () => {
+  it('a node whose exporter does not respond is down if its probe fails, and unknown without a failed probe', () => {
     const silentNodeList = [sample(0, nodeLabels(1, 1)), sample(0, nodeLabels(1, 2))];
     const failedProbeList = [
       sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
@@ -156,7 +156,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     ]);
   });
 
-  it('never counts a service without data as working', () => {
+  it('instances with missing or stale metrics count as unknown, not as working', () => {
     const lostUnitList = [unitSample('iam', nodeLabels(1, 1))];
     const staleUnitList = [unitSample('iam', nodeLabels(1, 2))];
     const units = racks(3).units.map((one) =>
@@ -166,7 +166,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(iam).toMatchObject({ total: 30, down: 0, unknown: 2, verdict: 'unknown' });
   });
 
-  it('reports a node as not answering only if all its probes fail', () => {
+  it('a node with a dead exporter is reported as not answering when all its probes fail, but not when one probe passes', () => {
     const [iam, dns] = ['8080', '8085'].map((port) =>
       sample(0, { instance: `https://node1-1:${port}/health`, port, rack: 'r1' }),
     );
@@ -200,7 +200,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     };
   };
 
-  it('reports the services as unknown if all exporters are down, and the cluster as down if all probes fail too', () => {
+  it('all services are unknown when every exporter is down, and the cluster is down when every probe fails as well', () => {
     const noExporters = allExportersDown();
     expect(evaluate(noExporters)).toMatchObject({
       verdict: 'degraded',
@@ -219,7 +219,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     });
   });
 
-  it('marks a service that no node reports any more as unknown, also with aggregated results', () => {
+  it('a service that no node reports any more is unknown, with both per-node and aggregated results', () => {
     const units = racks(3).units.filter(({ labels: { name } }) => name !== 'iam.service');
     const named = [0, 1, 2].map((index) => unitSample('iam', nodeLabels(1, index)));
     for (const fleet of [
@@ -232,20 +232,20 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     }
   });
 
-  it('counts the units of a dead node as unknown after Prometheus has dropped them', () => {
+  it('the units of a node with a dead exporter count as unknown after Prometheus has dropped their series', () => {
     const units = racks(3).units.map((one) => (one.labels.rack === 'r1' ? { ...one, value: 9 } : one));
     const { services } = evaluate({ units, silentNodeList: [sample(0, nodeLabels(1, 1))] });
     expect(services.every(({ total, unknown }) => total === 30 && unknown === 1)).toBe(true);
   });
 
-  it('counts each sample as one node if the label for the node is missing', () => {
+  it('each sample without a node label counts as one node', () => {
     const inactiveUnitList = ['r1', 'r1', 'r2'].map((rack) => unitSample('iam', { rack }));
     const fleet = evaluate({ inactiveUnitList });
     expect(fleet.verdict).toBe('degraded');
     expect(fleet.sentence).toBe('IAM is not active on 3 nodes in 2 groups.');
   });
 
-  it('counts a node once however many of its probes fail', () => {
+  it('an instance with two failing probes is counted as down once', () => {
     const addresses = ['8080', '9080'].flatMap((port) =>
       [1, 2, 3].map((index) =>
         sample(0, { instance: `node1-${index}:${port}`, port, service: 'iam', rack: 'r1' }),
@@ -257,7 +257,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(iam).toMatchObject({ total: 3, down: 3, verdict: 'down' });
   });
 
-  it('finds a service that is only probed, by its port', () => {
+  it('a service with probes but no unit metrics is identified by the probed port', () => {
     const probes = [sample(30, { port: '8080', rack: 'r1' })];
     const failedProbeList = [
       sample(0, { instance: 'https://node1-1:8080/health', port: '8080', rack: 'r1' }),
@@ -267,7 +267,7 @@ describe('the evaluation of a cluster from Prometheus data', () => {
     expect(fleet.sentence).toBe('IAM does not answer on node1-1.');
   });
 
-  it('gives the same counts for per-node and for aggregated results', () => {
+  it('per-node and aggregated results for the same failures give the same instance counts', () => {
     const one = fc.tuple(
       fc.constantFrom(...topology.services.map(({ name }) => name)),
       fc.integer({ min: 1, max: 3 }),
@@ -300,7 +300,7 @@ it.each([
   ['[fe80::7]:9100', 'fe80::7'],
   ['fe80::7', 'fe80::7'],
   ['node07', 'node07'],
-])('extracts the host from the instance label %s as %s', (instance, host) => {
+])('hostIn extracts the host from an instance label: %s gives %s', (instance, host) => {
   expect(hostIn(instance)).toBe(host);
 });
 
@@ -312,7 +312,7 @@ describe('aggregated results for a rack of ten nodes', () => {
   const noExporters = { units: [], silentNodeList: [sample(10, { rack: 'r1' })], lostUnitList: iamUnits(10) };
 
   it.each([0, 3, 10])(
-    'count %i failing probes as down and the rest as unknown while no exporter answers',
+    'when no exporter responds, the %i instances with a failing probe count as down and the rest as unknown',
     (down) => {
       const failedProbeList = down === 0 ? [] : iamProbes(down);
       expect(iamWith({ ...noExporters, probes: iamProbes(10), failedProbeList })).toMatchObject({
@@ -323,7 +323,7 @@ describe('aggregated results for a rack of ten nodes', () => {
     },
   );
 
-  it('count 10 instances, of which 3 are down, if eight exporters and three probes fail', () => {
+  it('eight dead exporters and three failing probes in a rack of ten nodes give 10 instances, of which 3 are down', () => {
     const results = {
       units: iamUnits(2),
       silentNodeList: [sample(8, { rack: 'r1' })],
@@ -332,7 +332,7 @@ describe('aggregated results for a rack of ten nodes', () => {
     expect(iamWith({ ...results, failedProbeList: iamProbes(3) })).toMatchObject({ total: 10, down: 3 });
   });
 
-  it('count an instance once if its unit is inactive and its probe fails', () => {
+  it('aggregated counts of three inactive units and four failing probes give four down instances, not seven', () => {
     expect(iamWith({ inactiveUnitList: iamUnits(3), failedProbeList: iamProbes(4) })).toMatchObject({
       total: 10,
       down: 4,
@@ -343,7 +343,7 @@ describe('aggregated results for a rack of ten nodes', () => {
 describe('the headline of a cluster that is evaluated from Prometheus data', () => {
   const cluster = evaluateWorld(worldWithNodes(1));
 
-  it('changes from healthy to unknown once the data is outdated', () => {
+  it('a healthy cluster becomes unknown once the Prometheus data is outdated', () => {
     const report = { fleet: evaluate({}), dataMs: 0, staleAfterMs: 60_000 };
     expect(withFleet(cluster, report, 59_000)).toMatchObject({
       verdict: 'ok',
@@ -355,7 +355,7 @@ describe('the headline of a cluster that is evaluated from Prometheus data', () 
     });
   });
 
-  it('is unknown, with the problem and its remedy, if the first query fails', () => {
+  it('when the first Prometheus query fails, the headline has the verdict "unknown" and shows the problem and its remedy', () => {
     const queryFailure = { problem: 'Access is denied', remedy: 'Check the token.' };
     expect(withFleet(cluster, { queryFailure }, 0).headline).toMatchObject({
       verdict: 'unknown',

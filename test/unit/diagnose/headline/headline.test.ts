@@ -78,7 +78,7 @@ describe('a lost quorum', () => {
   const world = advanceClock(withFailedUnits, 42_000);
   const state = evaluateWorld(world);
 
-  test('has a headline with the loss, the impact on users and the cause', () => {
+  test('when chainfire loses its quorum, the headline gives the vote count, the impact on users and the cause', () => {
     expect(headlineOf(world)).toEqual({
       causeLabel: 'cause',
       verdict: 'down',
@@ -88,7 +88,7 @@ describe('a lost quorum', () => {
     });
   });
 
-  test('marks its service as down, and the dependent services as blocked or degraded, each with a reason', () => {
+  test('a lost quorum makes chainfire down and the dependent services blocked or degraded, each with a reason', () => {
     const cluster = evaluateWorld(withFailedUnits);
     const rows = [...cluster.services.values()].map((service) => [
       service.name,
@@ -116,7 +116,7 @@ describe('a lost quorum', () => {
     ]);
   });
 
-  test('marks the capabilities that depend on it as lost', () => {
+  test('when chainfire loses its quorum, the capabilities that depend on chainfire are marked as lost', () => {
     const lost = state.capabilities.filter((capability) => capability.state === 'lost');
     expect(lost.map((capability) => [capability.id, capability.because])).toEqual([
       ['control-plane', ['chainfire']],
@@ -131,12 +131,12 @@ describe('a lost quorum', () => {
 });
 
 describe('the headline', () => {
-  test('says that the nodes are being checked before there is data', () => {
+  test('before any data arrives, the headline says that the nodes are being checked', () => {
     expect(headlineOf(worldWithNodes(3))).toEqual({ verdict: 'unknown', sentence: 'Checking 3 nodes …' });
     expect(headlineOf(worldWithNodes(1)).sentence).toBe('Checking 1 node …');
   });
 
-  test('says that all services are healthy', () => {
+  test('when every check passes, the headline says that all services are healthy', () => {
     expect(headlineOf(healthyWorld())).toEqual({
       verdict: 'ok',
       sentence: 'All 9 services on 3 nodes are healthy.',
@@ -144,7 +144,7 @@ describe('the headline', () => {
     expect(headlineOf(afterPolls(worldWithNodes(1, ['iam']), 2)).sentence).toBe('IAM on 1 node is healthy.');
   });
 
-  test('names an unreachable node and the risk for the quorums', () => {
+  test('when one of three nodes is unreachable, the headline names the node and warns that one more failure loses a quorum', () => {
     expect(headlineOf(afterPolls(healthyWorld(), 8, timeoutsOn('node02')))).toEqual({
       causeLabel: 'cause',
       verdict: 'degraded',
@@ -155,7 +155,7 @@ describe('the headline', () => {
     expect(headlineOf(afterPolls(healthyWorld(5), 2, timeoutsOn('node02'))).users).toBe('Pods are degraded.');
   });
 
-  test('does not mention a quorum when the unreachable node has no quorum member', () => {
+  test('the headline mentions no quorum when the unreachable node runs no quorum member', () => {
     const world = afterPolls(
       afterPolls(worldWithNodes(3, ['plasmavmc', 'novanet']), 3),
       2,
@@ -171,7 +171,7 @@ describe('the headline', () => {
     });
   });
 
-  test('names a service that runs only on the unreachable node', () => {
+  test('when the sole instance of a service is on an unreachable node, the headline reports that service as down', () => {
     const base = worldWithNodes(3, ['plasmavmc', 'novanet']);
     const inventory = {
       ...base.inventory,
@@ -190,7 +190,7 @@ describe('the headline', () => {
     });
   });
 
-  test('reports the lost quorum when two of three nodes are unreachable, with the nodes as cause', () => {
+  test('when two of three nodes are unreachable, the headline reports the lost quorum with those nodes as the cause', () => {
     const lines = headlineOf(afterPolls(healthyWorld(), 2, timeoutsOn('node02', 'node03')));
     expect(lines.sentence).toBe('Chainfire has lost its quorum: 1 of 3 votes, 2 needed.');
     expect(lines.cause).toBe('node02, node03 · no answer to any check · first seen 0 s ago');
@@ -198,7 +198,7 @@ describe('the headline', () => {
     expect(lines.users).not.toContain('not affected');
   });
 
-  test('suggests a fault between this host and the nodes when all nodes are unreachable', () => {
+  test("when all nodes are unreachable, the headline suggests a fault between the console's host and the nodes", () => {
     expect(headlineOf(afterPolls(healthyWorld(), 2, timeoutsOn('node01', 'node02', 'node03')))).toMatchObject(
       {
         verdict: 'down',
@@ -208,7 +208,7 @@ describe('the headline', () => {
     );
   });
 
-  test('reports no user impact when a service is down on one node only', () => {
+  test('when a service is down on one of three nodes, the headline reports no user impact', () => {
     expect(headlineOf(afterPolls(healthyWorld(), 2, refusedOn('plasmavmc', 'node02')))).toEqual({
       causeLabel: 'symptom',
       verdict: 'degraded',
@@ -219,7 +219,7 @@ describe('the headline', () => {
     });
   });
 
-  test('lists what fails for users when a service is down on all nodes', () => {
+  test('when a service is down on all nodes, the headline lists what fails for users', () => {
     expect(
       headlineOf(afterPolls(healthyWorld(), 2, refusedOn('plasmavmc', 'node01', 'node02', 'node03'))),
     ).toMatchObject({
@@ -232,7 +232,7 @@ describe('the headline', () => {
     ).toBe('New VMs (derived) fail. DNS lookups are degraded. Existing connections are not affected.');
   });
 
-  test('says how safe a quorum still is when one member is down', () => {
+  test('with one quorum member down, the headline warns of the next failure on three nodes, and says that the quorum holds on five', () => {
     expect(headlineOf(afterPolls(healthyWorld(), 2, refusedOn('chainfire', 'node03')))).toMatchObject({
       sentence: 'Chainfire is down on node03: refused.',
       users: 'No user impact yet. One more Chainfire failure loses the quorum.',
@@ -242,7 +242,7 @@ describe('the headline', () => {
     );
   });
 
-  test('calls a service degraded when one of its two checks fails', () => {
+  test('the headline calls a service degraded when one of its two checks fails', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.instance === 'flashdns@node02' && target.spec.kind === 'dns'
         ? failingProbe(atMs, 'timeout')
@@ -258,7 +258,7 @@ describe('the headline', () => {
     });
   });
 
-  test('says "FiberLB is slow on node02", and does not change when the latency rises from 812 ms to 935 ms', () => {
+  test('the headline "FiberLB is slow on node02" does not change when the latency rises from 812 ms to 935 ms', () => {
     const slow =
       (ms: number): CheckResponder =>
       (target, atMs) =>
@@ -275,7 +275,7 @@ describe('the headline', () => {
     expect(headlineOf(afterPolls(world, 1, slow(935))).sentence).toBe('FiberLB is slow on node02.');
   });
 
-  test('reports the expired certificate of a node once, not for each service', () => {
+  test('the headline reports the expired certificate of a node once, not for each service', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) =>
       target.node === 'node02' && target.spec.kind !== 'dns' ? failingProbe(atMs, 'tls-expired') : undefined,
     );
@@ -284,7 +284,7 @@ describe('the headline', () => {
     );
   });
 
-  test('counts the ready instances while the cluster or one instance starts', () => {
+  test('the headline counts the ready instances while the cluster or a single instance starts', () => {
     const silent: CheckResponder = (target, atMs) =>
       target.node === 'node01' ? undefined : failingProbe(atMs, 'refused');
     const withAllUnitsStarting = (node: string, world: World) =>
@@ -314,13 +314,13 @@ describe('the headline', () => {
     expect(headlineOf(one).sentence).toBe('IAM is starting on node02: 26 of 27 instances ready.');
   });
 
-  test('warns that the screen may be out of date when no data arrives', () => {
+  test('after a minute without data, the headline warns that the screen may be out of date', () => {
     expect(headlineOf(advanceClock(healthyWorld(), 60_000)).sentence).toBe(
       'No data for 1 min. This screen may be out of date.',
     );
   });
 
-  test('names the worst of several causes and counts the others', () => {
+  test('with three unrelated causes, the headline names the worst cause and adds "+2 more"', () => {
     const world = afterPolls(healthyWorld(), 2, (target, atMs) => {
       if (target.instance === 'flashdns@node01' && target.spec.kind === 'dns')
         return failingProbe(atMs, 'timeout');
@@ -333,7 +333,7 @@ describe('the headline', () => {
   });
 });
 
-test('only the age in the headline changes when the same facts are evaluated later', () => {
+test('evaluating the same facts 3 s later changes the age in the headline and nothing else', () => {
   const world = afterPolls(healthyWorld(), 2, refusedOn('plasmavmc', 'node02'));
   const now = headlineOf(world);
   const threeSecondsLater = headlineOf(advanceClock(world, 3000));
@@ -357,7 +357,7 @@ test('a degraded service without a known cause is summarised by its name and rea
   });
 });
 
-test('suggests a wrong topology if no node has any of its units', () => {
+test('the headline suggests a wrong topology if none of the units in the topology exists on any node', () => {
   const missingUnit = { load: 'not-found', active: 'inactive', sub: 'dead' };
   const withoutUnitsOn = (world: World, ...nodes: readonly string[]): World =>
     nodes.reduce(

@@ -64,6 +64,6 @@ it('probes only port 22 of the node of a dependency that has no health check, if
   expect(await portsTried(0)).toEqual([22]);
 });
 
-it('probes a dependency port without a health check if sshd on that node is unreachable', async () => {
+it('the collector probes the port of a dependency that has no health check when port 22 of the same node times out', async () => {
   expect(await portsTried(124)).toEqual([6817, 22]);
 });
