@@ -121,9 +121,10 @@ export const applyServiceSettings = (
       return {
         ...check,
         ...(overrides.slow !== undefined && { slowMs: overrides.slow }),
-        ...(overrides.interval !== undefined && {
-          intervalMs: Math.max(minIntervalMs, timing.intervalMs),
-        }),
+        ...(overrides.interval !== undefined &&
+          timing.intervalMs !== (check.intervalMs ?? defaults.intervalMs) && {
+            intervalMs: Math.max(minIntervalMs, timing.intervalMs),
+          }),
         // The default timeout depends on the interval, so it can change without being set.
         ...((overrides.timeout !== undefined || timing.timeoutMs !== defaults.timeoutMs) && {
           timeoutMs: Math.min(maxTimeoutMs, timing.timeoutMs),

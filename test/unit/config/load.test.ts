@@ -8,12 +8,14 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { applyServiceSettings } from '../../../src/config/check-schedule.ts';
 import { evaluationOptionsOf } from '../../../src/config/evaluation-options.ts';
 import { loadConfig } from '../../../src/config/load.ts';
 import type { LoadOptions } from '../../../src/config/load-inputs.ts';
 import { loadTopology } from '../../../src/config/topology/load.ts';
 import type { Config } from '../../../src/config/types.ts';
 import { formatProblems, type Problem } from '../../../src/model/config-problem.ts';
+import { serviceByName } from '../../../src/model/topology/graph.ts';
 import { caseCount } from '../../helpers/cases.ts';
 import { createTestCa } from '../../helpers/tls.ts';
 
@@ -111,9 +113,20 @@ describe('the check schedule of a service', () => {
     expect(scheduleOf(overridden, 'iam')).toEqual([['health', none, none]]);
   });
 
-  it('an interval and a timeout configured for one service are set on its checks even if they equal the global values', () => {
-    const explicit = configFrom('nodes: [a]\nservices: { iam: { interval: 2s, timeout: 1500ms } }');
-    expect(scheduleOf(explicit, 'iam')).toEqual([['health', 2000, 1500]]);
+  it("a service's interval replaces a check's own interval even if it equals the global one", () => {
+    const { topology, poll } = configFrom('nodes: [a]');
+    const services = topology.services.map((service) => ({
+      ...service,
+      checks: service.checks.map((check) => ({ ...check, intervalMs: 10_000, timeoutMs: 3000 })),
+    }));
+    const settings = { services: { iam: { interval: poll.intervalMs, timeout: poll.timeoutMs } } };
+    const result = applyServiceSettings({ ...topology, services }, settings, poll, () => {});
+    expect(serviceByName(result, 'iam')?.checks).toMatchObject([{ intervalMs: 2000, timeoutMs: 1500 }]);
+  });
+
+  it('a check at the common rate gets no interval of its own if its service repeats the global interval', () => {
+    const repeated = configFrom('nodes: [a]\nservices: { iam: { interval: 2s } }');
+    expect(scheduleOf(repeated, 'iam')).toEqual([['health', none, none]]);
   });
 
   it('a service with an interval but no timeout gets a timeout derived from that interval', () => {
