@@ -226,8 +226,9 @@ const unreachableNodeVerdict = (
   instances: readonly InstanceState[],
   power: NodeContext['power'],
 ): NodeVerdict => {
+  const evidence = power === 'booting' ? ': it refuses all connections, no systemd data yet' : '';
   const text = power
-    ? `${POWER_TRANSITION_TEXTS[power]}: it refuses all connections, no systemd data yet`
+    ? `${POWER_TRANSITION_TEXTS[power]}${evidence}`
     : joinWithCommas('unreachable', instances[0] && `${plural(instances.length, 'instance')} affected`);
   const verdict = power === 'booting' ? 'starting' : 'down';
   return {

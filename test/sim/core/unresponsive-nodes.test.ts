@@ -255,6 +255,8 @@ describe('a host that boots', () => {
     const stopped = evaluateWorld(afterPolls(stopping, 2, refuses('node02')));
     expect(stopped.headline.sentence).toBe('node02 shuts down.');
     expect(stopped.nodes.get('node02')).toMatchObject({ verdict: 'down', power: 'stopping' });
+    // systemd itself has reported the shutdown, so no reason may say that its data is missing.
+    expect(JSON.stringify([stopped.headline, stopped.nodes.get('node02')])).not.toContain('no systemd data');
     expect(stopped.services.get('chainfire')?.quorum?.votes).toBe(2);
   });
 });
