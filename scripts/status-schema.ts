@@ -347,7 +347,7 @@ const serviceState = z.strictObject({
     })
     .optional()
     .describe(
-      'The dependency `dependency` was unavailable and has been available again since `sinceMs`, which is absent until the dependency serves again. This service may need more time to recover.',
+      'The dependency `dependency` was unavailable. `sinceMs` is when it recovered, and is absent until then. This service may need more time to recover.',
     ),
   instances: z.array(instance).describe('The ids of the instances of the service.'),
   sinceMs: ms.describe(`When the verdict began, ${EPOCH}.`),

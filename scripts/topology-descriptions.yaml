@@ -21,7 +21,7 @@ capabilities:
   id: The name by which impact and mitigations refer to the capability.
   title: A plural noun, as in "Orders fail".
   forOperators: If true, only operators use the capability, and it is mentioned only if users lose nothing.
-  flow: If true, the capability is lost when any service that receives a hop of flow is lost.
+  flow: If true, the capability is lost when any service that receives a hop of `flow` is lost.
 
 bootTargets:
   unit: The name of the target unit.
@@ -171,7 +171,7 @@ samples:
   name: The name of the metric or the column.
   by: The label or column that names each sample.
   equals: The value that every sample must have.
-  any: If true, one matching sample is enough among those with the same value in the label or column that by names.
+  any: If true, one matching sample is enough among those with the same value in the label or column that `by` names.
   message: The text that precedes the names of the failing samples, such as "no server for".
   servers: For a load balancer, the column with the state of each server, or the metric that counts servers by state.
 

@@ -25,6 +25,8 @@ type RecordedResponse = {
   /** The name of the program, then its version. */
   readonly software: string;
   readonly request: string;
+  /** The program's condition during the recording, in words. */
+  readonly state?: string;
   /** The program was unhealthy. */
   readonly unhealthy?: true;
   /** Why this response does not reveal that the program was unhealthy. */

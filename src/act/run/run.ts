@@ -141,9 +141,9 @@ export const createRunner = (options: RunnerOptions) => {
   };
 
   /**
-   * The first of two checks, which refuses a hopeless action before it waits for others. Stale responses are no ground
-   * for that, so only the policy can refuse while there are any. The second check, `checkWithFreshResults`, polls the
-   * cluster just before the command is sent, and makes no such exception.
+   * The first of two checks, which refuses a hopeless action before it waits for others. While any response is stale,
+   * only the policy can refuse. The second check, `checkWithFreshResults`, polls the cluster just before the command is
+   * sent, and makes no such exception.
    */
   const preliminaryCheck = (plan: Plan, request: ExecuteOptions, id?: string) => {
     const result = replan(plan, request, id);

@@ -39,6 +39,7 @@ const knownSchema = strict({
     .nonempty(),
   /** The names of its server executables, which identify the software in units with other names. */
   programs: z.array(lineSchema).exactOptional(),
+  /** How long the software usually takes to start, such as `10s`. */
   start: durationSchema.exactOptional(),
   /** The software that this one needs if the cluster has it, each by a name from the `units` of that software. */
   needs: z.array(withShorthand('unit', strict({ unit: lineSchema, ...needKeys }))).exactOptional(),
