@@ -39,9 +39,21 @@ const MAX_LISTENERS = 256;
 
 const TOO_MANY = { why: 'the node has too many to list them all', remedy: 'run ss -ti on the node' };
 
+/** Asks the node's resolver for the name of each host. Empty if ssh fails, which says nothing about the names. */
+const lookUpNames = async ({ shell }: CollectorRun, hosts: readonly string[]) => {
+  if (hosts.length === 0) return [];
+  const result = await shell.run(withKillTimeout(1, 'getent', 'hosts', ...hosts));
+  if (!result.ok) return [];
+  const rows = linesOf(result.stdout).map((line) => line.split(/\s+/u));
+  return hosts.map((host) => ({
+    host,
+    name: rows.find(([address, name = '']) => address === host && /^[\w.-]{1,100}$/u.test(name))?.[1],
+  }));
+};
+
 /** Adds the names that the node's resolver has for hosts outside the cluster. `names` caches them. */
 const withNames = async (
-  { shell }: CollectorRun,
+  run: CollectorRun,
   waits: readonly PeerWait[],
   names: Map<string, string | undefined>,
   isOutside: (host: string) => boolean,
@@ -49,16 +61,7 @@ const withNames = async (
   const unresolvedHosts = [...new Set(waits.map(({ host }) => host))].filter(
     (host) => isOutside(host) && !names.has(host),
   );
-  const result =
-    unresolvedHosts.length > 0
-      ? await shell.run(withKillTimeout(1, 'getent', 'hosts', ...unresolvedHosts))
-      : undefined;
-  const rows = linesOf(result?.ok ? result.stdout : '').map((line) => line.split(/\s+/u));
-  for (const host of unresolvedHosts)
-    names.set(
-      host,
-      rows.find(([address, name = '']) => address === host && /^[\w.-]{1,100}$/u.test(name))?.[1],
-    );
+  for (const { host, name } of await lookUpNames(run, unresolvedHosts)) names.set(host, name);
   return waits.map((wait) => ({ ...wait, name: names.get(wait.host) }));
 };
 

@@ -1,0 +1,43 @@
+/** Tests how the collector of waiting connections looks up the names of hosts outside the cluster. */
+import { expect, it } from 'vitest';
+import { systemClock } from '../../../../src/lib/clock.ts';
+import { waitsCollector } from '../../../../src/observe/sockets/waits.ts';
+import { collectorOn } from '../../../helpers/collector.ts';
+
+const ONE_WAITING_CONNECTION = [
+  'plasmatop:listening',
+  'plasmatop:lookups',
+  'plasmatop:connections',
+  'ESTAB 0 0 10.0.0.1:45000 203.0.113.10:443 ino:1 cgroup:/system.slice/app.service',
+  '\t cubic bytes_sent:900 data_segs_out:3 data_segs_in:2 lastsnd:9000 lastrcv:9500 lastack:9000',
+  'plasmatop:end',
+  '',
+].join('\n');
+
+const exited = (exitCode: number, stdout = '') => ({ ok: true, exitCode, stdout, stderr: '' });
+
+/** Runs the collector twice, and returns the name in each result. A second lookup would find the name. */
+const namesAfter = async (firstLookup: object) => {
+  const lookups = [firstLookup, exited(0, '203.0.113.10    api.example\n')];
+  const connection = {
+    runLine: async () => exited(0, ONE_WAITING_CONNECTION),
+    run: async () => lookups.shift(),
+  };
+  const collect = collectorOn(waitsCollector, connection, { units: ['app.service'] });
+  const namesAt = async (ms: number) =>
+    (await collect({ clock: { ...systemClock, now: () => ms, monotonic: () => ms } }))?.waits.map(
+      ({ name }) => name,
+    );
+  return [await namesAt(0), await namesAt(3000)];
+};
+
+it('a name lookup that was cancelled is repeated at the next reading', async () => {
+  expect(await namesAfter({ ok: false, failure: { kind: 'cancelled' } })).toEqual([
+    [undefined],
+    ['api.example'],
+  ]);
+});
+
+it('a host for which the resolver has no name is not looked up again', async () => {
+  expect(await namesAfter(exited(2))).toEqual([[undefined], [undefined]]);
+});
