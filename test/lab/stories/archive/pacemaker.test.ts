@@ -67,7 +67,8 @@ describe('a unit that Pacemaker places', () => {
     });
     expect(await dryRunPlan(operator, 'restart', `corosync@${standbyNode}`)).toMatchObject({
       confirmationText: 'corosync',
-      steps: [{ hazards }],
+      // Once Pacemaker has started nginx inside its own unit, that port is a further hazard.
+      steps: [{ hazards: expect.arrayContaining(hazards) }],
     });
     expect(await dryRunPlan(operator, 'restart', 'archive-web', '--rolling')).toMatchObject({
       confirmationText: 'archive-web',
