@@ -67,7 +67,9 @@ it('reports nixos-rebuild switch as one change, and advises a rollback', async (
   await rebuild('switch');
   await session.press('4');
   const events = await session.until(/NixOS went from generation 2 to 3 \(changed shop\)/);
-  expect(events).not.toMatch(/passwd|sudoers|static|shop\.nix/u);
+  // Events before the boot, which are listed below it, include the files that building the lab's image has changed.
+  const [eventsSinceBoot] = events.split('booted');
+  expect(eventsSinceBoot).not.toMatch(/passwd|sudoers|static|shop\.nix/u);
   expect(await followUndoAdvice('NixOS went from generation 2 to 3 (changed shop)')).toBe(
     'nixos-rebuild switch --rollback',
   );
