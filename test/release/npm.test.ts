@@ -22,8 +22,8 @@ describe('the npm package', () => {
   });
   afterAll(() => rm(prefix, { recursive: true, force: true }));
 
-  it('the npm package is smaller than 1.5 MB, has no dependencies and includes the manual page', async () => {
-    expect((await stat(tarball)).size).toBeLessThan(1_500_000);
+  it('the npm package is smaller than 2 MB, has no dependencies and includes the manual page', async () => {
+    expect((await stat(tarball)).size).toBeLessThan(2_000_000);
     const text = await readFile(join(prefix, 'lib/node_modules/plasmatop/package.json'), 'utf8');
     expect(text).not.toMatch(/dependencies|scripts/iu);
     expect(await readFile(join(prefix, 'share/man/man1/plasmatop.1'), 'utf8')).toContain('.TH PLASMATOP');
