@@ -58,9 +58,10 @@ export const openWithNodeNames = async (): Promise<WatchingConsole> => {
         },
         nodes: inventory?.nodes.map(({ name, services, ports }) => ({ name, services, ports: [...ports] })),
         saved: saved.map(({ services, ports = [] }) => ({
-          // Whether a brief connection is sampled is a matter of chance. The topology has the dependencies that result.
+          // Whether a brief connection is sampled is a matter of chance. The topology has the dependencies and the
+          // entry points that result.
           services: services.map((service) => ({ ...service, needs: undefined })),
-          ports: sortedByText(ports),
+          ports: sortedByText(ports.map((port) => ({ ...port, isCalled: undefined }))),
         })),
       });
     },
