@@ -55,7 +55,7 @@ export type DiscoveryState = {
    * By service name: the ports for which its checks were chosen, and for a web server also its nodes. Deleting an
    * entry makes the next round choose the checks again.
    */
-  readonly probedTargets: Map<string, ReadonlySet<number | NodeName>>;
+  readonly probedTargets: Map<string, ReadonlySet<string>>;
   /** By unit and node: the group, such as one of two Patroni clusters, that the member has reported. */
   readonly memberships: Map<UnitName, Map<NodeName, GroupReport>>;
   /** The members that did not report their group, as `NODE UNIT`. They are queried again after a change. */

@@ -24,6 +24,7 @@ import { type GroupReport, queryMemberGroup } from './groups.ts';
 import { avoidingHeldPorts } from './held-ports.ts';
 import type { SeenPort } from './node-queries.ts';
 import { probeSummary } from './port-probing.ts';
+import { stablePorts } from './port-rules.ts';
 import { runAndParse } from './read-nodes.ts';
 import { isBooting } from './settling.ts';
 
@@ -144,17 +145,25 @@ const shouldReplace = (oldChecks: readonly ChosenCheck[], newChecks: readonly Ch
   return hasConfirmedCheck || isNoWorse || oldChecks.length === 0;
 };
 
+/** Lists what the choice of a service's checks depends on. With any new entry, they must be chosen again. */
+const choiceInputsOf = ({ ports, software }: DraftService, firstNode: NodeName): ReadonlySet<string> =>
+  new Set([
+    ...[...ports.values()].flat().map((port) => `port ${port}`),
+    // A port is checked only once all members have it, and a replica may open it long after the primary.
+    ...stablePorts(ports, firstNode).map((port) => `stable port ${port}`),
+    // Each node of a web server may serve other sites.
+    ...(software?.configuration ? ports.keys().map((node) => `node ${node}`) : []),
+  ]);
+
 /** Chooses and stores the checks of a service, unless all of its ports have been probed before. */
 const updateChecks = async (state: DiscoveryState, service: DraftService): Promise<void> => {
   const { name } = service;
   const members = membersOf(state, service);
   const firstMember = members.find(({ node }) => node === referenceNode(service));
-  // Each node of a web server may serve other sites.
-  const webServerNodes = service.software?.configuration ? service.ports.keys() : [];
-  const targets = new Set([...[...service.ports.values()].flat(), ...webServerNodes]);
+  if (firstMember === undefined) return;
+  const targets = choiceInputsOf(service, firstMember.node);
   const earlierTargets = state.probedTargets.get(name);
-  if (firstMember === undefined || (earlierTargets !== undefined && targets.isSubsetOf(earlierTargets)))
-    return;
+  if (earlierTargets !== undefined && targets.isSubsetOf(earlierTargets)) return;
   state.probedTargets.set(name, targets);
   const newChecks = await probeForChecks(state, service, firstMember, members);
   if (shouldReplace(state.checks.get(name) ?? [], newChecks)) state.checks.set(name, newChecks);

@@ -10,9 +10,12 @@ import { differences } from '../../../src/commands/discover/differences.ts';
 import { knownSoftware } from '../../../src/config/topology/known-software.ts';
 import { discover } from '../../../src/discovery/discover.ts';
 import type { DiscoveryResult } from '../../../src/discovery/discovery-result.ts';
+import type { DiscoverOptions } from '../../../src/discovery/discovery-state.ts';
+import { createDiscoveryState } from '../../../src/discovery/discovery-state.ts';
 import { draftOf } from '../../../src/discovery/draft.ts';
 import { groupUnits } from '../../../src/discovery/group-units.ts';
 import { type GroupReport, groupsIn, queryMemberGroup } from '../../../src/discovery/groups.ts';
+import { probeServices } from '../../../src/discovery/probe-services.ts';
 import { topologyText } from '../../../src/discovery/render-yaml.ts';
 import { toDiscoveredTopology } from '../../../src/discovery/to-topology.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
@@ -54,13 +57,13 @@ const connectionWithUnit = (unit: string, port: number): SshConnection => {
   } as unknown as SshConnection;
 };
 
-/** Starts discovery on nodes at 127.0.0.1, 127.0.0.2 and so on. */
-const startDiscovery = (
+/** The options for discovery on nodes at 127.0.0.1, 127.0.0.2 and so on. */
+const optionsFor = (
   unit: string,
   port: number,
   nodes: readonly string[],
   rounds: number,
-): AsyncGenerator<DiscoveryResult> => {
+): DiscoverOptions => {
   const connection = connectionWithUnit(unit, port);
   const prober = createProber({
     ...{
@@ -76,11 +79,13 @@ const startDiscovery = (
     controller.abort();
     await prober.close();
   });
-  return discover({
+  return {
     nodes: () => nodes.map((name, index) => ({ name, address: `127.0.0.${index + 1}` })),
     ...{ connection: () => connection, prober, signal: controller.signal, rounds },
-  });
+  };
 };
+
+const startDiscovery = (...args: Parameters<typeof optionsFor>) => discover(optionsFor(...args));
 
 /** Runs one round of discovery and returns its final result. */
 const discoverOnce = async (
@@ -135,6 +140,26 @@ it('creates one service per Patroni cluster, named after its scope', async () =>
   expect(differences(configOf(found), found)).toEqual([]);
   // There is no difference either before any member has reported its scope.
   expect(differences(configOf(found), { ...found, draft: draftOf(found.nodes) })).toEqual([]);
+});
+
+it("Patroni's database port gets its check once the replica has opened it too", async () => {
+  const api = await servePatroni(['orders', 'orders']);
+  const { port: database } = await servers.tcp((socket) => socket.resume().end(), '0.0.0.0');
+  const { nodes, draft } = await discoverOnce('patroni.service', api, ['a', 'b']);
+  const state = createDiscoveryState(optionsFor('patroni.service', api, ['a', 'b'], 1));
+  for (const findings of nodes) state.findingsByNode.set(findings.node, findings);
+
+  for (const replicaPorts of [[api], [database, api]]) {
+    const ports = new Map(Object.entries({ a: [database, api], b: replicaPorts }));
+    await probeServices(
+      state,
+      draft.services.map((service) => ({ ...service, ports })),
+    );
+  }
+  const clientsCheck = state.checks
+    .get('patroni')
+    ?.find(({ check, isOff }) => check.id === 'clients' && !isOff);
+  expect(clientsCheck?.check.port).toBe(database);
 });
 
 it('assigns a node that is added later to its Patroni cluster', async () => {
