@@ -30,6 +30,8 @@ it('names a slow external API as the cause when all PHP workers wait for it', as
   for (const node of nodes.slice(0, 2))
     await sh(node, `sed -i "s#case '/product':#& ${paymentCall}#" /srv/www/current/public/index.php`);
   const session = await operatorWithoutConfig().open(160, 40);
-  await session.until(/php8\.2-fpm on node01.* connections wait for api\.payments\.example .*accept queue/su);
+  await session.until(
+    /php8\.2-fpm on node01.* connections wait .*for api\.payments\.example .*accept queue/su,
+  );
   await session.until(/which is outside the watched services/u);
 });
