@@ -11,6 +11,7 @@ import {
   isOfCluster,
   isResultMissing,
   isSameWriter,
+  mayStillRun,
   personOf,
   recordedPlan,
 } from '../audit/records.ts';
@@ -52,7 +53,7 @@ export const watchOtherConsoles = (options: LeaseOptions & { readonly auditFile:
   const leases = createLeases(options);
   const { clock, self, auditFile } = options;
   let auditedActions: readonly OpenAction[] = [];
-  /** The ids of the actions whose end is in the audit log. The note of a console that was killed outlives that end. */
+  /** The ids of the actions that the audit log shows to be over. The note of a killed console outlives its action. */
   let endedIds: ReadonlySet<string> = new Set();
   let refreshTimer: NodeJS.Timeout | undefined;
   let isClosed = false;
@@ -60,7 +61,7 @@ export const watchOtherConsoles = (options: LeaseOptions & { readonly auditFile:
   const readAudit = async (): Promise<void> => {
     const recentAudit = await readRecentAudit(auditFile);
     auditedActions = openActionsIn(recentAudit.entries, options);
-    endedIds = new Set(recentAudit.entries.filter((entry) => !isResultMissing(entry)).map(({ id }) => id));
+    endedIds = new Set(recentAudit.entries.filter(({ end }) => end && !mayStillRun(end)).map(({ id }) => id));
   };
   /**
    * Returns the unfinished actions as last read. `withNotes` is false to leave out notes, which any account on a node

@@ -157,6 +157,29 @@ it('refuses one of two concurrent restarts of quorum members if the consoles sha
   expect(alice.auditRecords().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
 });
 
+it('after a stop has timed out, a console that shares its audit file refuses to restart another quorum member', async () => {
+  const shm = sharedMemory();
+  const auditFile = join(sharedMemory(), 'audit.jsonl');
+  const alice = await startSshRunnerBench({
+    otherConsoles: await startConsoleWatcher(await startNode(shm), ALICE, 'alice', auditFile),
+    auditFile,
+    minWatchMs: 100,
+    minCommandMs: 3000,
+    // The member stays active and healthy, so only the lease note tells that it may be about to stop.
+    units: { 'chainfire.service': { active: 'active' } },
+  });
+  const bob = await startConsole(shm, BOB, 'bob', auditFile);
+  bob.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+  const stop = alice.planOf({ verb: 'stop', target: alice.plan('chainfire@node02').target });
+  expect(await alice.runner.execute(stop)).toMatchObject({ outcome: 'timeout' });
+  // A console does this before it shows a plan.
+  await bob.others.refresh();
+  expect(await bob.runner.execute(bob.plan('chainfire@node01'))).toMatchObject({
+    outcome: 'refused',
+    message: expect.stringMatching(/^alice on jump1 has been stopping chainfire@node02 for /u),
+  });
+});
+
 it('a restart that is refused because the audit log cannot be written leaves no lease note', async () => {
   const shm = sharedMemory();
   const alice = await startConsole(shm, ALICE, 'alice', join(import.meta.filename, 'audit.jsonl'));
