@@ -83,7 +83,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
         verdict,
         priority: 'starting',
         reason: undefined,
-        why: 'more than twice its usual start time',
+        why: 'the start takes longer than expected',
         advice: ({ instances }) => `${READ_LOG} ${instances}`,
       },
     inspect: readFailureLog,
