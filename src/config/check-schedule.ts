@@ -121,6 +121,7 @@ export const applyServiceSettings = (
       return {
         ...check,
         ...(overrides.slow !== undefined && { slowMs: overrides.slow }),
+        // An interval of its own turns off the cheaper polling of stable nodes, so it is set only if it differs.
         ...(overrides.interval !== undefined &&
           timing.intervalMs !== (check.intervalMs ?? defaults.intervalMs) && {
             intervalMs: Math.max(minIntervalMs, timing.intervalMs),

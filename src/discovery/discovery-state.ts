@@ -52,10 +52,10 @@ export type DiscoveryState = {
   /** The chosen health checks, by service name. */
   readonly checks: Map<string, readonly ChosenCheck[]>;
   /**
-   * By service name: the ports for which its checks were chosen, and for a web server also its nodes. Deleting an
+   * By service name: what the last choice of its checks depended on, such as `port 5432` or `node web01`. Deleting an
    * entry makes the next round choose the checks again.
    */
-  readonly probedTargets: Map<string, ReadonlySet<string>>;
+  readonly choiceInputs: Map<string, ReadonlySet<string>>;
   /** By unit and node: the group, such as one of two Patroni clusters, that the member has reported. */
   readonly memberships: Map<UnitName, Map<NodeName, GroupReport>>;
   /** The members that did not report their group, as `NODE UNIT`. They are queried again after a change. */
@@ -81,7 +81,7 @@ export const createDiscoveryState = (options: DiscoverOptions): DiscoveryState =
   findingsByNode: new Map(),
   lastPolls: new Map(),
   checks: new Map(),
-  probedTargets: new Map(),
+  choiceInputs: new Map(),
   memberships: new Map(),
   failedGroupQueries: new Set(),
   seenPorts: new Map(),

@@ -149,22 +149,22 @@ const shouldReplace = (oldChecks: readonly ChosenCheck[], newChecks: readonly Ch
 const choiceInputsOf = ({ ports, software }: DraftService, firstNode: NodeName): ReadonlySet<string> =>
   new Set([
     ...[...ports.values()].flat().map((port) => `port ${port}`),
-    // A port is checked only once all members have it, and a replica may open it long after the primary.
+    // Ports that the members have in common are preferred, and a replica may open one long after the primary.
     ...stablePorts(ports, firstNode).map((port) => `stable port ${port}`),
     // Each node of a web server may serve other sites.
     ...(software?.configuration ? ports.keys().map((node) => `node ${node}`) : []),
   ]);
 
-/** Chooses and stores the checks of a service, unless all of its ports have been probed before. */
+/** Chooses and stores the checks of a service, unless nothing that the choice depends on is new. */
 const updateChecks = async (state: DiscoveryState, service: DraftService): Promise<void> => {
   const { name } = service;
   const members = membersOf(state, service);
   const firstMember = members.find(({ node }) => node === referenceNode(service));
   if (firstMember === undefined) return;
-  const targets = choiceInputsOf(service, firstMember.node);
-  const earlierTargets = state.probedTargets.get(name);
-  if (earlierTargets !== undefined && targets.isSubsetOf(earlierTargets)) return;
-  state.probedTargets.set(name, targets);
+  const inputs = choiceInputsOf(service, firstMember.node);
+  const earlierInputs = state.choiceInputs.get(name);
+  if (earlierInputs !== undefined && inputs.isSubsetOf(earlierInputs)) return;
+  state.choiceInputs.set(name, inputs);
   const newChecks = await probeForChecks(state, service, firstMember, members);
   if (shouldReplace(state.checks.get(name) ?? [], newChecks)) state.checks.set(name, newChecks);
 };
@@ -185,7 +185,7 @@ export const retryProvisionalChecks = async (state: DiscoveryState, service: Dra
   };
   const provisionalChecks = (state.checks.get(name) ?? []).filter(({ isProvisional }) => isProvisional);
   if (!(await Promise.all(provisionalChecks.map(hasChanged))).includes(true)) return;
-  state.probedTargets.delete(name);
+  state.choiceInputs.delete(name);
   state.hasChanges = true;
 };
 

@@ -1,6 +1,6 @@
 /**
  * Polls the nodes for new units and ports after the first rounds of discovery. A change sets `state.hasChanges`, which
- * starts another round. Deleting a service from `state.probedTargets` makes that round choose its checks again. A
+ * starts another round. Deleting a service from `state.choiceInputs` makes that round choose its checks again. A
  * node's findings are the units and sockets that were read from it. A poll is cheaper: it lists only the names of units
  * and the open ports.
  */
@@ -35,7 +35,7 @@ const markNodeChanged = (state: DiscoveryState, node: NodeName): void => {
   state.hasChanges = true;
   forgetFailedGroupQueries(state, [node]);
   // Services without a check may have been down.
-  for (const [service, checks] of state.checks) if (checks.length === 0) state.probedTargets.delete(service);
+  for (const [service, checks] of state.checks) if (checks.length === 0) state.choiceInputs.delete(service);
 };
 
 /** Replaces the findings of a node, instead of adding to them. They stay if the node does not respond. */
@@ -51,7 +51,7 @@ const rereadNode = async (state: DiscoveryState, oldFindings: NodeFindings): Pro
 /** Discards what was learned during a boot or an outage. The checks stay until others are chosen. */
 export const restartDiscovery = async (state: DiscoveryState): Promise<void> => {
   await Promise.all(currentFindings(state).map((findings) => rereadNode(state, findings)));
-  state.probedTargets.clear();
+  state.choiceInputs.clear();
   state.failedGroupQueries.clear();
   state.seenPorts.clear();
   state.countedRoutes = new Set();
@@ -93,7 +93,7 @@ const reprobeIfSettingsChanged = (state: DiscoveryState): void => {
   if (isDeepStrictEqual(settings, state.proberSettings)) return;
   state.proberSettings = settings;
   // The checks that were chosen with the old settings stay until others are found.
-  state.probedTargets.clear();
+  state.choiceInputs.clear();
   state.failedGroupQueries.clear();
   state.hasChanges = true;
 };
@@ -108,7 +108,7 @@ const reprobeWeakChecks = (state: DiscoveryState): void => {
       checks.some(({ isOff, check }) => isOff || check.kind === 'tcp') &&
       checks.every(({ isOff, check }) => isOff || ['command', 'tcp'].includes(check.kind));
     if (!hasOnlyFallbacks && !checks.some(({ isProvisional }) => isProvisional)) continue;
-    state.probedTargets.delete(service);
+    state.choiceInputs.delete(service);
     state.hasChanges = true;
   }
 };

@@ -39,7 +39,10 @@ const MAX_LISTENERS = 256;
 
 const TOO_MANY = { why: 'the node has too many to list them all', remedy: 'run ss -ti on the node' };
 
-/** Asks the node's resolver for the name of each host. Empty if ssh fails, which says nothing about the names. */
+/**
+ * Asks the node's resolver for the name of each host. Empty if ssh fails, which says nothing about the names. A lookup
+ * that times out counts as "no name", so that a dead resolver does not delay every reading.
+ */
 const lookUpNames = async ({ shell }: CollectorRun, hosts: readonly string[]) => {
   if (hosts.length === 0) return [];
   const result = await shell.run(withKillTimeout(1, 'getent', 'hosts', ...hosts));
