@@ -54,7 +54,7 @@ export const exitCodes: readonly Row[] = [
   ['73', 'the file exists, or cannot be written (discover, report)'],
   ['77', 'read-only, or not confirmed (actions)'],
   ['78', 'wrong configuration or topology'],
-  ['128+n', 'ended by signal n'],
+  ['128+n', 'ended by signal n; 141 (SIGPIPE) means that the reader of the output closed the pipe'],
 ];
 
 /** The files that plasmatop reads or writes by default. */
