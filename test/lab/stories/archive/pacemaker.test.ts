@@ -65,10 +65,11 @@ describe('a unit that Pacemaker places', () => {
       confirmationText: 'archive-web',
       steps: [{ hazards }],
     });
+    const portHazard = expect.stringContaining('accepts connections from other hosts');
     expect(await dryRunPlan(operator, 'restart', `corosync@${standbyNode}`)).toMatchObject({
       confirmationText: 'corosync',
       // Once Pacemaker has started nginx inside its own unit, that port is a further hazard.
-      steps: [{ hazards: expect.arrayContaining(hazards) }],
+      steps: [{ hazards: expect.toBeOneOf([hazards, [...hazards, portHazard], [portHazard, ...hazards]]) }],
     });
     expect(await dryRunPlan(operator, 'restart', 'archive-web', '--rolling')).toMatchObject({
       confirmationText: 'archive-web',

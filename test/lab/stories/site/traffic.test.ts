@@ -31,7 +31,7 @@ it('names a slow external API as the cause when all PHP workers wait for it', as
     await sh(node, `sed -i "s#case '/product':#& ${paymentCall}#" /srv/www/current/public/index.php`);
   const session = await operatorWithoutConfig().open(160, 40);
   await session.until(
-    /php8\.2-fpm on node01.* connections wait .*for api\.payments\.example .*accept queue/su,
+    /php8\.2-fpm on node01.* connections wait (?:up to [\d.]+ m?s )?for api\.payments\.example .*accept queue/su,
   );
   await session.until(/which is outside the watched services/u);
 });
