@@ -61,12 +61,24 @@ const openLab = ({ cluster, lab, signal }: Setting) => {
 
 export type Lab = ReturnType<typeof openLab>;
 
+const SHOW_PENDING_UNITS = `systemctl list-units --plain --no-legend --state=activating,failed |
+  while read -r unit _; do echo "$unit:"; journalctl -q -n 5 -u "$unit"; done`;
+
+/** Returns the state of the hosts, and the last log lines of each unit that is still starting or has failed. */
+const describeUnsettled = async (lab: Lab): Promise<string> => {
+  const results = await Promise.all([
+    lab.tryRun('status'),
+    ...NODES.map((node) => lab.tryRun('exec', node, 'sh', '-c', SHOW_PENDING_UNITS)),
+  ]);
+  return results.map(({ stdout }) => stdout).join('\n');
+};
+
 /** Waits until the cluster is healthy and has served the user `times` times in a row. Rejects after `SETTLE_MS`. */
 const settle = async (lab: Lab, user: Command, times: number, signal: AbortSignal): Promise<void> => {
   const untilMs = performance.now() + SETTLE_MS;
   for (let successes = 0; ; await sleep(1000, undefined, { signal })) {
     if (performance.now() > untilMs)
-      throw new Error(`the cluster does not settle:\n${(await lab.tryRun('status')).stdout}`);
+      throw new Error(`the cluster does not settle:\n${await describeUnsettled(lab)}`);
     successes = (await lab.tryRun('settled')).failed || (await lab.use(user)).failed ? 0 : successes + 1;
     if (successes === times) return;
   }
