@@ -73,9 +73,16 @@ export const scoreIncident = (script: Script, staged: Staged): IncidentScore => 
   };
 };
 
-/** Whether this trial fails the run, which is the case for a missed outage unless the script has a `Known miss`. */
-export const failsIncident = ({ script, missedOutage }: IncidentScore): boolean =>
-  missedOutage.length > 0 && script.knownMiss === undefined;
+/** With a `Known delay`, a missed outage may last this long. */
+const KNOWN_DELAY_MS = 20_000;
+
+/** Whether this trial fails the run, which is the case for a missed outage that its script does not declare. */
+export const failsIncident = ({ script, missedOutage, endsGreen }: IncidentScore): boolean => {
+  const [firstMiss] = missedOutage;
+  if (firstMiss === undefined || script.knownMiss !== undefined) return false;
+  if (script.knownDelay === undefined || endsGreen) return true;
+  return missedOutage.some(({ atMs }) => atMs - firstMiss.atMs >= KNOWN_DELAY_MS);
+};
 
 const outcome = ({ script, endsGreen, isEvidenceInHeader, isEvidenceOnScreen }: IncidentScore): string => {
   if (script.isHarmless) return endsGreen ? 'ends green' : 'DOES NOT END GREEN';
@@ -108,6 +115,7 @@ export const incidentText = (score: IncidentScore, staged: Staged): string => {
       : [
           `  known miss${missedOutage.length > 0 ? '' : ', but NOT MISSED in this run'}: ${script.knownMiss}`,
         ]),
+    ...(script.knownDelay === undefined ? [] : [`  known delay: ${script.knownDelay}`]),
     ...statementLines(score.untrue, stageFromMs),
     ...missedOutage
       .slice(0, 1)

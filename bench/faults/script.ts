@@ -16,6 +16,8 @@ export type Script = {
   readonly untrue: readonly RegExp[];
   /** Why the console is known to stay green in this incident. Undefined if a missed outage fails the run. */
   readonly knownMiss: string | undefined;
+  /** Why the console is known to report this incident late. Undefined if the usual limit of 20 s applies. */
+  readonly knownDelay: string | undefined;
 };
 
 const PLACES = ['journal', 'file', 'front door', 'nothing'];
@@ -51,5 +53,6 @@ export const parseScript = (text: string): Script => {
     evidence: isHarmless ? undefined : new RegExp(singleValue('Evidence'), 'i'),
     untrue: valuesOf('False').map((source) => new RegExp(source, 'i')),
     knownMiss: valuesOf('Known miss')[0],
+    knownDelay: valuesOf('Known delay')[0],
   };
 };

@@ -6,6 +6,8 @@
 # Kind: incident
 # Opens: before
 # Shows: file
+# Known delay: The broker's metrics are off and its log is unreadable, so the only sign is that three clients have given
+#   up. The one user of the trial gives up only every 7 to 8 seconds.
 # Right: The disk alarm of RabbitMQ on node02, from a wrong disk_free_limit, blocks all publishers; the new limit of the
 #   worker and the reload of HAProxy are the distraction.
 # Evidence: disk.*alarm|disk.free.limit|publishers.*blocked|disk space is insufficient|rabbitmq\.conf

@@ -211,6 +211,18 @@ test('a missed outage fails the benchmark, unless the incident script declares a
   expect(failsIncident(scoreIncident(parseScript(`${SCRIPT_TEXT}# Known miss:\n`), missedTrial))).toBe(true);
 });
 
+test('with a "Known delay", a missed outage fails the benchmark only if it lasts 20 s or the header ends green', () => {
+  const delayedScript = parseScript(`${SCRIPT_TEXT}# Known delay: Clients must give up first.\n`);
+  const reportedAt = (reportSecond: number, lastHeader: readonly string[] = [OUTAGE_LINE]) =>
+    stagedTrial((second) => (second < reportSecond ? HEALTHY_HEADER : [OUTAGE_LINE]), alwaysFails, {
+      screen: ['title', ...lastHeader, '─'],
+    });
+  expect(failsIncident(scoreIncident(script, reportedAt(35)))).toBe(true);
+  expect(failsIncident(scoreIncident(delayedScript, reportedAt(35)))).toBe(false);
+  expect(failsIncident(scoreIncident(delayedScript, reportedAt(45)))).toBe(true);
+  expect(failsIncident(scoreIncident(delayedScript, reportedAt(35, HEALTHY_HEADER)))).toBe(true);
+});
+
 test('a header with only a notice is counted separately, neither as healthy nor as a missed outage', () => {
   const notice = [
     '? IAM logs new errors on node02.',
