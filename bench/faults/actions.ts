@@ -127,8 +127,9 @@ export const fix = async (
   session.type(YES);
   await sleep(READING_MS);
   if (!auditOf(operator).includes('rollout-begin')) {
+    const summary = `it did not begin:\n${session.text()}`;
     session.type('esc');
-    return { hasRun: false, isPlain: false, summary: 'it did not begin' };
+    return { hasRun: false, isPlain: false, summary };
   }
   const untilMs = performance.now() + FIX_MS;
   while (endOfFix(operator) === undefined && performance.now() < untilMs) await sleep(500);
