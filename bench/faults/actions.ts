@@ -114,6 +114,8 @@ export const fix = async (
   await sleep(READING_MS);
   // The console rejects a yes until it has checked the nodes, which takes longer while discovery runs.
   await session.until((screen) => !screen.includes('Ctrl-Y waits'), DECISION_MS);
+  // It also rejects a yes that comes before the checked plan can have been read.
+  await sleep(READING_MS);
   const [, name] = /Type (\S+) to continue/u.exec(session.text()) ?? [];
   const isPlain = name === undefined && session.text().includes('Ctrl-Y');
   if (!isPlain && !(name !== undefined && mayType)) {
