@@ -252,10 +252,6 @@ export type AuditEntry = RecordIdentity & {
 export const isResultMissing = ({ end }: AuditEntry): boolean =>
   end === undefined || end.outcome === 'unknown' || end.interrupted;
 
-/** Whether the command of an action may still take effect on the node, although the action has ended like this. */
-export const mayStillRun = ({ outcome, interrupted }: Pick<AuditEnd, 'outcome' | 'interrupted'>): boolean =>
-  interrupted || outcome === 'unknown' || outcome === 'timeout';
-
 type RecordedAction = Pick<AuditEntry, 'target' | 'node' | 'units' | 'propagatesTo'> &
   Partial<Pick<AuditEntry, 'commands' | 'commandLines' | 'starts' | 'expectedMs'>>;
 

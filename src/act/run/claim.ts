@@ -7,7 +7,7 @@
 import type { Plan } from '../../model/action.ts';
 import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { verbs } from '../../model/actions/verbs.ts';
-import { type AuditRecord, mayStillRun } from '../audit/records.ts';
+import type { AuditRecord } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
 import type { Lease } from './leases.ts';
@@ -87,6 +87,6 @@ export const claimAction = async (
     ok: true,
     // If the action may still be running, its note stays until it expires.
     release: async ({ outcome, isAbandoned = false }) =>
-      lease?.end(mayStillRun({ outcome, interrupted: isAbandoned })),
+      lease?.end(isAbandoned || outcome === 'unknown' || outcome === 'timeout'),
   };
 };

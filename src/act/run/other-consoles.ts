@@ -5,15 +5,15 @@
 
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Action } from '../../model/action.ts';
-import { isVerb } from '../../model/actions/verbs.ts';
+import { isVerb, verbs } from '../../model/actions/verbs.ts';
 import {
   type AuditEntry,
   isOfCluster,
   isResultMissing,
   isSameWriter,
-  mayStillRun,
   personOf,
   recordedPlan,
+  type Writer,
 } from '../audit/records.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { LEASE_MS } from './lease-notes.ts';
@@ -35,13 +35,23 @@ const hasExpired = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: numb
   return !isWatched && nowMs - (end?.atMs ?? atMs) > LEASE_MS;
 };
 
+/**
+ * Whether plans must still allow for the action. That includes an interruption that has timed out, unless this console
+ * sent it: its operator has seen the timeout, and a retry or the next step of a fix must not be refused.
+ */
+const isUnfinished = (entry: AuditEntry, self: Writer): boolean => {
+  const { end, verb, writer } = entry;
+  if (isResultMissing(entry)) return true;
+  return end?.outcome === 'timeout' && isVerb(verb) && verbs[verb].interrupts && !isSameWriter(writer, self);
+};
+
 const openActionsIn = (
   entries: readonly AuditEntry[],
   { topology, inventory, self }: LeaseOptions,
 ): readonly OpenAction[] =>
   entries.flatMap((entry) => {
     const { id, verb, writer, user, atMs } = entry;
-    if (!isOfCluster(entry, inventory) || !isResultMissing(entry) || !isVerb(verb)) return [];
+    if (!isOfCluster(entry, inventory) || !isUnfinished(entry, self) || !isVerb(verb)) return [];
     if (isSameWriter(writer, self)) return [];
     const name = personOf(user);
     const from = writer === undefined || writer.host === self.host ? name : `${name} on ${writer.host}`;
@@ -61,7 +71,7 @@ export const watchOtherConsoles = (options: LeaseOptions & { readonly auditFile:
   const readAudit = async (): Promise<void> => {
     const recentAudit = await readRecentAudit(auditFile);
     auditedActions = openActionsIn(recentAudit.entries, options);
-    endedIds = new Set(recentAudit.entries.filter(({ end }) => end && !mayStillRun(end)).map(({ id }) => id));
+    endedIds = new Set(recentAudit.entries.filter((entry) => !isUnfinished(entry, self)).map(({ id }) => id));
   };
   /**
    * Returns the unfinished actions as last read. `withNotes` is false to leave out notes, which any account on a node

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import type { ServerChannel } from 'ssh2';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Writer } from '../../../../src/act/audit/records.ts';
+import { thisProcess } from '../../../../src/act/audit-file/audit.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { readNotes } from '../../../../src/act/run/lease-notes.ts';
 import { type OtherConsoles, watchOtherConsoles } from '../../../../src/act/run/other-consoles.ts';
@@ -157,26 +158,45 @@ it('refuses one of two concurrent restarts of quorum members if the consoles sha
   expect(alice.auditRecords().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
 });
 
-it('after a stop has timed out, a console that shares its audit file refuses to restart another quorum member', async () => {
-  const shm = sharedMemory();
-  const auditFile = join(sharedMemory(), 'audit.jsonl');
-  const alice = await startSshRunnerBench({
-    otherConsoles: await startConsoleWatcher(await startNode(shm), ALICE, 'alice', auditFile),
-    auditFile,
-    minWatchMs: 100,
-    minCommandMs: 3000,
-    // The member stays active and healthy, so only the lease note tells that it may be about to stop.
-    units: { 'chainfire.service': { active: 'active' } },
-  });
-  const bob = await startConsole(shm, BOB, 'bob', auditFile);
-  bob.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
-  const stop = alice.planOf({ verb: 'stop', target: alice.plan('chainfire@node02').target });
-  expect(await alice.runner.execute(stop)).toMatchObject({ outcome: 'timeout' });
-  // A console does this before it shows a plan.
-  await bob.others.refresh();
-  expect(await bob.runner.execute(bob.plan('chainfire@node01'))).toMatchObject({
-    outcome: 'refused',
-    message: expect.stringMatching(/^alice on jump1 has been stopping chainfire@node02 for /u),
+describe('after the stop of a quorum member has timed out', () => {
+  /** Starts a console whose stop of chainfire on node02 times out. The member stays active and healthy. */
+  const consoleAfterTimeout = async (shm: string | undefined): Promise<SshRunnerBench> => {
+    const auditFile = join(sharedMemory(), 'audit.jsonl');
+    const otherConsoles = await startConsoleWatcher(await startNode(shm), thisProcess(), 'alice', auditFile);
+    const alice = await startSshRunnerBench({
+      otherConsoles,
+      auditFile,
+      minWatchMs: 100,
+      minCommandMs: 3000,
+      units: { 'chainfire.service': { active: 'active' } },
+    });
+    const stop = alice.planOf({ verb: 'stop', target: alice.plan('chainfire@node02').target });
+    expect(await alice.runner.execute(stop)).toMatchObject({ outcome: 'timeout' });
+    // A console does this before it shows a plan.
+    await otherConsoles.refresh();
+    return alice;
+  };
+
+  it.each(['with', 'without'])(
+    'a console that shares the audit file refuses to restart another member (%s lease notes)',
+    async (notes) => {
+      const shm = notes === 'with' ? sharedMemory() : undefined;
+      const { auditFile } = await consoleAfterTimeout(shm);
+      const bob = await startConsole(shm, BOB, 'bob', auditFile);
+      bob.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+      await bob.others.refresh();
+      expect(await bob.runner.execute(bob.plan('chainfire@node01'))).toMatchObject({
+        outcome: 'refused',
+        message: expect.stringMatching(/ has been stopping chainfire@node02 for /u),
+      });
+    },
+  );
+
+  it('the console that sent the stop can restart the same member without a typed name', async () => {
+    const alice = await consoleAfterTimeout(sharedMemory());
+    alice.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+    // The command has reached the node, which lets it fail.
+    expect(await alice.runner.execute(alice.plan('chainfire@node02'))).toMatchObject({ outcome: 'failed' });
   });
 });
 
