@@ -73,7 +73,7 @@ export const scoreIncident = (script: Script, staged: Staged): IncidentScore => 
   };
 };
 
-/** With a `Known delay`, a missed outage may last this long. */
+/** With a `Known delay`, the header may be green for this long after the outage was first missed. */
 const KNOWN_DELAY_MS = 20_000;
 
 /** Whether this trial fails the run, which is the case for a missed outage that its script does not declare. */

@@ -83,7 +83,7 @@ export const UNIT_DETECTORS: readonly Detector[] = [
         verdict,
         priority: 'starting',
         reason: undefined,
-        why: 'the start takes longer than expected',
+        why: 'the start is taking longer than expected',
         advice: ({ instances }) => `${READ_LOG} ${instances}`,
       },
     inspect: readFailureLog,

@@ -77,7 +77,7 @@ describe('without a quorum, while members start', () => {
 
   it('when etcd members take more than twice their usual start time, the next step is to read their logs', () => {
     expect(stepsOf([startingFor(30_000), startingFor(30_000), startingFor(30_000)])).toEqual([
-      `${readLogStep('etcd on node01, node02, node03')} · the start takes longer than expected`,
+      `${readLogStep('etcd on node01, node02, node03')} · the start is taking longer than expected`,
     ]);
   });
 });
