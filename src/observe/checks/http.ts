@@ -364,9 +364,9 @@ export const createHttpProbe = (
    * blocked while the old one works, the failure is `new-connections-fail`.
    */
   const probeRenewing: HttpProbe['probe'] = async (target, spec, signal) => {
-    const periodMs = renewalPeriodOf(target);
     const oldChannel = pool.take(target);
     const { socket, startedMs = 0 } = oldChannel?.connection ?? {};
+    const periodMs = renewalPeriodOf(target, startedMs);
     const isRenewalDue = socket?.destroyed === false && clock.monotonic() - startedMs >= periodMs;
     if (oldChannel === undefined || !isRenewalDue)
       return exchange(target, spec, signal, oldChannel ?? pool.openChannel(target));

@@ -22,11 +22,28 @@ const GOLDEN_RATIO = 0.618_034;
 /** Whether new connections to the node may be made less often. */
 export type IsNodeStable = (node: NodeName) => boolean;
 
-/** Returns a function that gives a check's renewal period, ms. With many checks, the periods grow and are staggered. */
-export const createRenewalPeriods = (isStable?: IsNodeStable): ((target: CheckTarget) => number) => {
+/** Gives the lifetime of a check's connection that was opened at `openedAtMs` (monotonic), ms. */
+type RenewalPeriodOf = (target: CheckTarget, openedAtMs: number) => number;
+
+/**
+ * Returns a function that gives the time from `fromMs` until a node's next turn, which is at most `periodMs`. The turns
+ * of the nodes are spread over the period, so a fault on all nodes is detected in a fraction of it at no extra cost.
+ */
+const createTurns = () => {
+  const phases = new Map<NodeName, number>();
+  return (node: NodeName, fromMs: number, periodMs: number): number => {
+    const phase = phases.get(node) ?? (phases.size * GOLDEN_RATIO) % 1;
+    phases.set(node, phase);
+    return periodMs - ((fromMs + Math.round(phase * periodMs)) % periodMs);
+  };
+};
+
+/** Creates the renewal schedule of a prober. With many checks, the periods grow and are staggered. */
+export const createRenewalPeriods = (isStable?: IsNodeStable): RenewalPeriodOf => {
+  const untilNextTurn = createTurns();
   /** For each check, a factor between 0.5 and 1.5, so that the checks do not all reconnect at once. */
   const staggerFactors = new Map<CheckId, number>();
-  return ({ id, node, spec: { fall = 2, intervalMs }, via = 'direct' }) => {
+  return ({ id, node, spec: { fall = 2, intervalMs }, via = 'direct' }, openedAtMs) => {
     if (!staggerFactors.has(id)) staggerFactors.set(id, 0.5 + ((staggerFactors.size * GOLDEN_RATIO) % 1));
     // `fall` is the number of failed polls in a row that confirm a fault, and the period leaves time for them.
     // A check with a long interval of its own would notice too late that a renewal is due.
@@ -37,6 +54,7 @@ export const createRenewalPeriods = (isStable?: IsNodeStable): ((target: CheckTa
       ? Math.min(STABLE_SPACING.maxMs, staggerFactors.size * STABLE_SPACING.ms)
       : 0;
     const meanMs = Math.max(staggerFactors.size * SPACING_MS[via], stableMeanMs);
-    return Math.max(RENEW_MS, stablePeriodMs, meanMs * (staggerFactors.get(id) ?? 1));
+    const periodMs = Math.max(RENEW_MS, meanMs * (staggerFactors.get(id) ?? 1));
+    return stablePeriodMs > periodMs ? untilNextTurn(node, openedAtMs, stablePeriodMs) : periodMs;
   };
 };

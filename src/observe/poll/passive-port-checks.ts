@@ -103,7 +103,8 @@ export const withPassivePortChecks = ({
     const atMs = clock.now();
     const lastConnection = lastConnections.get(target.id);
     const mustConnect =
-      lastConnection !== undefined && clock.monotonic() - lastConnection.atMs >= periodOf(target);
+      lastConnection !== undefined &&
+      clock.monotonic() - lastConnection.atMs >= periodOf(target, lastConnection.atMs);
     // A poll that connects anyway needs no list: if the addresses have changed, the next one connects again.
     const listenAddresses = mustConnect
       ? lastConnection.listenAddresses

@@ -11,8 +11,8 @@ const periodsOf = (checkCount: number, isStable = false): readonly number[] => {
   const targets = Array.from({ length: checkCount }, (_, index) =>
     loopbackTarget(80, jsonSpec(), { id: `svc@node${index}#web` }),
   );
-  targets.forEach(periodOf);
-  return targets.map(periodOf);
+  for (const target of targets) periodOf(target, 0);
+  return targets.map((target) => periodOf(target, 0));
 };
 
 it('renews check connections at the minimum interval with 100 checks, and limits renewals to about 20 per second with 10,000', () => {
@@ -25,4 +25,17 @@ it('renews check connections at the minimum interval with 100 checks, and limits
 it('renews connections to stable nodes every 25 s with few checks, and up to every 150 s with many', () => {
   expect(new Set(periodsOf(149, true))).toEqual(new Set([25_000]));
   expect(Math.max(...periodsOf(1500, true))).toBeCloseTo(150_000, -3);
+});
+
+it('three stable nodes that connected together take turns to reconnect, each every 25 s and less than 10 s apart', () => {
+  const periodOf = createRenewalPeriods(() => true);
+  const renewalTimes = ['node01', 'node02', 'node03'].flatMap((node) => {
+    const target = loopbackTarget(80, jsonSpec(), { id: `svc@${node}#web`, node });
+    const firstMs = 1000 + periodOf(target, 1000);
+    expect(firstMs).toBeLessThanOrEqual(26_000);
+    expect(periodOf(target, firstMs)).toBe(25_000);
+    return [firstMs, firstMs + 25_000];
+  });
+  const gaps = renewalTimes.toSorted((a, b) => a - b).map((ms, index, all) => ms - (all[index - 1] ?? 1000));
+  expect(Math.max(...gaps)).toBeLessThan(10_000);
 });
