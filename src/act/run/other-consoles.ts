@@ -42,7 +42,8 @@ const hasExpired = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: numb
 const isUnfinished = (entry: AuditEntry, self: Writer): boolean => {
   const { end, verb, writer } = entry;
   if (isResultMissing(entry)) return true;
-  return end?.outcome === 'timeout' && isVerb(verb) && verbs[verb].interrupts && !isSameWriter(writer, self);
+  const interrupts = isVerb(verb) && verbs[verb].interrupts === true;
+  return interrupts && end?.outcome === 'timeout' && !isSameWriter(writer, self);
 };
 
 const openActionsIn = (
