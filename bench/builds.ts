@@ -77,6 +77,9 @@ export const withConsole = async <T>(
   const session = launch({ ...options, env: { ...AS_FOR_OPERATORS, ...options.env }, args: [], command });
   try {
     return await use(session, () => performance.now() - fromMs);
+  } catch (error) {
+    console.error(`bench: the last screen of ${command[1]}:\n${session.text()}`);
+    throw error;
   } finally {
     session.kill('SIGTERM');
     await session.exited;
