@@ -55,6 +55,8 @@ export const createRenewalPeriods = (isStable?: IsNodeStable): RenewalPeriodOf =
       : 0;
     const meanMs = Math.max(staggerFactors.size * SPACING_MS[via], stableMeanMs);
     const periodMs = Math.max(RENEW_MS, meanMs * (staggerFactors.get(id) ?? 1));
-    return stablePeriodMs > periodMs ? untilNextTurn(node, openedAtMs, stablePeriodMs) : periodMs;
+    if (stablePeriodMs <= periodMs) return periodMs;
+    // A failed renewal makes the node unstable, and must still be due then.
+    return Math.max(periodMs, untilNextTurn(node, openedAtMs, stablePeriodMs));
   };
 };

@@ -32,10 +32,18 @@ it('three stable nodes that connected together take turns to reconnect, each eve
   const renewalTimes = ['node01', 'node02', 'node03'].flatMap((node) => {
     const target = loopbackTarget(80, jsonSpec(), { id: `svc@${node}#web`, node });
     const firstMs = 1000 + periodOf(target, 1000);
-    expect(firstMs).toBeLessThanOrEqual(26_000);
-    expect(periodOf(target, firstMs)).toBe(25_000);
-    return [firstMs, firstMs + 25_000];
+    const secondMs = firstMs + periodOf(target, firstMs);
+    expect(periodOf(target, secondMs)).toBe(25_000);
+    return [secondMs, secondMs + 25_000];
   });
-  const gaps = renewalTimes.toSorted((a, b) => a - b).map((ms, index, all) => ms - (all[index - 1] ?? 1000));
+  const gaps = renewalTimes.toSorted((a, b) => a - b).map((ms, index, all) => ms - (all[index - 1] ?? ms));
   expect(Math.max(...gaps)).toBeLessThan(10_000);
+});
+
+it('a renewal that is due on a stable node stays due when its failure makes the node unstable', () => {
+  const target = loopbackTarget(80, jsonSpec());
+  const justBeforeTurnMs = 24_000;
+  expect(createRenewalPeriods(() => true)(target, justBeforeTurnMs)).toBeGreaterThanOrEqual(
+    createRenewalPeriods(() => false)(target, justBeforeTurnMs),
+  );
 });
