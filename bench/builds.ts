@@ -78,7 +78,7 @@ export const withConsole = async <T>(
   try {
     return await use(session, () => performance.now() - fromMs);
   } catch (error) {
-    console.error(`bench: the last screen of ${command[1]}:\n${session.text()}`);
+    console.error(`bench: the last screen of ${command.join(' ')}:\n${session.text()}`);
     throw error;
   } finally {
     session.kill('SIGTERM');
