@@ -220,6 +220,7 @@ export const createSession = ({
       connection: connections.connection,
       user: personOf(currentOperator(process.env)),
       auditFile: config.audit.file,
+      cluster: () => store.getState().cluster,
     });
   const runner =
     connections &&

@@ -119,8 +119,12 @@ const foreignActionSchema = z.object({
   /** The operator who runs the action: "alice", "alice on jump2". */
   from: z.string(),
   sinceMs: number,
+  hasTimedOut: z.literal(true).optional(),
 });
-/** An unfinished action of another console on the same units, or on votes that this action would take away too. */
+/**
+ * An unfinished action on the same units, or on votes that this action would take away too. It is that of another
+ * console, unless it has timed out.
+ */
 export type OtherConsoleAction = Shape<typeof foreignActionSchema>;
 
 /** The plan for one verb on one target, which is one step of a rollout. */
@@ -200,8 +204,10 @@ export type RolloutPart = Shape<typeof rolloutPartSchema>;
 export const actionSchema = z.object({
   id: z.string(),
   plan: planSchema,
-  /** The operator of the other console that sent the action; absent for the actions of this console. */
+  /** The operator who sent the action; absent for the actions that this console is running. */
   from: z.string().optional(),
+  /** Only with `from`: the audit log shows a timeout, but the command may still take effect. */
+  hasTimedOut: z.literal(true).optional(),
   /** Absent if the action is the only step of its rollout. */
   part: rolloutPartSchema.optional(),
   phase: phaseSchema,

@@ -68,8 +68,8 @@ export type PlanInput = ActionRequest & {
 };
 
 /**
- * Returns the unfinished actions of other consoles that affect the same units on this node, or interrupt the same
- * service elsewhere.
+ * Returns the unfinished actions that this console is not running, if they affect the same units on this node or
+ * interrupt the same service elsewhere.
  */
 const foreignActionsOf = (
   input: PlanInput,
@@ -77,15 +77,26 @@ const foreignActionsOf = (
   units: readonly UnitName[],
 ): readonly OtherConsoleAction[] => {
   const { running = [], target } = input;
-  return running.flatMap(({ id, from, plan, phase, startedAtMs }) => {
+  return running.flatMap(({ id, from, plan, phase, startedAtMs, hasTimedOut }) => {
     if (from === undefined || phase === 'done') return [];
     const isOnSameNode = plan.target.node === target.node;
-    const mayConflict = isOnSameNode || (interrupts && verbs[plan.verb].interrupts);
+    // systemd orders the jobs of a unit, but nothing keeps a custom command from running twice.
+    const mayRetry = hasTimedOut && plan.verb !== 'run';
+    const mayConflict = isOnSameNode ? !mayRetry : interrupts && verbs[plan.verb].interrupts;
     const isShared = [...plan.units, ...plan.propagatesTo].some(
       (unit) => units.includes(unit) && isSameService(input.cluster, unit, plan.target.node, target.node),
     );
     return mayConflict && isShared
-      ? [{ id, from, verb: plan.verb, target: plan.target, sinceMs: startedAtMs }]
+      ? [
+          {
+            id,
+            from,
+            verb: plan.verb,
+            target: plan.target,
+            sinceMs: startedAtMs,
+            ...(hasTimedOut && { hasTimedOut }),
+          },
+        ]
       : [];
   });
 };

@@ -98,8 +98,15 @@ export const highestOfRisks = (risks: readonly (Risk | undefined)[]): Risk | und
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
-const foreignActionText = ({ from, verb, target, sinceMs }: OtherConsoleAction, nowMs: number): string =>
-  `${from} has been ${verbs[verb].progressive} ${targetName(target)} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
+const foreignActionText = (
+  { from, verb, target, sinceMs, hasTimedOut }: OtherConsoleAction,
+  nowMs: number,
+): string => {
+  const activity = `${verbs[verb].progressive} ${targetName(target)}`;
+  return hasTimedOut
+    ? `${from}'s attempt at ${activity} has timed out but may still take effect`
+    : `${from} has been ${activity} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
+};
 
 const describeEach = (actions: readonly OtherConsoleAction[], nowMs: number): readonly string[] => [
   ...new Map(actions.map((action) => [action.id, foreignActionText(action, nowMs)])).values(),

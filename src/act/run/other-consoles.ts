@@ -1,11 +1,14 @@
 /**
  * Lists the unfinished actions of other plasmatop consoles, so that a plan can take them into account. They are found
- * in the audit log, which operators on one host share, and in the notes that consoles leave on the nodes.
+ * in the audit log, which operators on one host share, and in the notes that consoles leave on the nodes. An
+ * interruption that has timed out may still take effect, so it is listed even if this console sent it.
  */
 
 import { isRunning } from '../../lib/process-alive.ts';
 import type { Action } from '../../model/action.ts';
 import { isVerb, verbs } from '../../model/actions/verbs.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import { unitOn } from '../../model/lookup.ts';
 import {
   type AuditEntry,
   isOfCluster,
@@ -13,7 +16,6 @@ import {
   isSameWriter,
   personOf,
   recordedPlan,
-  type Writer,
 } from '../audit/records.ts';
 import { readRecentAudit } from '../audit-file/read.ts';
 import { LEASE_MS } from './lease-notes.ts';
@@ -35,16 +37,16 @@ const hasExpired = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: numb
   return !isWatched && nowMs - (end?.atMs ?? atMs) > LEASE_MS;
 };
 
-/**
- * Whether plans must still allow for the action. That includes an interruption that has timed out, unless this console
- * sent it: its operator has seen the timeout, and a retry or the next step of a fix must not be refused.
- */
-const isUnfinished = (entry: AuditEntry, self: Writer): boolean => {
-  const { end, verb, writer } = entry;
-  if (isResultMissing(entry)) return true;
-  const interrupts = isVerb(verb) && verbs[verb].interrupts === true;
-  return interrupts && end?.outcome === 'timeout' && !isSameWriter(writer, self);
-};
+const isTimedOutInterruption = ({ verb, end }: AuditEntry): boolean =>
+  end?.outcome === 'timeout' && isVerb(verb) && verbs[verb].interrupts === true;
+
+/** Whether each unit of the action is in a new run since the command was sent, so that polls show its real state. */
+const hasTakenEffect = ({ node, units, previousRuns }: AuditEntry, cluster: Cluster): boolean =>
+  units.length > 0 &&
+  units.every((unit) => {
+    const invocation = unitOn(cluster, node, unit)?.invocation;
+    return Boolean(invocation) && previousRuns.has(unit) && previousRuns.get(unit) !== invocation;
+  });
 
 const openActionsIn = (
   entries: readonly AuditEntry[],
@@ -52,19 +54,23 @@ const openActionsIn = (
 ): readonly OpenAction[] =>
   entries.flatMap((entry) => {
     const { id, verb, writer, user, atMs } = entry;
-    if (!isOfCluster(entry, inventory) || !isUnfinished(entry, self) || !isVerb(verb)) return [];
-    if (isSameWriter(writer, self)) return [];
+    const hasTimedOut = isTimedOutInterruption(entry);
+    const isOpen = hasTimedOut || (isResultMissing(entry) && !isSameWriter(writer, self));
+    if (!isOpen || !isOfCluster(entry, inventory) || !isVerb(verb)) return [];
     const name = personOf(user);
     const from = writer === undefined || writer.host === self.host ? name : `${name} on ${writer.host}`;
     const plan = recordedPlan(entry, verb, topology);
-    return [{ entry, action: { id, plan, from, phase: 'running', startedAtMs: atMs, message: '' } }];
+    const action: Action = { id, plan, from, phase: 'running', startedAtMs: atMs, message: '' };
+    return [{ entry, action: hasTimedOut ? { ...action, hasTimedOut } : action }];
   });
 
-export const watchOtherConsoles = (options: LeaseOptions & { readonly auditFile: string }) => {
+export const watchOtherConsoles = (
+  options: LeaseOptions & { readonly auditFile: string; readonly cluster: () => Cluster },
+) => {
   const leases = createLeases(options);
   const { clock, self, auditFile } = options;
   let auditedActions: readonly OpenAction[] = [];
-  /** The ids of the actions that the audit log shows to be over. The note of a killed console outlives its action. */
+  /** The ids of the actions that have a result in the audit log, which then counts instead of their notes. */
   let endedIds: ReadonlySet<string> = new Set();
   let refreshTimer: NodeJS.Timeout | undefined;
   let isClosed = false;
@@ -72,7 +78,7 @@ export const watchOtherConsoles = (options: LeaseOptions & { readonly auditFile:
   const readAudit = async (): Promise<void> => {
     const recentAudit = await readRecentAudit(auditFile);
     auditedActions = openActionsIn(recentAudit.entries, options);
-    endedIds = new Set(recentAudit.entries.filter((entry) => !isUnfinished(entry, self)).map(({ id }) => id));
+    endedIds = new Set(recentAudit.entries.filter((entry) => !isResultMissing(entry)).map(({ id }) => id));
   };
   /**
    * Returns the unfinished actions as last read. `withNotes` is false to leave out notes, which any account on a node
@@ -82,6 +88,7 @@ export const watchOtherConsoles = (options: LeaseOptions & { readonly auditFile:
     const nowMs = clock.now();
     const fromAudit = auditedActions
       .filter(({ entry }) => !hasExpired(entry, self.host, nowMs))
+      .filter(({ entry, action }) => !(action.hasTimedOut && hasTakenEffect(entry, options.cluster())))
       .map(({ action }) => action);
     const isNew = (action: Action): boolean =>
       !endedIds.has(action.id) && fromAudit.every(({ id }) => id !== action.id);

@@ -17,7 +17,7 @@ import { systemClock } from '../../../../src/lib/clock.ts';
 import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { finishCommand, realShell, type SshServer, startSshServer } from '../../../helpers/ssh-server.ts';
 import { waitFor } from '../../../helpers/wait-for.ts';
-import { inventoryOf, topology } from '../../../unit/act/world.ts';
+import { healthyWorld, inventoryOf, topology } from '../../../unit/act/world.ts';
 import { type SshRunnerBench, startSshRunnerBench } from '../bench.ts';
 
 /** Creates a stand-in for /dev/shm, which all accounts of a node share. */
@@ -48,6 +48,7 @@ const startConsoleWatcher = async (
   self: Writer,
   user: string,
   auditFile = '/nowhere/audit.jsonl',
+  cluster = healthyWorld(inventory, Date.now()).cluster,
 ): Promise<OtherConsoles> => {
   const runtimeDir = sharedMemory();
   const pool = createSshPool({
@@ -61,7 +62,7 @@ const startConsoleWatcher = async (
   // Opens the connection, as the polls of a console do.
   expect(await pool.connection('node01')?.run(['true'], { timeoutMs: 30_000 })).toMatchObject({ ok: true });
   const otherConsoles = watchOtherConsoles({
-    ...{ topology, inventory, self, user, auditFile },
+    ...{ topology, inventory, self, user, auditFile, cluster },
     // All nodes are one server, so only node01 has a connection.
     connection: (node) => (node === 'node01' ? pool.connection(node) : undefined),
     clock: systemClock,
@@ -162,13 +163,19 @@ describe('after the stop of a quorum member has timed out', () => {
   /** Starts a console whose stop of chainfire on node02 times out. The member stays active and healthy. */
   const consoleAfterTimeout = async (shm: string | undefined): Promise<SshRunnerBench> => {
     const auditFile = join(sharedMemory(), 'audit.jsonl');
-    const otherConsoles = await startConsoleWatcher(await startNode(shm), thisProcess(), 'alice', auditFile);
-    const alice = await startSshRunnerBench({
+    const otherConsoles = await startConsoleWatcher(
+      await startNode(shm),
+      thisProcess(),
+      'alice',
+      auditFile,
+      () => alice.world.cluster(),
+    );
+    const alice: SshRunnerBench = await startSshRunnerBench({
       otherConsoles,
       auditFile,
       minWatchMs: 100,
       minCommandMs: 3000,
-      units: { 'chainfire.service': { active: 'active' } },
+      units: { 'chainfire.service': { active: 'active', invocation: 'before' } },
     });
     const stop = alice.planOf({ verb: 'stop', target: alice.plan('chainfire@node02').target });
     expect(await alice.runner.execute(stop)).toMatchObject({ outcome: 'timeout' });
@@ -187,10 +194,40 @@ describe('after the stop of a quorum member has timed out', () => {
       await bob.others.refresh();
       expect(await bob.runner.execute(bob.plan('chainfire@node01'))).toMatchObject({
         outcome: 'refused',
-        message: expect.stringMatching(/ has been stopping chainfire@node02 for /u),
+        message: expect.stringContaining('stopping chainfire@node02 has timed out but may still take effect'),
       });
     },
   );
+
+  it('the console that sent the stop refuses to restart another member', async () => {
+    const alice = await consoleAfterTimeout(sharedMemory());
+    alice.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+    expect(await alice.runner.execute(alice.plan('chainfire@node01'))).toMatchObject({
+      outcome: 'refused',
+      message: expect.stringContaining('stopping chainfire@node02 has timed out but may still take effect'),
+    });
+  });
+
+  it('another member can be restarted once a restart of the first has succeeded', async () => {
+    const alice = await consoleAfterTimeout(sharedMemory());
+    alice.server.handle((_command, channel) => {
+      alice.poller.units = { 'chainfire.service': { active: 'active', invocation: 'after' } };
+      finishCommand(channel, 0);
+    });
+    const retry = { ...alice.plan('chainfire@node02'), expectedMs: 20_000 };
+    expect(await alice.runner.execute(retry)).toMatchObject({ outcome: 'succeeded' });
+    alice.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+    expect(await alice.runner.execute(alice.plan('chainfire@node01'))).toMatchObject({ outcome: 'failed' });
+  });
+
+  it('a new process that shares the audit file can restart the same member without a typed name', async () => {
+    const shm = sharedMemory();
+    const { auditFile } = await consoleAfterTimeout(shm);
+    const script = await startConsole(shm, ALICE, 'alice', auditFile);
+    script.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
+    await script.others.refresh();
+    expect(await script.runner.execute(script.plan('chainfire@node02'))).toMatchObject({ outcome: 'failed' });
+  });
 
   it('the console that sent the stop can restart the same member without a typed name', async () => {
     const alice = await consoleAfterTimeout(sharedMemory());
