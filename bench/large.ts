@@ -16,16 +16,21 @@ import { cpuOf, memoryOf, sum, treeOf } from './usage.ts';
 
 const READY_TIMEOUT_MS = 120_000;
 
+/** Returns a key that moves the cursor. If the lost node is named already, the cursor is on its row, which is the last. */
+const firstKey = (screen: string): string => (/❯. Node /u.test(screen) ? 'up' : 'down');
+
 /** Returns the figures of one program, in the order of the rows of `large` in run.ts. */
 const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: Setting) =>
   withConsole(command, { ...SIZE, env }, async (session, sinceMs) => {
     const [drawnMs, namedMs] = await Promise.all([
       session
         .until(/❯/u, READY_TIMEOUT_MS)
-        .then(async () => sinceMs() + sum(await timeKeys(session, ['down']))),
+        .then(async () => sinceMs() + sum(await timeKeys(session, [firstKey(session.text())]))),
       session.until(ready, READY_TIMEOUT_MS).then(sinceMs),
     ]);
-    await sleep(Math.max(0, windowMs(40) - sinceMs()));
+    // The cursor keys must not reach the end of the tree, where they draw nothing.
+    session.type('g');
+    await sleep(Math.max(windowMs(5), windowMs(40) - sinceMs()));
     const keys = await timeKeys(session, cursorKeys(10 * rounds(30)));
     const before = cpuOf(session.pid);
     await sleep(windowMs(20));

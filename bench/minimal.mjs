@@ -59,7 +59,7 @@ const Screen = () => {
   const [view, setView] = useState(1);
   useInput((input, { downArrow, upArrow }) => {
     if (downArrow || upArrow) setCursor((row) => row + (downArrow ? 1 : -1));
-    else setView(Number(input));
+    else if (input === '1' || input === '2') setView(Number(input));
   });
   const row = ({ name, result }, at) =>
     h(
