@@ -22,9 +22,12 @@ const riskObjections = (current: Plan, confirmed: Plan, nowMs: number): readonly
     raisedRisk === undefined
       ? newActions.filter(({ target }) => target.node === current.target.node)
       : newActions;
+  const wait = conflictingActions.every(({ hasTimedOut }) => hasTimedOut)
+    ? 'wait a minute'
+    : 'wait until it ends';
   if (conflictingActions.length > 0)
     return [
-      `${foreignActionsSentence(conflictingActions, raisedRisk, nowMs)}: wait until it ends, or check the plan again`,
+      `${foreignActionsSentence(conflictingActions, raisedRisk, nowMs)}: ${wait}, or check the plan again`,
     ];
   if (raisedRisk === undefined) return [];
   if (raisedRisk.kind === 'unproved')

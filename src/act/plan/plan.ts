@@ -80,8 +80,8 @@ const foreignActionsOf = (
   return running.flatMap(({ id, from, plan, phase, startedAtMs, hasTimedOut }) => {
     if (from === undefined || phase === 'done') return [];
     const isOnSameNode = plan.target.node === target.node;
-    // systemd orders the jobs of a unit, but nothing keeps a custom command from running twice.
-    const mayRetry = hasTimedOut && plan.verb !== 'run';
+    // systemd orders the jobs of a unit, but a custom command runs at the same time as anything else.
+    const mayRetry = hasTimedOut && plan.verb !== 'run' && input.verb !== 'run';
     const mayConflict = isOnSameNode ? !mayRetry : interrupts && verbs[plan.verb].interrupts;
     const isShared = [...plan.units, ...plan.propagatesTo].some(
       (unit) => units.includes(unit) && isSameService(input.cluster, unit, plan.target.node, target.node),

@@ -104,7 +104,7 @@ const foreignActionText = (
 ): string => {
   const activity = `${verbs[verb].progressive} ${targetName(target)}`;
   return hasTimedOut
-    ? `${from}'s attempt at ${activity} has timed out but may still take effect`
+    ? `${from} tried ${activity}, which timed out but may still take effect`
     : `${from} has been ${activity} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
 };
 

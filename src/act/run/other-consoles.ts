@@ -40,8 +40,12 @@ const hasExpired = ({ atMs, writer, end }: AuditEntry, host: string, nowMs: numb
 const isTimedOutInterruption = ({ verb, end }: AuditEntry): boolean =>
   end?.outcome === 'timeout' && isVerb(verb) && verbs[verb].interrupts === true;
 
-/** Whether each unit of the action is in a new run since the command was sent, so that polls show its real state. */
-const hasTakenEffect = ({ node, units, previousRuns }: AuditEntry, cluster: Cluster): boolean =>
+/**
+ * Whether each unit of the action is in a new run since the command was sent, so that polls show its real state.
+ * That proves nothing about a custom command, which may interrupt its units again.
+ */
+const hasTakenEffect = ({ verb, node, units, previousRuns }: AuditEntry, cluster: Cluster): boolean =>
+  verb !== 'run' &&
   units.length > 0 &&
   units.every((unit) => {
     const invocation = unitOn(cluster, node, unit)?.invocation;

@@ -159,6 +159,40 @@ it('refuses one of two concurrent restarts of quorum members if the consoles sha
   expect(alice.auditRecords().map(({ phase }) => phase)).toEqual(['intent', 'outcome']);
 });
 
+const MIGRATION = {
+  verb: 'run',
+  customCommand: {
+    name: 'migrate',
+    services: ['chainfire'],
+    run: ['migrate'],
+    changes: true,
+    oneNode: false,
+    reboots: false,
+    timeoutMs: 100,
+  },
+} as const;
+
+it('a custom command that has timed out still counts after it has restarted its unit', async () => {
+  const auditFile = join(sharedMemory(), 'audit.jsonl');
+  const node = await startNode(undefined);
+  const otherConsoles = await startConsoleWatcher(node, BOB, 'bob', auditFile, () => alice.world.cluster());
+  const units = { 'chainfire.service': { invocation: 'before' } };
+  const alice: SshRunnerBench = await startSshRunnerBench({
+    auditFile,
+    units,
+    minWatchMs: 100,
+    minCommandMs: 3000,
+  });
+  // The command never returns.
+  alice.server.handle(() => {
+    alice.poller.units = { 'chainfire.service': { invocation: 'after' } };
+  });
+  const migration = alice.planOf({ ...MIGRATION, target: alice.plan('chainfire@node02').target });
+  expect(await alice.runner.execute(migration)).toMatchObject({ outcome: 'timeout' });
+  await otherConsoles.refresh();
+  expect(otherConsoles.open()).toMatchObject([{ hasTimedOut: true }]);
+});
+
 describe('after the stop of a quorum member has timed out', () => {
   /** Starts a console whose stop of chainfire on node02 times out. The member stays active and healthy. */
   const consoleAfterTimeout = async (shm: string | undefined): Promise<SshRunnerBench> => {
@@ -194,7 +228,9 @@ describe('after the stop of a quorum member has timed out', () => {
       await bob.others.refresh();
       expect(await bob.runner.execute(bob.plan('chainfire@node01'))).toMatchObject({
         outcome: 'refused',
-        message: expect.stringContaining('stopping chainfire@node02 has timed out but may still take effect'),
+        message: expect.stringContaining(
+          'stopping chainfire@node02, which timed out but may still take effect',
+        ),
       });
     },
   );
@@ -204,7 +240,9 @@ describe('after the stop of a quorum member has timed out', () => {
     alice.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
     expect(await alice.runner.execute(alice.plan('chainfire@node01'))).toMatchObject({
       outcome: 'refused',
-      message: expect.stringContaining('stopping chainfire@node02 has timed out but may still take effect'),
+      message: expect.stringContaining(
+        'stopping chainfire@node02, which timed out but may still take effect',
+      ),
     });
   });
 
@@ -218,6 +256,15 @@ describe('after the stop of a quorum member has timed out', () => {
     expect(await alice.runner.execute(retry)).toMatchObject({ outcome: 'succeeded' });
     alice.server.handle((_command, channel) => finishCommand(channel, 1, '', 'Job failed'));
     expect(await alice.runner.execute(alice.plan('chainfire@node01'))).toMatchObject({ outcome: 'failed' });
+  });
+
+  it('a custom command on the same member is refused', async () => {
+    const alice = await consoleAfterTimeout(sharedMemory());
+    const migration = alice.planOf({ ...MIGRATION, target: alice.plan('chainfire@node02').target });
+    expect(await alice.runner.execute(migration)).toMatchObject({
+      outcome: 'refused',
+      message: expect.stringMatching(/which timed out .*: wait a minute/u),
+    });
   });
 
   it('a new process that shares the audit file can restart the same member without a typed name', async () => {
