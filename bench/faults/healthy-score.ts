@@ -70,6 +70,13 @@ const isVisitorsMistake = ({ text }: LogLine): boolean =>
   /\b198\.51\.100\.\d/u.test(text) &&
   /(?:"|\/\+?\d+) 40[14] \+?\d|\(2: No such file or directory\)/u.test(text);
 
+/**
+ * On a busy host, slurmdbd now and then logs a reset for a client that ends normally, such as the user's `sacct`.
+ * A check that reset its connections would do so at least once for each run of `status`.
+ */
+const isRareSlurmReset = (lines: readonly LogLine[]): boolean =>
+  lines.length <= 2 && lines.every(({ text }) => /_conn_readable: .* reset by peer/u.test(text));
+
 export const scoreHealthy = (watched: Watched): HealthyScore => {
   const { logged, baseline, statusRuns } = watched;
   const errorsIn = ({ lines }: Period) => Map.groupBy(lines.filter(isErrorLine), shapeOf);
@@ -80,6 +87,7 @@ export const scoreHealthy = (watched: Watched): HealthyScore => {
   }));
   const isUsual = ({ lines, inBaseline }: Group): boolean =>
     lines.every(isVisitorsMistake) ||
+    isRareSlurmReset(lines) ||
     (inBaseline > 0 && lines.length / logged.forMs <= (RATE_FACTOR * inBaseline) / baseline.forMs);
   return {
     lapses: lapsesOf(watched).length,
