@@ -27,7 +27,8 @@ issue() {
   echo "$key"
 }
 stage() {
-  issue -1 | put node01 /etc/haproxy/site.pem
+  # This certificate expires at once. Newer versions of OpenSSL refuse a negative number of days.
+  issue 0 | put node01 /etc/haproxy/site.pem
   on node01 'systemctl reload haproxy'
   sleep 3
   issue 90 | put node01 /etc/haproxy/site.pem
