@@ -11,9 +11,13 @@ import {
 } from '../helpers/screen-text.ts';
 import { launch } from './driver.ts';
 
+/**
+ * The share of failed requests reaches 100 % only after half a minute, when the last successes have left its window.
+ * test/sim/reference.test.ts checks that figure in virtual time.
+ */
 const LOST_QUORUM_HEADER = patternWith(
   'mu',
-)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}100 % of requests fail .*\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
+)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}\d+ % of requests fail .*\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
 const TREE = /SERVICE +STATE/u;
 
 it('the quorum-loss demo shows the screen and responds to the keys that README.md describes', async () => {
