@@ -113,7 +113,7 @@ export type Risk = Shape<typeof riskSchema>;
 
 const precedingActionSchema = z.object({ ...requestSchema.shape, id: z.string() });
 
-const foreignActionSchema = z.object({
+const concurrentActionSchema = z.object({
   ...requestSchema.shape,
   id: z.string(),
   /** The operator who runs the action: "alice", "alice on jump2". */
@@ -125,7 +125,7 @@ const foreignActionSchema = z.object({
  * An unfinished action on the same units, or on votes that this action would take away too. It is that of another
  * console, unless it has timed out.
  */
-export type OtherConsoleAction = Shape<typeof foreignActionSchema>;
+export type ConcurrentAction = Shape<typeof concurrentActionSchema>;
 
 /** The plan for one verb on one target, which is one step of a rollout. */
 export const planSchema = z.object({
@@ -173,7 +173,7 @@ export const planSchema = z.object({
   /** Actions that must end before this one begins, as the forecasts above assume; absent if there are none. */
   precedingActions: z.array(precedingActionSchema).optional(),
   /** Unfinished actions of other consoles; absent if there are none. */
-  concurrentActions: z.array(foreignActionSchema).optional(),
+  concurrentActions: z.array(concurrentActionSchema).optional(),
 });
 export type Plan = Shape<typeof planSchema>;
 

@@ -90,3 +90,16 @@ it("the JSON plan names the target of another console's action as text, like eve
   const { stdout } = await cluster.run('restart', 'iam@node02', '--dry-run', '--json');
   expect(stdout).toMatch(/"concurrentActions":\[\{[^{}]*"target":"iam@node02"/u);
 });
+
+it('the JSON plan marks a concurrent action that has timed out', async () => {
+  const cluster = simulate();
+  const [intent, outcome] = await auditRecordsOfRestart(cluster);
+  // Without its earlier run, nothing shows that the restart has taken effect.
+  const records = [
+    { ...intent, previousRuns: undefined },
+    { ...outcome, outcome: 'timeout' },
+  ];
+  rewriteAuditLog(cluster, records, DEAD_PID);
+  const { stdout } = await cluster.run('restart', 'iam@node03', '--dry-run', '--json');
+  expect(stdout).toMatch(/"concurrentActions":\[\{[^{}]*"hasTimedOut":true/u);
+});

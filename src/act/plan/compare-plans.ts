@@ -10,7 +10,7 @@ import { changedUnits, interruptedUnits } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { unprovedTexts } from './change-text.ts';
-import { foreignActionsSentence, isHigherRisk, riskTexts } from './risk.ts';
+import { concurrentActionsSentence, isHigherRisk, riskTexts } from './risk.ts';
 import { isPassive } from './unit-names.ts';
 
 /** Reports a higher risk, and actions of other consoles that the operator was not shown. */
@@ -23,11 +23,11 @@ const riskObjections = (current: Plan, confirmed: Plan, nowMs: number): readonly
       ? newActions.filter(({ target }) => target.node === current.target.node)
       : newActions;
   const wait = conflictingActions.every(({ hasTimedOut }) => hasTimedOut)
-    ? 'wait a minute'
+    ? 'wait up to 60 s'
     : 'wait until it ends';
   if (conflictingActions.length > 0)
     return [
-      `${foreignActionsSentence(conflictingActions, raisedRisk, nowMs)}: ${wait}, or check the plan again`,
+      `${concurrentActionsSentence(conflictingActions, raisedRisk, nowMs)}: ${wait}, or check the plan again`,
     ];
   if (raisedRisk === undefined) return [];
   if (raisedRisk.kind === 'unproved')

@@ -12,7 +12,7 @@
  * - `changeSet.changes`: what happens to each unit, even one that is not polled; used for the forecast and hazards.
  */
 
-import type { Action, ActionRequest, OtherConsoleAction, Plan, SkippedUnit } from '../../model/action.ts';
+import type { Action, ActionRequest, ConcurrentAction, Plan, SkippedUnit } from '../../model/action.ts';
 import { targetShortName } from '../../model/actions/action-name.ts';
 import { type CustomCommand, isBuiltInReboot, timeLimitedArgv } from '../../model/actions/custom-command.ts';
 import { isLimitedToNamedUnits, isRoot, resettableUnitGroups } from '../../model/actions/permissions.ts';
@@ -71,11 +71,11 @@ export type PlanInput = ActionRequest & {
  * Returns the unfinished actions that this console is not running, if they affect the same units on this node or
  * interrupt the same service elsewhere.
  */
-const foreignActionsOf = (
+const concurrentActionsOf = (
   input: PlanInput,
   interrupts: boolean,
   units: readonly UnitName[],
-): readonly OtherConsoleAction[] => {
+): readonly ConcurrentAction[] => {
   const { running = [], target } = input;
   return running.flatMap(({ id, from, plan, phase, startedAtMs, hasTimedOut }) => {
     if (from === undefined || phase === 'done') return [];
@@ -260,7 +260,7 @@ export const planAction = (request: PlanInput): Plan => {
   );
   const firstUnit = newestUnitFacts(context, units[0] ?? '');
   const hazards = hazardsOf({ ...changeSet, running: request.running });
-  const concurrentActions = foreignActionsOf(
+  const concurrentActions = concurrentActionsOf(
     request,
     interruptedUnits(changeSet.changes).length > 0,
     changedUnits(changeSet.changes),

@@ -5,7 +5,7 @@
  */
 
 import { inSentence } from '../../diagnose/impact/user-impact.ts';
-import type { OtherConsoleAction, Plan, Risk } from '../../model/action.ts';
+import type { ConcurrentAction, Plan, Risk } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import { formatAge } from '../../model/text/durations.ts';
@@ -98,8 +98,8 @@ export const highestOfRisks = (risks: readonly (Risk | undefined)[]): Risk | und
 };
 
 /** "alice on jump2 has been restarting chainfire@node01 for 12 s". */
-const foreignActionText = (
-  { from, verb, target, sinceMs, hasTimedOut }: OtherConsoleAction,
+const concurrentActionText = (
+  { from, verb, target, sinceMs, hasTimedOut }: ConcurrentAction,
   nowMs: number,
 ): string => {
   const activity = `${verbs[verb].progressive} ${targetName(target)}`;
@@ -108,12 +108,12 @@ const foreignActionText = (
     : `${from} has been ${activity} for ${formatAge(Math.max(0, nowMs - sinceMs))}`;
 };
 
-const describeEach = (actions: readonly OtherConsoleAction[], nowMs: number): readonly string[] => [
-  ...new Map(actions.map((action) => [action.id, foreignActionText(action, nowMs)])).values(),
+const describeEach = (actions: readonly ConcurrentAction[], nowMs: number): readonly string[] => [
+  ...new Map(actions.map((action) => [action.id, concurrentActionText(action, nowMs)])).values(),
 ];
 
-/** Describes the actions of other consoles that concern these plans, each once. */
-export const foreignActionTexts = (plans: readonly Plan[], nowMs: number): readonly string[] =>
+/** Describes the concurrent actions that concern these plans, each once. */
+export const concurrentActionTexts = (plans: readonly Plan[], nowMs: number): readonly string[] =>
   describeEach(
     plans.flatMap(({ concurrentActions = [] }) => concurrentActions),
     nowMs,
@@ -123,8 +123,8 @@ export const foreignActionTexts = (plans: readonly Plan[], nowMs: number): reado
  * Returns "alice has been restarting chainfire@node01 for 12 s, and this would break a quorum now"; empty if there are
  * no `actions`.
  */
-export const foreignActionsSentence = (
-  actions: readonly OtherConsoleAction[],
+export const concurrentActionsSentence = (
+  actions: readonly ConcurrentAction[],
   risk: Risk | undefined,
   nowMs: number,
 ): string => {

@@ -3,7 +3,7 @@
  */
 
 import { chooseVerb } from '../../act/plan/choose-verb.ts';
-import { foreignActionsSentence, riskTexts } from '../../act/plan/risk.ts';
+import { concurrentActionsSentence, riskTexts } from '../../act/plan/risk.ts';
 import type { App } from '../../app/app.ts';
 import { shouldCheckRights } from '../../app/polling.ts';
 import { peerPortOf } from '../../diagnose/health/quorum.ts';
@@ -144,7 +144,7 @@ export const consentFor = (
 /** Prefixes a message with the actions that other consoles are running, if there are any. */
 const withConcurrentActions = (message: string, plan: RolloutPlan, nowMs: number): string => {
   const actions = plan.steps.flatMap((step) => step.plan.concurrentActions ?? []);
-  const sentence = foreignActionsSentence(actions, plan.risk, nowMs);
+  const sentence = concurrentActionsSentence(actions, plan.risk, nowMs);
   return sentence === '' ? message : `${sentence}; ${message}`;
 };
 

@@ -102,7 +102,7 @@ const stepJson = ({ plan, role }: PlannedStep) => ({
   ...pick(plan, 'verb', 'isJob', 'unit', 'units', 'commands', 'commandLines', 'changes'),
   ...pick(plan, 'propagatesTo', 'starts', 'leavesStopped', 'hazards', 'effects'),
   concurrentActions: plan.concurrentActions?.map((action) => ({
-    ...pick(action, 'id', 'from', 'verb', 'sinceMs'),
+    ...pick(action, 'id', 'from', 'verb', 'sinceMs', 'hasTimedOut'),
     target: targetName(action.target),
   })),
   ...pick(plan, 'quorum', 'expectedMs', 'refusals', 'confirmationText', 'risk'),

@@ -7,7 +7,7 @@
 import { safeTexts, unprovedTexts } from '../../act/plan/change-text.ts';
 import { filesChangedSinceStart } from '../../act/plan/hazards.ts';
 import { retryWarning } from '../../act/plan/retries.ts';
-import { foreignActionTexts } from '../../act/plan/risk.ts';
+import { concurrentActionTexts } from '../../act/plan/risk.ts';
 import { concurrentLeadersOf } from '../../diagnose/health/split.ts';
 import { leadersLabel } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
@@ -298,7 +298,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     // Two operators who repair the same thing at once disturb each other.
     ...labelledEntries(
       'recent',
-      [...foreignActionTexts(plans, cluster.atMs), ...recent].slice(0, 2),
+      [...concurrentActionTexts(plans, cluster.atMs), ...recent].slice(0, 2),
       'degraded',
     ),
     ...(singlePlan ? [] : orderEntries(plan, cluster, detail)),

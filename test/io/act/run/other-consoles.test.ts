@@ -263,7 +263,7 @@ describe('after the stop of a quorum member has timed out', () => {
     const migration = alice.planOf({ ...MIGRATION, target: alice.plan('chainfire@node02').target });
     expect(await alice.runner.execute(migration)).toMatchObject({
       outcome: 'refused',
-      message: expect.stringMatching(/which timed out .*: wait a minute/u),
+      message: expect.stringMatching(/which timed out .*: wait up to 60 s/u),
     });
   });
 

@@ -5,7 +5,8 @@
 
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../../src/act/plan/compare-plans.ts';
-import { foreignActionsSentence, foreignActionTexts } from '../../../../src/act/plan/risk.ts';
+import { concurrentActionsSentence, concurrentActionTexts } from '../../../../src/act/plan/risk.ts';
+import { LEASE_MS } from '../../../../src/act/run/lease-notes.ts';
 import type { Action, Verb } from '../../../../src/model/action.ts';
 import { runningAction, unmetCondition } from './situations.ts';
 import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
@@ -118,6 +119,23 @@ describe('an action of another console', () => {
     },
   );
 
+  it('a restart that has timed out can be retried on the same node', () => {
+    const plans = plansBeforeAndDuring(THREE_VOTERS, 'restart', 'restart', 'app@node01', {
+      hasTimedOut: true,
+    });
+    expect(objectionsSinceConfirmation(...plans, 0)).toEqual([]);
+  });
+
+  it('after the restart of one of three voters has timed out, a confirmed restart of a second voter is refused', () => {
+    const plans = plansBeforeAndDuring(THREE_VOTERS, 'restart', 'restart', 'app@node02', {
+      hasTimedOut: true,
+    });
+    expect(objectionsSinceConfirmation(...plans, 0)).toEqual([
+      'alice tried restarting app@node02, which timed out but may still take effect, ' +
+        `and this would break a quorum now: wait up to ${LEASE_MS / 1000} s, or check the plan again`,
+    ]);
+  });
+
   it("while another operator restarts one of three voters, a confirmed restart of a second voter is refused with that operator's name", () => {
     expect(
       objectionsSinceConfirmation(
@@ -145,9 +163,9 @@ describe('an action of another console', () => {
       'stop',
       'app@node02',
     );
-    expect(foreignActionTexts([planAlone, planDuringAction, planDuringAction], 6000)).toEqual([
+    expect(concurrentActionTexts([planAlone, planDuringAction, planDuringAction], 6000)).toEqual([
       'alice has been stopping app@node02 for 5 s',
     ]);
-    expect(foreignActionsSentence([], { kind: 'quorum' }, 0)).toBe('');
+    expect(concurrentActionsSentence([], { kind: 'quorum' }, 0)).toBe('');
   });
 });
