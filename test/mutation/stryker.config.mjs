@@ -19,7 +19,17 @@ export default {
   incrementalFile: 'coverage/mutation.json',
   tempDirName: 'coverage/stryker',
   cleanTempDir: 'always',
-  // Stryker would rewrite tsconfig.json through a compiler API that TypeScript 7 no longer has.
-  ignorePatterns: ['/tsconfig.json', '/.node', '/coverage', '/dist', '/release', '/docs', '/test/lab'],
+  ignorePatterns: [
+    // Stryker would rewrite tsconfig.json through a compiler API that TypeScript 7 no longer has.
+    '/tsconfig.json',
+    // The corpus has symbolic links to folders, which Stryker cannot copy.
+    '/test/fixtures/corpus',
+    '/.node',
+    '/coverage',
+    '/dist',
+    '/release',
+    '/docs',
+    '/test/lab',
+  ],
   disableTypeChecks: false,
 };
