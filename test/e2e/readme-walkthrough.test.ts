@@ -11,13 +11,14 @@ import {
 } from '../helpers/screen-text.ts';
 import { launch } from './driver.ts';
 
+const LOST_QUORUM_HEADER = patternWith(
+  'mu',
+)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}.*\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
 /**
  * The share of failed requests reaches 100 % only after half a minute, when the last successes have left its window.
  * test/sim/reference.test.ts checks that figure in virtual time.
  */
-const LOST_QUORUM_HEADER = patternWith(
-  'mu',
-)`^ ✖ ${lostQuorumSentence('Chainfire', 1, 3, 2)}\n {3}\d+ % of requests fail .*\n {3}${CAUSE_LABEL} +chainfire on node02, node03 · .*cannot lock`;
+const FAILING_REQUESTS = /^ {3}\d+ % of requests fail /mu;
 const TREE = /SERVICE +STATE/u;
 
 it('the quorum-loss demo shows the screen and responds to the keys that README.md describes', async () => {
@@ -38,8 +39,10 @@ it('the quorum-loss demo shows the screen and responds to the keys that README.m
   await session.until(
     pattern`^ demo {2}3 nodes .* live\n[\s\S]*❯├─▸ chainfire +✖ ${noQuorum(1, 3)} [\s\S]* iam +⊘ blocked`,
   );
-  // systemd has given up on both nodes. From here on, the state stands still.
+  // systemd has given up on both nodes.
   await session.until(pattern`${readLogStep('chainfire on node02, node03')}`);
+  // The access logs are read last. They add the second problem, after which the list of problems stays the same.
+  await session.until(FAILING_REQUESTS);
   await press('n', /❯├─▸ fiberlb/u);
   await press('n', /❯├─▸ chainfire/u);
   await press('enter', /^ Chainfire {2}✖ down/mu);
