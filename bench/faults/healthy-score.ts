@@ -75,7 +75,10 @@ const isVisitorsMistake = ({ text }: LogLine): boolean =>
  * A check that reset its connections would do so at least once for each run of `status`.
  */
 const isRareSlurmReset = (lines: readonly LogLine[]): boolean =>
-  lines.length <= 2 && lines.every(({ text }) => /_conn_readable: .* reset by peer/u.test(text));
+  lines.length <= 2 &&
+  lines.every(
+    ({ source, text }) => source.includes('slurmdbd') && /_conn_readable: .* reset by peer/u.test(text),
+  );
 
 export const scoreHealthy = (watched: Watched): HealthyScore => {
   const { logged, baseline, statusRuns } = watched;

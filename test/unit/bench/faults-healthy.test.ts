@@ -81,12 +81,14 @@ test('the benchmark fails if an access log shows HTTP 401 for plasmatop or HTTP 
   expect(requests.map((requestLine) => failsRun(trialWith([requestLine])))).toEqual([false, true, true]);
 });
 
-test('the benchmark tolerates two connection resets in the log of slurmdbd, but not three', () => {
+test('the benchmark tolerates two connection resets in the log of slurmdbd, but not three, and none in another log', () => {
   const reset = logLine(
     'error: _conn_readable: persistent connection for fd 12 experienced error[104]: Connection reset by peer',
+    { source: '/var/log/slurm/slurmdbd.log' },
   );
   expect(failsRun(trialWith([reset, reset]))).toBe(false);
   expect(failsRun(trialWith([reset, reset, reset]))).toBe(true);
+  expect(failsRun(trialWith([{ ...reset, source: '/var/log/slurm/slurmctld.log' }]))).toBe(true);
 });
 
 test('the benchmark of a healthy cluster fails if "plasmatop status", the header or an alert reports a problem', () => {
