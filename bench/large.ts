@@ -28,7 +28,7 @@ const measureProgram = ({ command, env, ready }: Program, { windowMs, rounds }: 
         .then(async () => sinceMs() + sum(await timeKeys(session, [firstKey(session.text())]))),
       session.until(ready, READY_TIMEOUT_MS).then(sinceMs),
     ]);
-    // The cursor keys must not reach the end of the tree, where they draw nothing.
+    // Go to the top, because the cursor keys must not reach the end of the tree, where they draw nothing.
     session.type('g');
     await sleep(Math.max(windowMs(5), windowMs(40) - sinceMs()));
     const keys = await timeKeys(session, cursorKeys(10 * rounds(30)));

@@ -172,7 +172,7 @@ export const planSchema = z.object({
   risk: riskSchema.optional(),
   /** Actions that must end before this one begins, as the forecasts above assume; absent if there are none. */
   precedingActions: z.array(precedingActionSchema).optional(),
-  /** Unfinished actions of other consoles; absent if there are none. */
+  /** Actions that other consoles are running or that have just timed out; absent if there are none. */
   concurrentActions: z.array(concurrentActionSchema).optional(),
 });
 export type Plan = Shape<typeof planSchema>;

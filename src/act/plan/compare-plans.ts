@@ -13,7 +13,7 @@ import { unprovedTexts } from './change-text.ts';
 import { concurrentActionsSentence, isHigherRisk, riskTexts } from './risk.ts';
 import { isPassive } from './unit-names.ts';
 
-/** Reports a higher risk, and actions of other consoles that the operator was not shown. */
+/** Reports a higher risk, and concurrent actions that the operator was not shown. */
 const riskObjections = (current: Plan, confirmed: Plan, nowMs: number): readonly string[] => {
   const confirmedIds = new Set(confirmed.concurrentActions?.map(({ id }) => id));
   const newActions = (current.concurrentActions ?? []).filter(({ id }) => !confirmedIds.has(id));

@@ -266,7 +266,7 @@ export const planAction = (request: PlanInput): Plan => {
     changedUnits(changeSet.changes),
   );
   const { risk: assessedRisk, ...forecast } = assessment;
-  // `residualRisk` runs again because `assess` saw neither the hazards nor the actions of other consoles.
+  // `residualRisk` runs again because `assess` saw neither the hazards nor the concurrent actions.
   // Of the assessment, it reads only `changes`.
   const risk = highestOfRisks([
     assessedRisk,

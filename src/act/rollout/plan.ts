@@ -116,7 +116,7 @@ const planStep = (
 ): Plan => {
   const { verb, cluster, running = [] } = input;
   const isElsewhere = (plan: Plan): boolean => plan.target.node !== target.node;
-  const concurrentActions = parallelPlans.filter(isElsewhere).map(asRunning);
+  const parallelActions = parallelPlans.filter(isElsewhere).map(asRunning);
   // Targets on one node run in sequence, so only units that stay down are still missing when the next one runs.
   const stoppedBefore = verbs[verb].leavesDown ? parallelPlans.filter((plan) => !isElsewhere(plan)) : [];
   return planAction({
@@ -124,7 +124,7 @@ const planStep = (
     cluster: doneBefore.reduce(projectAfterStarts, cluster),
     doneBefore,
     target,
-    running: [...running, ...concurrentActions],
+    running: [...running, ...parallelActions],
     stoppedBefore,
   });
 };

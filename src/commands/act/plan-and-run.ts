@@ -141,7 +141,7 @@ export const consentFor = (
   };
 };
 
-/** Prefixes a message with the actions that other consoles are running, if there are any. */
+/** Prefixes a message with the plan's concurrent actions, if there are any. */
 const withConcurrentActions = (message: string, plan: RolloutPlan, nowMs: number): string => {
   const actions = plan.steps.flatMap((step) => step.plan.concurrentActions ?? []);
   const sentence = concurrentActionsSentence(actions, plan.risk, nowMs);

@@ -258,7 +258,7 @@ describe('after the stop of a quorum member has timed out', () => {
     expect(await alice.runner.execute(alice.plan('chainfire@node01'))).toMatchObject({ outcome: 'failed' });
   });
 
-  it('a custom command on the same member is refused', async () => {
+  it('a custom command on the same member is refused if its confirmation did not show the timeout', async () => {
     const alice = await consoleAfterTimeout(sharedMemory());
     const migration = alice.planOf({ ...MIGRATION, target: alice.plan('chainfire@node02').target });
     expect(await alice.runner.execute(migration)).toMatchObject({
