@@ -33,7 +33,7 @@ import {
   readsMetrics,
 } from './http-response.ts';
 import { createMask, type Mask } from './mask-credentials.ts';
-import { createRenewalPeriods, type IsNodeStable } from './renewal.ts';
+import { createBlockedServices, createRenewalPeriods, type IsNodeStable } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 const BODY_MAX_BYTES = 65_536;
@@ -233,6 +233,7 @@ export const createHttpProbe = (
   const { credentials, clock } = options;
   const pool = createChannelPool(dialler, options);
   const renewalPeriodOf = createRenewalPeriods(options.isStable);
+  const blockedServices = createBlockedServices();
 
   /** One request and its answer. `extraMs` is added to the timeout. */
   const exchange = (
@@ -367,7 +368,9 @@ export const createHttpProbe = (
     const oldChannel = pool.take(target);
     const { socket, startedMs = 0 } = oldChannel?.connection ?? {};
     const periodMs = renewalPeriodOf(target, startedMs);
-    const isRenewalDue = socket?.destroyed === false && clock.monotonic() - startedMs >= periodMs;
+    const isOutdated =
+      clock.monotonic() - startedMs >= periodMs || blockedServices.predatesFault(target.service, startedMs);
+    const isRenewalDue = socket?.destroyed === false && isOutdated;
     if (oldChannel === undefined || !isRenewalDue)
       return exchange(target, spec, signal, oldChannel ?? pool.openChannel(target));
     // The old connection stays open meanwhile, because closing it would free a slot and hide a connection limit. The
@@ -390,6 +393,7 @@ export const createHttpProbe = (
     // A connect time means that the old channel has reconnected, so new connections are accepted after all.
     if (oldResult.phases.connectMs !== undefined) return oldResult;
     if (!oldResult.ok || wasAcceptedWithoutResponse(newResult)) return newResult;
+    blockedServices.record(target.service, clock.monotonic());
     return {
       ...newResult,
       failure: probeFailure('new-connections-fail', `${newResult.failure.detail}; an old connection works`),

@@ -3,6 +3,7 @@
  * or a connection limit. A stable node, which has been healthy for a while, needs that less often.
  */
 import type { CheckId, CheckTarget, NodeName } from '../../model/inventory.ts';
+import type { ServiceName } from '../../model/topology.ts';
 
 /** Including the polls that confirm it, a fault is detected within 20 s. */
 export const RENEW_MS = 10_000;
@@ -58,5 +59,28 @@ export const createRenewalPeriods = (isStable?: IsNodeStable): RenewalPeriodOf =
     if (stablePeriodMs <= periodMs) return periodMs;
     // A failed renewal makes the node unstable, and must still be due then.
     return Math.max(periodMs, untilNextTurn(node, openedAtMs, stablePeriodMs));
+  };
+};
+
+/** Blocked connections that follow each other within this time count as one fault, ms. */
+const SAME_FAULT_MS = 60_000;
+
+/**
+ * Remembers since when each service has blocked new connections on some node. The same firewall rule may be on the
+ * other nodes, so their older connections prove nothing. Each fault outdates them only once, because many handshakes
+ * at a time could cause further timeouts on a busy host. All times are monotonic ms.
+ */
+export const createBlockedServices = () => {
+  const faults = new Map<ServiceName, { readonly sinceMs: number; readonly lastMs: number }>();
+  return {
+    /** Notes that a new connection to the service has failed while an old one works. */
+    record: (service: ServiceName, nowMs: number): void => {
+      const fault = faults.get(service);
+      const isSameFault = fault !== undefined && nowMs - fault.lastMs < SAME_FAULT_MS;
+      faults.set(service, { sinceMs: isSameFault ? fault.sinceMs : nowMs, lastMs: nowMs });
+    },
+    /** Whether a connection to the service was opened before its latest fault was noticed. */
+    predatesFault: (service: ServiceName, openedAtMs: number): boolean =>
+      openedAtMs < (faults.get(service)?.sinceMs ?? -Infinity),
   };
 };

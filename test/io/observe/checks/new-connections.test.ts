@@ -55,6 +55,39 @@ it.each(['closes', 'ignores', 'refuses'])(
   },
 );
 
+it('after one node refuses a new connection, the same service on other nodes reconnects at its next poll', async () => {
+  const server = createServer({ keepAliveTimeout: 0 }, (_, response) => response.end('{}'));
+  const listener = createListener((socket) => server.emit('connection', socket));
+  await once(listener.listen(0, '127.0.0.1'), 'listening');
+  const { port } = listener.address() as AddressInfo;
+  let nowMs = 0;
+  const clock = { ...systemClock, monotonic: () => nowMs };
+  const prober = createProber({ tls: { insecure: false }, timeoutMs: 5000, clock, random: Math.random });
+  onTestFinished(async () => {
+    await prober.close();
+    listener.close();
+  });
+  const poll = async (service: string, node: string): Promise<string> => {
+    const target = loopbackTarget(port, jsonSpec({ kind: 'http' }), {
+      id: `${service}@${node}#web`,
+      service,
+      node,
+    });
+    const result = await prober.probe(target, new AbortController().signal);
+    return result.ok ? 'ok' : result.failure.kind;
+  };
+  await poll('iam', 'node01');
+  nowMs = RENEW_MS / 2;
+  await poll('iam', 'node02');
+  await poll('dns', 'node02');
+  listener.close();
+  nowMs = RENEW_MS;
+  expect(await poll('iam', 'node02')).toBe('ok');
+  expect(await poll('iam', 'node01')).toBe('new-connections-fail');
+  expect(await poll('iam', 'node02')).toBe('new-connections-fail');
+  expect(await poll('dns', 'node02')).toBe('ok');
+});
+
 it('opens a new connection for every probe of an entry point', async () => {
   const ports = new Set<number | undefined>();
   const server = createServer(({ socket }, response) => {

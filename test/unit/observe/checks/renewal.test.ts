@@ -1,6 +1,10 @@
 /** Tests how often the keep-alive connections of checks are reopened, depending on the number of checks. */
 import { expect, it } from 'vitest';
-import { createRenewalPeriods, RENEW_MS } from '../../../../src/observe/checks/renewal.ts';
+import {
+  createBlockedServices,
+  createRenewalPeriods,
+  RENEW_MS,
+} from '../../../../src/observe/checks/renewal.ts';
 import { jsonSpec, loopbackTarget } from './target.ts';
 
 /**
@@ -46,4 +50,13 @@ it('a renewal that is due on a stable node stays due when its failure makes the 
   expect(createRenewalPeriods(() => true)(target, justBeforeTurnMs)).toBeGreaterThanOrEqual(
     createRenewalPeriods(() => false)(target, justBeforeTurnMs),
   );
+});
+
+it('a service that keeps blocking new connections outdates its open ones once, and again after a quiet minute', () => {
+  const { record, predatesFault } = createBlockedServices();
+  for (const nowMs of [1000, 50_000, 100_000]) record('iam', nowMs);
+  expect(predatesFault('iam', 500)).toBe(true);
+  expect(predatesFault('iam', 2000)).toBe(false);
+  record('iam', 160_000);
+  expect(predatesFault('iam', 2000)).toBe(true);
 });
