@@ -191,6 +191,7 @@ export const checkTasks = (options: PollTaskOptions, onNodeResponse: (node: Node
       observe({ kind: 'probe', check: target.id, result }, isRoutine && !isActionWaiting?.());
       if (!isTimelyPass(target, result)) stability?.wake(target.node);
       // Only existing connections work. That firewall rule may be on every node, and stable nodes seldom reconnect.
+      // This also reaches the TCP checks and the large services that `createEarlyRenewals` leaves out.
       if (didLastSentPass && failureKind(result) === 'new-connections-fail') wakeService(target.service);
       if (!isRoutine && didLastSentPass !== undefined) wakeOnChange(target, previousVerdict, history.verdict);
     };

@@ -33,7 +33,7 @@ import {
   readsMetrics,
 } from './http-response.ts';
 import { createMask, type Mask } from './mask-credentials.ts';
-import { createBlockedServices, createRenewalPeriods, type IsNodeStable } from './renewal.ts';
+import { createEarlyRenewals, createRenewalPeriods, type IsNodeStable } from './renewal.ts';
 import { startDeadline, startStopwatch } from './timing.ts';
 
 const BODY_MAX_BYTES = 65_536;
@@ -233,7 +233,7 @@ export const createHttpProbe = (
   const { credentials, clock } = options;
   const pool = createChannelPool(dialler, options);
   const renewalPeriodOf = createRenewalPeriods(options.isStable);
-  const blockedServices = createBlockedServices();
+  const earlyRenewals = createEarlyRenewals();
 
   /** One request and its answer. `extraMs` is added to the timeout. */
   const exchange = (
@@ -368,8 +368,7 @@ export const createHttpProbe = (
     const oldChannel = pool.take(target);
     const { socket, startedMs = 0 } = oldChannel?.connection ?? {};
     const periodMs = renewalPeriodOf(target, startedMs);
-    const isOutdated =
-      clock.monotonic() - startedMs >= periodMs || blockedServices.predatesFault(target.service, startedMs);
+    const isOutdated = earlyRenewals.isDue(target, startedMs) || clock.monotonic() - startedMs >= periodMs;
     const isRenewalDue = socket?.destroyed === false && isOutdated;
     if (oldChannel === undefined || !isRenewalDue)
       return exchange(target, spec, signal, oldChannel ?? pool.openChannel(target));
@@ -393,7 +392,7 @@ export const createHttpProbe = (
     // A connect time means that the old channel has reconnected, so new connections are accepted after all.
     if (oldResult.phases.connectMs !== undefined) return oldResult;
     if (!oldResult.ok || wasAcceptedWithoutResponse(newResult)) return newResult;
-    blockedServices.record(target.service, clock.monotonic());
+    earlyRenewals.recordFailure(target, startedMs, clock.monotonic());
     return {
       ...newResult,
       failure: probeFailure('new-connections-fail', `${newResult.failure.detail}; an old connection works`),

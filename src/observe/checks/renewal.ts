@@ -62,25 +62,30 @@ export const createRenewalPeriods = (isStable?: IsNodeStable): RenewalPeriodOf =
   };
 };
 
-/** Blocked connections that follow each other within this time count as one fault, ms. */
-const SAME_FAULT_MS = 60_000;
+/** A service with more checks keeps the regular schedule, because a burst of handshakes could cause timeouts. */
+const MAX_EARLY_RENEWALS = 20;
 
 /**
- * Remembers since when each service has blocked new connections on some node. The same firewall rule may be on the
- * other nodes, so their older connections prove nothing. Each fault outdates them only once, because many handshakes
- * at a time could cause further timeouts on a busy host. All times are monotonic ms.
+ * Makes the checks of a service reconnect early when new connections begin to fail for one of them. The same firewall
+ * rule may be on the other nodes, so their older connections prove nothing. All times are monotonic ms.
  */
-export const createBlockedServices = () => {
-  const faults = new Map<ServiceName, { readonly sinceMs: number; readonly lastMs: number }>();
+export const createEarlyRenewals = () => {
+  const checksByService = new Map<ServiceName, Set<CheckId>>();
+  const latestFaultMs = new Map<ServiceName, number>();
+  /** For each check, when it last failed to replace its connection. */
+  const failedAtMs = new Map<CheckId, number>();
   return {
-    /** Notes that a new connection to the service has failed while an old one works. */
-    record: (service: ServiceName, nowMs: number): void => {
-      const fault = faults.get(service);
-      const isSameFault = fault !== undefined && nowMs - fault.lastMs < SAME_FAULT_MS;
-      faults.set(service, { sinceMs: isSameFault ? fault.sinceMs : nowMs, lastMs: nowMs });
+    /** Notes that the connection from `openedAtMs` works, but a new one does not. Repeats have no effect. */
+    recordFailure: ({ id, service }: CheckTarget, openedAtMs: number, nowMs: number): void => {
+      const isRepeat = (failedAtMs.get(id) ?? -Infinity) > openedAtMs;
+      if (!isRepeat) latestFaultMs.set(service, nowMs);
+      failedAtMs.set(id, nowMs);
     },
-    /** Whether a connection to the service was opened before its latest fault was noticed. */
-    predatesFault: (service: ServiceName, openedAtMs: number): boolean =>
-      openedAtMs < (faults.get(service)?.sinceMs ?? -Infinity),
+    /** Whether the check's connection from `openedAtMs` must be replaced now. */
+    isDue: ({ id, service }: CheckTarget, openedAtMs: number): boolean => {
+      const checks = (checksByService.get(service) ?? new Set<CheckId>()).add(id);
+      checksByService.set(service, checks);
+      return checks.size <= MAX_EARLY_RENEWALS && openedAtMs < (latestFaultMs.get(service) ?? -Infinity);
+    },
   };
 };

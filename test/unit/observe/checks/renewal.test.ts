@@ -1,7 +1,7 @@
 /** Tests how often the keep-alive connections of checks are reopened, depending on the number of checks. */
 import { expect, it } from 'vitest';
 import {
-  createBlockedServices,
+  createEarlyRenewals,
   createRenewalPeriods,
   RENEW_MS,
 } from '../../../../src/observe/checks/renewal.ts';
@@ -52,11 +52,23 @@ it('a renewal that is due on a stable node stays due when its failure makes the 
   );
 });
 
-it('a service that keeps blocking new connections outdates its open ones once, and again after a quiet minute', () => {
-  const { record, predatesFault } = createBlockedServices();
-  for (const nowMs of [1000, 50_000, 100_000]) record('iam', nowMs);
-  expect(predatesFault('iam', 500)).toBe(true);
-  expect(predatesFault('iam', 2000)).toBe(false);
-  record('iam', 160_000);
-  expect(predatesFault('iam', 2000)).toBe(true);
+const checkOnNode = (index: number) => loopbackTarget(80, jsonSpec(), { id: `svc@node${index}#web` });
+
+it('a healthy instance reconnects early once for each peer to which new connections begin to fail', () => {
+  const { recordFailure, isDue } = createEarlyRenewals();
+  const reconnectedAtMs = 2000;
+  recordFailure(checkOnNode(1), 0, 1000);
+  expect(isDue(checkOnNode(3), 0)).toBe(true);
+  recordFailure(checkOnNode(1), 0, 3000);
+  expect(isDue(checkOnNode(3), reconnectedAtMs)).toBe(false);
+  recordFailure(checkOnNode(2), 0, 4000);
+  expect(isDue(checkOnNode(3), reconnectedAtMs)).toBe(true);
+});
+
+it('the 200 instances of a service do not all reconnect when a new connection to one of them fails', () => {
+  const { recordFailure, isDue } = createEarlyRenewals();
+  const checks = Array.from({ length: 200 }, (_, index) => checkOnNode(index));
+  for (const check of checks) isDue(check, 0);
+  recordFailure(checkOnNode(0), 0, 1000);
+  expect(checks.filter((check) => isDue(check, 0))).toEqual([]);
 });
