@@ -17,3 +17,4 @@ units:
   - vector
 isMonitor: true
 checks: []
+interchangeable: true

@@ -4,6 +4,7 @@ tested: [0.28.1, 0.33.1]
 units: [prometheus-alertmanager, alertmanager]
 programs: [alertmanager, prometheus-alertmanager]
 start: 2s
+interchangeable: true
 checks:
   - { id: ready, kind: http, port: 9093, path: /-/ready }
   # It stays "ready" after a reload that failed.

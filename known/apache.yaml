@@ -3,6 +3,7 @@ purpose: serves websites
 tested: [2.4.71]
 units: [apache2, httpd]
 start: 2s
+interchangeable: true
 logsMissingPages: true
 configuration: apache
 checks:

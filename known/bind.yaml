@@ -3,6 +3,7 @@ purpose: answers DNS queries
 tested: [9.20.30]
 units: [named, bind9]
 start: 2s
+interchangeable: true
 checks:
   # Debian 12 gives it a zone with this name. Debian 13 does not.
   - { id: dns, kind: dns, port: 53, query: localhost, address: 127.0.0.1 }

@@ -3,6 +3,7 @@ purpose: serves websites
 tested: [2.6.2]
 units: [caddy, caddy-api]
 start: 2s
+interchangeable: true
 configuration: caddy
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does

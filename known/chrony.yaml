@@ -4,6 +4,7 @@ tested: [4.6.1]
 units: [chrony, chronyd]
 programs: [chronyd]
 start: 2s
+interchangeable: true
 checks:
   # It passes before the first synchronisation, too. A wrong clock shows when the nodes are compared.
   - { id: tracking, kind: command, run: [chronyc, -n, tracking], interval: 1m }

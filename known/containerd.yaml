@@ -2,6 +2,7 @@ title: containerd
 purpose: runs containers
 units: [containerd]
 start: 2s
+interchangeable: true
 # It listens on a socket in the file system, for root only.
 checks: []
 impact:

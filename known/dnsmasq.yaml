@@ -3,6 +3,7 @@ purpose: provides DNS and DHCP
 tested: ['2.91']
 units: [dnsmasq]
 start: 1s
+interchangeable: true
 checks:
   # It knows this name without asking anybody, unless its configuration says otherwise.
   - { id: dns, kind: dns, port: 53, query: localhost, address: 127.0.0.1 }

@@ -4,6 +4,7 @@ tested: [1.3.1, 1.4.0]
 units: [ha_cluster_exporter, prometheus-ha_cluster_exporter]
 programs: [ha_cluster_exporter]
 start: 1s
+interchangeable: true
 isMonitor: true
 needs: [{ unit: corosync, sameNode: true, guess: true }]
 checks:

@@ -4,6 +4,7 @@ tested: [2.6.12, 3.2.26]
 units: [haproxy]
 programs: [haproxy]
 start: 2s
+interchangeable: true
 isLoadBalancer: true
 logsBackends: true
 rejectsEmptyRequests: true

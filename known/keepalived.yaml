@@ -3,6 +3,7 @@ purpose: moves a virtual IP address to a working node
 tested: [2.3.3]
 units: [keepalived]
 start: 2s
+interchangeable: true
 checks:
   # It has no port. An address that is not here is looked for with ARP, which also finds a holder that is not watched.
   # One datagram to the discard port makes the kernel ask. Behind a router, there is no neighbour to ask.

@@ -3,6 +3,7 @@ purpose: answers DNS queries for its own zones
 tested: [3.4.6]
 units: [knot]
 start: 2s
+interchangeable: true
 checks:
   # It knows only its own domains. Nobody knows their names here, so that a refusal has to show that it works.
   - { id: dns, kind: dns, port: 53, query: localhost, rcode: REFUSED }

@@ -4,6 +4,7 @@ tested: [0.5.16]
 units: [munge]
 programs: [munged]
 start: 2s
+interchangeable: true
 checks:
   # The credential is valid, so it must not be shown or recorded.
   - { id: sign, kind: command, run: [munge, --no-input, --output=/dev/null] }

@@ -4,6 +4,7 @@ tested: [1.22.1]
 units: [nginx]
 programs: [nginx]
 start: 2s
+interchangeable: true
 logsMissingPages: true
 configuration: nginx
 checks:

@@ -3,6 +3,7 @@ purpose: reports the metrics of its node
 tested: [1.5.0, 1.9.0]
 units: [prometheus-node-exporter, node_exporter, node-exporter]
 start: 1s
+interchangeable: true
 isMonitor: true
 checks:
   # Not /metrics: each request for them makes the exporter measure everything.

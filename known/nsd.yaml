@@ -3,6 +3,7 @@ purpose: answers DNS queries for its own zones
 units: [nsd]
 programs: [nsd]
 start: 2s
+interchangeable: true
 # Its control port logs an error for each connection without a client certificate.
 checks:
   # It refuses a name that is in none of its zones, which proves that it answers.

@@ -4,6 +4,7 @@ tested: [1.24.1]
 units: [pgbouncer]
 programs: [pgbouncer]
 start: 1s
+interchangeable: true
 needs: [{ unit: postgresql, guess: true }, { unit: patroni, guess: true }]
 checks:
   # A question before the login would write three lines to its log.

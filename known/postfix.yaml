@@ -3,6 +3,7 @@ purpose: sends and receives mail
 tested: [3.10.13]
 units: [postfix]
 start: 2s
+interchangeable: true
 # None: it writes three lines to the log of mail for each connection.
 checks: []
 impact:

@@ -4,6 +4,7 @@ tested: [24.11.5]
 units: [slurmctld]
 programs: [slurmctld]
 start: 5s
+interchangeable: true
 needs: [{ unit: munge, sameNode: true }]
 # Slurm's daemons log an error for each connection without a message, so no port is asked.
 checks:

@@ -4,6 +4,7 @@ tested: [24.11.5]
 units: [slurmd]
 programs: [slurmd]
 start: 5s
+interchangeable: true
 needs: [{ unit: munge, sameNode: true }, slurmctld]
 checks:
   - { id: daemon, kind: command, run: [scontrol, show, slurmd], matches: Slurmd PID }

@@ -4,6 +4,7 @@ tested: [24.11.5]
 units: [slurmdbd]
 programs: [slurmdbd]
 start: 5s
+interchangeable: true
 needs: [{ unit: munge, sameNode: true }, { unit: mariadb, guess: true }, { unit: mysql, guess: true }]
 checks:
   # A small query that reaches the database.

@@ -3,6 +3,7 @@ purpose: forwards and caches web requests
 tested: ['5.7', '6.13']
 units: [squid]
 start: 5s
+interchangeable: true
 checks:
   # It refuses a request for a page of its own, but answers it.
   - { id: proxy, kind: http, port: 3128, status: [400, 200, 403, 404] }

@@ -4,6 +4,7 @@ tested: [2.10.1]
 units: [sssd]
 programs: [sssd]
 start: 2s
+interchangeable: true
 checks:
   # It answers for root by itself, with "not found". So this shows only that it does not hang, and asks no directory.
   - { id: lookup, kind: command, run: [getent, --service=sss, passwd, root], exit: [0, 2] }

@@ -4,6 +4,7 @@ tested: [3.7.1]
 units: [traefik]
 programs: [traefik]
 start: 2s
+interchangeable: true
 isLoadBalancer: true
 checks:
   # A page, a redirect or a refusal proves that the server works. The other answers, 500 to 504, mean that it does

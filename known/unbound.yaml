@@ -3,6 +3,7 @@ purpose: resolves DNS names for other hosts
 tested: [1.26.2]
 units: [unbound]
 start: 1s
+interchangeable: true
 checks:
   # It knows this name without asking anybody, unless its configuration says otherwise.
   - { id: dns, kind: dns, port: 53, query: localhost, address: 127.0.0.1 }

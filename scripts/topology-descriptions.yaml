@@ -52,6 +52,7 @@ steps:
   service: The service that the step prepares.
   nodes: The nodes that run the step. The default is those of its service, or else all nodes.
   remainAfterExit: Whether the unit stays active after it has run, as in RemainAfterExit=.
+  safeToRepeat: If true, running the step again does no harm, whatever data and role its node has by then. A rerun then needs no typed name.
   start: How long the step usually takes.
 
 external:
@@ -88,6 +89,8 @@ services:
   limitations: The faults that no check can detect. The page of the service lists them.
   system: If true, the service belongs to the operating system.
   job: If true, the service need not be running, and only its failure is a fault.
+  safeToRepeat: If true, an extra run of this job does no harm, even after one that has failed halfway. Running it then needs no typed name.
+  interchangeable: If true, each instance can do the work of any other, and a restart loses no data. Known software such as nginx has this by default.
   impact: What users lose when the service fails.
   level: The level of the service. The default is one above its highest dependency, or 0 for a service of the operating system.
   unit: The systemd unit, or a list of units. A * stands for all instances of a template.

@@ -26,8 +26,10 @@ export const replanWhileConfirming = (
     const displayedPlan = planInDialog(store.getState());
     if (displayedPlan === undefined) return;
     const startedMs = clock.activeMs();
-    const { verb, customCommand, targets, name, batch } = displayedPlan;
-    const freshPlan = plan(verb === 'fix' ? { verb } : { verb, customCommand, targets, name, batch });
+    const { verb, customCommand, targets, name, batch, dropped } = displayedPlan;
+    const freshPlan = plan(
+      verb === 'fix' ? { verb, dropped } : { verb, customCommand, targets, name, batch },
+    );
     const endedMs = clock.activeMs();
     notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - startedMs));
     if (!isDeepStrictEqual(freshPlan, displayedPlan))

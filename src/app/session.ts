@@ -6,6 +6,7 @@
 import { personOf } from '../act/audit/records.ts';
 import { currentOperator, openAudit, thisProcess } from '../act/audit-file/audit.ts';
 import { type UnresolvedWatch, watchUnresolved } from '../act/outcome/watch-unresolved.ts';
+import { balancerNodesFor } from '../act/plan/balancers.ts';
 import { nodesToCompare } from '../act/plan/unit-contents.ts';
 import { planRequest } from '../act/rollout/fix.ts';
 import { createRollouts } from '../act/rollout/run.ts';
@@ -37,6 +38,7 @@ import { createNodeStability } from '../observe/poll/node-stability.ts';
 import { withPassivePortChecks } from '../observe/poll/passive-port-checks.ts';
 import { createPoller, tickMsFor } from '../observe/poll/poller.ts';
 import { inspectUnits } from '../observe/processes/inspect.ts';
+import { listConnections } from '../observe/sockets/sockets.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { EffectOf } from '../state/effects.ts';
@@ -180,15 +182,15 @@ export const createSession = ({
     if (plans.some(({ customCommand }) => isAdHoc(customCommand))) return;
     const plansByNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
-    const peers = nodesToCompare(
-      cluster(),
-      plans.flatMap(({ changes }) => changes),
-    );
+    const changes = plans.flatMap((plan) => plan.changes);
+    const peers = nodesToCompare(cluster(), changes);
+    const balancers = balancerNodesFor(cluster(), changes);
     await Promise.all([
       ...plansByNode.map(([node, nodePlans]) =>
         tasks.collect(node, trigger, { plans: nodePlans, isConfirmed }),
       ),
       ...[...peers].map((node) => tasks.collect(node, 'peer-action', { plans })),
+      ...[...balancers].map((node) => tasks.collect(node, 'balanced-action', { plans })),
     ]);
     inbox.flush();
   };
@@ -234,6 +236,7 @@ export const createSession = ({
         readStartConditions: (plan) => collectFor('send', [plan]),
         inspect: (connection, units, options) =>
           inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
+        listConnections,
         password: ssh.sudo && ssh.sudoNeedsPassword ? password : undefined,
         clock,
         cluster,

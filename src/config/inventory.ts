@@ -164,7 +164,10 @@ export const selectInventoryNodes = (
   const nodes = [...users].map(([name, user]) =>
     withUser(nodeByName(inventory, name) ?? nodeOf(source, { name }), user),
   );
-  return { ok: true, inventory: { ...inventory, nodes } };
+  const omittedNodes = inventory.nodes.flatMap(({ name, services }) =>
+    users.has(name) ? [] : { name, services },
+  );
+  return { ok: true, inventory: { ...inventory, nodes, ...(omittedNodes.length > 0 && { omittedNodes }) } };
 };
 
 export type NodeFlags = {

@@ -4,6 +4,7 @@
  */
 
 import type { NodeEntry } from '../config/schema.ts';
+import { safetyTraitsOf } from '../config/topology/known-software.ts';
 import { type LoadedTopology, loadTopology } from '../config/topology/load.ts';
 import { unreadText } from '../facts/unreadable-observations.ts';
 import { tryRead } from '../lib/try-read.ts';
@@ -51,6 +52,12 @@ const loadTopologyCached = (text: string): LoadedTopology => {
   return loaded;
 };
 
+/** The loader recognises software only by the name of its unit, whereas discovery has also seen its program. */
+const withSafetyTraits = ({ services }: Topology, { draft }: DiscoveryResult): Topology['services'] => {
+  const softwareByName = new Map(draft.services.map(({ name, software }) => [name, software]));
+  return services.map((service) => ({ ...safetyTraitsOf(softwareByName.get(service.name)), ...service }));
+};
+
 /** Throws if the result gives no valid topology, which is a bug in plasmatop. */
 export const toDiscoveredTopology = (discovery: DiscoveryResult): DiscoveredTopology => {
   const { services, steps = [], minor = [] } = discovery.draft;
@@ -69,6 +76,7 @@ export const toDiscoveredTopology = (discovery: DiscoveryResult): DiscoveredTopo
   return {
     topology: {
       ...loaded.topology,
+      services: withSafetyTraits(loaded.topology, discovery),
       isDiscovered: true,
       ...(entryPoints.length > 0 && { entryPoints }),
       ...(hasUnprobedServices(discovery) && { isProbingPorts: true }),

@@ -41,6 +41,8 @@ export const requestSchema = z.object({
   target: targetSchema,
   /** The user-defined command that the verb `run` runs. */
   customCommand: customCommandSchema.optional(),
+  /** Limits a bring-up to these units. */
+  onlyUnits: unitNames.optional(),
 });
 export type ActionRequest = Shape<typeof requestSchema>;
 
@@ -134,7 +136,7 @@ export const planSchema = z.object({
   isJob: z.boolean().optional(),
   /** The first of `units`; if there are none, the target that the node boots to. */
   unit: z.string(),
-  /** The units that the commands name: the instance's, the step's, those of a node, or the target that it boots to. */
+  /** The units of the instance, the step or the node. A bring-up has only `starts`, or the boot target in rescue mode. */
   units: unitNames,
   /** Everything that the action changes, and why that is safe or not. Older recordings lack this list. */
   changes: z.array(assessedChangeSchema).default([]),

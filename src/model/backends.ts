@@ -1,4 +1,7 @@
-/** Defines what a load balancer's log says about its backends. A backend is a named group of equivalent servers. */
+/**
+ * Defines what a load balancer's log and configuration say about its backends. A backend is a named group of equivalent
+ * servers.
+ */
 import * as z from 'zod';
 import type { Shape } from './schema.ts';
 
@@ -39,6 +42,23 @@ export const balancerReadingSchema = z.object({
   backends: z.array(backendSchema),
 });
 export type BalancerReading = Shape<typeof balancerReadingSchema>;
+
+const poolServerSchema = z.object({
+  name: z.string(),
+  /** The configured host, followed by the addresses and aliases that the balancer's node has for it. */
+  hosts: z.array(z.string()),
+  ports: z.array(z.number()),
+  isBackup: z.boolean(),
+  isDisabled: z.boolean(),
+});
+export type PoolServer = Shape<typeof poolServerSchema>;
+
+const poolSchema = z.object({ name: z.string(), servers: z.array(poolServerSchema) });
+/** The configured servers of an HAProxy backend or an nginx upstream. */
+export type Pool = Shape<typeof poolSchema>;
+
+/** `pools` is absent if the unit's configuration could not be read. */
+export const balancerPoolsSchema = z.object({ unit: z.string(), pools: z.array(poolSchema).optional() });
 
 /** A failover or a restart takes a server away for less than this, ms. */
 export const FAILOVER_MS = 10_000;

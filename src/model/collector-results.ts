@@ -37,6 +37,7 @@ export const REPLACES_PREVIOUS: { readonly [Name in ResultName]: (result: NodeRe
   titles: always,
   programs: always,
   backends: always,
+  pools: always,
   manifest: always,
   changes: always,
   blindSpots: always,

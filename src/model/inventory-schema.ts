@@ -34,5 +34,7 @@ export const inventorySchema = z.object({
   /** The id that distinguishes this cluster from others: see config/identity.ts. Absent in older recordings. */
   id: text.optional(),
   nodes: z.array(nodeSchema),
+  /** The configured nodes that `--nodes` leaves out; absent if there are none. Unknown `services` are empty. */
+  omittedNodes: z.array(nodeSchema.pick({ name: true, services: true })).optional(),
 });
 export type Inventory = Shape<typeof inventorySchema>;

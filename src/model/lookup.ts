@@ -248,11 +248,21 @@ export const hasUnseenPeers = (cluster: ClusterHealth, name: ServiceName): boole
   return clusterSize === undefined ? isMember : clusterSize > 1;
 };
 
-/** The nodes whose services are unknown: none is configured, and the node has never answered. */
-export const unreadNodes = ({ inventory, facts }: ClusterHealth): readonly NodeName[] =>
-  inventory.nodes.flatMap(({ name, services }) =>
-    services.length === 0 && !facts.units.has(name) ? [name] : [],
-  );
+/** The nodes that may run the service unobserved: their services are not known yet, or `--nodes` leaves them out. */
+export const unreadNodes = (
+  { inventory, facts, topology }: ClusterHealth,
+  service: ServiceName,
+): readonly NodeName[] => {
+  // systemd may answer long before discovery has listed the node's services.
+  const isUnread = (node: NodeName): boolean =>
+    !facts.units.has(node) || topology.unreadNodes?.includes(node) === true;
+  return [
+    ...inventory.nodes.filter(({ name, services }) => services.length === 0 && isUnread(name)),
+    ...(inventory.omittedNodes ?? []).filter(
+      ({ services }) => services.length === 0 || services.includes(service),
+    ),
+  ].map(({ name }) => name);
+};
 
 /** The instances that can be a cause: they fail or are starting, and their node answers. */
 export const suspectInstances = oncePerCluster((cluster) =>

@@ -5,7 +5,7 @@
 
 import * as z from 'zod';
 import { failedAttemptSchema } from './attempt-schema.ts';
-import { balancerReadingSchema } from './backends.ts';
+import { balancerPoolsSchema, balancerReadingSchema } from './backends.ts';
 import { blindSpotSchema } from './blind-spot.ts';
 import { diagnosticsSchema } from './diagnostics.ts';
 import { hostSchema } from './host.ts';
@@ -248,6 +248,8 @@ export const snapshotSchema = z.object({
   monotonicMs: optionalNumber,
   systemdVersion: z.string().optional(),
   systemState: z.string().optional(),
+  /** When the last job of the boot ended, on the node's monotonic clock, ms; absent until then. */
+  bootFinishedMs: optionalNumber,
   units: z.array(unitSchema),
   usage: z.array(unitUsageSchema).optional(),
   /** The queue of systemd's jobs; undefined if systemd did not report it. */
@@ -288,6 +290,8 @@ const unitSettingsSchema = z.object({
   values: mapOf(z.string(), units),
   /** Read only for the units in `WORKLOAD_SCOPES`: the scopes of the containers or machines that run. */
   workloads: units.optional(),
+  /** The unit's `ExecStart=` lines, with credentials masked. They are never recorded. */
+  commands: z.array(z.string()).optional(),
 });
 /** The settings through which an action on a unit, watched or not, affects other units or the node. */
 export type UnitSettings = Shape<typeof unitSettingsSchema>;
@@ -366,6 +370,8 @@ export const nodeResultsSchema = z.object({
   titles: z.array(titleReadingSchema),
   programs: z.array(programSchema),
   backends: z.array(balancerReadingSchema),
+  /** Read when an action would interrupt a service that may be behind one of the node's load balancers. */
+  pools: z.array(balancerPoolsSchema),
   manifest: manifestSchema,
   changes: changesSchema,
   /** The blind spots of all collectors. */

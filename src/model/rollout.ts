@@ -27,8 +27,8 @@ const rolloutRequestSchema = z.object({
 });
 export type RolloutRequest = Shape<typeof rolloutRequestSchema>;
 
-/** Requests all next steps that the console can run. Each step has its own verb. */
-type FixRequest = { readonly verb: 'fix' };
+/** Requests the repair of the present outage, without the steps that the operator has `dropped`. */
+export type FixRequest = Pick<RolloutPlan, 'dropped'> & { readonly verb: 'fix' };
 
 export type PlanRequest = ActionRequest | RolloutRequest | FixRequest;
 
@@ -69,6 +69,10 @@ export const rolloutPlanSchema = z.object({
   why: z.string(),
   /** Targets that are left out, because there is nothing to do or no way to do it, with the reason. */
   leftOut: z.array(z.object({ target: targetSchema, why: z.string() })),
+  /** Only in a fix: the targets of the steps that the operator has removed. */
+  dropped: z.array(targetSchema).optional(),
+  /** Only in a fix: the names of the failing subjects that it is not meant to repair. */
+  ignoredSubjects: z.array(z.string()).optional(),
   /** For each quorum that the rollout touches: the votes now, at the worst moment, and after the end. */
   quorum: z.array(forecastSchema),
   /** The user impact during the rollout, in sentences. */

@@ -157,6 +157,10 @@ export const serviceKeys = (values: ValueSchemas) => {
     system: flag,
     /** The service is a job and need not run: only its failure is a fault. */
     job: flag,
+    /** For a job: an extra run does no harm, even after one that has failed halfway. */
+    safeToRepeat: flag,
+    /** Each instance can do the work of any other, and a restart loses no data. The default comes from `known/`. */
+    interchangeable: flag,
     impact: z.array(impactBlock(values)).default([]),
   };
 };
@@ -176,6 +180,8 @@ export const stepKeys = (values: ValueSchemas) => ({
   /** The nodes on which the step runs. The default is those of its service or, without a service, all nodes. */
   nodes: z.array(values.text).min(1).exactOptional(),
   remainAfterExit: z.boolean().default(true),
+  /** An extra run does no harm, whatever data and role the node has by then. */
+  safeToRepeat: flag,
 });
 
 /** Returns the top-level keys that the loader does not convert. `step` is the schema of a first-boot step. */

@@ -112,6 +112,10 @@ const serviceSchema = z.object({
   titles: titleRulesBlock(VALUES, text).optional(),
   /** The service logs the state of its backends as HAProxy does, according to `known/`. */
   logsBackends: z.boolean().optional(),
+  /** The syntax of the configuration of a web server or load balancer, from `known/`. */
+  proxySyntax: z.enum(['nginx', 'apache', 'haproxy', 'caddy']).optional(),
+  /** The software supports asynchronous replicas according to `known/`, even if none is watched. */
+  supportsReplicas: z.boolean().optional(),
   /** A row with `isDerived` is not in the topology file: the loader has concluded it from the flow. */
   impact: z.array(blocks.impactBlock(VALUES).extend({ isDerived: z.boolean().exactOptional() })).default([]),
   /** The procedure for a group that is down on all its members, from `known/`. */

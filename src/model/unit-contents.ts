@@ -12,6 +12,8 @@ const unitSchema = z.object({
   detached: z.array(z.string()),
   /** It listens on a TCP port at an address other than loopback. */
   listensOnNetwork: z.boolean(),
+  /** It listens on a TCP port at a loopback address. */
+  listensLocally: z.literal(true).optional(),
   /** The paths of the listening Unix sockets that are named after it. */
   sockets: z.array(z.string()),
 });

@@ -418,6 +418,8 @@ export const isSystemUp = ({ systemState }: SystemState): boolean =>
 /** Whether some unit has failed, watched or not. */
 export const isSystemDegraded = ({ systemState }: SystemState): boolean => systemState === 'degraded';
 
+export const isInRescueMode = ({ systemState }: SystemState): boolean => systemState === 'maintenance';
+
 export const isSystemStopping = ({ systemState }: SystemState): boolean => systemState === 'stopping';
 
 /** Resolves aliases to the real unit names, which are those that the journal uses. */

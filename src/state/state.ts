@@ -123,6 +123,8 @@ export type ActionDialog = Confirmation & {
   readonly update?: 'allowed' | 'changed';
   /** The page shown when the dialog has more lines than fit. Any integer; it wraps around at the last page. */
   readonly page?: number;
+  /** In a fix: the name of the target whose step the operator has selected, to drop it. */
+  readonly selectedStep?: string;
   /** The dialog shows all commands and explanations, not the summary. */
   readonly isInFull?: boolean;
   /** The text that the operator has typed so far, if the plan requires the target's name. */

@@ -42,6 +42,7 @@ import {
   isDisabled,
   isDownForGood,
   isFailing,
+  isInRescueMode,
   isUnloadedAndIdle,
   unitIn,
   withoutUnloadedUnits,
@@ -116,11 +117,20 @@ type FactsOf = (unit: UnitName) => UnitFacts | undefined;
 /** The units that a command names, and those that it leaves down because they cannot start. */
 type CommandUnits = { readonly units: readonly UnitName[]; readonly leftDown: readonly UnitLeftDown[] };
 
+/**
+ * Returns the boot target if the node is in rescue mode, and otherwise nothing. A start of that target also runs every
+ * enabled one-shot unit that has failed or finished, and starts every unit that somebody has stopped.
+ */
+const bootTargetIfNeeded = ({ cluster, topology, target, snapshot }: ActionContext): readonly UnitName[] =>
+  isSystemdSilent(cluster.facts.connections.get(target.node)) || (snapshot && isInRescueMode(snapshot))
+    ? [topology.firstBoot.ready.unit]
+    : [];
+
 /** Returns the units that the verb applies to when the target is a whole node, in the topology's order. */
 const commandUnitsForNode = (input: ActionContext, factsOf: FactsOf): CommandUnits => {
   const { verb, topology } = input;
   const { onNode, needsHealth } = verbs[verb];
-  if (onNode === 'boot-target') return { units: [topology.firstBoot.ready.unit], leftDown: [] };
+  if (onNode === 'boot-target') return { units: bootTargetIfNeeded(input), leftDown: [] };
   const units = watchedOnNode(input).filter(
     (unit) =>
       // Units of `systemctl --user` cannot share a command with system units.
@@ -217,7 +227,7 @@ const pulledInUnits = (
 export const unitsStartedBy = (input: ActionContext & AffectedUnits): readonly UnitName[] => [
   ...input.starts,
   ...(verbs[input.verb].needsHealth
-    ? pulledInUnits(input, input.units, (unit) => newestUnitFacts(input, unit))
+    ? pulledInUnits(input, [...input.units, ...input.starts], (unit) => newestUnitFacts(input, unit))
     : []),
 ];
 
@@ -245,7 +255,7 @@ const pendingJobsOf = (snapshot: NodeUnits | undefined, units: readonly UnitName
     return unitFacts?.job !== undefined && hasJob(unitFacts) ? [{ unit: name, id: unitFacts.job }] : [];
   });
 
-/** Returns the units that a bring-up (a start of the node's boot target) starts, and those that it leaves down. */
+/** Returns the units that a bring-up of the whole node starts, and those that it leaves down. */
 const bringUpUnits = (
   { cluster: { facts }, topology, clusterNode, snapshot }: ActionContext,
   factsOf: FactsOf,
@@ -277,7 +287,8 @@ export const affectedUnitsOf = (input: ActionContext): AffectedUnits => {
     !stoppedDependants.includes(unit) && !awaitsTrigger(factsOf(unit));
   const propagatesTo = spec.propagatesTo ? dependantUnits.filter(isActive) : [];
   const bringUp = verb === 'bring-up' ? bringUpUnits(input, factsOf) : undefined;
-  const starts = spec.pullsIn ? pulledInUnits(input, commandUnits.units, factsOf) : (bringUp?.starts ?? []);
+  const broughtUp = (bringUp?.starts ?? []).filter((unit) => input.onlyUnits?.includes(unit) ?? true);
+  const starts = spec.pullsIn ? pulledInUnits(input, commandUnits.units, factsOf) : broughtUp;
   return {
     units: commandUnits.units,
     propagatesTo,

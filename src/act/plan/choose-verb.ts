@@ -1,6 +1,6 @@
 /**
  * Chooses the verb that fits the targets of `plasmatop restart` or `plasmatop start`. A one-shot unit gets a rerun,
- * which starts a new run without waiting for it. A whole node gets a bring-up, which starts its boot target. Pure.
+ * which starts a new run without waiting for it. A whole node gets a bring-up, which starts all that is down. Pure.
  */
 
 import type { ActionTarget, Verb } from '../../model/action.ts';
@@ -27,7 +27,7 @@ const AWAITS_AUTO_RESTART: ChosenVerb = {
 };
 const BRING_UP: ChosenVerb = {
   verb: 'bring-up',
-  why: 'the boot target starts all that should run on the node, first-boot steps too',
+  why: 'it starts all that should run on the node, first-boot steps too',
 };
 
 /** Returns the verb that suits the target better than the requested one, if there is one. */
@@ -37,7 +37,7 @@ const betterVerb = (cluster: Cluster, requested: Verb, target: ActionTarget): Ch
   if (requested === 'restart') return target.kind === 'step' || isJob ? ONE_SHOT : undefined;
   if (requested !== 'start') return undefined;
   if (target.kind === 'node') {
-    // The boot target leaves a failed service down. A start by name resets it first.
+    // A bring-up leaves a failed service down. A start by name resets it first.
     const { context, affected } = runGuard(cluster, { verb: 'start', target });
     return affected.units.some((name) => hasFailed(unitIn(context.snapshot, name))) ? undefined : BRING_UP;
   }

@@ -8,17 +8,73 @@ import type { ActionRequest, Plan } from '../../model/action.ts';
 import { actionName, targetName, unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type Finding, subjectName } from '../../model/finding.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { maintenanceFor, maintenanceOnUnit } from '../../model/maintenance-windows.ts';
-import { changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
+import { changedUnits, changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
-import { ownerOfUnit, serviceByUnit } from '../../model/topology/graph.ts';
+import { ownerOfUnit, requiredBy, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/shared-unit-names.ts';
+import type { UnitName } from '../../model/topology.ts';
+import { outageCauses, outageUnitsOn } from './fix-scope.ts';
 import { hazardsOf } from './hazards.ts';
+import { oneShotHazards, oneShotRuns, oneShotSafety } from './one-shots.ts';
 import { actionsFor, plannedSteps, runGuard } from './steps.ts';
 
 /** Returns the repair steps that have an action to run. Last resorts are only guesses, and are left out. */
-export const fixCandidateSteps = (cluster: Cluster): readonly NextStep[] =>
+const fixCandidateSteps = (cluster: Cluster): readonly NextStep[] =>
   plannedSteps(cluster).filter((step) => !step.lastResort && actionsFor(cluster, step).length > 0);
+
+/** Returns the actions that the diagnosis recommends now, in order, whichever problem they are for. */
+export const recommendedActions = (cluster: Cluster): readonly ActionRequest[] =>
+  fixCandidateSteps(cluster).flatMap((step) => actionsFor(cluster, step));
+
+/**
+ * Returns the bring-up of the units on a node that are down because of `causes`. It omits the `excludedUnits`, the
+ * one-shot units that are not safe to run, and all units that require one of those.
+ */
+export const limitedBringUp = (
+  cluster: Cluster,
+  causes: readonly Finding[],
+  node: NodeName,
+  excludedUnits: readonly UnitName[] = [],
+): ActionRequest => {
+  const bringUp: ActionRequest = { verb: 'bring-up', target: { kind: 'node', node } };
+  const { changeSet, affected } = runGuard(cluster, bringUp);
+  // A node in rescue mode comes back only as a whole.
+  if (affected.units.length > 0) return bringUp;
+  const unsafeUnits = changedUnits(
+    oneShotRuns(changeSet).filter((run) => !oneShotSafety(changeSet, run).isSafe),
+  );
+  const omittedUnits = [...excludedUnits, ...unsafeUnits].flatMap((unit) => [
+    unit,
+    ...requiredBy(changeSet.topology, unit),
+  ]);
+  const onlyUnits = outageUnitsOn(cluster, causes, node).filter((unit) => !omittedUnits.includes(unit));
+  return { ...bringUp, onlyUnits };
+};
+
+/** A restart of a failed service also reruns the steps that require it, whereas a start leaves them alone. */
+const withoutRerunOfSteps = (cluster: Cluster, action: ActionRequest): ActionRequest => {
+  if (action.verb !== 'rerun' || oneShotHazards(runGuard(cluster, action).changeSet).length === 0)
+    return action;
+  const start: ActionRequest = { ...action, verb: 'start' };
+  const { refusals, changeSet } = runGuard(cluster, start);
+  return refusals.length + oneShotHazards(changeSet).length === 0 ? start : action;
+};
+
+/** One bring-up serves all causes on its node, but names only one of them. */
+const isStepFor = (causes: readonly Finding[], { cause, action }: NextStep): boolean =>
+  causes.some(
+    ({ id, nodes }) => id === cause || (action?.verb === 'bring-up' && nodes.includes(action.target.node)),
+  );
+
+/** Yields the recommended actions for the `causes` of the outage, in order. A bring-up is not limited to them yet. */
+export const fixActions = (cluster: Cluster, causes = outageCauses(cluster)): Iterable<ActionRequest> =>
+  fixCandidateSteps(cluster)
+    .values()
+    .filter((step) => isStepFor(causes, step))
+    .flatMap((step) => actionsFor(cluster, step))
+    .map((action) => withoutRerunOfSteps(cluster, action));
 
 /** Whether the plan would start a unit that is down for maintenance. */
 const undoesMaintenance = (cluster: Cluster, changes: readonly PlannedChange[]): boolean =>
@@ -45,24 +101,40 @@ export const whyUnprovedNow = (cluster: Cluster, action: ActionRequest): string 
   return whyUnproved(cluster, { changes: changeSet.changes, hazards: hazardsOf(changeSet) });
 };
 
+/** Returns true if the fix can run the action now, or else why it leaves it to the operator; undefined if it is moot. */
+const mayFixRun = (
+  cluster: Cluster,
+  causes: readonly Finding[],
+  action: ActionRequest,
+): true | string | undefined => {
+  if (action.verb !== 'bring-up') return whyUnprovedNow(cluster, action) ?? true;
+  const bringUp = limitedBringUp(cluster, causes, action.target.node);
+  const hasUnits = runGuard(cluster, bringUp).affected.starts.length > 0;
+  return hasUnits ? (whyUnprovedNow(cluster, bringUp) ?? true) : whyUnprovedNow(cluster, action);
+};
+
 /** Returns true if the fix has a step to run, or else why its first step is left out; undefined without any step. */
 export const hasProvedStep = (cluster: Cluster): true | string | undefined => {
+  const causes = outageCauses(cluster);
   let firstReason: string | undefined;
-  for (const action of fixCandidateSteps(cluster).flatMap((step) => actionsFor(cluster, step))) {
-    const reason = whyUnprovedNow(cluster, action);
-    if (reason === undefined) return true;
-    firstReason ??= `${actionName(action)} needs your decision: ${reason}`;
+  for (const action of fixActions(cluster, causes)) {
+    const result = mayFixRun(cluster, causes, action);
+    if (result === true) return true;
+    firstReason ??= result && `${actionName(action)} needs your decision: ${result}`;
   }
-  const refusedStep = plannedSteps(cluster).find(({ isRefused }) => isRefused);
+  const refusedStep = plannedSteps(cluster).find((step) => step.isRefused && isStepFor(causes, step));
   return firstReason ?? (refusedStep && `${refusedStep.message} needs your decision: ${refusedStep.why}`);
 };
 
-/** The next steps that the guard has refused, and the last resorts, each with the reason why the fix omits it. */
-export const stepsOmittedFromFix = (cluster: Cluster): RolloutPlan['leftOut'] => {
+/** The steps for `causes` that the guard has refused, and the last resorts, each with the reason why the fix omits it. */
+export const stepsOmittedFromFix = (
+  cluster: Cluster,
+  causes = outageCauses(cluster),
+): RolloutPlan['leftOut'] => {
   const considered = new Set(fixCandidateSteps(cluster));
   return plannedSteps(cluster).flatMap((step) => {
     const target = step.isRefused ? step.manualTarget : (step.action ?? step.retry)?.target;
-    if (target === undefined || considered.has(step)) return [];
+    if (target === undefined || considered.has(step) || !isStepFor(causes, step)) return [];
     return { target, why: step.isRefused ? step.why : 'a restart is not certain to help' };
   });
 };

@@ -12,7 +12,7 @@ import type { Action, Plan } from '../../model/action.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { membersOf, unitOn } from '../../model/lookup.ts';
+import { membersOf, unitOn, unreadNodes } from '../../model/lookup.ts';
 import {
   changedUnits,
   changesOfKind,
@@ -27,6 +27,7 @@ import type { Service, UnitName } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
+import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
 import { contentHazards } from './unit-contents.ts';
@@ -119,7 +120,7 @@ const probableGroupHazards = (input: HazardInput): readonly string[] => {
       (member) => member !== targetMember && canTakeOver(member) && !isInterrupted(member),
     ).length;
     const areAllPeersHealthy = healthyPeerCount === members.length - 1;
-    const keepsMajority = 2 * healthyPeerCount > members.length;
+    const keepsMajority = 2 * healthyPeerCount > members.length + unreadNodes(cluster, service.name).length;
     const isDispensable = keepsMajority || targetMember.verdict === 'down' || members.length === 1;
     if (areAllPeersHealthy && isDispensable) return [];
     return `${service.name} may stop working without this instance: its instances connect to each other on port ${port}, so they may need a quorum or a primary`;
@@ -205,6 +206,7 @@ const unknownChangeHazards = ({ changes }: ChangeSet): readonly string[] =>
   changes.flatMap((change) => (change.kind === 'unknown' ? change.description : []));
 
 const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
+  oneShotHazards,
   failoverHazards,
   promotionHazards,
   lostLockHazards,

@@ -28,6 +28,9 @@ export const holdsVote = (cluster: Cluster, service: Service, node: NodeName): b
   const targetMember = members.find((member) => member.node === node);
   const quorum = cluster.services.get(service.name)?.quorum;
   if (targetMember === undefined || quorum === undefined) return undefined;
+  // Members on unread nodes may complete a majority that seems lost.
+  const mayHaveUnreadVoters = quorum.status !== 'held' && unreadNodes(cluster, service.name).length > 0;
+  if (mayHaveUnreadVoters && isVoting(targetMember)) return undefined;
   // A leader or a follower implies a majority. If too few of them are seen, running members that report no role may be
   // the rest.
   const mayVote = (member: InstanceState): boolean =>
@@ -94,7 +97,7 @@ export const quorumUncertainty = (
   if (!needsMajority || allMembers.some(({ clusterSize }) => clusterSize !== undefined)) return undefined;
   if (allMembers.filter(({ raft }) => raft === 'follower').length === members.length)
     return 'its leader is not watched, so its size is not known';
-  const silentNodes = unreadNodes(cluster);
+  const silentNodes = unreadNodes(cluster, service.name);
   return silentNodes.length > 0 && certainVotes < votesNeeded(expected + silentNodes.length)
     ? `it may have members on ${nodesPhrase(silentNodes, 0)}, which gave no answer`
     : undefined;

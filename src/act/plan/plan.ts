@@ -118,8 +118,7 @@ const skippedUnits = (
 
 /**
  * Returns the units that the main command names, and as `separately` those that need a command each because sudo allows
- * only single units. A bring-up (the start of a whole node) names each unit as well as the boot target, because a start
- * of the target does not reach the units behind one that is already active.
+ * only single units. A bring-up (the start of a whole node) names each unit that it starts.
  */
 const commandUnits = (
   { verb, cluster, target }: ActionContext,
@@ -133,9 +132,12 @@ const commandUnits = (
   const startableUnits = starts.filter(
     (unit) => settingValues(settings?.get(unit), 'RefuseManualStart').length === 0,
   );
-  return isLimitedToNamedUnits(rights, verb)
-    ? { names: units, separately: resettableUnitGroups(rights, startableUnits).flat() }
-    : { names: [...units, ...startableUnits] };
+  // If no other unit would pull them in, systemd gets to state its refusal.
+  const names = [...units, ...(startableUnits.length > 0 ? startableUnits : starts)];
+  if (!isLimitedToNamedUnits(rights, verb)) return { names };
+  const permittedUnits = [...resettableUnitGroups(rights, startableUnits).flat(), ...units];
+  const sequence = permittedUnits.length > 0 ? permittedUnits : names;
+  return { names: sequence.slice(-1), separately: sequence.slice(0, -1) };
 };
 
 /** How the commands of an action get their permissions on the node. */
@@ -195,13 +197,22 @@ const systemctlCommands = (
 
 /** Returns the cheap part of a plan, which needs no forecast: the units, the commands, and the refusals. */
 export const guardedAction = (request: PlanInput) => {
-  const { cluster, verb, target, customCommand, running = [] } = request;
+  const { cluster, verb, target, customCommand, onlyUnits, running = [] } = request;
   const { node } = target;
   const spec = verbs[verb];
   const clusterNode = nodeByName(cluster.inventory, node);
   const topology = topologyOn(cluster.topology, clusterNode);
   const snapshot = cluster.facts.units.get(node);
-  const context: ActionContext = { verb, target, customCommand, cluster, topology, clusterNode, snapshot };
+  const context: ActionContext = {
+    verb,
+    target,
+    customCommand,
+    onlyUnits,
+    cluster,
+    topology,
+    clusterNode,
+    snapshot,
+  };
   const affectedByTopology = affectedUnitsOf(context);
   const changeSet = changeSetOf(context, affectedByTopology);
   const affected = withUnitsToVerify(context, affectedByTopology, changeSet);
@@ -277,6 +288,7 @@ export const planAction = (request: PlanInput): Plan => {
     verb,
     target,
     ...(request.customCommand && { customCommand: request.customCommand }),
+    ...(request.onlyUnits && { onlyUnits: request.onlyUnits }),
     ...(verb === 'rerun' && firstUnit && isRunnableJob(firstUnit) && { isJob: true }),
     unit: units[0] ?? topology.firstBoot.ready.unit,
     ...affected, // units, propagatesTo, starts, leavesStopped, leftDown, pending

@@ -50,10 +50,18 @@ const bootObstacle = (facts: NodeFacts, unit: UnitFacts): string | undefined => 
   return isStatic(unit) && facts.settings !== undefined ? 'no other unit starts it' : undefined;
 };
 
+/** A boot runs every enabled step again, whatever has happened on the node since its first boot. */
+const stepChange = (facts: NodeFacts, name: UnitName): UnitChange | undefined => {
+  const unit = unitIn(facts.snapshot, name);
+  const runs = unit === undefined || bootObstacle(facts, unit) === undefined;
+  return runs ? { kind: 'start', node: facts.node, unit: name, origin: 'reboot' } : undefined;
+};
+
 /** Returns what the reboot does to one watched unit; undefined if that needs no entry other than that of the node. */
 const unitChange = (facts: NodeFacts, name: UnitName): UnitChange | undefined => {
   const service = serviceByUnit(facts.topology, name);
-  if (service === undefined || service.job) return undefined;
+  if (service === undefined) return stepChange(facts, name);
+  if (service.job) return undefined;
   const change = { kind: 'restart', node: facts.node, unit: name, origin: 'reboot' } as const;
   const unit = unitIn(facts.snapshot, name);
   if (unit === undefined) return change;

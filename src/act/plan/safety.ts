@@ -9,9 +9,7 @@ import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import type { QuorumForecast } from '../../model/action.ts';
 import type { InstanceState } from '../../model/cluster.ts';
-import { instanceSubject } from '../../model/finding.ts';
 import { instanceAt, membersOf } from '../../model/lookup.ts';
-import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import {
   type AssessedChange,
   changedUnits,
@@ -22,7 +20,6 @@ import {
   type UnitChange,
   unproved,
 } from '../../model/planned-change.ts';
-import { isOneshot, settingValues } from '../../model/propagation.ts';
 import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import type { Service, UnitName } from '../../model/topology.ts';
 import {
@@ -38,6 +35,8 @@ import { isVoting } from '../../model/votes.ts';
 import type { ChangeSet } from './changes.ts';
 import { createDownPredicate, type ForecastScope, forecastChanges } from './forecast.ts';
 import { hasSilentPort, holdsVote } from './member-votes.ts';
+import { isOneShotUnit, oneShotSafety } from './one-shots.ts';
+import { balancerObstacle, peerSafety } from './peers.ts';
 import { isPassive } from './unit-names.ts';
 
 /** The changes, the other actions that run meanwhile, and the votes that are forecast for that time. */
@@ -49,7 +48,7 @@ type Member = { readonly service: Service; readonly instance: InstanceState };
 const NOT_WATCHED = unproved('it is not watched, so its purpose is not known');
 const NO_PROCESS = safe('it runs no process');
 const NOTHING_CHANGES = safe('no process starts or stops');
-const BOOT_STEP = safe('it is a boot step, which systemd runs whenever it is needed');
+const NOT_RUNNING = safe('it is not running');
 
 const memberOf = ({ cluster, topology, node }: ChangeSet, unit: UnitName): Member | undefined => {
   const service = serviceByUnit(topology, unit);
@@ -121,68 +120,61 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
     : unproved('it is a replica, and no primary is known to work meanwhile');
 };
 
-/** Decides whether another instance serves meanwhile: a healthy one, or one that an earlier rollout step repairs. */
-const peerSafety = (input: SafetyInput, member: Member): Safety => {
-  const isInMaintenance = (peer: InstanceState): boolean =>
-    maintenanceFor(input.cluster, instanceSubject(peer)) !== undefined;
-  // A peer in maintenance may be drained, or go down at any moment.
-  const peers = remainingMembers(input, member).filter(
-    (peer) => !isInMaintenance(peer) || isInMaintenance(member.instance),
-  );
-  const healthyPeer = peers.find(canTakeOver);
-  if (healthyPeer !== undefined) return safe(`a healthy instance remains on ${healthyPeer.node}`);
-  const repairedPeer = peers.find(({ id }) => input.repairedBefore.has(id));
-  return repairedPeer
-    ? safe(`the instance on ${repairedPeer.node} is repaired first`)
-    : unproved('no other instance is known to be healthy and in service');
+/** Whether the member may have data that exists only in its memory, even though it hangs or rejects writes. */
+const mayBePrimary = ({ cluster }: SafetyInput, { service, instance }: Member): boolean => {
+  if (!replicatesAsynchronously(service)) return false;
+  if (instance.raft !== undefined) return instance.raft === 'leader';
+  return isUp(instance.unit) && membersOf(cluster, service.name).every(({ raft }) => raft !== 'leader');
 };
 
 /** Decides whether the service can do without this member, whose unit may be running. */
 const redundancySafety = (input: SafetyInput, member: Member): Safety => {
+  const { cluster, repairedBefore } = input;
   const { service, instance } = member;
   const voteSafety = service.quorum && quorumSafety(input, member);
   if (voteSafety?.isSafe === false) return voteSafety;
-  // A primary that rejects writes, for example with a full disk, may have data that exists only in its memory.
-  const isPrimary = replicatesAsynchronously(service) && instance.raft === 'leader';
-  if (doesNoWork(instance) && !isPrimary) return safe('it serves no requests now');
-  if (replicatesAsynchronously(service)) return replicationSafety(input, member);
-  return voteSafety ?? peerSafety(input, member);
+  if (doesNoWork(instance) && !mayBePrimary(input, member)) return safe('it serves no requests now');
+  const takeover = { ...member, cluster, repairedBefore, peers: remainingMembers(input, member) };
+  const groupSafety = replicatesAsynchronously(service) ? replicationSafety(input, member) : voteSafety;
+  if (groupSafety === undefined) return peerSafety(takeover);
+  const obstacle = groupSafety.isSafe ? balancerObstacle(takeover) : undefined;
+  return obstacle === undefined ? groupSafety : unproved(obstacle);
 };
 
 /** Decides whether the unit may go down, in a stop, a kill or a restart. */
 const interruptionSafety = (input: SafetyInput, { unit: name, staysDown }: UnitChange): Safety => {
   const unit = unitIn(input.snapshot, name);
   const member = memberOf(input, name);
-  if (unit && (isInactive(unit) || (isFailing(unit) && !isUp(unit)))) return safe('it is not running');
+  if (unit && (isInactive(unit) || (isFailing(unit) && !isUp(unit)))) return NOT_RUNNING;
   if (staysDown !== undefined) return unproved(`it would not start again, because ${staysDown}`);
   const isStep = stepByName(input.topology, name) !== undefined;
   const isJob = isStep || member?.service.job === true || (unit !== undefined && isTriggeredOneshot(unit));
   if (isJob && (isActivating(unit) || (!isStep && unit?.mainPid !== undefined)))
     return unproved('it is a job that has not finished');
-  if (isStep) return BOOT_STEP;
+  if (isStep) return NOT_RUNNING;
   if (isPassive(name) && (member === undefined || name.endsWith('.timer'))) return NO_PROCESS;
   return member === undefined ? NOT_WATCHED : redundancySafety(input, member);
 };
 
 /** Decides whether the unit may start or be thawed. */
-const unitStartSafety = (input: SafetyInput, { unit }: UnitChange): Safety => {
-  const { cluster, topology, settings, changes } = input;
+const unitStartSafety = (input: SafetyInput, change: UnitChange): Safety => {
+  const { kind, unit } = change;
+  if (kind !== 'thaw' && isOneShotUnit(input, unit)) return oneShotSafety(input, change);
   const member = memberOf(input, unit);
-  if (member !== undefined) return startSafety(cluster, member.instance);
-  if (stepByName(topology, unit) !== undefined) return BOOT_STEP;
+  if (member !== undefined) return startSafety(input.cluster, member.instance);
   if (isPassive(unit)) return NO_PROCESS;
-  // A one-shot unit that remains active often stands for something that keeps running, such as containers.
-  if (isOneshot(settings?.get(unit)) && settingValues(settings?.get(unit), 'RemainAfterExit').length === 0)
-    return safe('it is a one-shot unit, which runs at every such start');
-  if (settings?.get(unit)?.wasSkipped) return safe('systemd skipped its last start because of a condition');
-  const startsBootTarget = changedUnits(changes).includes(topology.firstBoot.ready.unit);
-  return startsBootTarget ? safe('every boot starts it') : NOT_WATCHED;
+  return input.settings?.get(unit)?.wasSkipped
+    ? safe('systemd skipped its last start because of a condition')
+    : NOT_WATCHED;
 };
 
 /** Decides whether the unit may restart, which requires that both its start and its interruption are safe. */
 const restartSafety = (input: SafetyInput, change: UnitChange): Safety => {
   const start = unitStartSafety(input, change);
-  return start.isSafe ? interruptionSafety(input, change) : start;
+  if (!start.isSafe) return start;
+  const interruption = interruptionSafety(input, change);
+  // If nothing is interrupted, the start is what needs a reason.
+  return interruption === NOT_RUNNING ? start : interruption;
 };
 
 const asRestart = <T extends PlannedChange>(change: T): T =>
@@ -242,7 +234,7 @@ const safetyOf = (input: SafetyInput, change: PlannedChange): Safety => {
     case 'reset-failed':
       return resetSafety(input, change);
     case 'node-down':
-      return changedUnits(input.changes).length > 0
+      return changedUnits(input.changes).some((unit) => memberOf(input, unit) !== undefined)
         ? safe('each of its watched services is checked')
         : unproved('no service is watched on it, so its purpose is not known');
     case 'unknown':

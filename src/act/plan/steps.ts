@@ -51,7 +51,7 @@ export const projectUnitsRunning = (
   const { facts } = withUnits(
     cluster,
     target.node,
-    ({ unit }) => runningUnits.includes(unit) && RUNNING_UNIT_STATE,
+    ({ unit }) => runningUnits.includes(unit) && { ...RUNNING_UNIT_STATE, activeEnterMs: undefined },
   );
   // Only a rerun checks the health of its requirements, and copying the instances of a large cluster is costly.
   if (verb !== 'rerun') return { ...cluster, facts };

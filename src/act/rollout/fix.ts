@@ -1,25 +1,38 @@
 /**
- * Plans the fix: a rollout of all recommended next steps that plasmatop can run and prove safe, behind one
- * confirmation. While the fix runs, this file also decides which of its steps is still needed, and when the outage is
- * over. Pure.
+ * Plans the fix: a rollout of the recommended steps for the present outage that plasmatop can run and prove safe,
+ * behind one confirmation. While the fix runs, this file also decides which of its steps is still needed, and when the
+ * outage is over. Pure.
  */
 
 import { silentServices } from '../../diagnose/detectors/traffic.ts';
+import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { ActionRequest, Plan } from '../../model/action.ts';
 import { targetName, unitLabel } from '../../model/actions/action-name.ts';
 import { rolloutOfOne } from '../../model/actions/rollouts.ts';
-import type { Cluster } from '../../model/cluster.ts';
-import { causeOf, subjectUnitName, unitOn } from '../../model/lookup.ts';
-import type { PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
-import { allDependencies, serviceByUnit } from '../../model/topology/graph.ts';
+import type { Cluster, InstanceState, Verdict } from '../../model/cluster.ts';
+import { type Finding, subjectName } from '../../model/finding.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { causeOf, membersOf, subjectUnitName, unitOn } from '../../model/lookup.ts';
+import { startedUnits } from '../../model/planned-change.ts';
+import type { FixRequest, PlannedStep, PlanRequest, RolloutPlan, RolloutStep } from '../../model/rollout.ts';
+import { allDependencies, serviceByUnit, stepByName } from '../../model/topology/graph.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
+import type { ServiceName, UnitName } from '../../model/topology.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { requestFailuresByService } from '../outcome/requests.ts';
 import { unprovedTexts } from '../plan/change-text.ts';
-import { fixCandidateSteps, stepsOmittedFromFix, whyUnproved, whyUnprovedNow } from '../plan/fix-steps.ts';
+import { outageCauses } from '../plan/fix-scope.ts';
+import {
+  fixActions,
+  limitedBringUp,
+  recommendedActions,
+  stepsOmittedFromFix,
+  whyUnproved,
+  whyUnprovedNow,
+} from '../plan/fix-steps.ts';
 import { projectAfterStarts } from '../plan/hazards.ts';
 import { planAction } from '../plan/plan.ts';
 import {
-  actionsFor,
   plannedSteps,
   projectBetweenRestarts,
   projectUnitsRunning,
@@ -31,15 +44,19 @@ import { type Baseline, baselineOf } from './health-gate.ts';
 import { roleOf, stagesOf, stopsNoRunningUnit } from './order.ts';
 import { conflictingRollout, type Planning, planRollout, TARGETS_MAX, totalsOf } from './plan.ts';
 
-/** Returns the actions that the diagnosis recommends now, in order. */
-export const fixActions = (cluster: Cluster): readonly ActionRequest[] =>
-  fixCandidateSteps(cluster).flatMap((step) => actionsFor(cluster, step));
+/** The request for a fix, and the `causes` of the outage that it repairs. */
+type FixInput = Planning & Pick<FixRequest, 'dropped'> & { readonly causes: readonly Finding[] };
+
+const DROPPED = 'you have dropped this step';
+
+const droppedUnitsOn = ({ cluster, dropped = [] }: FixInput, node: NodeName): readonly UnitName[] =>
+  dropped.flatMap((target) => (target.node === node ? (subjectUnitName(cluster, target) ?? []) : []));
 
 /** The systemd state of a stopped unit. The job id 0 means that no job is queued. */
 const STOPPED = { active: 'inactive', sub: 'dead', job: 0 } as const;
 
 /** Plans the action on a copy of the cluster in which the `earlierPlans` have succeeded. */
-const planAfter = (input: Planning, action: ActionRequest, earlierPlans: readonly Plan[]): Plan => {
+const planAfter = (input: FixInput, action: ActionRequest, earlierPlans: readonly Plan[]): Plan => {
   const { node } = action.target;
   const earlierOnNode = earlierPlans.filter(({ target }) => target.node === node);
   const stoppedByReruns = earlierOnNode.flatMap((plan) => (plan.verb === 'rerun' ? plan.propagatesTo : []));
@@ -48,24 +65,34 @@ const planAfter = (input: Planning, action: ActionRequest, earlierPlans: readonl
   if (action.verb === 'bring-up')
     cluster = withUnits(cluster, node, ({ unit }) => stoppedByReruns.includes(unit) && STOPPED);
   cluster = projectUnitsRunning(cluster, action, startedEarlier);
-  return planAction({ ...input, ...action, cluster, doneBefore: earlierPlans });
+  const request =
+    action.verb === 'bring-up'
+      ? limitedBringUp(cluster, input.causes, node, droppedUnitsOn(input, node))
+      : action;
+  return planAction({ ...input, ...request, cluster, doneBefore: earlierPlans });
 };
 
 /** Returns why the fix leaves the plan to the operator; undefined if the plan is allowed and proved safe. */
-const reasonToSkip = (cluster: Cluster, plan: Plan): string | undefined => {
+const reasonToSkip = (input: FixInput, plan: Plan): string | undefined => {
+  const { cluster } = input;
+  const droppedUnit = droppedUnitsOn(input, plan.target.node).find((unit) =>
+    startedUnits(plan.changes).includes(unit),
+  );
+  if (droppedUnit !== undefined) return `it would start ${unitLabel(droppedUnit)}, which you have dropped`;
   const [unprovedChange] = plan.risk?.kind === 'unproved' ? unprovedTexts([plan]) : [];
   return plan.refusals[0] ?? whyUnproved(cluster, plan) ?? unprovedChange;
 };
 
 /** Plans each recommended action as if the earlier ones had worked. Refused and unproved ones go into `leftOut`. */
-const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<RolloutPlan, 'leftOut'> => {
-  const actions = fixActions(input.cluster);
+const safePlans = (input: FixInput): { readonly plans: readonly Plan[] } & Pick<RolloutPlan, 'leftOut'> => {
+  const { cluster, causes, dropped = [] } = input;
+  const actions = [...fixActions(cluster, causes)];
   // Dependants that wait for a failing unit may have been stopped by the time that its rerun succeeds.
   const followUpBringUps = actions.flatMap(({ verb, target: { node } }): ActionRequest[] =>
     verb === 'rerun' ? [{ verb: 'bring-up', target: { kind: 'node', node } }] : [],
   );
   const plans = new Map<string, Plan>();
-  const leftOut = new Map<string, RolloutPlan['leftOut'][number]>();
+  const leftOut = new Map(dropped.map((target) => [targetName(target), { target, why: DROPPED }]));
   const isDecided = ({ target }: ActionRequest): boolean => {
     const name = targetName(target);
     return plans.has(name) || leftOut.has(name);
@@ -73,7 +100,9 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
   const leaveOut = ({ target }: ActionRequest, why: string) =>
     leftOut.set(targetName(target), { target, why });
   const addIfSafe = (plan: Plan): void => {
-    const reason = reasonToSkip(input.cluster, plan);
+    // Nothing that is down on this node belongs to the outage, or can start.
+    if (plan.onlyUnits !== undefined && plan.starts.length === 0) return;
+    const reason = reasonToSkip(input, plan);
     if (reason === undefined) plans.set(targetName(plan.target), plan);
     else leaveOut(plan, reason);
   };
@@ -94,15 +123,21 @@ const safePlans = (input: Planning): { readonly plans: readonly Plan[] } & Pick<
     const plan = planAfter(input, bringUp, earlierPlans);
     if (plan.refusals.length === 0) addIfSafe(plan);
   }
-  const unconsideredTargets = stepsOmittedFromFix(input.cluster).filter(
+  const unconsideredTargets = stepsOmittedFromFix(cluster, causes).filter(
     ({ target }) => !plans.has(targetName(target)),
   );
   return { plans: [...plans.values()], leftOut: [...leftOut.values(), ...unconsideredTargets] };
 };
 
+/** Names the subjects of the problems that are no part of the outage, and the targets of the dropped steps. */
+const ignoredSubjectsOf = ({ cluster, causes, dropped = [] }: FixInput): readonly string[] =>
+  [...cluster.causes.flatMap((cause) => (causes.includes(cause) ? [] : cause.subjects)), ...dropped].map(
+    subjectName,
+  );
+
 /** Plans the recommended actions that are proved safe, in stages whose steps run in parallel on different nodes. */
-const planFix = (input: Planning): RolloutPlan => {
-  const { cluster, rollouts = [] } = input;
+const planFix = (input: FixInput): RolloutPlan => {
+  const { cluster, dropped, rollouts = [] } = input;
   const { plans: provedPlans, leftOut } = safePlans(input);
   const stages: (readonly PlannedStep[])[] = [];
   for (const stage of stagesOf(cluster, provedPlans)) {
@@ -130,14 +165,19 @@ const planFix = (input: Planning): RolloutPlan => {
     gated: true,
     why: '',
     leftOut,
+    ...(dropped && { dropped }),
+    ignoredSubjects: ignoredSubjectsOf(input),
     quorum: worstQuorumForecasts(plans, plans, mayInterrupt),
-    refusals: [...(plans.length === 0 ? [noStepsReason] : []), ...conflictingRollout(targets, rollouts)],
+    refusals: [
+      ...(plans.length === 0 ? [dropped ? 'no step is left' : noStepsReason] : []),
+      ...conflictingRollout(targets, rollouts),
+    ],
   };
 };
 
 /** Plans whatever the operator can ask for: a fix, or one verb on one or several targets. */
 export const planRequest = (input: Planning & PlanRequest): RolloutPlan => {
-  if (input.verb === 'fix') return planFix(input);
+  if (input.verb === 'fix') return planFix({ ...input, causes: outageCauses(input.cluster) });
   return 'targets' in input ? planRollout(input) : rolloutOfOne(planAction(input));
 };
 
@@ -170,10 +210,10 @@ const covers = (cluster: Cluster, { target, starts }: Plan, recommended: ActionR
 const refreshPlan = (
   cluster: Cluster,
   confirmed: Plan,
-  recommendedActions = fixActions(cluster),
+  recommended = recommendedActions(cluster),
 ): Plan | string => {
   const { affected, refusals } = runGuard(cluster, confirmed);
-  if (!recommendedActions.some((action) => covers(cluster, confirmed, action))) {
+  if (!recommended.some((action) => covers(cluster, confirmed, action))) {
     const refusedStep = plannedSteps(cluster).find(
       ({ isRefused, manualTarget }) =>
         isRefused && manualTarget && targetName(manualTarget) === targetName(confirmed.target),
@@ -196,21 +236,45 @@ export const fixStepObstacle = (cluster: Cluster, confirmed: Plan): string | und
   return typeof current === 'string' ? current : undefined;
 };
 
+/** Returns the services that the plan starts, or sets up with a step. */
+const startedServices = (cluster: Cluster, { target, changes }: Plan): readonly ServiceName[] =>
+  startedUnits(changes).flatMap(
+    (unit) =>
+      serviceAt(cluster, target.node, unit)?.name ?? stepByName(cluster.topology, unit)?.service ?? [],
+  );
+
+/** Whether `later` would start without a service that it needs, and that only `earlier` brings back. */
+const needsResultOf = (cluster: Cluster, earlier: Plan, later: Plan): boolean => {
+  const laterServices = startedServices(cluster, later);
+  const dependencies = laterServices.flatMap((name) => allDependencies(cluster.topology, name));
+  return startedServices(cluster, earlier).some(
+    (name) =>
+      dependencies.includes(name) &&
+      !laterServices.includes(name) &&
+      !['ok', 'degraded'].includes(cluster.services.get(name)?.verdict ?? ''),
+  );
+};
+
 /**
- * Returns the first of the waiting `steps` that is still needed and safe. While others are `running`, a step may
- * begin only if it is of their stage, is on another node, and stops no running unit.
+ * Returns the first of the waiting `steps` that is still needed and safe. While others are `running`, a step may begin
+ * only if it is on another node and stops no running unit. Each running step must also be of its stage, or have taken
+ * so long that it `mayAwaitLaterStep`, as a unit does that waits for all members of its group.
  */
 export const dueFixStep = (
   cluster: Cluster,
   steps: readonly RolloutStep[],
   running: readonly RolloutStep[],
+  mayAwaitLaterStep: (plan: Plan) => boolean = () => false,
 ): Plan | undefined => {
-  const recommendedActions = fixActions(cluster);
+  const recommended = recommendedActions(cluster);
   for (const { stage, plan: confirmed } of steps) {
+    const mayOvertake = (earlier: Plan): boolean =>
+      mayAwaitLaterStep(earlier) && !needsResultOf(cluster, earlier, confirmed);
     const mayRunInParallel = running.every(
-      (step) => step.stage === stage && step.plan.target.node !== confirmed.target.node,
+      (step) =>
+        step.plan.target.node !== confirmed.target.node && (step.stage === stage || mayOvertake(step.plan)),
     );
-    const plan = mayRunInParallel ? refreshPlan(cluster, confirmed, recommendedActions) : undefined;
+    const plan = mayRunInParallel ? refreshPlan(cluster, confirmed, recommended) : undefined;
     if (typeof plan === 'object' && (running.length === 0 || stopsNoRunningUnit(cluster, plan))) return plan;
   }
   return undefined;
@@ -225,33 +289,58 @@ const hasSilentService = (cluster: Cluster, steps: readonly RolloutStep[]): bool
     );
   });
 
-const isAnythingDown = ({ instances, services }: Cluster): boolean =>
-  [...instances.values(), ...services.values()].some(({ verdict }) =>
-    ['down', 'late', 'blocked'].includes(verdict),
+const isDown = ({ verdict }: { readonly verdict: Verdict }): boolean =>
+  ['down', 'late', 'blocked'].includes(verdict);
+
+/** Whether an instance or a service is down or cannot be checked, for another reason than the `ignored` causes. */
+const isAnythingDown = (cluster: Cluster, ignored: readonly Finding[]): boolean => {
+  const isIgnored = (instance: InstanceState): boolean =>
+    ignored.some((cause) => cause === causeOf(cluster, instance));
+  const isUncheckable = (instance: InstanceState): boolean =>
+    instance.verdict === 'unknown' && causeOf(cluster, instance) !== undefined;
+  return (
+    (cluster.verdict === 'down' && ignored.every(({ verdict }) => verdict !== 'down')) ||
+    [...cluster.instances.values()].some((one) => (isDown(one) || isUncheckable(one)) && !isIgnored(one)) ||
+    [...cluster.services.values()].some((one) => isDown(one) && !membersOf(cluster, one.name).some(isIgnored))
+  );
+};
+
+const isStillRecommended = (cluster: Cluster, { plan }: RolloutStep): boolean => {
+  const isSameTarget = ({ manualTarget, action }: NextStep): boolean => {
+    const target = manualTarget ?? action?.target;
+    return target !== undefined && targetName(target) === targetName(plan.target);
+  };
+  // A bring-up may still be recommended for other units of its node.
+  return (
+    plannedSteps(cluster).some(isSameTarget) &&
+    (plan.onlyUnits === undefined || runGuard(cluster, plan).affected.starts.length > 0)
+  );
+};
+
+/** Returns the present causes that the fix was not meant to repair. */
+export const ignoredCauses = (
+  { causes }: Cluster,
+  ignoredSubjects: readonly string[] = [],
+): readonly Finding[] =>
+  causes.filter(({ subjects }) =>
+    subjects.every((subject) => ignoredSubjects.includes(subjectName(subject))),
   );
 
-/** Whether a fault keeps an instance from being checked. */
-const hasUncheckableInstance = (cluster: Cluster): boolean =>
-  [...cluster.instances.values()].some(
-    (instance) => instance.verdict === 'unknown' && causeOf(cluster, instance) !== undefined,
-  );
-
-const isAnyStillRecommended = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
-  plannedSteps(cluster).some((nextStep) => {
-    const target = nextStep.manualTarget ?? nextStep.action?.target;
-    return target !== undefined && steps.some(({ plan }) => targetName(target) === targetName(plan.target));
-  });
-
-/** Whether nothing is down or recovering, no requests fail, and none of these steps is recommended any more. */
-export const hasOutageEnded = (cluster: Cluster, steps: readonly RolloutStep[]): boolean =>
+/**
+ * Whether nothing but the `ignoredSubjects` is down, nothing is recovering, no requests fail, and none of these steps
+ * is recommended any more.
+ */
+export const hasOutageEnded = (
+  cluster: Cluster,
+  steps: readonly RolloutStep[],
+  ignoredSubjects?: readonly string[],
+): boolean =>
   cluster.oldestOutdatedAgeMs === undefined &&
-  cluster.verdict !== 'down' &&
   requestFailuresByService(cluster).size === 0 &&
   !hasSilentService(cluster, steps) &&
   !isRecovering(cluster) &&
-  !isAnythingDown(cluster) &&
-  !hasUncheckableInstance(cluster) &&
-  !isAnyStillRecommended(cluster, steps);
+  !isAnythingDown(cluster, ignoredCauses(cluster, ignoredSubjects)) &&
+  !steps.some((step) => isStillRecommended(cluster, step));
 
 /** Whether something is starting or recovering, so that the outage may end without another step. */
 export const isRecovering = (cluster: Cluster): boolean =>

@@ -25,6 +25,7 @@ import {
   requestFailuresByService,
   worsenedRequestsText,
 } from '../outcome/requests.ts';
+import { rejectingPool } from '../plan/balancers.ts';
 
 /** The state of the cluster that the gate compares with. */
 export type Baseline = {
@@ -301,12 +302,20 @@ export const unrepairedObjection = (
   const isNeeded = ({ service }: InstanceState): boolean =>
     interruptedInstances.some((instance) => instance.service === service) &&
     !membersOf(cluster, service).some(
-      (instance) => canTakeOver(instance) && !interruptedInstances.includes(instance),
+      (instance) =>
+        canTakeOver(instance) &&
+        rejectingPool(cluster, instance) === undefined &&
+        !interruptedInstances.includes(instance),
     );
   const faultyInstance = finished
     .flatMap((target) => instancesOfTarget(cluster, target))
-    .find((instance) => instance.degradedBy === 'fault' && isNeeded(instance));
+    .find(
+      (instance) =>
+        (instance.degradedBy === 'fault' || rejectingPool(cluster, instance)) && isNeeded(instance),
+    );
   if (faultyInstance === undefined || due.every(({ confirmationText }) => confirmationText !== undefined))
     return undefined;
-  return `waiting for ${faultyInstance.service} on ${faultyInstance.node}: ${reasonText(faultyInstance.reason)}`;
+  const pool = rejectingPool(cluster, faultyInstance);
+  const fault = pool === undefined ? reasonText(faultyInstance.reason) : `${pool} does not use it yet`;
+  return `waiting for ${faultyInstance.service} on ${faultyInstance.node}: ${fault}`;
 };

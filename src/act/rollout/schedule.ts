@@ -24,6 +24,8 @@ import { doneSummary, notFixedText, skippedStepsText, stoppedSummary } from './s
 
 /** After its last step, a fix waits this long for the health checks to follow, unless it sees something recover. */
 const SETTLE_MS = 15_000;
+/** A start that takes longer than this may be waiting for a later step of the fix, which may then begin beside it. */
+const OVERTAKE_AFTER_MS = 10_000;
 
 export type SchedulerOptions = Pick<RunnerOptions, 'cluster' | 'subscribe' | 'pollNow' | 'clock'> & {
   readonly runner: Pick<Runner, 'execute' | 'objections'>;
@@ -60,12 +62,16 @@ const waitingSteps = (cluster: Cluster, { plan, steps }: Rollout): readonly Roll
 };
 
 /** Returns the steps that may begin now. systemd has one job queue, so a node gets one action at a time. */
-const dueSteps = (cluster: Cluster, rollout: Rollout): readonly Plan[] => {
+const dueSteps = (
+  cluster: Cluster,
+  rollout: Rollout,
+  mayAwaitLaterStep?: (plan: Plan) => boolean,
+): readonly Plan[] => {
   const { plan, steps } = rollout;
   const running = steps.filter(isRunning);
   const waiting = waitingSteps(cluster, rollout);
   if (plan.verb === 'fix') {
-    const fixStep = dueFixStep(cluster, waiting, running);
+    const fixStep = dueFixStep(cluster, waiting, running, mayAwaitLaterStep);
     return fixStep === undefined ? [] : [fixStep];
   }
   const batchSize = plan.gated ? plan.batch : steps.length;
@@ -93,8 +99,12 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   let rollout = initial;
   /** Aborted when a step ends or the operator intervenes, so that the current wait starts over. */
   let interruption = new AbortController();
-  /** Aborted with the rollout, which then does not wait for the end of a timer's job. */
-  const jobWatch = new AbortController();
+  /** Aborted with the rollout, which then does not wait for the end of a timer's job or of a fix's start. */
+  const rolloutAbort = new AbortController();
+  /** When each step of a fix that stops no running unit began, by the name of its target. */
+  const startTimesMs = new Map<string, number>();
+  const mayAwaitLaterStep = ({ target }: Plan): boolean =>
+    clock.activeMs() - (startTimesMs.get(targetName(target)) ?? Infinity) >= OVERTAKE_AFTER_MS;
   let baseline = isFix ? fixBaseline(options.cluster(), plan) : baselineOf(options.cluster());
   /** The wall time at which the last step ended; undefined before that. The gate counts only later polls. */
   let lastEndMs: number | undefined;
@@ -154,8 +164,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const isNonDisruptiveFix = isFix && stopsNoRunningUnit(cluster, step);
     const stepNumber = markRunning(step, cluster);
     const part = { rollout: rollout.id, step: stepNumber, of: rollout.steps.length };
-    const awaitsJobEnd = step.isJob && plan.gated && !isFix ? jobWatch.signal : undefined;
-    const action = await options.runner.execute(step, { ...request, part, awaitsJobEnd });
+    const awaitsJobEnd = step.isJob && plan.gated && !isFix ? rolloutAbort.signal : undefined;
+    const signal = isNonDisruptiveFix ? rolloutAbort.signal : undefined;
+    if (isNonDisruptiveFix) startTimesMs.set(targetName(step.target), clock.activeMs());
+    const action = await options.runner.execute(step, { ...request, part, awaitsJobEnd, signal });
     lastEndMs = clock.now();
     if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];
@@ -165,10 +177,10 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       hasFailedNode = true;
       skipStepsOn(step.target.node);
     } else {
-      // An abort ends the wait for a timer's job, which is no failure of that job.
-      const wasJobWaitAborted = awaitsJobEnd?.aborted;
+      // An abort ends the wait for a timer's job or a start, which is no failure of that step.
+      const wasWaitAborted = (awaitsJobEnd ?? signal)?.aborted;
       const mayFixContinue = isNonDisruptiveFix && action.outcome !== 'cancelled';
-      if (!wasJobWaitAborted && !mayFixContinue) hasFatalFailure = true;
+      if (!wasWaitAborted && !mayFixContinue) hasFatalFailure = true;
     }
     interruption.abort();
     updateStep(step, { state: 'ended', action });
@@ -216,7 +228,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
 
   /** A fix without a due step waits for the outage to end, as long as the cluster shows signs of recovery. */
   const decideOnRecovery = (cluster: Cluster, sinceMs: number, nowMs: number, wait: WaitTimes): Decision => {
-    if (hasOutageEnded(cluster, rollout.steps)) return doneEnding();
+    if (hasOutageEnded(cluster, rollout.steps, plan.ignoredSubjects)) return doneEnding();
     report('gate', RECOVERING);
     if (isRecovering(cluster) || awaitsRequests(cluster, sinceMs)) wait.lastRecoveryAtMs = nowMs;
     const hasTimedOut = nowMs - wait.lastRecoveryAtMs >= SETTLE_MS || nowMs - wait.startedAtMs >= plan.gateMs;
@@ -241,7 +253,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const nowMs = clock.activeMs();
     const isPaused = mustPause(rollout);
     const mustStop = rollout.pendingRequest === 'abort' || hasFatalFailure;
-    const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout);
+    const duePlans = isPaused || mustStop ? [] : dueSteps(cluster, rollout, mayAwaitLaterStep);
     // A step that joins running ones needs no gate, and a stop or a pause waits until they have ended.
     if (rollout.steps.some(isRunning)) return duePlans[0] ?? IDLE;
     if (mustStop) return earlyEnding();
@@ -275,14 +287,14 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
   return {
     current: (): Rollout => rollout,
     close,
-    /** Passes on a request of the operator. A pause or an abort lets the running steps finish. */
+    /** Passes on a request of the operator. A pause or an abort still waits for the steps that interrupt a unit. */
     steer: (command: 'pause' | 'resume' | 'abort'): void => {
       if (rollout.endedAtMs !== undefined || rollout.pendingRequest === 'abort') return;
       interruption.abort();
       if (command !== 'resume') updateRollout({ pendingRequest: command });
       else if (rollout.pendingRequest === 'pause')
         updateRollout({ pendingRequest: undefined, state: 'running', message: '' });
-      if (command === 'abort') jobWatch.abort();
+      if (command === 'abort') rolloutAbort.abort();
     },
     /** Runs the rollout, and resolves with its final state. Never rejects. */
     run: async (): Promise<Rollout> => {

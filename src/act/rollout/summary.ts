@@ -10,7 +10,7 @@ import { formatTook } from '../../model/text/durations.ts';
 import { plural, shortList } from '../../model/text/phrases.ts';
 import { worsenedRequestsText } from '../outcome/requests.ts';
 import { stepLabel } from '../plan/rollout-text.ts';
-import { fixStepObstacle } from './fix.ts';
+import { fixStepObstacle, ignoredCauses } from './fix.ts';
 
 const MAX_LISTED_NAMES = 4;
 
@@ -69,9 +69,11 @@ export const stoppedSummary = (reason: string, rollout: Rollout, cluster: Cluste
 export const doneSummary = (rollout: Rollout, cluster: Cluster, tookMs: number): string => {
   const { length: doneCount } = doneSteps(rollout);
   const durationText = `done in ${formatTook(tookMs)}`;
+  const remaining = ignoredCauses(cluster, rollout.plan.ignoredSubjects).map(({ where }) => where);
+  const [stateText = 'nothing is down'] = labelledList('left alone:', remaining);
   const result =
     rollout.plan.verb === 'fix'
-      ? `${plural(doneCount, 'step')} ${durationText}; nothing is down`
+      ? `${plural(doneCount, 'step')} ${durationText}; ${stateText}`
       : `${doneCount} of ${rollout.steps.length} ${durationText}`;
   return [result, ...shortfalls(rollout, cluster)].join('; ');
 };

@@ -18,6 +18,7 @@ import { type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
 import { beginComparison, type Comparison } from '../outcome/regression.ts';
+import { beginRejoinCheck } from '../outcome/rejoin.ts';
 import { trackAction } from '../outcome/track.ts';
 import { readableUnitIn } from '../outcome/unit-status.ts';
 import { objectionsSinceConfirmation } from '../plan/compare-plans.ts';
@@ -38,6 +39,8 @@ export type ExecuteOptions = {
   readonly hasTypedName?: boolean;
   /** If set, the job of a timer is watched until it ends, however long that takes, or until this signal aborts. */
   readonly awaitsJobEnd?: AbortSignal;
+  /** Cancels the action when it aborts. */
+  readonly signal?: AbortSignal;
   /** Receives the output of an ad hoc command. */
   readonly onOutput?: (output: CommandOutput) => void;
 };
@@ -131,7 +134,7 @@ export const createRunner = (options: RunnerOptions) => {
     if (policyRefusals.length > 0) return { objections: policyRefusals, waitsFor: [] };
     const includesNodeNotes = !request.hasTypedName;
     const current = planAction({
-      ...pick(plan, 'verb', 'target', 'customCommand'),
+      ...pick(plan, 'verb', 'target', 'customCommand', 'onlyUnits'),
       cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
       running: [...earlierThan(id), ...(options.otherConsoles?.open(includesNodeNotes) ?? [])],
@@ -219,14 +222,14 @@ export const createRunner = (options: RunnerOptions) => {
   };
 
   /**
-   * Sends the commands, waits for the verb's goal, and then lets `compare` look for regressions. `input` is the sudo
-   * password, if one is needed.
+   * Sends the commands, waits for the verb's goal, and then lets the `comparisons` look for regressions. `input` is
+   * the sudo password, if one is needed.
    */
   const sendAndVerify = async (
     execution: Execution,
     connection: SshConnection,
     input: string | undefined,
-    compare: Comparison | undefined,
+    comparisons: readonly (Comparison | undefined)[],
   ): Promise<ActionEnd> => {
     const { plan } = execution.action;
     const { signal } = execution.abort;
@@ -269,8 +272,10 @@ export const createRunner = (options: RunnerOptions) => {
       onProgress,
       onRuns: (runs) => update(execution, { runs }),
     });
-    const end =
-      isGoodOutcome(trackedEnd.outcome) && compare ? await compare(trackedEnd, onProgress) : trackedEnd;
+    let end = trackedEnd;
+    for (const compare of comparisons) {
+      if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
+    }
     return {
       ...end,
       exitCode: lostResult === undefined ? 0 : lostResult.exitCode,
@@ -294,7 +299,10 @@ export const createRunner = (options: RunnerOptions) => {
     const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
     await options.readStartConditions?.(plan);
-    const compare = await beginComparison(options, plan, connection, signal);
+    const comparisons = await Promise.all([
+      beginRejoinCheck(options, plan, signal),
+      beginComparison(options, plan, connection, signal),
+    ]);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithFreshResults(
         options,
@@ -314,7 +322,7 @@ export const createRunner = (options: RunnerOptions) => {
     if (!claim.ok) return refusal(claim.objections);
     const end = signal.aborted
       ? NOT_SENT
-      : await sendAndVerify(execution, connection, password?.input, compare);
+      : await sendAndVerify(execution, connection, password?.input, comparisons);
     if (end.outcome === 'failed') options.password?.requireVerification(connection.node);
 
     const auditResult = await audit.write(outcomeRecord(execution, end, startedAtMs));
@@ -334,7 +342,10 @@ export const createRunner = (options: RunnerOptions) => {
       message: '',
     };
     const execution: Execution = { action, request, hasSent: false, abort: new AbortController() };
+    const onAbort = (): void => cancel(id);
+    request.signal?.addEventListener('abort', onAbort);
     const { outcome, message, lastLine } = await run(execution);
+    request.signal?.removeEventListener('abort', onAbort);
     activeExecutions.delete(id);
     update(execution, {
       phase: 'done',

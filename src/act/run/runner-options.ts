@@ -6,6 +6,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import type { Inventory, NodeName } from '../../model/inventory.ts';
 import type { ServiceName, Topology, UnitName } from '../../model/topology.ts';
 import type { Inspection, InspectOptions } from '../../observe/processes/inspect.ts';
+import type { listConnections } from '../../observe/sockets/sockets.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
 import type { Audit } from '../audit-file/audit.ts';
 import type { OtherConsoles } from './other-consoles.ts';
@@ -29,6 +30,8 @@ export type RunnerOptions = {
     units: readonly UnitName[],
     options: InspectOptions,
   ) => Promise<Inspection>;
+  /** Lists the TCP connections of a node's units. If absent, connections between peers are not verified. */
+  readonly listConnections?: typeof listConnections;
   /** Present only if sudo on the nodes asks for a password. */
   readonly password?: SudoPassword;
   /** `audit.reason` is set: the operator must give a reason. */

@@ -93,10 +93,11 @@ const waitForPlanData = async (
     await untilState(store, hasFact('rights'), OPTIONAL_FACT_TIMEOUT_MS, context);
   // Only the process stats show a suspended process.
   if (verb === 'thaw') await untilState(store, hasFact('processStats'), OPTIONAL_FACT_TIMEOUT_MS, context);
-  // The process stats also have the addresses at which the peer port of a group is tested.
+  // The process stats also have the addresses by which members of a group, and servers of a balancer, are found.
   const { topology, cluster } = store.getState();
+  const hasProxy = topology.services.some(({ proxySyntax }) => proxySyntax !== undefined);
   const peers = topology.services
-    .filter(peerPortOf)
+    .filter((service) => hasProxy || peerPortOf(service))
     .flatMap(({ name }) => membersOf(cluster, name))
     .map(({ node }) => node);
   if (peers.length > 0)

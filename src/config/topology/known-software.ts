@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { bootstrapBlock } from '../../model/bootstrap.ts';
 import { formatProblems, type Problem } from '../../model/config-problem.ts';
+import type { Service } from '../../model/topology.ts';
 import { impactBlock, quorumBlock } from '../../model/topology-blocks.ts';
 import { titleRulesBlock } from '../../model/unit-internals.ts';
 import { ONLY_SELF_AND_ROOT, readSafeText } from '../safe-file.ts';
@@ -73,6 +74,8 @@ const knownSchema = strict({
   limitations: lineSchema.exactOptional(),
   /** What the titles of its processes say about its role and its faults. They apply to the units named in `units`. */
   titles: titleRulesBlock(VALUE_SCHEMAS, SETTING_SCHEMAS.regularExpression).exactOptional(),
+  /** Has the same meaning as in a topology. */
+  interchangeable: z.boolean().exactOptional(),
   quorum: quorum.exactOptional(),
   /** Has the same meaning as in a topology. It does not apply to the installations that match `votesIf`. */
   replication: z.enum(['async', 'sync']).exactOptional(),
@@ -266,3 +269,12 @@ export const knownSoftware = (unit: string, program = ''): KnownSoftware | undef
   const base = match?.isOperatorDefined && shippedSoftware().find(hasProgram);
   return base ? mergedVariants.get(match)?.get(base) : match;
 };
+
+/** The fields that a service inherits from its software, and that decide which actions on it are safe. */
+export const safetyTraitsOf = (
+  software: KnownSoftware | undefined,
+): Pick<Service, 'interchangeable' | 'proxySyntax' | 'supportsReplicas'> => ({
+  ...(software?.interchangeable && { interchangeable: true }),
+  ...(software?.configuration && { proxySyntax: software.configuration }),
+  ...(software?.replication === 'async' && { supportsReplicas: true }),
+});

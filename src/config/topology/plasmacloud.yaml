@@ -205,6 +205,7 @@ services:
       - { severity: lost, text: New API requests fail, capabilities: [authentication, create-vms, networks, volumes] }
       - { severity: degraded, text: Existing sessions valid, capabilities: [authentication] }
       - { severity: degraded, text: Internal services unaffected, capabilities: [authentication] }
+    interchangeable: true
     mitigations:
       - { text: Cached tokens remain valid until they expire, when: loss, capabilities: [authentication] } # Token cache (TTL)
       - { text: The other instances take over, when: instances } # Multiple instances
@@ -236,6 +237,7 @@ services:
       - { severity: lost, text: Cannot create/delete VMs, capabilities: [create-vms] }
       - { severity: works, text: Existing VMs unaffected, capabilities: [running-vms] }
       - { severity: degraded, text: VM monitoring stops, capabilities: [metrics] }
+    interchangeable: true
     mitigations:
       - { text: The other instances take over, when: instances } # Multiple instances
       - { text: The state is kept in the database, when: instances } # Stateless (uses DB)
@@ -267,6 +269,7 @@ services:
       - { severity: lost, text: Cannot create new networks, capabilities: [networks] }
       - { severity: works, text: Existing networks work, capabilities: [network-traffic] }
       - { severity: degraded, text: VXLAN tunnels persist, capabilities: [networks] }
+    interchangeable: true
     mitigations:
       - { text: The other instances take over, when: instances } # Multiple instances
       - { text: The agent on each node keeps working, when: loss } # Distributed agents
@@ -303,6 +306,7 @@ services:
       - { severity: degraded, text: DNS resolution fails, capabilities: [dns] }
       - { severity: works, text: Existing connections work, capabilities: [network-traffic] }
       - { severity: degraded, text: New connections affected, capabilities: [dns] }
+    interchangeable: true
     mitigations:
       - { text: The other instances take over, when: instances } # Multiple instances
       - { text: Cached DNS answers remain valid, when: loss } # DNS caching
@@ -336,6 +340,7 @@ services:
       - { severity: degraded, text: Load balancing stops, capabilities: [load-balancing] }
       - { severity: works, text: Direct API access works, capabilities: [control-plane] }
       - { severity: degraded, text: Client requests may timeout, capabilities: [load-balancing] }
+    interchangeable: true
     mitigations:
       - { text: The other instances take over, when: instances } # Multiple instances
       - { text: The virtual IP moves to another node, when: instances } # VIP failover
@@ -371,6 +376,7 @@ services:
       - { severity: degraded, text: Storage I/O may degrade, capabilities: [storage-io] }
       - { severity: works, text: Replicas on other nodes, capabilities: [storage-io] }
       - { severity: lost, text: New volumes cannot be created, capabilities: [volumes] }
+    interchangeable: true
     mitigations:
       - { text: Each volume has three replicas, when: instances, capabilities: [storage-io] } # Replication (3x)
       - { text: Replicas are rebalanced automatically, when: instances, capabilities: [storage-io] } # Auto-rebalance
@@ -404,6 +410,7 @@ services:
       - { severity: degraded, text: Pods on failed node evicted, capabilities: [pods], perNode: true }
       - { severity: works, text: Cluster continues, capabilities: [control-plane] }
       - { severity: degraded, text: Capacity reduced, capabilities: [pods], perNode: true }
+    interchangeable: true
     mitigations:
       - { text: Pods have replicas on other nodes, when: instances } # Pod replicas
       - { text: Kubernetes is highly available, when: instances } # Kubernetes HA
@@ -435,6 +442,8 @@ firstBoot:
     - iam-initial-setup.service
     - cluster-health-check.service
     - multi-user.target
+  # The documentation does not call the steps repeatable, but their units do not work otherwise: they have no condition,
+  # so systemd runs them at every boot, and again with each restart of the service that they require.
   steps:
     - name: chainfire-cluster-join
       title: Chainfire Cluster Join
@@ -445,6 +454,7 @@ firstBoot:
       requires: [chainfire.service]
       before: [flaredb-cluster-join.service]
       remainAfterExit: true
+      safeToRepeat: true
       restartAfter: 10s
       tasks:
         - Reads cluster-config.json
@@ -475,6 +485,7 @@ firstBoot:
       after: [flaredb.service, chainfire-cluster-join.service]
       requires: [flaredb.service, chainfire-cluster-join.service]
       remainAfterExit: true
+      safeToRepeat: true
       tasks:
         - Waits for FlareDB healthy
         - Joins FlareDB cluster
@@ -487,6 +498,7 @@ firstBoot:
       after: [iam.service, flaredb-cluster-join.service]
       requires: [iam.service]
       remainAfterExit: true
+      safeToRepeat: true
       tasks:
         - Creates admin user
         - Initializes IAM
@@ -497,6 +509,7 @@ firstBoot:
       after: [iam-initial-setup.service]
       before: [multi-user.target]
       remainAfterExit: true
+      safeToRepeat: true
       tasks:
         - Validates all services
         - Checks Raft quorum

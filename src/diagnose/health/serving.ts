@@ -5,6 +5,7 @@
  */
 
 import type { InstanceState } from '../../model/cluster.ts';
+import { isUp } from '../../model/unit-state.ts';
 import { isRefusing } from './check-verdict.ts';
 
 /** Whether the instance can be relied on to serve while another one is down. A mere warning does not prevent that. */
@@ -13,8 +14,10 @@ export const canTakeOver = ({ verdict, degradedBy, reason }: InstanceState): boo
 
 /** Whether the instance is known to serve no requests, so that its interruption takes nothing from users. */
 export const doesNoWork = (instance: InstanceState): boolean => {
-  const { verdict, checks } = instance;
+  const { verdict, checks, unit } = instance;
   if (verdict === 'down' || isRefusing(instance)) return true;
+  // Without a check, nothing shows that a running process is idle.
+  if (checks.length === 0 && isUp(unit)) return false;
   // A proxy that has lost one of its backends is blocked, but still serves the others.
   return ['blocked', 'starting', 'late'].includes(verdict) && checks.every((check) => check.verdict !== 'ok');
 };

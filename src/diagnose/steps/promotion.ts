@@ -12,15 +12,16 @@
 
 import { localTimeAt } from '../../facts/node-clock.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
-import { hasUnseenPeers, membersOf, passesChecks, unreadNodes } from '../../model/lookup.ts';
+import { membersOf, passesChecks } from '../../model/lookup.ts';
 import { type Safety, safe, unproved } from '../../model/planned-change.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { dependentsOf, serviceByName } from '../../model/topology/graph.ts';
-import type { ServiceName } from '../../model/topology.ts';
-import { isUp } from '../../model/unit-state.ts';
+import type { Service, ServiceName } from '../../model/topology.ts';
+import { isInactive, isUp } from '../../model/unit-state.ts';
 import { lastRole } from '../health/membership.ts';
 import { replicatesAsynchronously } from '../health/quorum.ts';
 import { joinSafety } from './bootstrap.ts';
+import { mayHaveReplicas, unreadNodesText, unseenMembersText } from './unseen-members.ts';
 
 /** A member's last answer may precede its stop by this many poll intervals, including their jitter. */
 const UNSEEN_INTERVALS = 2;
@@ -174,7 +175,7 @@ const safetyWithStandbys = ({ cluster, member, others }: JoinContext): Safety =>
     return unproved(
       `the standby of ${member.service} on ${possiblyPromoted.node} may have been promoted unobserved: ${member.node} would then be a second primary`,
     );
-  return safe(others.length === 0 ? 'it has the only copy of its data' : 'all other members are standbys');
+  return safe(others.length === 0 ? 'no other node runs this database' : 'all other members are standbys');
 };
 
 /** Whether a former primary follows another one only because of a command, such as `REPLICAOF` in Redis. */
@@ -183,11 +184,37 @@ const wasDemotedAtRunTime = (cluster: Cluster, member: InstanceState): boolean =
   cluster.services.get(member.service)?.primaries?.primaryRuns.some(({ node }) => node === member.node) ===
     true;
 
+/** Whether `peer` was first started after somebody had stopped the member, as in a manual failover. */
+const mayHaveReplaced = (cluster: Cluster, member: InstanceState, peer: InstanceState): boolean =>
+  isInactive(member.unit) &&
+  isUp(peer.unit) &&
+  peer.unit?.activeExitMs === undefined &&
+  (unitTimeMs(cluster, peer, 'activeEnterMs') ?? -Infinity) >
+    (unitTimeMs(cluster, member, 'activeExitMs') ?? Infinity);
+
+/** Decides whether a service without a known primary may start. It may still be meant to run only once. */
+const plainStartSafety = (cluster: Cluster, service: Service, member: InstanceState): Safety => {
+  const { name } = service;
+  if (mayBeRunning(member)) return safe('it runs on this node already');
+  if (service.quorum !== undefined) return safe('its group decides by a quorum');
+  if (service.interchangeable) return safe('its description has "interchangeable: true"');
+  if (service.system) return safe('it serves only its own node');
+  const unread = unreadNodesText(cluster, name);
+  if (unread !== undefined)
+    return unproved(`${unread}, and may have taken over from ${name} on ${member.node}`);
+  const successor = membersOf(cluster, name).find((peer) => mayHaveReplaced(cluster, member, peer));
+  return successor === undefined
+    ? safe('it belongs on this node, and no watched node has taken its place')
+    : unproved(
+        `${name} on ${successor.node} started after ${member.node} was stopped, and may have taken over`,
+      );
+};
+
 /** Decides whether the member's start can lose data of its own group. */
 const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
   const service = serviceByName(cluster.topology, member.service);
-  if (service === undefined || !replicatesAsynchronously(service))
-    return safe('it belongs on this node, and is not known to replicate asynchronously');
+  if (service === undefined) return unproved(`${member.service} is not in the topology`);
+  if (!mayHaveReplicas(cluster, service)) return plainStartSafety(cluster, service, member);
   if (wasDemotedAtRunTime(cluster, member))
     return unproved(
       `${service.name} on ${member.node} became a replica only at run time: unless that was saved, it starts as a second primary`,
@@ -195,7 +222,10 @@ const replicationSafety = (cluster: Cluster, member: InstanceState): Safety => {
   if (mayBeRunning(member) && (member.raft !== undefined || passesChecks(member)))
     return safe('it is part of its group already');
   const others = membersOf(cluster, service.name).filter(({ node }) => node !== member.node);
-  const hasUnwatchedMembers = hasUnseenPeers(cluster, service.name) || unreadNodes(cluster).length > 0;
+  const unseen = unseenMembersText(cluster, service.name);
+  if (unseen !== undefined && others.length === 0)
+    return unproved(`${service.name} on ${member.node} may start as a second primary, because ${unseen}`);
+  const hasUnwatchedMembers = unseen !== undefined;
   const context = {
     cluster,
     member,

@@ -27,7 +27,7 @@ import type {
 import { pick } from '../../model/collections.ts';
 import type { CheckTarget } from '../../model/inventory.ts';
 import { assessmentOf } from '../../model/lookup.ts';
-import type { LogLine, NodeUnits, Observation, ProbeResult } from '../../model/observation.ts';
+import type { LogLine, NodeUnits, Observation, ProbeResult, UnitSettings } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
 import { deltaOf } from './delta.ts';
@@ -133,8 +133,18 @@ const encodePushedEvents = (events: PushedEvents) => ({
   ),
 });
 
+/** A command line may hold a secret that masking does not recognise. */
+const withoutCommands = (settings: readonly UnitSettings[]): readonly UnitSettings[] =>
+  settings.map(({ commands: _, ...otherSettings }) => otherSettings);
+
+const recordable = (observation: Observation): Observation =>
+  observation.kind === 'unitSettings'
+    ? { ...observation, response: withoutCommands(observation.response) }
+    : observation;
+
 const encodeFacts = (facts: ClusterFacts) => ({
   ...facts,
+  unitSettings: new Map([...facts.unitSettings].map(([node, settings]) => [node, withoutCommands(settings)])),
   checks: [...facts.checks.values()].map(encodeCheck),
   pushed: new Map([...facts.pushed].map(([node, events]) => [node, encodePushedEvents(events)])),
 });
@@ -314,7 +324,7 @@ const createObservationEncoder = ({ facts, inventory }: RecordedConsoleState) =>
       changedSubjects: new Set(),
     };
     momentNumber += 1;
-    for (const observation of observations) {
+    for (const observation of observations.map(recordable)) {
       if (!mustKeepOrder && tryRepeat(moment, observation)) continue;
       const subject = subjectOf(observation);
       if (subject === undefined) addInFull(moment, observation);

@@ -25,6 +25,7 @@ import type { NodeShell, ShellOptions } from './shell.ts';
  * - `fault`: a new fault concerns the node or a peer. One-shot commands run these collectors only at a fault.
  * - `plan`, `send`, `failed-action`: an action is planned, is about to be sent, or has failed.
  * - `peer-action`: an action on another node is planned or about to be sent, and relies on this node to take over.
+ * - `balanced-action`: such an action interrupts a service that may be behind a load balancer on this node.
  * - `events`, `units-view`: the operator looks at the events, or the list of all units is due.
  * - `past`, `manual-actions`: a view needs the history of the units, or the commands that people ran with sudo.
  */
@@ -38,13 +39,14 @@ export type Trigger =
   | 'plan'
   | 'send'
   | 'peer-action'
+  | 'balanced-action'
   | 'events'
   | 'units-view'
   | 'past'
   | 'manual-actions';
 
 export type CollectRequest = {
-  /** The planned actions on this node, or for `peer-action` on other nodes. */
+  /** The planned actions on this node, or for `peer-action` and `balanced-action` on other nodes. */
   readonly plans?: readonly Plan[];
   /** The operator has confirmed the plans, and their commands are about to be sent. */
   readonly isConfirmed?: boolean;

@@ -89,7 +89,7 @@ function directive(   name) {
   else if (name == "no" && word[3] ~ /^(dontlog-normal|log-separate-errors)$/) print word[3] field("no");
   else if (name == "disabled" || name == "enabled") print name;
   else if (name == "bind") printBind();
-  else if (name == "server") print name field(word[2]) field(socket(word[3])) fields(4, "^(no-)?backup$");
+  else if (name == "server") print name field(word[2]) field(socket(word[3])) fields(4, "^((no-)?backup|disabled)$");
   else if (name == "server-template") print name field(word[2]) field(word[3]) field(socket(word[4])) fields(5, "^(no-)?backup$");
   else if (name == "default-server") print name fields(2, "^(no-)?backup$");
   else if (name == "stats" || word[2] == "use-service" || name == "monitor-uri") print "stats";

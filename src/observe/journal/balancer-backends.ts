@@ -122,6 +122,7 @@ export const backendsCollector = defineCollector({
   name: 'backends',
   blindSpot: { subject: 'the backends of HAProxy', hides: 'faults' },
   everyMs: 5000,
+  dueAt: ['balanced-action'],
   maySlowDown: ({ readers }) => readers.size === 0,
   isDue: (_, previous) => previous === undefined,
   keepsState: true,
@@ -145,6 +146,7 @@ export const backendsCollector = defineCollector({
       // Each query starts a journalctl on the node, so it is skipped while it could find nothing.
       const canSkipQuery =
         hasOnlyNewRequests(run, unit, reader) &&
+        !run.plans?.length &&
         clock.monotonic() - (reader.queriedMs ?? -Infinity) < MAX_PAUSE_MS;
       const problem = canSkipQuery ? undefined : await readNewEntries(run, invocation, reader);
       if (problem !== undefined) {

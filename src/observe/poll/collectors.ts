@@ -13,6 +13,7 @@ import { programsCollector } from '../processes/managed-programs.ts';
 import { processStatsCollector } from '../processes/process-stats.ts';
 import { titlesCollector } from '../processes/titles.ts';
 import { unitContentsCollector } from '../processes/unit-contents.ts';
+import { poolsCollector } from '../servers/pools.ts';
 import { queuesCollector } from '../sockets/accept-queues.ts';
 import { waitsCollector } from '../sockets/waits.ts';
 import { changesCollector } from '../software/changes.ts';
@@ -40,6 +41,7 @@ export const COLLECTORS: readonly Collector[] = [
   titlesCollector,
   programsCollector,
   backendsCollector,
+  poolsCollector,
   rightsCollector,
   accountsCollector,
   diagnosticsCollector,

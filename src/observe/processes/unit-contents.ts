@@ -64,10 +64,11 @@ export const parseContents = (
   const names = runningUnits.map(({ unit }) => unit);
   const processes = Map.groupBy(processesIn(parts.processes), ({ unit }) => unit);
   const sockets = Map.groupBy(socketPathsIn(parts.sockets), (path) => soleOwner(path, names));
-  const listeningUnits = socketsIn(parts.sockets.filter((line) => line.startsWith('tcp')))
-    .filter((socket) => !isLoopback(socket))
+  const listeners = Map.groupBy(
+    socketsIn(parts.sockets.filter((line) => line.startsWith('tcp'))),
     // systemd holds the socket of a service that it starts on demand.
-    .map(({ unit }) => unit?.replace(/\.socket$/u, '.service'));
+    ({ unit }) => unit?.replace(/\.socket$/u, '.service'),
+  );
   return runningUnits.map(({ unit, id = unit, invocation, mainPid }) => {
     const unitProcesses = processes.get(id) ?? [];
     const pids = new Set(unitProcesses.map(({ pid }) => pid));
@@ -79,7 +80,8 @@ export const parseContents = (
       invocation,
       programs: distinctNames(unitProcesses),
       detached: distinctNames(detached),
-      listensOnNetwork: listeningUnits.includes(id),
+      listensOnNetwork: (listeners.get(id) ?? []).some((socket) => !isLoopback(socket)),
+      ...(listeners.get(id)?.some(isLoopback) && { listensLocally: true }),
       sockets: sockets.get(unit) ?? [],
     };
   });

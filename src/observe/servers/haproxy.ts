@@ -114,8 +114,16 @@ const backendOf = ({ name, settings }: Proxy): Backend => {
       ? [args]
       : fromTemplate(args)) {
       const { host, port, path } = parseAddress(address);
-      const isBackup = (options.at(-1) ?? defaultBackupOption) === 'backup';
-      servers.push({ name: cleanName(server), host: path ?? host, ...(port && { port }), isBackup });
+      const isBackup =
+        (options.findLast((option) => option !== 'disabled') ?? defaultBackupOption) === 'backup';
+      const isDisabled = options.includes('disabled');
+      servers.push({
+        name: cleanName(server),
+        host: path ?? host,
+        ...(port && { port }),
+        isBackup,
+        ...(isDisabled && { isDisabled }),
+      });
     }
   }
   return { name, servers };

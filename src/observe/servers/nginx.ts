@@ -26,7 +26,7 @@ import {
   hasDirective,
   lastValue,
 } from './directives.ts';
-import type { InterpretedConfiguration, Site, Upstream } from './types.ts';
+import type { Backend, InterpretedConfiguration, Site, Upstream } from './types.ts';
 
 const COMBINED_FORMAT =
   '$remote_addr - $remote_user [$time_local] "$request" $status $body_bytes_sent "$http_referer" "$http_user_agent"';
@@ -186,6 +186,21 @@ const upstreamsOf = (allDirectives: readonly Directive[]): readonly Upstream[] =
   );
 };
 
+const upstreamGroupOf = ({ args: [name = ''], children }: Directive): Backend => ({
+  name: cleanName(name),
+  servers: directivesNamed(children, 'server').map(({ args: [address = '', ...options] }) => {
+    const { host, port = 80, path } = parseAddress(address);
+    const isDisabled = options.includes('down');
+    return {
+      name: host,
+      host: path ?? host,
+      port,
+      isBackup: options.includes('backup'),
+      ...(isDisabled && { isDisabled }),
+    };
+  }),
+});
+
 export const interpretNginx = (directives: readonly Directive[]): InterpretedConfiguration => {
   const allDirectives = flattenDirectives(directives);
   const http = directivesNamed(directives, 'http').flatMap(({ children }) => children);
@@ -202,7 +217,9 @@ export const interpretNginx = (directives: readonly Directive[]): InterpretedCon
     ({ args: [target = ''] }) =>
       /^(?:stderr$|memory:)/u.test(target) ? JOURNAL : destinationOf(target, context.prefix),
   );
+  const upstreamGroups = directivesNamed(allDirectives, 'upstream').map(upstreamGroupOf);
   return {
+    ...(upstreamGroups.length > 0 && { upstreamGroups }),
     accessLogs: distinct(
       withSharedBuffers(servers.flatMap((server) => logsOfServer(server, inheritedLogs, context))),
     ),

@@ -30,6 +30,8 @@ export type BackendServer = {
   /** Absent if the server is reached on the port to which the client has connected. */
   readonly port?: number;
   readonly isBackup: boolean;
+  /** The configuration takes the server out of service. */
+  readonly isDisabled?: true;
 };
 
 export type Backend = { readonly name: string; readonly servers: readonly BackendServer[] };
@@ -49,6 +51,8 @@ export type ServerConfiguration = LogConfiguration &
   SiteConfiguration & {
     /** Only for HAProxy. */
     readonly listeners?: readonly Listener[];
+    /** Only for nginx: its `upstream` blocks; absent if it has none. */
+    readonly upstreamGroups?: readonly Backend[];
   };
 
 /** The result of interpreting the directives of one syntax. */

@@ -79,3 +79,24 @@ export const socketsIn = (lines: Lines): readonly ListeningSocket[] =>
       ...(unit !== undefined && { unit }),
     };
   });
+
+/** An established TCP connection of a unit. Both ends are written as `ADDRESS PORT`. */
+export type UnitConnection = { readonly unit: string; readonly local: string; readonly remote: string };
+
+const CONNECTIONS_COMMAND = 'ss -H -n -t -e state established'.split(' ');
+const CONNECTIONS_LIMITS = { timeoutMs: 8000, maxBytes: 16 * 1024 ** 2 };
+
+/** Lists the connections of a node's units; undefined if `ss` gives no complete answer. Never rejects. */
+export const listConnections = async (
+  connection: Pick<SshConnection, 'run'>,
+  signal: AbortSignal,
+): Promise<readonly UnitConnection[] | undefined> => {
+  const result = await connection.run(CONNECTIONS_COMMAND, { ...CONNECTIONS_LIMITS, signal });
+  if (!result.ok || result.exitCode !== 0 || result.truncated) return undefined;
+  return parseSocketTable(linesOf(result.stdout)).flatMap(({ local, peer, detail }) => {
+    const unit = unitOfCgroup(detail('cgroup'));
+    return unit && peer
+      ? { unit, local: `${local.host} ${local.port}`, remote: `${peer.host} ${peer.port}` }
+      : [];
+  });
+};

@@ -99,10 +99,11 @@ const unitsToCheck = (
   units: readonly UnitName[],
 ): readonly UnitName[] => {
   const { targets } = verbs[verb];
-  if (targets.every((kind) => kind === 'node')) return [topology.firstBoot.ready.unit];
-  return units
-    .filter((unit) => !isUnitGlob(unit) && !isUserUnit(unit))
-    .filter((unit) => serviceByUnit(topology, unit) !== undefined || targets.includes('step'));
+  const systemUnits = units.filter((unit) => !isUnitGlob(unit) && !isUserUnit(unit));
+  if (verb === 'bring-up') return [...systemUnits, topology.firstBoot.ready.unit];
+  return systemUnits.filter(
+    (unit) => serviceByUnit(topology, unit) !== undefined || targets.includes('step'),
+  );
 };
 
 /**

@@ -3,10 +3,12 @@
  * its start and reports success.
  */
 
+import type { Plan } from '../../model/action.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { NodeUnits, UnmetConditions } from '../../model/observation.ts';
+import { startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
-import { serviceByUnit } from '../../model/topology/graph.ts';
+import { serviceByUnit, stepByName } from '../../model/topology/graph.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
 import type { Topology, UnitName } from '../../model/topology.ts';
 import { isStartDone, skippedBy } from '../../model/unit-state.ts';
@@ -70,6 +72,10 @@ const skippedUnits = (topology: Topology, snapshot: NodeUnits | undefined): read
     .filter((facts) => serviceByUnit(topology, facts.unit) !== undefined || !isStartDone(facts))
     .map(({ unit }) => unit);
 
+/** Includes the steps that only a dependency or a reboot starts, because a skipped step does no harm. */
+const stepsStartedBy = (topology: Topology, { changes }: Plan): readonly UnitName[] =>
+  startedUnits(changes).filter((unit) => stepByName(topology, unit) !== undefined);
+
 export const conditionsCollector = defineCollector({
   name: 'conditions',
   blindSpot: { subject: 'start conditions' },
@@ -84,7 +90,12 @@ export const conditionsCollector = defineCollector({
   limits: { timeoutMs: 5000 },
   read: async ({ shell, node, topology, snapshot, plans = [] }) => {
     const plannedUnits = plans
-      .flatMap((plan) => [...plan.units, ...plan.propagatesTo, ...plan.starts])
+      .flatMap((plan) => [
+        ...plan.units,
+        ...plan.propagatesTo,
+        ...plan.starts,
+        ...stepsStartedBy(topology, plan),
+      ])
       .filter((unit) => !unit.endsWith('.target'));
     const testedUnits = [...new Set([...plannedUnits, ...skippedUnits(topology, snapshot)])];
     if (testedUnits.length === 0) return undefined;

@@ -13,7 +13,15 @@ import { type NodeShell, type ShellOptions, shellOn } from '../collect/shell.ts'
 import { unexpectedOutputFailure } from '../ssh/banner.ts';
 import type { RunResult, SshConnection } from '../ssh/types.ts';
 import { instancesCommand, parseInstances, readPlaceholders, withUnloaded } from './instances.ts';
-import { pairsIn, parseFields, positive, shortText, showCommand, showUnits } from './properties.ts';
+import {
+  microsecondsAsMs,
+  pairsIn,
+  parseFields,
+  positive,
+  shortText,
+  showCommand,
+  showUnits,
+} from './properties.ts';
 import { parseTriggers, triggerNames, triggersCommand, withTriggers } from './triggers.ts';
 import { factsOf, parseShow, UNIT_PROPERTIES, unreadableUnit } from './unit-facts.ts';
 import { readUserUnits } from './user-units.ts';
@@ -43,6 +51,7 @@ const MANAGER_PROPERTIES = {
   systemdVersion: ['Version', shortText],
   systemState: ['SystemState', shortText],
   softReboots: ['SoftRebootsCount', positive],
+  bootFinishedMs: ['FinishTimestampMonotonic', microsecondsAsMs],
 } as const;
 
 /**
@@ -73,7 +82,7 @@ const snapshotParts = (units: Names, triggers: Names = [], patterns: Names = [])
     ['cat', '/proc/uptime'],
     ['cat', '/proc/sys/kernel/random/boot_id'],
   ],
-  manager: [['systemctl', 'show', '-p', 'Version,SystemState,SoftRebootsCount']],
+  manager: [['systemctl', 'show', '-p', 'Version,SystemState,SoftRebootsCount,FinishTimestampMonotonic']],
   instances: patterns.length === 0 ? undefined : [instancesCommand(patterns)],
   // Without units, `show` would print the properties of the manager again.
   units: units.length === 0 ? [] : [showCommand(UNIT_PROPERTIES, units)],

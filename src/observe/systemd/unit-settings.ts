@@ -13,6 +13,8 @@ import {
   settingValues,
   UNIT_SETTINGS,
 } from '../../model/propagation.ts';
+import { redact } from '../../model/text/redact.ts';
+import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { isUnitGlob, isUserUnit, userUnit } from '../../model/topology/service-units.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isInactive } from '../../model/unit-state.ts';
@@ -44,11 +46,28 @@ const valuesIn = (text = ''): readonly string[] =>
 const lastValues = (_: unknown, lines: readonly string[]) => valuesIn(lines.at(-1));
 
 const SETTINGS = [...Object.keys(DEPENDENCIES), ...UNIT_SETTINGS];
+const MAX_COMMANDS = 10;
+const COMMAND_CHARS = 300;
+const ARGV_FIELD = ' ; argv[]=';
+
+/** Extracts the command lines from values such as `{ path=/bin/sh ; argv[]=/bin/sh join.sh ; ignore_errors=no ; … }`. */
+const commandLines = (_: unknown, values: readonly string[]): readonly string[] =>
+  values.slice(0, MAX_COMMANDS).flatMap((value) => {
+    const from = value.indexOf(ARGV_FIELD);
+    const to = value.lastIndexOf(' ; ignore_errors=');
+    if (from < 0 || to < from) return [];
+    return sanitiseLine(redact(value.slice(from + ARGV_FIELD.length, to), COMMAND_CHARS), COMMAND_CHARS);
+  });
+
 const PROPERTIES = Object.fromEntries(
-  ['LoadState', 'ActiveState', 'ConditionResult', 'ConditionTimestampMonotonic', ...SETTINGS].map((name) => [
-    name,
-    [name, lastValues] as const,
-  ]),
+  [
+    'LoadState',
+    'ActiveState',
+    'ConditionResult',
+    'ConditionTimestampMonotonic',
+    'ExecStart',
+    ...SETTINGS,
+  ].map((name) => [name, [name, name === 'ExecStart' ? commandLines : lastValues] as const]),
 );
 
 const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly UnitName[]) => {
@@ -67,7 +86,15 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
     // systemd also prints `ConditionResult=no` for a unit that it has never tried to start.
     const wasSkipped =
       fields.ConditionResult?.[0] !== 'yes' && Number(fields.ConditionTimestampMonotonic?.[0]) > 0;
-    return { unit, load, isActive, ...(wasSkipped && { wasSkipped }), values: new Map(values) };
+    const commands = fields.ExecStart ?? [];
+    return {
+      unit,
+      load,
+      isActive,
+      ...(wasSkipped && { wasSkipped }),
+      ...(commands.length > 0 && { commands }),
+      values: new Map(values),
+    };
   });
 };
 

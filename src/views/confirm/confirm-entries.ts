@@ -34,10 +34,11 @@ import { bootOf } from '../../state/boot.ts';
 import type { ActionDialog, AppState } from '../../state/state.ts';
 import { bootTone } from '../first-boot/boot-labels.ts';
 import { commandEntries, type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+import { oneShotEntries } from './one-shot-entries.ts';
 import { propagationEntries } from './propagation-entries.ts';
-import { leftOutEntries, orderEntries, paceEntries } from './rollout-entries.ts';
+import { leftOutEntries, orderEntries, paceEntries, selectedStepEntries } from './rollout-entries.ts';
 
-type PlanDialog = Pick<ActionDialog, 'plan' | 'targetNote' | 'recent' | 'update'>;
+type PlanDialog = Pick<ActionDialog, 'plan' | 'targetNote' | 'recent' | 'update' | 'selectedStep'>;
 
 /** A service with more units than this gives only their number, because the names would fill a small screen. */
 const UNITS_NAMED_MAX = 3;
@@ -170,6 +171,8 @@ const userImpactEntries = (
   if (plan.users.length > 0) return labelledEntries('users', combinedImpact(plan.users), 'flag');
   if (isQuorumAtStake(plan))
     return optionalEntry('users', 'The impact is not known, because the quorum may be lost.', 'flag');
+  if (plan.risk?.kind === 'hazard' || plan.risk?.kind === 'unproved')
+    return optionalEntry('users', 'The impact is not known.');
   const isSure = plan.risk === undefined && cluster.verdict === 'ok' && cluster.capabilities.length > 0;
   return optionalEntry('users', isSure ? 'No impact is expected.' : 'No further impact is expected.');
 };
@@ -290,6 +293,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
       'flag',
     ),
     ...quorumEntries(plan.quorum, cluster),
+    ...oneShotEntries(plans, cluster, detail),
     ...(singlePlan ? unitsEntry(singlePlan, state) : []),
     ...skipEntries(plans),
     ...warningEntries(plans, cluster),
@@ -312,5 +316,6 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     ...(singlePlan || !isBrief ? clearedLimitEntries(plans, facts) : []),
     ...(explainsSafety ? labelledEntries('why safe', safeTexts(plans), 'plain') : []),
     ...commandEntries(plan, detail),
+    ...selectedStepEntries(plan, dialog.selectedStep, cluster.topology),
   ];
 };

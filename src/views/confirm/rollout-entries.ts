@@ -73,6 +73,16 @@ const fixEntries = (plan: RolloutPlan, cluster: Cluster, detail: Detail): readon
   ];
 };
 
+/** Names the step of a fix that the operator has selected. */
+export const selectedStepEntries = (
+  { steps }: RolloutPlan,
+  name: string | undefined,
+  topology: Topology,
+): readonly Entry[] => {
+  const step = steps.find(({ plan }) => targetName(plan.target) === name);
+  return optionalEntry('selected', step && stepText(topology, step.plan), 'strong');
+};
+
 export const leftOutEntries = ({ leftOut }: RolloutPlan): readonly Entry[] => {
   const texts = [...Map.groupBy(leftOut, ({ why }) => why)].map(
     ([why, group]) => `${listNames(group.map(({ target }) => targetName(target)))}: ${why}`,

@@ -3,10 +3,17 @@
  * program runs against the simulated demo cluster in virtual time.
  */
 import { expect, it } from 'vitest';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { READY_FOR_YES, restartTitle } from '../../helpers/screen-text.ts';
 import { HANGING_COMMAND } from '../harness/fake-ssh.ts';
 import { openSimulated } from '../harness/simulated.ts';
-import { confirmDialog, expectNoActionRan, selectOnNode02, untilUnitState } from './helpers.ts';
+import {
+  confirmDialog,
+  expectNoActionRan,
+  readUnitProperty,
+  selectOnNode02,
+  untilUnitState,
+} from './helpers.ts';
 
 it('a restart confirmation withholds the confirm key Ctrl-Y while one of its queries to the node hangs, and offers it after the timeout', async () => {
   const { screen, fakeSsh, clock } = await openSimulated({ columns: 80, rows: 24 });
@@ -37,4 +44,35 @@ it('a fix that gains a step while its confirmation is open runs only after the o
   await screen.press('enter');
   await confirmDialog(screen);
   await untilUnitState(cluster, 'node03', 'chainfire', 'active');
+});
+
+it('a step that the operator drops from a fix does not run, and the fix ends without it', async () => {
+  const cluster = await openSimulated({ columns: 80, rows: 24 });
+  const { screen, clock, onNode } = cluster;
+  for (const node of ['node02', 'node03']) await onNode(node, 'sudo systemctl stop fiberlb');
+  await clock.advance(10_000);
+  await screen.until('F fix');
+  expect(await screen.press('F')).toContain('drop a step');
+  expect(await screen.press('right')).toMatch(/selected +restart fiberlb on node02/u);
+  await screen.press('ctrl-x');
+  await screen.until('you have dropped this step');
+  await confirmDialog(screen);
+  await screen.until('left alone');
+  expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'ActiveState')).toBe('inactive');
+  expect(await readUnitProperty(cluster, 'node03', 'fiberlb', 'ActiveState')).toBe('active');
+});
+
+it('a cancelled fix ends without waiting for a start that hangs', async () => {
+  const { screen, clock, onNode, fakeSsh, audit } = await openSimulated({ columns: 130, rows: 40 });
+  await onNode('node02', 'sudo systemctl stop fiberlb');
+  await screen.until('F fix');
+  fakeSsh.intercept = ({ line }) =>
+    line.includes('sudo -n systemctl restart') ? HANGING_COMMAND : undefined;
+  await screen.press('F');
+  await confirmDialog(screen);
+  await clock.advance(5000);
+  await screen.press(...paletteKeys('cancel'));
+  await confirmDialog(screen);
+  await screen.until('aborted', 5000);
+  expect(audit()).toContainEqual(expect.objectContaining({ outcome: 'cancelled' }));
 });

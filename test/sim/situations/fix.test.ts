@@ -6,11 +6,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { objectionsSinceConfirmation } from '../../../src/act/plan/compare-plans.ts';
-import { causesRemainingAfter } from '../../../src/act/plan/fix-steps.ts';
+import { causesRemainingAfter, recommendedActions } from '../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../src/act/plan/plan.ts';
 import { rolloutText } from '../../../src/act/plan/rollout-text.ts';
 import { plannedSteps } from '../../../src/act/plan/steps.ts';
-import { fixActions, planRequest } from '../../../src/act/rollout/fix.ts';
+import { planRequest } from '../../../src/act/rollout/fix.ts';
 import { createRollouts } from '../../../src/act/rollout/run.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import type { Action, Plan } from '../../../src/model/action.ts';
@@ -161,7 +161,7 @@ describe('the order of the steps', () => {
       const incident = startIncident();
       incident.crash(CHAINFIRE, ['node02', 'node03']);
       incident.wait();
-      const first = (): string | undefined => fixActions(incident.state()).map(actionName)[0];
+      const first = (): string | undefined => recommendedActions(incident.state()).map(actionName)[0];
       expect(first()).toBe('restart chainfire@node02');
       incident.run('node02', ['systemctl', 'reset-failed', CHAINFIRE]);
       incident.systemctl('node02', 'restart', CHAINFIRE);
@@ -289,9 +289,9 @@ it('for random faults, the first action in the next steps is never refused, and 
       const onStep = earlierSteps.reduce((state) => press(state, 'move-down').state, press().state);
       expect(press(onStep, 'open').effects).toEqual([{ kind: 'plan', request: action }]);
       expect(steps[0]?.lastResort).toBe(false);
-      if (lastResort) return void expect(fixActions(cluster)).not.toContain(action);
+      if (lastResort) return void expect(recommendedActions(cluster)).not.toContain(action);
       const fixPlan = planRequest({ verb: 'fix', cluster, sudo: true });
-      const [first = action] = earlierSteps.length > 0 ? fixActions(cluster) : [];
+      const [first = action] = earlierSteps.length > 0 ? recommendedActions(cluster) : [];
       // An action that would interrupt a running job needs the typed name, so the fix leaves it to the operator.
       const leftOut = fixPlan.leftOut.find(({ target }) => targetName(target) === targetName(first.target));
       if (leftOut?.why.endsWith('it is a job that has not finished')) return;

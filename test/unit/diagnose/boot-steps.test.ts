@@ -155,14 +155,6 @@ describe('a step that fails before its service starts', () => {
     });
   });
 
-  it('the fix for a failed boot step reruns the step and then starts the waiting service by name', () => {
-    const { steps } = planRequest({ verb: 'fix', cluster: evaluateWorld(world), sudo: false });
-    expect(steps.map(({ plan }) => plan.commands.at(-1)?.join(' '))).toEqual([
-      'systemctl restart --no-block -- migrate.service',
-      'systemctl start --no-block -- multi-user.target api.service',
-    ]);
-  });
-
   it('a failed boot step is not blamed for a service that has run and was then stopped', () => {
     const stopped = {
       ...IDLE,

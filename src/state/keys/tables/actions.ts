@@ -55,7 +55,7 @@ export const ACTION_KEYS = [
     command: 'fix',
     scopes: [...MAIN_VIEWS, 'steps', 'impact', 'detail'],
     title: 'fix',
-    help: 'Do all next steps that are proved safe, until nothing is down. Asks once, for all of them.',
+    help: 'Repair the outage in the headline, with the next steps that are proved safe. Asks once, for all of them.',
     risk: true,
     footer: (state) => runningRollout(state) === undefined,
     enabled: needsFix,

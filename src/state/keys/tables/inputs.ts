@@ -13,6 +13,7 @@ import {
   validateReason,
   withDialog,
 } from '../../dialog.ts';
+import { droppableFixDialog, fixWithoutSelectedStep, selectNextFixStep } from '../../fix-dialog.ts';
 import { withPlanRequest, withUi } from '../../outcome.ts';
 import { reloadAlternative } from '../../rollouts.ts';
 import { editText } from '../../text-input.ts';
@@ -117,6 +118,30 @@ export const DIALOG_KEYS = [
       (state) => reloadAlternative(state) ?? 'this action cannot be replaced with a reload',
       (state, request) => withPlanRequest(withDialog(state), request),
     ),
+  },
+  {
+    chords: ['ctrl-x'],
+    command: 'drop-fix-step',
+    scopes: ['confirm', 'confirm-typed'],
+    title: 'drop it',
+    help: 'Remove the selected step from the fix, together with the steps that need it.',
+    footer: true,
+    when: (state) => fixWithoutSelectedStep(state) !== undefined,
+    ...commandWithTarget(
+      (state) => fixWithoutSelectedStep(state) ?? 'no step is selected',
+      (state, request) => withPlanRequest(withDialog(state), request),
+    ),
+  },
+  {
+    chords: ['right'],
+    command: 'select-fix-step',
+    scopes: ['confirm', 'confirm-typed'],
+    title: 'drop a step',
+    help: 'Select the next step of a fix, in order to drop it.',
+    footer: true,
+    when: (state) => droppableFixDialog(state) !== undefined,
+    titleNow: (state) => fixWithoutSelectedStep(state) !== undefined && 'next',
+    run: selectNextFixStep,
   },
   {
     chords: ['down', 'pagedown'],

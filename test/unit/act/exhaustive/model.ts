@@ -4,43 +4,65 @@
  */
 
 /**
+ * - `balanced`: stateless members that get their requests only from a load balancer.
  * - `failover`: asynchronous replicas, of which the most recent running one replaces a lost primary, as with Patroni.
  * - `replicas`: asynchronous replicas that keep their role until an operator changes it, as with plain PostgreSQL.
  */
-export const GROUP_KINDS = ['single', 'stateless', 'quorum', 'failover', 'replicas'] as const;
+export const GROUP_KINDS = ['single', 'stateless', 'balanced', 'quorum', 'failover', 'replicas'] as const;
 export type GroupKind = (typeof GROUP_KINDS)[number];
 
 /**
  * - `failing`: passes its health check, votes and replicates, but fails most requests.
  * - `isolated`: answers clients, but its peer port is closed, so it has no vote.
  * - `stale`: a replica that runs, but has stopped receiving data.
+ * - `drained`: works, but the load balancer sends it no requests, also after a restart.
+ * - `unread`: works, on a node whose services the console has not discovered.
  */
 export type Condition =
-  'healthy' | 'failing' | 'isolated' | 'stale' | 'stopped' | 'failed' | 'frozen' | 'unreachable';
+  | 'healthy'
+  | 'failing'
+  | 'isolated'
+  | 'stale'
+  | 'stopped'
+  | 'failed'
+  | 'frozen'
+  | 'unreachable'
+  | 'drained'
+  | 'unread';
 
 /** The `primary` has the latest writes. It has replaced the `former primary`, which does not know that. */
 export type Role = 'member' | 'primary' | 'replica' | 'former primary';
 
 export type Member = { readonly role: Role; readonly condition: Condition };
-export type Group = { readonly kind: GroupKind; readonly members: readonly Member[] };
 
-/** What happens to the process of a member. A restart also starts a member that was down. */
-export type Operation = 'none' | 'start' | 'stop' | 'restart' | 'thaw';
+/** `setup` is the state of a step on each node that requires the member and erases its data. It last ran long ago. */
+export type Group = {
+  readonly kind: GroupKind;
+  readonly members: readonly Member[];
+  readonly setup?: 'finished' | 'failed';
+};
+
+/**
+ * What happens to the process of a member. A restart also starts a member that was down.
+ * `repeat` runs the set-up step or the job on its node.
+ */
+export type Operation = 'none' | 'start' | 'stop' | 'restart' | 'thaw' | 'repeat';
 
 /** Operations that run at the same time, by the index of their member. */
 export type Batch = ReadonlyMap<number, Operation>;
 
-export type Harm = 'quorum lost' | 'last working instance lost' | 'data lost' | 'two primaries';
+export type Harm =
+  'quorum lost' | 'last working instance lost' | 'data lost' | 'two primaries' | 'work repeated';
 
 const hasCondition =
   (...conditions: readonly Condition[]) =>
   ({ condition }: Member): boolean =>
     conditions.includes(condition);
 
-const isHealthy = hasCondition('healthy');
+const isHealthy = hasCondition('healthy', 'unread');
 /** The member votes and replicates. */
-export const participates = hasCondition('healthy', 'failing');
-export const respondsToClients = hasCondition('healthy', 'failing', 'isolated', 'stale');
+export const participates = hasCondition('healthy', 'unread', 'failing');
+export const respondsToClients = hasCondition('healthy', 'unread', 'failing', 'isolated', 'stale', 'drained');
 export const isDown = hasCondition('stopped', 'failed');
 
 const isWriter = ({ role }: Member): boolean => role === 'primary' || role === 'former primary';
@@ -97,9 +119,9 @@ const harmOfStart = (kind: GroupKind, member: Member, operation: Operation, othe
   return kind === 'failover' && !hasAllData(member) && !others.some(offersAllData) ? 'data lost' : undefined;
 };
 
-const afterStart = (kind: GroupKind, { role }: Member): Member => ({
+const afterStart = (kind: GroupKind, { role, condition }: Member): Member => ({
   role: kind === 'failover' && role === 'former primary' ? 'replica' : role,
-  condition: 'healthy',
+  condition: condition === 'drained' ? condition : 'healthy',
 });
 
 /**
@@ -108,6 +130,7 @@ const afterStart = (kind: GroupKind, { role }: Member): Member => ({
  */
 export const harmOf = (group: Group, [batch, ...laterBatches]: readonly Batch[]): Harm | undefined => {
   if (batch === undefined) return undefined;
+  if ([...batch.values()].includes('repeat')) return 'work repeated';
   const { kind, members } = group;
   const afterStop = (member: Member, index: number): Member =>
     isStoppedBy(member, batch.get(index)) ? { ...member, condition: 'stopped' } : member;
@@ -145,6 +168,7 @@ const combinations = (from: readonly Member[], count: number): readonly (readonl
 export const statesOf = (kind: GroupKind): readonly (readonly Member[])[] => {
   if (kind === 'single') return combinations(withRole('member', CONDITIONS), 1);
   if (kind === 'stateless') return combinations(withRole('member', CONDITIONS), 3);
+  if (kind === 'balanced') return combinations(withRole('member', [...CONDITIONS, 'drained']), 3);
   if (kind === 'quorum') return combinations(withRole('member', [...CONDITIONS, 'isolated']), 3);
   const replicas = withRole('replica', [...CONDITIONS, 'stale']);
   const formerPrimaries = withRole('former primary', ['stopped', 'failed', 'frozen']);
@@ -154,3 +178,18 @@ export const statesOf = (kind: GroupKind): readonly (readonly Member[])[] => {
   ];
   return withRole('primary', CONDITIONS).flatMap((primary) => pairs.map((pair) => [primary, ...pair]));
 };
+
+/** Returns the states in which one or two working members are on unread nodes. */
+export const statesWithUnreadNodes = (kind: GroupKind): readonly (readonly Member[])[] =>
+  statesOf(kind)
+    .filter((members) => members.every(hasCondition('healthy', 'stopped')))
+    .flatMap((members) =>
+      [[0], [1], [2], [0, 1], [0, 2], [1, 2]]
+        .filter((indexes) => indexes.every((index) => members[index]?.condition === 'healthy'))
+        .map((indexes) =>
+          members.map(
+            (member, index): Member =>
+              indexes.includes(index) ? { ...member, condition: 'unread' } : member,
+          ),
+        ),
+    );

@@ -3,9 +3,12 @@
  * evaluates them with the real diagnosis.
  */
 
+import { emptyFacts } from '../../../../src/facts/fold-facts.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
 import type { CheckTarget } from '../../../../src/model/inventory.ts';
 import type { Observation, ProbeResult, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
+import { expectedTargets } from '../../../../src/model/topology/graph.ts';
+import type { Topology } from '../../../../src/model/topology.ts';
 import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
   afterPoll,
@@ -19,6 +22,7 @@ import {
   withObservations,
   worldWithNodes,
 } from '../../diagnose/world.ts';
+import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
 import {
   type Condition,
   type Group,
@@ -33,8 +37,10 @@ import {
 export const MEMBER_UNIT = 'app.service';
 /** The job of a timer, which has `Requires=` on the member. */
 export const JOB_UNIT = 'dump.service';
+export const SETUP_UNIT = 'setup.service';
 export const BOOT_TARGET = 'multi-user.target';
 const TIMER = 'dump.timer';
+const BALANCER_NODE = 'node04';
 
 const PAGE_CHECK = { id: 'page', kind: 'http', port: 80 };
 const ROLE_CHECK = { ...PAGE_CHECK, fields: [{ name: 'role', role: 'raft' }] };
@@ -47,25 +53,52 @@ const REPLICATION_CHECK = {
   ],
 };
 
-const topologyWith = (service: object) =>
-  topologyFromYaml(
-    JSON.stringify({
-      name: 'test',
-      services: [
-        { name: 'app', unit: MEMBER_UNIT, ...service },
-        { name: 'dump', unit: JOB_UNIT, job: true },
-      ],
-    }),
-  );
+/** These resemble nginx, an application behind HAProxy, etcd, Patroni and Redis in `known/`. */
+const SERVICES: Readonly<Record<GroupKind, object>> = {
+  single: { checks: [PAGE_CHECK] },
+  stateless: { checks: [PAGE_CHECK], interchangeable: true },
+  balanced: { checks: [PAGE_CHECK] },
+  quorum: { checks: [ROLE_CHECK, { id: 'peer', kind: 'tcp', port: 81 }], quorum: {} },
+  failover: { checks: [REPLICATION_CHECK], quorum: { votes: 1 }, replication: 'async' },
+  replicas: { checks: [ROLE_CHECK], replication: 'async' },
+};
 
-/** These resemble nginx, etcd, Patroni and Redis in `known/`. */
-const TOPOLOGIES = {
-  single: topologyWith({ checks: [PAGE_CHECK] }),
-  stateless: topologyWith({ checks: [PAGE_CHECK] }),
-  quorum: topologyWith({ checks: [ROLE_CHECK, { id: 'peer', kind: 'tcp', port: 81 }], quorum: {} }),
-  failover: topologyWith({ checks: [REPLICATION_CHECK], quorum: { votes: 1 }, replication: 'async' }),
-  replicas: topologyWith({ checks: [ROLE_CHECK], replication: 'async' }),
-} satisfies Record<GroupKind, unknown>;
+const isUnread = ({ condition }: Member): boolean => condition === 'unread';
+
+const unreadNodesOf = ({ members }: Group): readonly string[] =>
+  members.flatMap((member, index) => (isUnread(member) ? nodeName(index + 1) : []));
+
+const topologyOf = (group: Group): Topology => {
+  const { kind, members, setup } = group;
+  const unreadNodes = unreadNodesOf(group);
+  // Discovery finds neither a quorum nor replication in a single member.
+  const seemsSingle = members.length - unreadNodes.length === 1;
+  const services = [
+    { name: 'app', unit: MEMBER_UNIT, ...SERVICES[seemsSingle ? 'single' : kind] },
+    { name: 'dump', unit: JOB_UNIT, job: true, safeToRepeat: setup === undefined },
+    ...(kind === 'balanced' ? [{ name: 'haproxy', unit: 'haproxy.service', needs: ['app'] }] : []),
+  ];
+  const step = { name: 'setup', title: 'Set-up', unit: SETUP_UNIT, service: 'app', requires: [MEMBER_UNIT] };
+  const firstBoot = { steps: setup ? [step] : [], ready: { unit: BOOT_TARGET, title: 'Ready' } };
+  const topology = topologyFromYaml(JSON.stringify({ name: 'test', services, firstBoot }));
+  return unreadNodes.length === 0 ? topology : { ...topology, unreadNodes };
+};
+
+const emptyWorldOf = (group: Group): World => {
+  const topology = topologyOf(group);
+  const world = worldWithNodes(
+    group.members.length + Number(group.kind === 'balanced'),
+    ['app', 'dump'],
+    topology,
+  );
+  const nodes = world.inventory.nodes.map((node) => {
+    if (node.name === BALANCER_NODE) return { ...node, services: ['haproxy'] };
+    return topology.unreadNodes?.includes(node.name) ? { ...node, services: [] } : node;
+  });
+  const inventory = { ...world.inventory, nodes };
+  const targets = expectedTargets(topology, inventory);
+  return { ...world, inventory, targets, facts: emptyFacts(targets, nodes, START_MS) };
+};
 
 const POLL_MS = 5000;
 /** A phase lasts long enough for a replica to count as stalled. */
@@ -81,13 +114,15 @@ const toNodeMonotonicMs = (atMs: number): number => UPTIME_MS + atMs - START_MS;
  */
 const phasesOf = (members: readonly Member[]): readonly (readonly Member[])[] => {
   const hasFailedOver = members.some((member) => member.role === 'former primary');
+  const beforeFault = (member: Member): Member =>
+    isUnread(member) ? member : { ...member, condition: 'healthy' };
   const firstRole = (member: Member) => {
     if (!hasFailedOver) return member.role;
     return member.role === 'former primary' ? 'primary' : 'replica';
   };
   return [
-    members.map((member) => ({ role: firstRole(member), condition: 'healthy' })),
-    members.map((member) => (member.role === 'primary' ? { ...member, condition: 'healthy' } : member)),
+    members.map((member) => ({ ...beforeFault(member), role: firstRole(member) })),
+    members.map((member) => (member.role === 'primary' ? beforeFault(member) : member)),
     members,
   ];
 };
@@ -101,7 +136,19 @@ const UNIT_STATES: Partial<Record<Condition, Partial<UnitFacts>>> = {
   frozen: { isFrozen: true },
 };
 
-const unitsOf = (member: Member): readonly UnitFacts[] => {
+/** A finished step stops together with the member that it requires. */
+const setupUnitOf = ({ setup }: Group, { condition }: Member): UnitFacts =>
+  makeUnit(SETUP_UNIT, {
+    type: 'oneshot',
+    unitFile: 'enabled',
+    inactiveExitMs: 2100,
+    ...(setup === 'failed'
+      ? UNIT_STATES.failed
+      : { sub: 'exited', activeEnterMs: 2200, ...(condition === 'stopped' && UNIT_STATES.stopped) }),
+  });
+
+const unitsOf = (group: Group, member: Member): readonly UnitFacts[] => {
+  if (isUnread(member)) return [];
   const endedMs = toNodeMonotonicMs(faultTimeOf(member));
   return [
     makeUnit(MEMBER_UNIT, {
@@ -114,12 +161,13 @@ const unitsOf = (member: Member): readonly UnitFacts[] => {
       ...UNIT_STATES[member.condition],
     }),
     makeUnit(JOB_UNIT, {
-      ...UNIT_STATES.stopped,
+      ...UNIT_STATES[group.setup === 'failed' ? 'failed' : 'stopped'],
       type: 'oneshot',
       unitFile: 'static',
       triggers: [{ unit: TIMER, active: 'active' }],
     }),
     makeUnit(BOOT_TARGET, { sub: 'active', activeEnterMs: 3000 }),
+    ...(group.setup ? [setupUnitOf(group, member)] : []),
   ];
 };
 
@@ -135,20 +183,31 @@ const trafficOf = (node: string, member: Member, atMs: number): Observation => {
   return { kind: 'traffic', node, response };
 };
 
-const sshObservations = (node: string, member: Member, atMs: number): readonly Observation[] => {
+const sshObservations = (
+  group: Group,
+  node: string,
+  member: Member,
+  atMs: number,
+): readonly Observation[] => {
   if (member.condition === 'unreachable') {
     const failure = { kind: 'timeout', detail: 'no answer', remedy: '' } as const;
     return [
       { kind: 'connection', node, connection: { state: 'failed', sinceMs: faultTimeOf(member), failure } },
     ];
   }
-  const system = { bootId: 'first', systemdVersion: '257', systemState: 'running', jobs: [] };
+  const system = {
+    bootId: 'first',
+    systemdVersion: '257',
+    systemState: 'running',
+    bootFinishedMs: 3000,
+    jobs: [],
+  };
   return [
     { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
     {
       kind: 'units',
       node,
-      snapshot: { ...system, atMs, monotonicMs: toNodeMonotonicMs(atMs), units: unitsOf(member) },
+      snapshot: { ...system, atMs, monotonicMs: toNodeMonotonicMs(atMs), units: unitsOf(group, member) },
     },
     trafficOf(node, member, atMs),
   ];
@@ -170,6 +229,7 @@ const preConfirmationObservations = (node: string, member: Member, atMs: number)
       unitSettings(MEMBER_UNIT, !isDown(member), { RequiredBy: [JOB_UNIT] }),
       unitSettings(JOB_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'], TriggeredBy: [TIMER] }),
       unitSettings(TIMER, true, {}),
+      unitSettings(SETUP_UNIT, false, { Requires: [MEMBER_UNIT], Type: ['oneshot'] }),
       unitSettings(BOOT_TARGET, true, { Wants: [MEMBER_UNIT] }),
     ],
   },
@@ -184,6 +244,25 @@ const preConfirmationObservations = (node: string, member: Member, atMs: number)
     response: { atMs, units: [{ unit: MEMBER_UNIT, invocation: 'first', parts: [] }] },
   },
 ];
+
+const balancerObservations = ({ kind, members }: Group, atMs: number): readonly Observation[] => {
+  if (kind !== 'balanced') return [];
+  const node = BALANCER_NODE;
+  const states = members.flatMap((member, index) =>
+    participates(member)
+      ? []
+      : [[nodeName(index + 1), member.condition === 'drained' ? 'maintenance' : 'down']],
+  );
+  return [
+    { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
+    { kind: 'units', node, snapshot: { atMs, units: [makeUnit('haproxy', { invocation: 'first' })] } },
+    configuredServers(
+      node,
+      members.map((_, index) => poolServer(nodeName(index + 1))),
+    ),
+    loggedServers(node, Object.fromEntries(states)),
+  ];
+};
 
 const reportedRole = ({ kind, members }: Group, member: Member): string => {
   if (kind === 'quorum') {
@@ -216,9 +295,13 @@ const afterPhase = (before: World, group: Group): World => {
   for (let polls = 0; polls < POLLS_PER_PHASE; polls += 1) {
     const atMs = world.nowMs + POLL_MS;
     const observations = group.members.flatMap((member, index) =>
-      sshObservations(nodeName(index + 1), member, atMs),
+      sshObservations(group, nodeName(index + 1), member, atMs),
     );
-    world = afterPoll(withObservations(world, observations), (target) => probe(group, target, atMs), POLL_MS);
+    world = afterPoll(
+      withObservations(world, [...observations, ...balancerObservations(group, atMs)]),
+      (target) => probe(group, target, atMs),
+      POLL_MS,
+    );
   }
   return world;
 };
@@ -226,27 +309,28 @@ const afterPhase = (before: World, group: Group): World => {
 /** Caches the world after each sequence of phases, because many states begin with the same phases. */
 const worldCache = new Map<string, World>();
 
-const afterPhases = (kind: GroupKind, phases: readonly (readonly Member[])[], initialWorld: World): World => {
+const afterPhases = (group: Group, phases: readonly (readonly Member[])[], initialWorld: World): World => {
   const members = phases.at(-1);
   if (members === undefined) return initialWorld;
   const earlier = phases.slice(0, -1);
-  const key = JSON.stringify([kind, initialWorld.nowMs, earlier]);
-  const before = worldCache.get(key) ?? afterPhases(kind, earlier, initialWorld);
+  const key = JSON.stringify([group.kind, group.setup, unreadNodesOf(group), initialWorld.nowMs, earlier]);
+  const before = worldCache.get(key) ?? afterPhases(group, earlier, initialWorld);
   worldCache.set(key, before);
-  return afterPhase(before, { kind, members: members.map((member) => ({ ...member })) });
+  return afterPhase(before, { ...group, members: members.map((member) => ({ ...member })) });
 };
 
 /** Whether the console was opened before or after the faults. */
 export type ConsoleOpened = 'before' | 'after';
 
 /** Returns the cluster as the console sees it when it shows a confirmation. Member 0 runs on node01. */
-export const observedCluster = ({ kind, members }: Group, opened: ConsoleOpened): Cluster => {
-  const empty = worldWithNodes(members.length, undefined, TOPOLOGIES[kind]);
+export const observedCluster = (group: Group, opened: ConsoleOpened): Cluster => {
+  const { members } = group;
+  const empty = emptyWorldOf(group);
   const options = { ...empty.options, intervalMs: POLL_MS };
   const world =
     opened === 'before'
-      ? afterPhases(kind, phasesOf(members), { ...empty, options })
-      : afterPhases(kind, [members], { ...empty, options, nowMs: START_MS + 3 * PHASE_MS });
+      ? afterPhases(group, phasesOf(members), { ...empty, options })
+      : afterPhases(group, [members], { ...empty, options, nowMs: START_MS + 3 * PHASE_MS });
   const collectorResults = members.flatMap((member, index) =>
     member.condition === 'unreachable'
       ? []

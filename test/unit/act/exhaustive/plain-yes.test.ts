@@ -18,6 +18,7 @@ import {
   harmOf,
   type Member,
   statesOf,
+  statesWithUnreadNodes,
 } from './model.ts';
 import { type ConsoleOpened, observedCluster } from './observe.ts';
 import { batchesOf, casesFor, OPERATIONS, type RequestCase } from './requests.ts';
@@ -31,7 +32,9 @@ const describeMembers = (members: readonly Member[]): string =>
 const nodesOf = ({ members }: Group): readonly string[] => members.map((_, index) => nodeName(index + 1));
 
 /** Plans are slow, so a request is not planned if the model finds it harmless whatever the plan is. */
-const mayHarm = (group: Group, { scope, operation }: RequestCase): boolean => {
+const mayHarm = (group: Group, { form, scope, operation }: RequestCase): boolean => {
+  if (group.setup !== undefined) return operation === 'start' || operation === 'restart';
+  if (form.endsWith(' step')) return false;
   const isRollout = scope.startsWith('all');
   if (isRollout && (operation === 'stop' || operation === 'restart')) return true;
   return nodesOf(group).some(
@@ -40,12 +43,11 @@ const mayHarm = (group: Group, { scope, operation }: RequestCase): boolean => {
   );
 };
 
-const isHealthyOrStopped = ({ condition }: Member): boolean =>
-  condition === 'healthy' || condition === 'stopped';
+const isCommon = ({ condition }: Member): boolean => ['healthy', 'stopped', 'drained'].includes(condition);
 
-/** Whether `npm test` includes the state: most of its members must be healthy or stopped. */
+/** Whether `npm test` includes the state: most of its members must be healthy, stopped or drained. */
 const isQuickState = (members: readonly Member[], opened: ConsoleOpened): boolean =>
-  members.length === 1 || members.filter(isHealthyOrStopped).length >= (opened === 'before' ? 2 : 3);
+  members.length === 1 || members.filter(isCommon).length >= (opened === 'before' ? 2 : 3);
 
 /** Whether `npm test` includes the request: all on a single node, and the most common rollouts. */
 const isQuickCase = ({ form, scope, operation }: RequestCase): boolean =>
@@ -66,7 +68,7 @@ const harmfulCases = (group: Group, opened: ConsoleOpened) => {
     .filter((one) => (!isQuick || isQuickCase(one)) && mayHarm(group, one))
     .flatMap(({ form, scope, request }) => {
       const plan = planRequest({ ...request, cluster, sudo: false });
-      const harm = harmOf(group, batchesOf(plan, nodes));
+      const harm = harmOf(group, batchesOf(plan, group, nodes));
       const order = plan.steps.map((step) => step.plan.target.node).join(' ');
       const example = `${scope} (${order}) of [${describeMembers(group.members)}]`;
       return harm === undefined ? [] : { harm, form, example, runs: isPlainYes(plan) };
@@ -84,6 +86,7 @@ const planOf = (form: string, scope: string, kind: GroupKind, state: string): Ro
 const TYPICAL_HARM: Readonly<Record<GroupKind, Harm>> = {
   single: 'last working instance lost',
   stateless: 'last working instance lost',
+  balanced: 'last working instance lost',
   quorum: 'quorum lost',
   failover: 'data lost',
   replicas: 'two primaries',
@@ -93,20 +96,50 @@ it('the reference model has an operation for every verb', () => {
   expect(Object.keys(OPERATIONS).toSorted()).toEqual(ALL_VERBS.toSorted());
 });
 
+/** Expects that no harmful plan runs on a plain yes, and that some plan would do the `typicalHarm`. */
+const expectNoHarmOnPlainYes = (groups: readonly Group[], opened: ConsoleOpened, typicalHarm: Harm): void => {
+  const harmful = groups.flatMap((group) => harmfulCases(group, opened));
+  const violations = Map.groupBy(
+    harmful.filter(({ runs }) => runs),
+    ({ harm, form }) => `${harm}: ${form}`,
+  );
+  expect(
+    [...violations].map(
+      ([title, examples]) => `${title}, in ${examples.length} cases such as ${examples[0]?.example}`,
+    ),
+  ).toEqual([]);
+  expect(harmful.map(({ harm }) => harm)).toContain(typicalHarm);
+};
+
 describe.each<ConsoleOpened>(['before', 'after'])('in a console that was opened %s the faults', (opened) => {
   it.each(GROUP_KINDS)('every harmful plan for a %s group is refused or requires a typed name', (kind) => {
-    const harmful = groupsOf(kind, opened).flatMap((group) => harmfulCases(group, opened));
-    const violations = Map.groupBy(
-      harmful.filter(({ runs }) => runs),
-      ({ harm, form }) => `${harm}: ${form}`,
-    );
-    expect(
-      [...violations].map(
-        ([title, examples]) => `${title}, in ${examples.length} cases such as ${examples[0]?.example}`,
-      ),
-    ).toEqual([]);
-    expect(harmful.map(({ harm }) => harm)).toContain(TYPICAL_HARM[kind]);
+    expectNoHarmOnPlainYes(groupsOf(kind, opened), opened, TYPICAL_HARM[kind]);
   });
+
+  it.each<GroupKind>(['quorum', 'failover', 'replicas'])(
+    'that also holds if members of a %s group are on unread nodes',
+    (kind) => {
+      const groups = statesWithUnreadNodes(kind).map((members) => ({ kind, members }));
+      expectNoHarmOnPlainYes(
+        groups,
+        opened,
+        kind === 'failover' ? 'last working instance lost' : TYPICAL_HARM[kind],
+      );
+    },
+  );
+
+  it.each(['finished', 'failed'] as const)(
+    'no plain yes repeats a set-up step or a job that has %s long ago',
+    (setup) => {
+      const kinds: readonly GroupKind[] = isQuick
+        ? ['single', 'stateless']
+        : ['single', 'stateless', 'quorum', 'replicas'];
+      const groups = kinds
+        .flatMap((kind) => statesOf(kind).map((members) => ({ kind, members, setup })))
+        .filter(({ members }) => isQuickState(members, 'after'));
+      expectNoHarmOnPlainYes(groups, opened, 'work repeated');
+    },
+  );
 });
 
 // The tests above would prove nothing if the guard refused a verb because of how these clusters are built.
@@ -135,6 +168,7 @@ describe('harmless actions', () => {
   it.each<[form: string, scope: string, kind: GroupKind, state: string]>([
     ['restart member', 'all', 'quorum', HEALTHY],
     ['restart member', 'all', 'stateless', HEALTHY],
+    ['restart member', 'all', 'balanced', 'healthy, healthy, drained'],
     ['restart member', 'all', 'failover', REPLICATING],
     ['restart member', 'node03', 'replicas', REPLICATING],
     ['restart member', 'node01', 'single', 'failed'],

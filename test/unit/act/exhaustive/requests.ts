@@ -4,8 +4,8 @@ import type { ActionTarget, CustomCommand, Plan, Verb } from '../../../../src/mo
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import { ALL_VERBS, verbs } from '../../../../src/model/actions/verbs.ts';
 import type { PlanRequest, RolloutPlan } from '../../../../src/model/rollout.ts';
-import type { Batch, Operation } from './model.ts';
-import { BOOT_TARGET, JOB_UNIT, MEMBER_UNIT } from './observe.ts';
+import type { Batch, Group, Member, Operation } from './model.ts';
+import { BOOT_TARGET, JOB_UNIT, MEMBER_UNIT, SETUP_UNIT } from './observe.ts';
 
 /** What systemd does to the member if the command names the member, or a unit that requires or wants the member. */
 export const OPERATIONS: Readonly<Record<Verb, { readonly named: Operation; readonly pulledIn: Operation }>> =
@@ -37,6 +37,7 @@ const CUSTOM_COMMAND: CustomCommand = {
 const TARGETS = {
   member: (node) => ({ kind: 'instance', service: 'app', node }),
   job: (node) => ({ kind: 'instance', service: 'dump', node }),
+  step: (node) => ({ kind: 'step', step: 'setup', node }),
   node: (node) => ({ kind: 'node', node }),
 } satisfies Record<string, (node: string) => ActionTarget>;
 
@@ -54,8 +55,8 @@ const formsOf = (verb: Verb): readonly Form[] =>
         { verb, on: 'node', customCommand: CUSTOM_COMMAND },
         { verb, on: 'member', customCommand: { ...CUSTOM_COMMAND, services: ['app'] } },
       ]
-    : (['member', 'job', 'node'] as const)
-        .filter((on) => verbs[verb].targets.includes(on === 'node' ? 'node' : 'instance'))
+    : (['member', 'job', 'step', 'node'] as const)
+        .filter((on) => verbs[verb].targets.includes(on === 'node' || on === 'step' ? on : 'instance'))
         .map((on) => ({ verb, on }));
 
 /** `form` is like "restart member" or "reboot node". `scope` is a node, "all", or "all, 2 at a time". */
@@ -72,7 +73,7 @@ export const casesFor = (nodes: readonly string[]): readonly RequestCase[] => [
   { form: 'fix', scope: 'all', request: { verb: 'fix' }, operation: 'restart' },
   ...ALL_VERBS.flatMap(formsOf).flatMap(({ on, ...action }) => {
     const form = `${action.customCommand?.name ?? action.verb} ${on}`;
-    const operation = OPERATIONS[action.verb][on === 'job' ? 'pulledIn' : 'named'];
+    const operation = OPERATIONS[action.verb][on === 'job' || on === 'step' ? 'pulledIn' : 'named'];
     const rolloutRequest = { ...action, name: 'all', targets: nodes.map((node) => TARGETS[on](node)) };
     return [
       ...rolloutRequest.targets.map((target) => ({
@@ -87,6 +88,24 @@ export const casesFor = (nodes: readonly string[]): readonly RequestCase[] => [
   }),
 ];
 
+/** Whether the last command makes systemd run the set-up step or the job, neither of which may be repeated. */
+const repeatsOneShot = (
+  { verb, commands, customCommand }: Plan,
+  { setup }: Group,
+  member?: Member,
+): boolean => {
+  if (setup === undefined) return false;
+  const argv = commands.at(-1) ?? [];
+  const { named, pulledIn } = OPERATIONS[verb];
+  const isSetupActive = setup === 'finished' && member?.condition !== 'stopped';
+  return (
+    customCommand?.reboots === true ||
+    (isSetupActive && named === 'restart' && argv.includes(MEMBER_UNIT)) ||
+    (pulledIn === 'start' &&
+      [SETUP_UNIT, JOB_UNIT, ...(isSetupActive ? [] : [BOOT_TARGET])].some((unit) => argv.includes(unit)))
+  );
+};
+
 /** Only the commands are read, because all other parts of a plan are predictions of the guard. */
 const operationOf = ({ verb, commands }: Plan): Operation => {
   const argv = commands.at(-1) ?? [];
@@ -97,15 +116,16 @@ const operationOf = ({ verb, commands }: Plan): Operation => {
 /** Returns what the plan does to the members. Without a health gate, no step waits for another to recover. */
 export const batchesOf = (
   { steps, gated, batch }: RolloutPlan,
+  group: Group,
   nodes: readonly string[],
 ): readonly Batch[] => {
+  const entryOf = (plan: Plan): readonly [number, Operation] => {
+    const index = nodes.indexOf(plan.target.node);
+    return [index, repeatsOneShot(plan, group, group.members[index]) ? 'repeat' : operationOf(plan)];
+  };
   const batches = Map.groupBy(steps, ({ stage }, index) => stage ?? (gated ? Math.floor(index / batch) : 0));
   return [...batches.values()].map(
     (batchSteps) =>
-      new Map(
-        batchSteps
-          .map(({ plan }) => [nodes.indexOf(plan.target.node), operationOf(plan)] as const)
-          .filter(([, operation]) => operation !== 'none'),
-      ),
+      new Map(batchSteps.map(({ plan }) => entryOf(plan)).filter(([, operation]) => operation !== 'none')),
   );
 };

@@ -10,7 +10,7 @@ it('the plan text groups safe changes by reason, and does not list a custom comm
   const plan = planOn(smallCluster({ services: { app: {}, web: {} } }), 'run', 'node01', { customCommand });
   expect(safeTexts([plan])).toEqual([
     'reboot of node01: each of its watched services is checked',
-    'restart of app and web on node01: a healthy instance remains on node02',
+    'restart of app and web on node01: a healthy instance remains on node02, and it listens on no port',
   ]);
   expect(unprovedTexts([plan])).toEqual([]);
 });

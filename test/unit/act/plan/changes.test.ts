@@ -58,18 +58,14 @@ describe('a systemctl command', () => {
     expect(planOn(cluster, 'start')).toMatchObject({ starts: ['db.service'], propagatesTo: [] });
   });
 
-  it('the plan to bring up a node includes the start of a failed unit that multi-user.target wants', () => {
+  it('the plan to bring up a node leaves out multi-user.target, which would start a failed unit too', () => {
     const settings = [settingsOf('multi-user.target', { Wants: ['app.service', 'db.service'] })];
     const cluster = smallCluster({
       services: { app: {}, db: {} },
       units: { 'app@node01': STOPPED, 'db@node01': FAILED },
       settings,
     });
-    expect(changeLabels(planOn(cluster, 'bring-up', 'node01'))).toEqual([
-      'start multi-user.target named',
-      'start app.service topology',
-      'start db.service systemd',
-    ]);
+    expect(changeLabels(planOn(cluster, 'bring-up', 'node01'))).toEqual(['start app.service topology']);
   });
 
   it('restarting a unit is a hazard if its OnFailure= names a watched service', () => {

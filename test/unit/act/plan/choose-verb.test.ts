@@ -134,11 +134,11 @@ describe('chooseVerb', () => {
     },
   );
 
-  it('starts the units of a node by name if sudo does not allow starting the boot target', () => {
+  it('starts the units of a node with a plain start if sudo does not allow --no-block', () => {
     const cluster = clusterWith({ 'fiberlb.service': STOPPED });
     const allowedCommands = new Map([
       ['systemctl start -- fiberlb.service', true],
-      ['systemctl start --no-block -- multi-user.target', false],
+      ['systemctl start --no-block -- fiberlb.service', false],
     ]);
     const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may: allowedCommands } as const]]);
     expect(
@@ -147,10 +147,10 @@ describe('chooseVerb', () => {
   });
 
   it('starts each unit of a node by itself where sudo allows only single units', () => {
-    const cluster = clusterWith({ 'fiberlb.service': STOPPED });
+    const cluster = clusterWith({ 'fiberlb.service': STOPPED, 'k8shost.service': STOPPED });
     const allowedCommands = new Map([
       ['systemctl start --no-block -- plasmatop-any.service', false],
-      ['systemctl start --no-block -- multi-user.target', true],
+      ['systemctl start --no-block -- k8shost.service', true],
     ]);
     const rights = new Map([['node02', { by: 'sudo', atMs: NOW, may: allowedCommands } as const]]);
     const restrictedCluster = { ...cluster, facts: { ...cluster.facts, rights } };
@@ -162,7 +162,7 @@ describe('chooseVerb', () => {
     });
     expect(commands.slice(-2).map((argv) => argv.slice(3).join(' '))).toEqual([
       'start --no-block -- fiberlb.service',
-      'start --no-block -- multi-user.target',
+      'start --no-block -- k8shost.service',
     ]);
   });
 

@@ -1,8 +1,13 @@
 /** Tests which repair steps the automatic fix offers on a small cluster, and which it leaves to the operator. */
 
 import { expect, it } from 'vitest';
-import { causesRemainingAfter, hasProvedStep, whyUnproved } from '../../../../src/act/plan/fix-steps.ts';
-import { fixActions, planRequest } from '../../../../src/act/rollout/fix.ts';
+import {
+  causesRemainingAfter,
+  hasProvedStep,
+  recommendedActions,
+  whyUnproved,
+} from '../../../../src/act/plan/fix-steps.ts';
+import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { actionName } from '../../../../src/model/actions/action-name.ts';
 import { subjectName } from '../../../../src/model/finding.ts';
 import { RETRYING } from '../rollout/three-services.ts';
@@ -20,7 +25,7 @@ it.each<[label: string, setup: Setup, expectedOffer: unknown, unfixedTargets: st
   ['a unit has failed', { units: { 'app@node01': FAILED } }, true, []],
   ['units are stopped', { units: { 'app@node01': STOPPED, 'web@node01': STOPPED } }, true, []],
   ['the only step has a hazard', { settings, units: { 'app@node01': FAILED } }, needsDecision('the node reboots'), ['app@node01']],
-  ['one of two steps has a hazard', { settings, units: { 'app@node01': FAILED, 'web@node02': FAILED } }, true, ['app@node01']],
+  ['one of two steps has a hazard', { settings, services: { app: {}, web: { needs: ['app'] } }, units: { 'app@node01': FAILED, 'web@node02': FAILED } }, true, ['app@node01']],
   ['the only step is refused', { units: { 'app@node01': { ...FAILED, unitFile: 'disabled' } } }, needsDecision('is disabled'), ['app@node01']],
 ])("a fix is offered only if it has a safe step, and lists the targets of unsafe steps as left out: %s", (_, setup, expectedOffer, unfixedTargets) => {
   const cluster = smallCluster({ services, ...setup });
@@ -61,6 +66,6 @@ it.each<[label: string, setup: Setup, expected: string[]]>([
 ])(
   'the fix restarts a unit in a restart loop unless it is in maintenance or managed by Pacemaker: %s',
   (_, setup, expected) => {
-    expect(fixActions(smallCluster(setup)).map(actionName)).toEqual(expected);
+    expect(recommendedActions(smallCluster(setup)).map(actionName)).toEqual(expected);
   },
 );

@@ -48,7 +48,7 @@ describe('the plan of a restart', () => {
           unit: 'fiberlb.service',
           origin: 'named',
           isSafe: true,
-          reason: 'a healthy instance remains on node01',
+          reason: 'a healthy instance remains on node01, and its description has "interchangeable: true"',
         },
       ],
       commands: [

@@ -24,8 +24,8 @@ import {
 const topology = topologyFromYaml(`
 name: site
 services:
-  - { name: db, unit: db.service, ports: [{ port: 4567, name: peers }], checks: [{ id: port, kind: tcp, port: 3306 }] }
-  - { name: web, unit: web.service, ports: [{ port: 80, name: open }], checks: [{ id: port, kind: tcp, port: 80 }] }
+  - { name: db, unit: db.service, interchangeable: true, ports: [{ port: 4567, name: peers }], checks: [{ id: port, kind: tcp, port: 3306 }] }
+  - { name: web, unit: web.service, interchangeable: true, needs: [db], ports: [{ port: 80, name: open }], checks: [{ id: port, kind: tcp, port: 80 }] }
 `);
 
 const FAILED: Partial<UnitFacts> = { active: 'failed', sub: 'failed', result: 'exit-code', exitCode: 1 };

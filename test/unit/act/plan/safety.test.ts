@@ -27,8 +27,8 @@ describe('an action on the first member of a group', () => {
     ['restart', 'stateless', 'healthy, failing, healthy', 'safe: a healthy instance remains on node03'],
     ['restart', 'stateless', 'healthy, failing, unreachable', 'unproved: no other instance is known'],
     ['restart', 'stateless', 'failing, failing, stopped', 'unproved: no other instance is known'],
-    ['restart', 'single', 'failed', 'safe: it is not running'],
-    ['restart', 'single', 'stopped', 'safe: it is not running'],
+    ['restart', 'single', 'failed', 'safe: it belongs on this node'],
+    ['restart', 'single', 'stopped', 'safe: it belongs on this node'],
     ['kill', 'single', 'frozen', 'safe: it serves no requests now'],
     ['restart', 'quorum', 'healthy, healthy, healthy', 'safe: the quorum holds without it'],
     ['restart', 'quorum', 'healthy, healthy, stopped', 'unproved: the quorum does not hold'],
@@ -81,7 +81,7 @@ describe('a unit that is not watched', () => {
       false,
     ],
     ['restart', 'Wants', settingsOf('a.mount', {}, INACTIVE), false],
-    ['restart', 'Wants', settingsOf('a.service', { Type: ['oneshot'] }, INACTIVE), true],
+    ['restart', 'Wants', settingsOf('a.service', { Type: ['oneshot'] }, INACTIVE), false],
     ['restart', 'Wants', settingsOf('a.service', {}, { ...INACTIVE, wasSkipped: true }), true],
     ['restart', 'Wants', settingsOf('a.target', {}, INACTIVE), true],
     ['reload', 'PropagatesReloadTo', settingsOf('a.service'), false],
@@ -90,7 +90,9 @@ describe('a unit that is not watched', () => {
     (verb, setting, other, isSafe) => {
       const plan = planWithRelatedUnit(verb, setting, other);
       expect(plan.changes.map((change) => change.isSafe)).toEqual([true, isSafe]);
-      expect(plan.risk).toEqual(isSafe ? undefined : { kind: 'unproved' });
+      expect(plan.risk).toEqual(
+        isSafe ? undefined : { kind: other.values.has('Type') ? 'hazard' : 'unproved' },
+      );
     },
   );
 
@@ -108,13 +110,13 @@ describe('a unit that is not watched', () => {
     });
   });
 
-  it('a bring-up that starts an unwatched unit through multi-user.target is safe and requires no typed name', () => {
+  it('a bring-up leaves alone an unwatched unit that multi-user.target wants, and requires no typed name', () => {
     const settings = [
       settingsOf('multi-user.target', { Wants: ['a.service'] }),
       settingsOf('a.service', {}, INACTIVE),
     ];
     const plan = planOn(smallCluster({ settings, units: { 'app@node01': STOPPED } }), 'bring-up', 'node01');
-    expect(safetyLabels(plan)).toContain('safe: every boot starts it');
+    expect(plan.commands.at(-1)).toEqual(['systemctl', 'start', '--no-block', '--', 'app.service']);
     expect(plan.confirmationText).toBeUndefined();
   });
 
@@ -122,7 +124,9 @@ describe('a unit that is not watched', () => {
     const plan = planWithRelatedUnit('restart', 'Wants', settingsOf('a.service', {}, INACTIVE));
     const text = 'start of a on node01: it is not watched, so its purpose is not known';
     expect(unprovedTexts([plan])).toEqual([text]);
-    expect(safeTexts([plan])).toEqual(['restart of app on node01: a healthy instance remains on node02']);
+    expect(safeTexts([plan])).toEqual([
+      'restart of app on node01: a healthy instance remains on node02, and it listens on no port',
+    ]);
     expect(objectionsSinceConfirmation(planOn(smallCluster(), 'restart'), plan, 0)).toEqual([
       `${text}: check the plan again`,
     ]);
@@ -198,12 +202,15 @@ describe('the restart of a watched service', () => {
     ],
     [
       'it is the running job of a timer',
-      { units: { 'app@node01': { ...runningOneShot, triggers: [{ unit: 'app.timer' }] } } },
+      {
+        services: { app: { safeToRepeat: true } },
+        units: { 'app@node01': { ...runningOneShot, triggers: [{ unit: 'app.timer' }] } },
+      },
       'unproved: it is a job',
     ],
     [
       'it is a job with a process',
-      { services: { app: { job: true } }, units: { 'app@node01': { mainPid: 7 } } },
+      { services: { app: { job: true, safeToRepeat: true } }, units: { 'app@node01': { mainPid: 7 } } },
       'unproved: it is a job',
     ],
     [
@@ -243,7 +250,7 @@ describe('a rolling restart of a group with a faulty member', () => {
     expect([confirmationText, first.target.node, safetyLabels(second)]).toEqual([
       undefined,
       'node02',
-      ['safe: the instance on node02 is repaired first'],
+      ['safe: the instance on node02 is repaired first, and its description has "interchangeable: true"'],
     ]);
     expect(objectionsSinceConfirmation(second, planOn(cluster, 'restart'), 0)).toHaveLength(1);
     expect(unrepairedObjection(cluster, [first.target], [second])).toContain('waiting for app on node02');

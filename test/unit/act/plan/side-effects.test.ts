@@ -173,14 +173,14 @@ describe('the plan of an action', () => {
     expect(plan.risk).toMatchObject({ kind: 'capability' });
   });
 
-  it('a plan includes the unwatched units that a bring-up starts through the boot target', async () => {
+  it('a plan includes the unwatched units that a bring-up pulls in', async () => {
     const showOutputs = {
-      'multi-user.target': 'Wants=db.service a.service',
+      'db.service': 'Wants=a.service',
       'a.service': `${DOWN}\nConflicts=web.service`,
     };
     expect(sideEffectTexts(await planOnDb('bring-up', showOutputs))).toEqual([
       'hazard: web stops, and stays stopped (Conflicts=, through a)',
-      'effect: a starts too (Wants=, through multi-user.target)',
+      'effect: a starts too (Wants=, through db)',
     ]);
   });
 

@@ -1,9 +1,10 @@
 /** Builds a small cluster from a few services and unit states, through the real diagnosis. */
 
 import { type PlanInput, planAction } from '../../../../src/act/plan/plan.ts';
-import type { Plan, Verb } from '../../../../src/model/action.ts';
+import type { ActionTarget, Plan, Verb } from '../../../../src/model/action.ts';
 import type { Cluster } from '../../../../src/model/cluster.ts';
-import type { Observation, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
+import type { NodeUnits, Observation, UnitFacts, UnitSettings } from '../../../../src/model/observation.ts';
+import { stepByName } from '../../../../src/model/topology/graph.ts';
 import { topologyFromYaml } from '../../diagnose/shop.ts';
 import {
   afterPolls,
@@ -35,6 +36,10 @@ export const settingsOf = (
 export type Setup = {
   /** The fields of each service in a topology file, by its name. There is one service `app` by default. */
   readonly services?: Readonly<Record<string, object>>;
+  /** The fields of each boot step in a topology file, by its name. */
+  readonly steps?: Readonly<Record<string, object>>;
+  /** Further facts in the snapshot of every node. */
+  readonly snapshot?: Partial<NodeUnits>;
   /** Two by default. */
   readonly nodes?: number;
   /** By instance, such as `app@node01`. All other units run and are enabled. */
@@ -60,11 +65,21 @@ export const smallCluster = (setup: Setup = {}): Cluster => {
     unit: `${name}.service`,
     ...fields,
   }));
-  const topology = topologyFromYaml(JSON.stringify({ name: 'small', services: serviceDefinitions }));
+  const steps = Object.entries(setup.steps ?? {}).map(([name, fields]) => ({
+    name,
+    title: name,
+    unit: `${name}.service`,
+    ...fields,
+  }));
+  const firstBoot = { steps, ready: { unit: 'multi-user.target', title: 'Ready' } };
+  const definitions = [...serviceDefinitions, ...steps];
+  const topology = topologyFromYaml(
+    JSON.stringify({ name: 'small', services: serviceDefinitions, firstBoot }),
+  );
   let world = afterPolls(afterPolls(worldWithNodes(nodes, undefined, topology), 1), 3, responses);
   for (let index = 1; index <= nodes; index += 1) {
     const node = nodeName(index);
-    const facts = serviceDefinitions.map((service) =>
+    const facts = definitions.map((service) =>
       makeUnit(service.name, {
         unit: service.unit,
         unitFile: 'enabled',
@@ -74,12 +89,16 @@ export const smallCluster = (setup: Setup = {}): Cluster => {
       }),
     );
     world = withObservations(world, [
-      { kind: 'units', node, snapshot: { atMs: world.nowMs, bootId: 'first', units: facts } },
+      {
+        kind: 'units',
+        node,
+        snapshot: { atMs: world.nowMs, bootId: 'first', units: facts, ...setup.snapshot },
+      },
       { kind: 'connection', node, connection: { state: 'up', sinceMs: START_MS } },
       {
         kind: 'unitSettings',
         node,
-        response: [...serviceDefinitions.map((service) => settingsOf(service.unit)), ...settings],
+        response: [...definitions.map((service) => settingsOf(service.unit)), ...settings],
       },
       {
         kind: 'shutdown',
@@ -99,9 +118,10 @@ export const planOn = (
   overrides: Partial<PlanInput> = {},
 ): Plan => {
   const [serviceOrNode = '', node] = name.split('@');
-  const target =
-    node === undefined
-      ? ({ kind: 'node', node: serviceOrNode } as const)
-      : ({ kind: 'instance', service: serviceOrNode, node } as const);
+  const targetOn = (node: string): ActionTarget =>
+    stepByName(cluster.topology, serviceOrNode)
+      ? { kind: 'step', step: serviceOrNode, node }
+      : { kind: 'instance', service: serviceOrNode, node };
+  const target: ActionTarget = node === undefined ? { kind: 'node', node: serviceOrNode } : targetOn(node);
   return planAction({ cluster, verb, target, sudo: false, ...overrides });
 };

@@ -10,6 +10,7 @@ import {
   fixStepObstacle,
   hasOutageEnded,
   isRecovering,
+  planRequest,
 } from '../../../../src/act/rollout/fix.ts';
 import type { Plan } from '../../../../src/model/action.ts';
 import { targetName } from '../../../../src/model/actions/action-name.ts';
@@ -69,6 +70,32 @@ describe('the plan of a fix', () => {
     expect(bringUps).toMatchObject([{ target: { node: 'node02' }, starts: ['app.service'] }]);
   });
 
+  it.each([FAILED, STOPPED])(
+    'a fix leaves alone an unrelated unit that is $active, and ends without it',
+    (state) => {
+      const { fix, poll, cluster } = threeServices({ ...QUORUM_LOST, 'web@node02': state });
+      const plan = fix();
+      expect(stepLabels(plan)).toEqual(stepLabels(threeServices(QUORUM_LOST).fix()));
+      expect(plan.steps.flatMap((step) => step.plan.commands.flat())).not.toContain('web.service');
+      const hasEnded = () => hasOutageEnded(cluster(), rolloutWithProgress(plan).steps, plan.ignoredSubjects);
+      expect(hasEnded()).toBe(false);
+      for (const _ of [1, 2]) poll({ 'web@node02': state });
+      expect(hasEnded()).toBe(true);
+    },
+  );
+
+  it('a dropped step leaves the fix together with the steps that need it', () => {
+    const dropped = [targetOf('db@node02')];
+    const plan = planRequest({
+      verb: 'fix',
+      dropped,
+      cluster: threeServices(QUORUM_LOST).cluster(),
+      sudo: false,
+    });
+    expect(stepLabels(plan)).toEqual(['1 rerun db@node03', '2 bring-up node03']);
+    expect(plan.leftOut).toEqual([{ target: dropped[0], why: 'you have dropped this step' }]);
+  });
+
   it('a fix is refused for a healthy cluster', () => {
     expect(threeServices().fix()).toMatchObject({ steps: [], refusals: ['no automatic fix is available'] });
   });
@@ -81,9 +108,9 @@ describe('the plan of a fix', () => {
   });
 
   it('a fix leaves out a step that has a hazard, together with the bring-up that would follow that step', () => {
-    const { observe, fix } = threeServices({ 'db@node02': FAILED, 'web@node03': FAILED });
+    const { observe, fix } = threeServices({ 'db@node02': FAILED, 'app@node03': FAILED });
     observe([{ kind: 'unitSettings', node: 'node02', response: [] }]);
-    expect(stepLabels(fix())).toEqual(['1 rerun web@node03']);
+    expect(stepLabels(fix())).toEqual(['1 rerun app@node03']);
     expect(fix().leftOut).toEqual([
       { target: targetOf('db@node02'), why: expect.stringContaining('settings') },
     ]);

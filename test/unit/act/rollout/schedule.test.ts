@@ -121,6 +121,26 @@ const startRestart = (targets = WEB_INSTANCES, batch = 1) => {
 };
 
 describe('a fix', () => {
+  it('a fix begins a later step beside a start that takes long, because that start may be waiting for it', async () => {
+    const fix = await startFix(TWO_FAILED);
+    await fix.wait(9000);
+    expect(fix.running()).toEqual(['web@node02']);
+    await fix.wait(1000);
+    expect(fix.running()).toEqual(['web@node02', 'web@node03']);
+  });
+
+  it('a fix holds back a later step that needs the service which is still starting', async () => {
+    const apps = { 'app@node01': STOPPED, 'app@node02': STOPPED };
+    const world = threeServices({ ...apps, 'db@node01': FAILED, 'db@node02': FAILED }, 2);
+    const fix = await startRollout(world, world.fix());
+    await fix.poll({ ...apps, 'db@node02': STARTING });
+    await fix.end('db@node01');
+    await fix.wait(60_000);
+    expect(fix.running()).toEqual(['db@node02']);
+    await fix.poll(apps);
+    expect(fix.running()).toEqual(['db@node02', 'node01']);
+  });
+
   it('a fix does not wait between steps that stop no unit, and ends once a poll shows that nothing is down', async () => {
     const fix = await startFix(TWO_FAILED);
     expect(fix.running()).toEqual(['web@node02']);

@@ -23,8 +23,8 @@ const topology = topologyFromYaml(`
 name: small
 services:
   - { name: db, unit: db.service, quorum: {}, checks: [{ id: role, kind: http, port: 1, fields: [{ name: role, role: raft }] }] }
-  - { name: app, unit: app.service, requires: [db.service], after: [db.service], checks: [{ id: port, kind: tcp, port: 2 }] }
-  - { name: web, unit: web.service, checks: [{ id: port, kind: tcp, port: 3 }] }
+  - { name: app, unit: app.service, interchangeable: true, requires: [db.service], after: [db.service], checks: [{ id: port, kind: tcp, port: 2 }] }
+  - { name: web, unit: web.service, interchangeable: true, checks: [{ id: port, kind: tcp, port: 3 }] }
 `);
 
 export const FAILED = { active: 'failed', sub: 'failed', result: 'exit-code', execMainCode: 1, exitCode: 1 };

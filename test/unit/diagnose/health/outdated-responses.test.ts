@@ -22,7 +22,8 @@ import {
 
 const NO_LOAD: ConsoleLoad = { lateShare: 0, lateMs: 0, behindMs: 0, cpuShare: 0 };
 const OVERLOADED: ConsoleLoad = { lateShare: 0.95, lateMs: 28_000, behindMs: 20_000, cpuShare: 0.01 };
-const SERVICE_WITH_CHECK = '{ name: web, unit: web.service, checks: [{ id: port, kind: tcp, port: 80 }] }';
+const SERVICE_WITH_CHECK =
+  '{ name: web, unit: web.service, interchangeable: true, checks: [{ id: port, kind: tcp, port: 80 }] }';
 const SERVICE_WITHOUT_CHECK = '{ name: web, unit: web.service }';
 
 /** A console that has seen three healthy nodes. */

@@ -5,9 +5,9 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import { recommendedActions } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { fixActions } from '../../../../src/act/rollout/fix.ts';
 import { planRollout } from '../../../../src/act/rollout/plan.ts';
 import { reasonText } from '../../../../src/diagnose/reasons/text.ts';
 import { diffEvents } from '../../../../src/history/events.ts';
@@ -116,7 +116,7 @@ describe.each([
   test('a single-copy service that has failed on one node but runs on another causes a warning, and the cluster stays ok', () => {
     const cluster = evaluateSequence(site, [FAILED, running, DISABLED]);
     expect(cluster.headline.sentence).toBe('ledger has failed on ash.');
-    expect([cluster.verdict, fixActions(cluster)]).toEqual(['ok', []]);
+    expect([cluster.verdict, recommendedActions(cluster)]).toEqual(['ok', []]);
   });
 
   test.each<[string, LedgerStates[], string]>([
@@ -143,7 +143,7 @@ describe.each([
       const cluster = evaluateSequence(site, ...sequence);
       expect([cluster.verdict, ...causes(cluster)]).toEqual(['down', cause]);
       expect(cluster.headline.users).toContain('No bookings');
-      expect(fixActions(cluster)).toEqual([]);
+      expect(recommendedActions(cluster)).toEqual([]);
       expect(plannedSteps(cluster).at(-1)?.why).toMatch(/Pacemaker .* may run it twice|is disabled on/);
     },
   );
@@ -167,7 +167,7 @@ describe.each([
     ];
     const cluster = evaluateSequence(site, ...sequence);
     expect(cluster.headline.sentence).toBe('ledger runs more than once: on ash and birch.');
-    expect(fixActions(cluster)).toEqual([]);
+    expect(recommendedActions(cluster)).toEqual([]);
     expect(evaluateSequence(site, ...sequence, [running, DISABLED, DISABLED]).verdict).toBe('ok');
   });
 
@@ -243,7 +243,7 @@ describe('Pacemaker', () => {
       [stopped, stopped, stopped],
     );
     expect(down.headline.sentence).toContain('Pacemaker runs it on no node');
-    expect(fixActions(down)).toEqual([]);
+    expect(recommendedActions(down)).toEqual([]);
   });
 
   test('no automatic fix is proposed for a crash-looping Pacemaker resource', () => {
@@ -254,7 +254,7 @@ describe('Pacemaker', () => {
       result: 'exit-code',
       restarts: 3,
     };
-    expect(fixActions(evaluateSequence(pacemaker, [looping, DISABLED, DISABLED]))).toEqual([]);
+    expect(recommendedActions(evaluateSequence(pacemaker, [looping, DISABLED, DISABLED]))).toEqual([]);
   });
 
   test.each(['pacemaker', 'corosync'])(
@@ -269,7 +269,7 @@ describe('Pacemaker', () => {
 
   test('a stopped Pacemaker is restarted by the automatic fix without a hazard', () => {
     const stopped = evaluateSequence(pacemaker, [DISABLED, MANAGED, DISABLED, { pacemaker: STOPPED }]);
-    expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('ash', 'pacemaker') }]);
+    expect(recommendedActions(stopped)).toEqual([{ verb: 'restart', target: target('ash', 'pacemaker') }]);
     expect(plan(stopped, 'restart', 'ash', 'pacemaker').hazards).toBeUndefined();
   });
 
@@ -280,10 +280,11 @@ describe('Pacemaker', () => {
     ];
     expect(evaluateSequence(pacemaker, ...grown).headline.verdict).toBe('ok');
     const missingOneCopy = evaluateSequence(pacemaker, ...grown, [MANAGED, DISABLED, MANAGED]);
-    expect([missingOneCopy.verdict, ...causes(missingOneCopy), ...fixActions(missingOneCopy)]).toEqual([
-      'degraded',
-      'stopped ledger on birch',
-    ]);
+    expect([
+      missingOneCopy.verdict,
+      ...causes(missingOneCopy),
+      ...recommendedActions(missingOneCopy),
+    ]).toEqual(['degraded', 'stopped ledger on birch']);
   });
 
   test('a Pacemaker resource on two nodes is a duplicate, not a clone, after a move or while Pacemaker is stopped on one of those nodes', () => {
@@ -339,9 +340,9 @@ describe('a service without a cluster manager', () => {
 
   test('the automatic fix restarts a stopped, unmanaged unit that is enabled, but leaves a disabled unit stopped', () => {
     const stopped = evaluateSequence(pacemaker, [enabled, { ...STOPPED, ...enabled }, enabled]);
-    expect(fixActions(stopped)).toEqual([{ verb: 'restart', target: target('birch') }]);
+    expect(recommendedActions(stopped)).toEqual([{ verb: 'restart', target: target('birch') }]);
     const disabled = evaluateSequence(siteWith(), [enabled, DISABLED, enabled]);
-    expect([causes(disabled), fixActions(disabled)]).toEqual([['stopped ledger on birch'], []]);
+    expect([causes(disabled), recommendedActions(disabled)]).toEqual([['stopped ledger on birch'], []]);
     expect(plannedSteps(disabled)[0]?.why).toContain('ledger is disabled on birch');
   });
 

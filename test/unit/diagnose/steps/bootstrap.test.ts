@@ -1,9 +1,9 @@
 /** Tests the advice for MariaDB that is down on all nodes, with the logs of real servers. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { recommendedActions } from '../../../../src/act/plan/fix-steps.ts';
 import { planAction } from '../../../../src/act/plan/plan.ts';
 import { plannedSteps } from '../../../../src/act/plan/steps.ts';
-import { fixActions } from '../../../../src/act/rollout/fix.ts';
 import type { UnitFacts } from '../../../../src/model/observation.ts';
 import { knownSoftwareNamed } from '../../../helpers/known-software.ts';
 import { restartStep } from '../../../helpers/screen-text.ts';
@@ -80,7 +80,7 @@ const withLog = (world: World, name: string, invocation = 'a'): World => {
 const stepsOf = (world: World): readonly string[] =>
   plannedSteps(evaluateWorld(world)).map(({ message }) => message);
 const nodesStartedByFix = (world: World): readonly string[] =>
-  fixActions(evaluateWorld(world)).map(({ target }) => target.node);
+  recommendedActions(evaluateWorld(world)).map(({ target }) => target.node);
 const ALL_STOPPED = [STOPPED, STOPPED, STOPPED];
 
 describe('a Galera cluster that is down on all members', () => {

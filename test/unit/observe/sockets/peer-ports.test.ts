@@ -9,7 +9,11 @@ import type { Endpoint } from '../../../../src/model/process-stats.ts';
 import { closedPeerPorts, peersOf } from '../../../../src/observe/sockets/peer-ports.ts';
 import { planOn, type Setup, STOPPED, smallCluster } from '../../act/plan/small-cluster.ts';
 
-const app = { ports: [{ port: 4567, name: 'peers' }], checks: [{ id: 'port', kind: 'tcp', port: 3306 }] };
+const app = {
+  interchangeable: true,
+  ports: [{ port: 4567, name: 'peers' }],
+  checks: [{ id: 'port', kind: 'tcp', port: 3306 }],
+};
 
 /** The cluster in which node01 cannot connect to the `unanswered` endpoints. */
 const clusterWith = (unanswered: readonly Endpoint[], setup: Setup = {}) =>

@@ -1,0 +1,154 @@
+/**
+ * Verifies that a restarted instance is back in service: it has its connections to its peers again, and its load
+ * balancer uses it again. systemd may call a unit active long before that, and a port may be open long before that too.
+ */
+
+import { pause } from '../../lib/pause.ts';
+import type { Plan } from '../../model/action.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { isSshUp, membersOf } from '../../model/lookup.ts';
+import { changedUnits, changesOfKind } from '../../model/planned-change.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { plural } from '../../model/text/phrases.ts';
+import { serviceByName } from '../../model/topology/graph.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import type { Service } from '../../model/topology.ts';
+import { isUp } from '../../model/unit-state.ts';
+import type { UnitConnection } from '../../observe/sockets/sockets.ts';
+import { rejectingPool } from '../plan/balancers.ts';
+import { commandTimeoutMs, type RunnerOptions } from '../run/runner-options.ts';
+import { ABANDONED } from './goal.ts';
+import type { Comparison } from './regression.ts';
+
+const POLL_MS = 1000;
+/** Limits the commands that one action causes in a large cluster. */
+const MAX_PEERS = 6;
+
+/** A restarted instance, and the nodes of the peers to which it may be connected. */
+type Member = {
+  readonly instance: InstanceState;
+  readonly service: Service;
+  readonly peers: readonly NodeName[];
+};
+
+/** A node that did not answer has no entry. */
+type ConnectionsByNode = ReadonlyMap<NodeName, readonly UnitConnection[]>;
+
+/** Members that report a role or a lag show their return by that, and their connections change with their role. */
+const membersWithoutRoles = (cluster: Cluster, instances: readonly InstanceState[]): readonly Member[] =>
+  instances.flatMap((instance) => {
+    const service = serviceByName(cluster.topology, instance.service);
+    if (service === undefined || instance.raft !== undefined || !isUp(instance.unit)) return [];
+    const peers = membersOf(cluster, service.name)
+      .flatMap(({ node, unit }) =>
+        node !== instance.node && isUp(unit) && isSshUp(cluster, node) ? node : [],
+      )
+      .slice(0, MAX_PEERS);
+    return peers.length === 0 ? [] : { instance, service, peers };
+  });
+
+const readConnections = async (
+  options: RunnerOptions,
+  members: readonly Member[],
+  signal: AbortSignal,
+): Promise<ConnectionsByNode> => {
+  const nodes = new Set(members.flatMap(({ instance, peers }) => [instance.node, ...peers]));
+  const entries = [...nodes].map(async (node) => {
+    const connection = options.connections.connection(node);
+    const connections = connection && (await options.listConnections?.(connection, signal));
+    return connections === undefined ? [] : [[node, connections] as const];
+  });
+  return new Map((await Promise.all(entries)).flat());
+};
+
+/** Counts the peers of the service's units on a node. A connection counts only if the service holds both its ends. */
+const countPeers = (connections: ConnectionsByNode, service: Service, node: NodeName): number => {
+  const connectionsOn = (one: NodeName) =>
+    (connections.get(one) ?? []).filter(({ unit }) => hasUnit(service, unit));
+  const unitByEnds = new Map(
+    connectionsOn(node).map(({ unit, local, remote }) => [`${local} ${remote}`, unit]),
+  );
+  const links = [...connections.keys()]
+    .filter((peer) => peer !== node)
+    .flatMap((peer) =>
+      connectionsOn(peer).flatMap(({ local, remote }) => {
+        const unit = unitByEnds.get(`${remote} ${local}`);
+        return unit === undefined ? [] : `${unit} ${peer}`;
+      }),
+    );
+  return new Set(links).size;
+};
+
+/**
+ * Returns how many peers the member must have again. A leader may have more than its followers, and come back as a
+ * follower, so the least connected member sets the number.
+ */
+const requiredPeerCount = (before: ConnectionsByNode, { instance, service, peers }: Member): number =>
+  Math.min(
+    countPeers(before, service, instance.node),
+    ...peers.map((peer) => countPeers(before, service, peer)).filter((count) => count > 0),
+  );
+
+const missingPeersText = (
+  before: ConnectionsByNode,
+  current: ConnectionsByNode,
+  member: Member,
+): string | [] => {
+  const { instance, service } = member;
+  const required = requiredPeerCount(before, member);
+  const count = countPeers(current, service, instance.node);
+  return count < required
+    ? `${service.name} has ${count} of its ${plural(required, 'peer connection')} back`
+    : [];
+};
+
+const rejectionText = (cluster: Cluster, { id, node }: InstanceState): string | [] => {
+  const instance = cluster.instances.get(id);
+  const pool = instance && rejectingPool(cluster, instance);
+  return pool === undefined ? [] : `${pool} does not use ${node} yet`;
+};
+
+/**
+ * Notes, before a command, how the instances that it restarts are connected. Resolves with the function that waits for
+ * the same afterwards; undefined if the command restarts no instance. Never rejects.
+ */
+export const beginRejoinCheck = async (
+  options: RunnerOptions,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<Comparison | undefined> => {
+  const { cluster, clock } = options;
+  const restarts = changesOfKind(plan.changes, 'restart').filter(({ staysDown }) => staysDown === undefined);
+  const instances = instancesWithUnits(cluster(), plan.target.node, changedUnits(restarts));
+  if (instances.length === 0) return undefined;
+  const acceptedInstances = instances.filter(
+    (one) => isUp(one.unit) && rejectingPool(cluster(), one) === undefined,
+  );
+  const candidates = membersWithoutRoles(cluster(), instances);
+  const before = await readConnections(options, candidates, signal);
+  const members = candidates.filter((member) => requiredPeerCount(before, member) > 0);
+  const timeoutMs = commandTimeoutMs(options, plan);
+
+  return async (success, onProgress) => {
+    const startedAtMs = clock.activeMs();
+    while (!signal.aborted) {
+      const current = await readConnections(options, members, signal);
+      const [missing] = [
+        ...members.flatMap((member) => missingPeersText(before, current, member)),
+        ...acceptedInstances.flatMap((instance) => rejectionText(cluster(), instance)),
+      ];
+      const waitedMs = clock.activeMs() - startedAtMs;
+      if (missing === undefined)
+        return waitedMs < POLL_MS
+          ? success
+          : { ...success, message: `${success.message}; back in service ${formatAge(waitedMs)} later` };
+      if (waitedMs >= timeoutMs)
+        return { outcome: 'not-healthy', message: `running, but after ${formatAge(timeoutMs)} ${missing}` };
+      onProgress(`running, but ${missing}`);
+      await pause(POLL_MS, signal);
+    }
+    return ABANDONED;
+  };
+};

@@ -1,0 +1,153 @@
+/**
+ * Relates instances to the pools of the load balancers in front of them, and says whether a balancer uses an instance.
+ * A pool is an HAProxy backend or an nginx upstream. An instance is also in the pools of a proxy on its own node that
+ * passes requests to it, as PHP is behind nginx. Pure.
+ */
+
+import { loggedBackends } from '../../diagnose/signals/log-errors.ts';
+import type { Pool, PoolServer } from '../../model/backends.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instanceAt, isNodeUnreachable, membersOf, nodeByName } from '../../model/lookup.ts';
+import { changesOfKind, type PlannedChange } from '../../model/planned-change.ts';
+import { portsOf, serviceByName, transitiveClosure } from '../../model/topology/graph.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
+import type { Service } from '../../model/topology.ts';
+import { isLoopbackAddress } from '../../model/traffic.ts';
+import { isUp } from '../../model/unit-state.ts';
+
+/** Limits the commands that one action causes in a large cluster. */
+const MAX_BALANCERS = 4;
+
+/** The place of an instance in one pool of one running balancer. */
+export type PoolMembership = {
+  /** Identifies the pool, and names it: "haproxy on node01 (web)". */
+  readonly pool: string;
+  /** The instance to which the balancer connects: the member itself, or the proxy in front of it. */
+  readonly front: InstanceState;
+  /** `drained` includes maintenance. With `unread`, the balancer's log could not be read. */
+  readonly state: 'in-use' | 'backup' | 'drained' | 'down' | 'unread';
+};
+
+/** Returns the instance, and the proxies on its node that pass requests to it. */
+export const withLocalProxies = (cluster: Cluster, instance: InstanceState): readonly InstanceState[] =>
+  transitiveClosure([instance], ({ service, node }) =>
+    cluster.topology.services
+      .filter(({ proxySyntax, sameNode }) => proxySyntax !== undefined && sameNode?.includes(service))
+      .flatMap(({ name }) => instanceAt(cluster, { service: name, node }) ?? []),
+  );
+
+const callsAcrossNodes = (
+  { needs, mayNeed = [], sameNode }: Service,
+  fronts: readonly InstanceState[],
+): boolean =>
+  fronts.some(({ service }) => [...needs, ...mayNeed].includes(service) && !sameNode?.includes(service));
+
+type Balancer = { readonly service: Service; readonly instance: InstanceState };
+
+/** Returns the running balancers that may use these instances. A topology need not list what is behind HAProxy. */
+const possibleBalancers = (cluster: Cluster, fronts: readonly InstanceState[]): readonly Balancer[] =>
+  cluster.topology.services
+    .filter((service) => service.logsBackends || (service.proxySyntax && callsAcrossNodes(service, fronts)))
+    .flatMap((service) =>
+      membersOf(cluster, service.name)
+        .filter(({ unit, node }) => (unit === undefined || isUp(unit)) && !isNodeUnreachable(cluster, node))
+        .slice(0, MAX_BALANCERS)
+        .map((instance) => ({ service, instance })),
+    );
+
+/** Returns the nodes whose balancers must be read before these changes can be evaluated. */
+export const balancerNodesFor = (
+  cluster: Cluster,
+  changes: readonly PlannedChange[],
+): ReadonlySet<NodeName> => {
+  const fronts = changesOfKind(changes, 'restart', 'stop', 'kill', 'reload', 'daemon-reload')
+    .flatMap(({ node, unit }) => instancesWithUnits(cluster, node, [unit]))
+    .filter(({ service }) => membersOf(cluster, service).length > 1)
+    .flatMap((instance) => withLocalProxies(cluster, instance));
+  const balancers = fronts.length === 0 ? [] : possibleBalancers(cluster, fronts);
+  return new Set(balancers.map(({ instance }) => instance.node));
+};
+
+const poolsOf = ({ facts }: Cluster, { service, instance }: Balancer): readonly Pool[] | undefined =>
+  facts.pools.get(instance.node)?.find(({ unit }) => unit === service.unit)?.pools;
+
+/** Returns a test of whether a server of the balancer is this instance. */
+const serverMatcher = (cluster: Cluster, balancer: Balancer, instance: InstanceState) => {
+  const { node } = instance;
+  const clusterNode = nodeByName(cluster.inventory, node);
+  const service = serviceByName(cluster.topology, instance.service);
+  const ports = (service ? portsOf(service) : []).map((port) => clusterNode?.ports.get(port) ?? port);
+  const addresses = [node, clusterNode?.address, ...(cluster.facts.processStats.get(node)?.addresses ?? [])];
+  const isOnNode = (host: string): boolean =>
+    isLoopbackAddress(host) ? node === balancer.instance.node : addresses.includes(host);
+  return (server: PoolServer): boolean =>
+    server.ports.some((port) => ports.includes(port)) && server.hosts.some(isOnNode);
+};
+
+const stateOf = (
+  cluster: Cluster,
+  balancer: Balancer,
+  pool: Pool,
+  server: PoolServer,
+): PoolMembership['state'] => {
+  if (server.isDisabled) return 'drained';
+  const backends = balancer.service.logsBackends ? loggedBackends(cluster, balancer.instance) : [];
+  if (backends === undefined) return 'unread';
+  const unusable = backends
+    .find(({ name }) => name === pool.name)
+    ?.unusable.find(({ name }) => name === server.name);
+  if (unusable !== undefined) return unusable.state === 'down' ? 'down' : 'drained';
+  return server.isBackup ? 'backup' : 'in-use';
+};
+
+const balancerName = ({ instance }: Balancer): string => `${instance.service} on ${instance.node}`;
+
+const membershipsAt = (
+  cluster: Cluster,
+  balancer: Balancer,
+  front: InstanceState,
+): readonly PoolMembership[] => {
+  const isFront = serverMatcher(cluster, balancer, front);
+  return (poolsOf(cluster, balancer) ?? []).flatMap((pool) =>
+    pool.servers.filter(isFront).map((server) => ({
+      pool: `${balancerName(balancer)} (${pool.name})`,
+      front,
+      state: stateOf(cluster, balancer, pool, server),
+    })),
+  );
+};
+
+/** Returns the pools that contain the instance. The list is empty until an action has had the balancers read. */
+export const poolMemberships = (cluster: Cluster, instance: InstanceState): readonly PoolMembership[] => {
+  if (cluster.facts.pools.size === 0) return [];
+  const fronts = withLocalProxies(cluster, instance);
+  return possibleBalancers(cluster, fronts).flatMap((balancer) =>
+    fronts.flatMap((front) => membershipsAt(cluster, balancer, front)),
+  );
+};
+
+/**
+ * Names a balancer that calls the instance's service and may have lost a server, but whose pools are not known.
+ * Undefined if there is none.
+ */
+export const unreadBalancer = (cluster: Cluster, instance: InstanceState): string | undefined => {
+  const fronts = withLocalProxies(cluster, instance);
+  const balancer = possibleBalancers(cluster, fronts).find(
+    (one) =>
+      one.service.logsBackends &&
+      callsAcrossNodes(one.service, fronts) &&
+      poolsOf(cluster, one) === undefined &&
+      loggedBackends(cluster, one.instance)?.length !== 0,
+  );
+  return balancer && balancerName(balancer);
+};
+
+/**
+ * Names a pool in which the instance fails the balancer's check; undefined if there is none. A balancer may select a
+ * member by its role, so a member that reports one may be down by design.
+ */
+export const rejectingPool = (cluster: Cluster, instance: InstanceState): string | undefined =>
+  instance.raft === undefined
+    ? poolMemberships(cluster, instance).find(({ state }) => state === 'down')?.pool
+    : undefined;

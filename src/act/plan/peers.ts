@@ -1,0 +1,125 @@
+/**
+ * Decides whether a peer can take the traffic of an instance that is interrupted. Being healthy is not enough: the peer
+ * may be drained, serve other sites, or be another shard with other data. Pure.
+ */
+
+import { canTakeOver } from '../../diagnose/health/serving.ts';
+import { appliesTo } from '../../model/checks/kinds.ts';
+import type { Cluster, InstanceState } from '../../model/cluster.ts';
+import { instanceSubject } from '../../model/finding.ts';
+import type { InstanceId } from '../../model/inventory.ts';
+import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import { type Safety, safe, unproved } from '../../model/planned-change.ts';
+import { portsOf, serviceByName } from '../../model/topology/graph.ts';
+import { hasUnit } from '../../model/topology/service-units.ts';
+import type { Service } from '../../model/topology.ts';
+import { type PoolMembership, poolMemberships, unreadBalancer, withLocalProxies } from './balancers.ts';
+
+/** An instance that would be interrupted, and the other instances of its service that keep running. */
+export type Takeover = {
+  readonly cluster: Cluster;
+  readonly service: Service;
+  readonly instance: InstanceState;
+  readonly peers: readonly InstanceState[];
+  /** The instances that earlier steps of the rollout repair. */
+  readonly repairedBefore: ReadonlySet<InstanceId>;
+};
+
+/** From this many requests a second on, a server that gets none of them is not merely unlucky. */
+const STEADY_RATE = 1;
+
+const requestRate = ({ facts }: Cluster, { node, unit }: InstanceState): number | undefined =>
+  facts.traffic.get(node)?.find((traffic) => traffic.unit === unit?.unit && !traffic.isIncomplete)?.perSecond;
+
+/** Says why the balancer of the pool `own` would not turn to the peer; undefined if it would. */
+const poolObstacle = (
+  { cluster, repairedBefore }: Takeover,
+  own: PoolMembership,
+  peer: InstanceState,
+): string | undefined => {
+  const { pool } = own;
+  const membership = poolMemberships(cluster, peer).find((one) => one.pool === pool);
+  if (membership === undefined) return `${pool} has no server on ${peer.node}`;
+  const { state, front } = membership;
+  if (state === 'unread') return `the log of ${pool} could not be read, so ${peer.node} may be drained`;
+  if (state === 'drained') return `${pool} has taken ${peer.node} out of service`;
+  // The balancer turns to a member with a role once that role changes, and to a repaired one once it works.
+  if (peer.raft !== undefined || repairedBefore.has(peer.id)) return undefined;
+  if (state === 'down') return `${pool} has marked ${peer.node} as down`;
+  // Not every way to drain a server is logged: a weight of 0 is not.
+  const isUnused = requestRate(cluster, front) === 0 && (requestRate(cluster, own.front) ?? 0) >= STEADY_RATE;
+  return state === 'in-use' && isUnused ? `${pool} sends no requests to ${peer.node}` : undefined;
+};
+
+/** Says why a pool in which the instance serves would be left without a server; undefined if none would. */
+export const balancerObstacle = (takeover: Takeover): string | undefined => {
+  const { cluster, instance, peers } = takeover;
+  const balancer = unreadBalancer(cluster, instance);
+  if (balancer !== undefined) return `it is not known which servers ${balancer} uses`;
+  return poolMemberships(cluster, instance)
+    .filter(({ state }) => state !== 'drained' && state !== 'down')
+    .filter((own) => peers.every((peer) => poolObstacle(takeover, own, peer) !== undefined))
+    .map((own) => peers[0] && poolObstacle(takeover, own, peers[0]))[0];
+};
+
+/** Whether the peer has every check of the instance, such as those of its sites, and works behind the same proxies. */
+const servesTheSame = ({ cluster, instance, repairedBefore }: Takeover, peer: InstanceState): boolean => {
+  const peerFronts = withLocalProxies(cluster, peer);
+  return withLocalProxies(cluster, instance).every((front) => {
+    const peerFront = peerFronts.find(({ service }) => service === front.service);
+    const checks = serviceByName(cluster.topology, front.service)?.checks ?? [];
+    return (
+      peerFront !== undefined &&
+      (canTakeOver(peerFront) || repairedBefore.has(peer.id)) &&
+      checks.every((check) => !appliesTo(check, instance.node) || appliesTo(check, peer.node))
+    );
+  });
+};
+
+/** Whether clients may address this very instance, unlike a worker that fetches its work. */
+const mayHaveClients = ({ cluster, service, instance }: Takeover): boolean =>
+  service.ports.length > 0 ||
+  portsOf(service).length > 0 ||
+  cluster.topology.isProbingPorts === true ||
+  (cluster.facts.unitContents.get(instance.node)?.units ?? []).some(
+    ({ unit, listensOnNetwork, listensLocally, sockets }) =>
+      hasUnit(service, unit) && (listensOnNetwork || listensLocally || sockets.length > 0),
+  );
+
+/** Decides whether `peer`, whose health `remains` describes, does the same work as the instance. */
+const equivalenceSafety = (takeover: Takeover, peer: InstanceState, remains: string): Safety => {
+  const { cluster, service, instance } = takeover;
+  if (service.interchangeable === false) return unproved('the topology has "interchangeable: false"');
+  const common = poolMemberships(cluster, instance).find(
+    (own) => poolObstacle(takeover, own, peer) === undefined,
+  );
+  if (common !== undefined) return safe(`${remains}, and both are behind ${common.pool}`);
+  if (service.interchangeable) return safe(`${remains}, and its description has "interchangeable: true"`);
+  return mayHaveClients(takeover)
+    ? unproved(
+        `the other instances may have other clients or data. If they do not, set "interchangeable: true" for ${service.name} in the topology`,
+      )
+    : safe(`${remains}, and it listens on no port`);
+};
+
+/** Decides whether another instance serves meanwhile: a healthy one, or one that an earlier rollout step repairs. */
+export const peerSafety = (takeover: Takeover): Safety => {
+  const { cluster, instance, repairedBefore } = takeover;
+  const isInMaintenance = (one: InstanceState): boolean =>
+    maintenanceFor(cluster, instanceSubject(one)) !== undefined;
+  // A peer in maintenance may be drained, or go down at any moment.
+  const available = takeover.peers.filter((peer) => !isInMaintenance(peer) || isInMaintenance(instance));
+  const working = [...available.filter(canTakeOver), ...available.filter(({ id }) => repairedBefore.has(id))];
+  if (working.length === 0) return unproved('no other instance is known to be healthy and in service');
+  const peers = working.filter((peer) => servesTheSame(takeover, peer));
+  const [firstPeer] = peers;
+  if (firstPeer === undefined) return unproved('no other instance is known to serve the same requests');
+  const obstacle = balancerObstacle({ ...takeover, peers });
+  if (obstacle !== undefined) return unproved(obstacle);
+  const peer =
+    peers.find((one) => balancerObstacle({ ...takeover, peers: [one] }) === undefined) ?? firstPeer;
+  const remains = canTakeOver(peer)
+    ? `a healthy instance remains on ${peer.node}`
+    : `the instance on ${peer.node} is repaired first`;
+  return equivalenceSafety(takeover, peer, remains);
+};

@@ -1,0 +1,88 @@
+/** Builds the lines from which the operator decides whether a one-shot unit may run: its command, result and node. */
+
+import { oneShotRuns } from '../../act/plan/one-shots.ts';
+import { runGuard } from '../../act/plan/steps.ts';
+import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
+import { joinWithCommas } from '../../diagnose/reasons/row.ts';
+import { resultText } from '../../diagnose/reasons/unit-end.ts';
+import type { Plan } from '../../model/action.ts';
+import { unitLabel } from '../../model/actions/action-name.ts';
+import type { Cluster } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
+import { instancesOn } from '../../model/lookup.ts';
+import type { UnitChange } from '../../model/planned-change.ts';
+import { formatAge } from '../../model/text/durations.ts';
+import { sentenceList } from '../../model/text/phrases.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
+import { elapsedOnNode, isActivating, isFailing, isUp, skippedBy, unitIn } from '../../model/unit-state.ts';
+import { type Detail, type Entry, labelledEntries, optionalEntry } from './entry.ts';
+
+const MAX_DESCRIBED_UNITS = 3;
+
+const lastResultText = ({ facts, atMs }: Cluster, { node, unit: name }: UnitChange): string => {
+  const snapshot = facts.units.get(node);
+  const unit = unitIn(snapshot, name);
+  if (snapshot === undefined || unit === undefined) return 'not known';
+  if (isActivating(unit) && !isFailing(unit)) return 'still running';
+  if (skippedBy(unit) !== undefined) return 'skipped because of a condition';
+  const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, atMs);
+  if (agoMs === undefined && !isFailing(unit)) return 'none is known since the boot';
+  const age = agoMs === undefined ? '' : `, ${formatAge(agoMs)} ago`;
+  if (isFailing(unit))
+    return `${joinWithCommas('failed', resultText(unit))}${age}; it may have done a part of its work`;
+  // `reset-failed` clears the result, but not the exit code.
+  return `${unit.exitCode ? `exit ${unit.exitCode}` : 'succeeded'}${age}`;
+};
+
+const REPLICATION_ROLES = {
+  leader: 'primary',
+  follower: 'replica',
+  learner: 'replica',
+  removed: 'removed',
+  candidate: 'replica without a primary',
+};
+
+/** Lists the running services of a node, those with a role first: "postgresql (primary) and nginx". */
+const runningServicesText = (cluster: Cluster, node: NodeName): string => {
+  const names = instancesOn(cluster, node)
+    .toSorted((a, b) => Number(a.raft === undefined) - Number(b.raft === undefined))
+    .flatMap(({ service: name, unit, raft }) => {
+      const service = serviceByName(cluster.topology, name);
+      if (service === undefined || isSystemOrJob(service) || !isUp(unit)) return [];
+      if (raft === undefined) return name;
+      return `${name} (${service.quorum && !replicatesAsynchronously(service) ? raft : REPLICATION_ROLES[raft]})`;
+    });
+  return `${node} runs ${sentenceList(names) || 'no watched service'}`;
+};
+
+const unprovedRuns = (cluster: Cluster, plan: Plan): readonly UnitChange[] => {
+  const changes = plan.changes.filter(({ isSafe }) => !isSafe);
+  return changes.length === 0 ? [] : oneShotRuns({ ...runGuard(cluster, plan).changeSet, changes });
+};
+
+/** Describes the one-shot units of the plans that are not known to be safe to run; empty if there are none. */
+export const oneShotEntries = (
+  plans: readonly Plan[],
+  cluster: Cluster,
+  detail: Detail,
+): readonly Entry[] => {
+  const allRuns = plans.flatMap((plan) => unprovedRuns(cluster, plan));
+  const runs = detail === 'full' ? allRuns : allRuns.slice(0, MAX_DESCRIBED_UNITS);
+  const prefixOf = ({ unit, node }: UnitChange): string =>
+    runs.length > 1 ? `${unitLabel(unit)}@${node}: ` : '';
+  const commands = runs.flatMap((run) => {
+    const settings = cluster.facts.unitSettings.get(run.node)?.find(({ unit }) => unit === run.unit);
+    return (settings?.commands ?? ['not read']).map((command) => `${prefixOf(run)}${command}`);
+  });
+  const results = runs.map((run) => `${prefixOf(run)}${lastResultText(cluster, run)}`);
+  const services = [...new Set(runs.map(({ node }) => node))].map((node) =>
+    runningServicesText(cluster, node),
+  );
+  const hint = 'If a repeat can never do harm, set "safeToRepeat: true" for the unit in the topology.';
+  return [
+    ...labelledEntries('command', commands, 'plain'),
+    ...labelledEntries('last run', results, 'plain'),
+    ...labelledEntries('node', services, 'plain'),
+    ...optionalEntry('note', runs.length > 0 && detail === 'full' ? hint : undefined),
+  ];
+};

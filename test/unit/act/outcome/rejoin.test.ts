@@ -1,0 +1,89 @@
+/** Tests how long the restart of app on node01 waits for its peer connections and for its load balancer. */
+
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { succeeded } from '../../../../src/act/outcome/goal.ts';
+import { beginRejoinCheck } from '../../../../src/act/outcome/rejoin.ts';
+import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
+import type { Cluster } from '../../../../src/model/cluster.ts';
+import { configuredServers, loggedServers, poolServer } from '../plan/balancer-facts.ts';
+import { planOn, smallCluster } from '../plan/small-cluster.ts';
+
+/** A connection between two nodes. The unit at its first end is app.service by default. */
+type Link = readonly [from: string, to: string, unit?: string];
+
+const TO_SECOND: Link = ['node01', 'node02'];
+const TO_THIRD: Link = ['node03', 'node01'];
+const BETWEEN_PEERS: Link = ['node02', 'node03'];
+
+const connectionsOn = (node: string, links: readonly Link[]) =>
+  links
+    .flatMap(([from, to, unit = 'app.service']) => [
+      { unit, local: `${from} 40000`, remote: `${to} 7000` },
+      { unit: 'app.service', local: `${to} 7000`, remote: `${from} 40000` },
+    ])
+    .filter(({ local }) => local.startsWith(node));
+
+type World = { links: readonly Link[]; cluster: Cluster };
+
+/** Begins in the state `before`, and verifies in the state `after`. `advance` changes the state and lets time pass. */
+const restart = async (before: Partial<World>, after: Partial<World>) => {
+  vi.useFakeTimers();
+  const abort = new AbortController();
+  onTestFinished(() => {
+    abort.abort();
+    vi.useRealTimers();
+  });
+  const world: World = { links: [], cluster: smallCluster({ nodes: 3 }), ...before };
+  const options = {
+    cluster: () => world.cluster,
+    clock: { activeMs: () => Date.now() },
+    connections: { connection: (node: string) => ({ node }) },
+    listConnections: async ({ node }: { node: string }) => connectionsOn(node, world.links),
+  } as unknown as RunnerOptions;
+  const verify = await beginRejoinCheck(options, planOn(world.cluster, 'restart'), abort.signal);
+  Object.assign(world, after);
+  const reports: string[] = [];
+  void verify?.(succeeded('recovered'), (text) => reports.push(text)).then(({ outcome }) =>
+    reports.push(outcome),
+  );
+  return async (ms: number, change: Partial<World> = {}) => {
+    Object.assign(world, change);
+    await vi.advanceTimersByTimeAsync(ms);
+    return reports.at(-1);
+  };
+};
+
+const MESH = [TO_SECOND, TO_THIRD, BETWEEN_PEERS];
+
+it('a restart succeeds only when the instance is connected to all its peers again', async () => {
+  const advance = await restart({ links: MESH }, { links: [BETWEEN_PEERS] });
+  expect(await advance(30_000)).toContain('0 of its 2 peer connections');
+  expect(await advance(2000, { links: [TO_SECOND] })).toContain('1 of its 2 peer connections');
+  expect(await advance(2000, { links: MESH })).toBe('succeeded');
+});
+
+it('a restart is not healthy if the instance does not reconnect', async () => {
+  expect(await (await restart({ links: MESH }, { links: [] }))(130_000)).toBe('not-healthy');
+});
+
+it('a former leader needs only as many connections as its followers had', async () => {
+  const advance = await restart({ links: [TO_SECOND, TO_THIRD] }, { links: [TO_SECOND, BETWEEN_PEERS] });
+  expect(await advance(0)).toBe('succeeded');
+});
+
+it('a restart does not wait for a client that runs on the node of a peer', async () => {
+  const advance = await restart({ links: [['node02', 'node01', 'client.service']] }, { links: [] });
+  expect(await advance(0)).toBe('succeeded');
+});
+
+it('a restart succeeds only when the load balancer uses the instance again', async () => {
+  const withServers = (states: Parameters<typeof loggedServers>[1]) => ({
+    cluster: smallCluster({
+      services: { app: { ports: [{ port: 80, name: 'open' }] }, haproxy: {} },
+      observations: [configuredServers('node02', [poolServer('node01')]), loggedServers('node02', states)],
+    }),
+  });
+  const advance = await restart(withServers({}), withServers({ node01: 'down' }));
+  expect(await advance(30_000)).toContain('haproxy on node02 (web) does not use node01 yet');
+  expect(await advance(2000, withServers({}))).toBe('succeeded');
+});

@@ -1,0 +1,140 @@
+/** Tests whether the instance on node02 counts as a substitute for the one on node01. HAProxy runs on node01. */
+
+import { describe, expect, it } from 'vitest';
+import { unrepairedObjection } from '../../../../src/act/rollout/health-gate.ts';
+import { doesNoWork } from '../../../../src/diagnose/health/serving.ts';
+import type { PoolServer } from '../../../../src/model/backends.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
+import { refuseConnections, START_MS } from '../../diagnose/world.ts';
+import { configuredServers, loggedServers, poolServer } from './balancer-facts.ts';
+import { reportingRoles, WITH_ROLES } from './situations.ts';
+import { planOn, type Setup, STOPPED, smallCluster } from './small-cluster.ts';
+
+const PORT_CHECK = { id: 'port', kind: 'tcp', port: 80 };
+const LISTENER = { checks: [PORT_CHECK] };
+const FIRST = poolServer('node01');
+const serversWith = (fields?: Partial<PoolServer>) =>
+  configuredServers('node01', [FIRST, poolServer('node02', fields)]);
+const BOTH = serversWith();
+const ALL_UP = loggedServers('node01');
+const DRAINED = loggedServers('node01', { node02: 'maintenance' });
+
+const rate = (node: string, perSecond: number): Observation => ({
+  kind: 'traffic',
+  node,
+  response: [
+    { unit: 'app.service', atMs: START_MS, perSecond, failedShare: 0, failures: [], workingPaths: [] },
+  ],
+});
+
+const balanced = (
+  observations: readonly Observation[],
+  services: Setup['services'] = { app: LISTENER },
+): Setup => ({
+  services: { ...services, haproxy: { needs: Object.keys(services).slice(-1) } },
+  units: { 'haproxy@node02': STOPPED },
+  observations,
+});
+
+const safetyOfRestart = (setup: Setup): string => {
+  const [change] = planOn(smallCluster(setup), 'restart').changes;
+  return `${change?.isSafe ? 'safe' : 'unproved'}: ${change?.reason}`;
+};
+
+describe('unknown software', () => {
+  const contents = {
+    unit: 'app.service',
+    invocation: 'first',
+    programs: [],
+    detached: [],
+    listensOnNetwork: false,
+    sockets: [],
+  };
+  const reading = (fields: object): Setup => ({
+    observations: [
+      { kind: 'unitContents', node: 'node01', response: { units: [{ ...contents, ...fields }] } },
+    ],
+  });
+
+  it.each<[string, Setup]>([
+    ['a checked port', { services: { app: LISTENER } }],
+    ['a port without a check', { services: { app: { ports: [{ port: 80, name: 'open' }] } } }],
+    ['a local port that the topology does not list', reading({ listensLocally: true })],
+    ['a Unix socket', reading({ sockets: ['/run/app.sock'] })],
+  ])('needs the name if it has %s, and the reason names the line that would change that', (_, setup) => {
+    expect(safetyOfRestart(setup)).toMatch(
+      /^unproved: .*set "interchangeable: true" for app in the topology/u,
+    );
+  });
+
+  it('takes a plain yes with that line', () => {
+    expect(safetyOfRestart({ services: { app: { ...LISTENER, interchangeable: true } } })).toMatch(
+      /^safe: .*"interchangeable: true"/u,
+    );
+  });
+
+  it('needs the name if the peer lacks one of its sites', () => {
+    const checks = [PORT_CHECK, { ...PORT_CHECK, id: 'shop', nodes: ['node01'] }];
+    expect(safetyOfRestart({ services: { app: { checks, interchangeable: true } } })).toContain(
+      'unproved: no other instance is known to serve the same',
+    );
+  });
+});
+
+describe('behind a load balancer', () => {
+  // biome-ignore format: one case in a line
+  it.each<[string, Observation[], RegExp]>([
+    ['is in the same backend', [BOTH, ALL_UP], /^safe: .*both are behind haproxy on node01 \(web\)/u],
+    ['is an idle backup server', [serversWith({ isBackup: true }), ALL_UP, rate('node01', 4), rate('node02', 0)], /^safe/u],
+    ['serves while the target is drained', [BOTH, loggedServers('node01', { node01: 'maintenance' })], /^safe/u],
+    ['is drained', [BOTH, DRAINED], /^unproved: .*has taken node02 out of service/u],
+    ['is disabled in the configuration', [serversWith({ isDisabled: true }), ALL_UP], /^unproved: .*out of service/u],
+    ['fails the check of the balancer', [BOTH, loggedServers('node01', { node02: 'down' })], /^unproved: .*as down/u],
+    ['listens on another port than the server', [serversWith({ ports: [81] }), ALL_UP], /^unproved: .*has no server on node02/u],
+    ['gets none of the requests', [BOTH, ALL_UP, rate('node01', 4), rate('node02', 0)], /^unproved: .*sends no requests/u],
+    ['has an unread state', [BOTH], /^unproved: .*could not be read/u],
+    ['may be the drained server of an unread configuration', [DRAINED], /^unproved: it is not known which servers/u],
+  ])('the reason tells of a peer that %s', (_, observations, expected) => {
+    expect(safetyOfRestart(balanced(observations))).toMatch(expected);
+  });
+
+  it('an application counts only while the web server in front of it works and is in use', () => {
+    const services = { app: {}, nginx: { ...LISTENER, needs: [{ service: 'app', sameNode: true }] } };
+    const inUse = balanced([BOTH, ALL_UP], services);
+    expect(safetyOfRestart(inUse)).toMatch(/^safe: .*behind haproxy/u);
+    expect(safetyOfRestart(balanced([BOTH, DRAINED], services))).toMatch(/^unproved: .*out of service/u);
+    expect(
+      safetyOfRestart({
+        ...inUse,
+        units: { ...inUse.units, 'nginx@node02': STOPPED },
+        responses: refuseConnections('nginx@node02'),
+      }),
+    ).toMatch(/^unproved/u);
+  });
+
+  it('a quorum that holds is not enough if all other members are drained', () => {
+    const setup = balanced([BOTH, DRAINED], { app: { ...WITH_ROLES, quorum: {} } });
+    const units = { ...setup.units, 'haproxy@node03': STOPPED };
+    const responses = reportingRoles('follower', 'leader', 'follower');
+    expect(safetyOfRestart({ ...setup, nodes: 3, units, responses })).toMatch(/^unproved: .*out of service/u);
+  });
+
+  it('a rollout waits for the balancer to use a repaired instance before it restarts the last other one', () => {
+    const next = planOn(smallCluster(balanced([BOTH, ALL_UP])), 'restart');
+    const cluster = smallCluster(balanced([BOTH, loggedServers('node01', { node02: 'down' })]));
+    expect(unrepairedObjection(cluster, [{ ...next.target, node: 'node02' }], [next])).toContain(
+      'does not use it yet',
+    );
+  });
+});
+
+it('a running instance without a check does not count as idle because its dependency is down', () => {
+  const instance = smallCluster().instances.get('app@node01');
+  expect(instance && doesNoWork({ ...instance, verdict: 'blocked' })).toBe(false);
+});
+
+it('a database that hangs may be a primary with unsaved data', () => {
+  expect(
+    safetyOfRestart({ services: { app: WITH_ROLES }, responses: reportingRoles('down', 'candidate') }),
+  ).toMatch(/^unproved/u);
+});
