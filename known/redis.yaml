@@ -68,6 +68,9 @@ checks:
       # A promoted replica keeps the id of its former primary as its second id.
       - { name: master_replid, role: replication-id }
       - { name: master_replid2, role: replication-id }
+      # Replicas that follow each other report a working link, so only these show that they have no primary.
+      - { name: master_host, role: primary-host }
+      - { name: master_port, role: primary-port }
     send: [PING, INFO]
   - id: state
     kind: line

@@ -1,6 +1,6 @@
 title: Valkey
 purpose: keeps sessions, queues and caches in memory
-tested: [9.1.0]
+tested: [8.1.1, 9.1.0]
 units: [valkey-server, valkey]
 programs: [valkey-server]
 start: 2s
@@ -67,6 +67,9 @@ checks:
       # A promoted replica keeps the id of its former primary as its second id.
       - { name: master_replid, role: replication-id }
       - { name: master_replid2, role: replication-id }
+      # Replicas that follow each other report a working link, so only these show that they have no primary.
+      - { name: master_host, role: primary-host }
+      - { name: master_port, role: primary-port }
     send: [PING, INFO]
   - id: state
     kind: line

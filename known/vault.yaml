@@ -25,6 +25,7 @@ checks:
       - { name: $.sealed, role: raft, roles: { true: inactive } }
       - { name: ha_connection_healthy, role: raft, roles: { false: candidate } }
       - { name: standby, role: raft, roles: { false: leader, true: follower } }
+      - { name: cluster_id, role: cluster-id }
 # With its data in Consul or a database, one member is enough.
 quorum: { votes: 1 }
 replication: sync

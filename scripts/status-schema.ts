@@ -513,10 +513,10 @@ const instanceState = z.strictObject({
     .optional()
     .describe('The instance is degraded because the boot step with this unit is not done.'),
   split: z
-    .enum(['two-leaders', 'sizes'])
+    .enum(['two-leaders', 'sizes', 'clusters'])
     .optional()
     .describe(
-      'This field is present if the instance is degraded only because the members of its group disagree. Either several members claim to be the leader (`two-leaders`), or they report different group sizes (`sizes`).',
+      'This field is present if the instance is degraded only because the members of its group disagree. Either several members claim to be the leader (`two-leaders`), or they report different group sizes (`sizes`) or cluster ids (`clusters`).',
     ),
   cause: z
     .string()

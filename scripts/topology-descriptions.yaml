@@ -180,7 +180,7 @@ samples:
 
 fields:
   name: A JSON key, a JSONPath, a Prometheus metric, or the beginning of a line.
-  role: How the value is evaluated. status must have a healthy value. fault must be absent, or must not match. connection is the state of a connection to another service. raft is the member's role. cluster-size counts the members. position is the position in the replication log. replicas counts the connected replicas. replication-id identifies the history of the data. info is only displayed.
+  role: How the value is evaluated. status must have a healthy value. fault must be absent, or must not match. connection is the state of a connection to another service. raft is the member's role. cluster-size counts the members. position is the position in the replication log. replicas counts the connected replicas. replication-id identifies the history of the data. cluster-id is the same on all members of one cluster. primary-host and primary-port name the server that a replica follows. info is only displayed.
   equals: The healthy value for status and connection, or the unhealthy value for fault.
   oneOf: A list of values, in place of equals.
   message: For status and fault, the text that is shown for an unhealthy value.

@@ -291,8 +291,11 @@ const pollAndEvaluate = async (run: PollRun): Promise<Cluster> => {
   let cluster = evaluatePending();
 
   // A stalled replica shows only between two evaluations with different responses. If ssh was slow, the first
-  // evaluation has already included the second poll, so a third poll is needed.
-  const undecidedReplicas = [...cluster.instances.values()].filter(({ replica }) => isLagUndecided(replica));
+  // evaluation has already included the second poll, so a third poll is needed. Replicas that were polled on both
+  // sides of a switch-over only seem to lack a primary.
+  const undecidedReplicas = [...cluster.instances.values()].filter(
+    ({ replica, lacksPrimary }) => isLagUndecided(replica) || lacksPrimary,
+  );
   if (undecidedReplicas.length > 0) {
     await pollAgain(
       targets.filter(

@@ -16,6 +16,7 @@ import {
   isSystemDaemon,
   isWrittenByAdmin,
 } from './classify-units.ts';
+import { unitsWithFailedJoins } from './failed-joins.ts';
 import type { FoundUnit } from './found-unit.ts';
 import { type Groups, groupUnits, hasGroups, renameUnits, withoutGroup } from './group-units.ts';
 import type { NodeFindings } from './node-findings.ts';
@@ -233,14 +234,10 @@ const draftService = (unit: FoundUnit, context: DraftContext): DraftService => {
   };
 };
 
-/**
- * Drafts the services: units that the boot starts, that listen on a port, run known software, or were installed by an
- * administrator. `earlierNames` holds the names that earlier drafts assigned, which are kept.
- */
-export const draftOf = (
+const draftWithGroups = (
   rawFindings: readonly NodeFindings[],
-  earlierNames: ServiceNamesById = new Map(),
-  groups: Groups = new Map(),
+  earlierNames: ServiceNamesById,
+  groups: Groups,
 ): Draft => {
   const { nameOn, labelOf } = groupUnits(groups, (unit) => earlierNames.has(unit));
   const nodes = mergeTemplatePools(rawFindings).map((findings) =>
@@ -262,4 +259,25 @@ export const draftOf = (
     ),
     gaps: gapsOf(nodes),
   };
+};
+
+/**
+ * Drafts the services: units that the boot starts, that listen on a port, run known software, or were installed by an
+ * administrator. `earlierNames` holds the names that earlier drafts assigned, which are kept.
+ */
+export const draftOf = (
+  rawFindings: readonly NodeFindings[],
+  earlierNames: ServiceNamesById = new Map(),
+  groups: Groups = new Map(),
+): Draft => {
+  const draft = draftWithGroups(rawFindings, earlierNames, groups);
+  const unjoinedUnits = unitsWithFailedJoins(draft, groups);
+  if (unjoinedUnits.length === 0) return draft;
+  // The members become one service with a quorum, so that the diagnosis reports their split.
+  const intendedGroups = new Map([...groups].filter(([unit]) => !unjoinedUnits.includes(unit)));
+  const merged = draftWithGroups(rawFindings, earlierNames, intendedGroups);
+  const services = merged.services.map((service) =>
+    unjoinedUnits.includes(service.id) ? { ...service, hasUnconnectedMembers: false } : service,
+  );
+  return { ...merged, services };
 };

@@ -96,13 +96,14 @@ const labelGroups = (groups: readonly MemberGroup[]): readonly Group[] => {
       prefix !== '' &&
       prefixes.every((other, otherIndex) => otherIndex === index || !other.startsWith(prefix)),
   );
-  return groups.map(({ name, nodes }, index) => ({
+  return groups.map(({ name, nodes, ids }, index) => ({
     key: nodes[0] ?? '',
     label: sanitiseLine(
       name ?? (areUnique ? prefixes[index] : undefined) ?? String(index + 1),
       MAX_LABEL_LENGTH,
     ),
     nodes,
+    ...(ids.size > 1 && { listsPeers: true }),
   }));
 };
 

@@ -213,6 +213,9 @@ const readFields = (fields: readonly BodyField[], json: JsonBody): BodyReading =
       case 'position':
       case 'replicas':
       case 'replication-id':
+      case 'cluster-id':
+      case 'primary-host':
+      case 'primary-port':
       case 'info':
         break;
       default:

@@ -135,6 +135,15 @@ export const managedPlacementSchema = z.object({
 /** The placement of a service whose node is chosen by a cluster manager or an operator. */
 export type ManagedPlacement = Shape<typeof managedPlacementSchema>;
 
+const missingPrimarySchema = z.object({
+  sinceMs: number,
+  /** The replicas follow each other, as opposed to a primary that is gone. */
+  isLoop: z.boolean(),
+  /** The primary has been missing for longer than a failover explains. */
+  isOutage: z.boolean(),
+});
+export type MissingPrimary = Shape<typeof missingPrimarySchema>;
+
 export const primariesSchema = z.object({
   /** The members that are primaries now, and since when exactly these are. */
   nodes,
@@ -147,6 +156,8 @@ export const primariesSchema = z.object({
   primaryRuns: z.array(z.object({ node: z.string(), invocation: z.string().optional() })),
   /** The rivals have been primaries for longer than a failover explains. */
   isSplit: z.boolean(),
+  /** Set while the replicas are known to have no primary, not even on a node that is not watched. */
+  missing: missingPrimarySchema.optional(),
 });
 /** The primaries of a service that replicates without a quorum. */
 export type Primaries = Shape<typeof primariesSchema>;

@@ -109,8 +109,8 @@ export type CheckState = {
   readonly reason: Reason | undefined;
 };
 
-/** How members of a group contradict each other: several claim to lead, or they report different group sizes. */
-export type SplitKind = 'two-leaders' | 'sizes';
+/** How members of a group contradict each other: several claim to lead, or they report different sizes or ids. */
+export type SplitKind = 'two-leaders' | 'sizes' | 'clusters';
 
 export type InstanceState = {
   readonly id: InstanceId;
@@ -148,6 +148,8 @@ export type InstanceState = {
    * down.
    */
   readonly fixedRole?: 'primary' | 'standby';
+  /** The member is a replica in a service that has had no primary for longer than a failover takes. */
+  readonly lacksPrimary?: true;
   /** The member's last answer said that it has no vote in its group; kept while it is silent. */
   readonly nonVoting?: true;
   /** Time of the poll that first showed this Raft role and cluster size. */
@@ -189,6 +191,8 @@ export type ServiceState = {
    */
   readonly lastLeader?: NodeName;
   readonly primaries?: Primaries;
+  /** The nodes of each cluster, the largest first; set only if the members report different cluster ids. */
+  readonly clusters?: readonly (readonly NodeName[])[];
   /** For each node, the boot in which the service last ran there. Set only for a discovered service. */
   readonly lastRuns?: readonly LastRun[];
   /** Where the service runs, if a cluster manager or an operator chooses its node. */

@@ -15,6 +15,7 @@ import type { LogLine, SshFailure, SshState, UnitFacts } from './observation.ts'
 import { serviceByName, stepByName } from './topology/graph.ts';
 import { hasUnit } from './topology/service-units.ts';
 import type { ServiceName, UnitName } from './topology.ts';
+import { isLoopbackAddress } from './traffic.ts';
 import { unitIn } from './unit-state.ts';
 
 type WithFacts = Pick<ObservedCluster, 'facts'>;
@@ -272,3 +273,15 @@ export const suspectInstances = oncePerCluster((cluster) =>
       !isNodeUnreachable(cluster, instance.node),
   ),
 );
+
+/** The node that has an IP address, as seen from the node `from`. */
+export const nodeAtAddress = (
+  { inventory, facts }: Pick<ClusterHealth, 'inventory' | 'facts'>,
+  host: string,
+  from: NodeName,
+): NodeName | undefined => {
+  const hasAddress = (node: NodeName) => facts.processStats.get(node)?.addresses.includes(host);
+  if (isLoopbackAddress(host) || hasAddress(from)) return from;
+  const { nodes } = inventory;
+  return (nodes.find(({ address }) => address === host) ?? nodes.find(({ name }) => hasAddress(name)))?.name;
+};

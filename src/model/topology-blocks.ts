@@ -41,6 +41,8 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
      * - `position`: the position in the replication log; of several such fields, the highest counts.
      * - `replicas`: how many replicas a leader feeds, or a JSONPath that finds each of them; none if it is absent.
      * - `replication-id`: identifies the history of the data; primaries that share an id belong to one group.
+     * - `cluster-id`: the same on all members of one cluster.
+     * - `primary-host`, `primary-port`: the address of the server that a replica follows.
      * - `info`: shown, not evaluated.
      */
     role: z.enum([
@@ -52,6 +54,9 @@ export const fieldBlock = ({ text, shortName, fieldName, block }: ValueSchemas) 
       'position',
       'replicas',
       'replication-id',
+      'cluster-id',
+      'primary-host',
+      'primary-port',
       'info',
     ]),
     equals: text.exactOptional(),

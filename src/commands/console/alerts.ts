@@ -151,7 +151,9 @@ const findNewCause = ({ grade, reportedAtMs }: AlertState, causes: readonly Find
     ({ id, verdict, variant, causesOutage, sinceMs }) =>
       (GRADES[verdict] === grade || (causesOutage && grade === 'down')) &&
       !reportedAtMs.has(id) &&
-      (variant === 'two-leaders' || sinceMs - Math.max(...reportedAtMs.values()) >= REPEAT_MS),
+      (variant === 'two-leaders' ||
+        variant === 'clusters' ||
+        sinceMs - Math.max(...reportedAtMs.values()) >= REPEAT_MS),
   );
 
 /** Returns the report times to keep. After a recovery, only those that still suppress a repeat are kept. */

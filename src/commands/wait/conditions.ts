@@ -7,6 +7,8 @@
 import type { BootEntry, BootState, NodeBoot } from '../../diagnose/first-boot/boot-types.ts';
 import { entryLog } from '../../diagnose/first-boot/entry-log.ts';
 import { bootProgress } from '../../diagnose/first-boot/progress.ts';
+import { isPrimaryUndecided } from '../../diagnose/health/missing-primary.ts';
+import { concurrentLeadersText } from '../../diagnose/reasons/group-text.ts';
 import { reasonText } from '../../diagnose/reasons/text.ts';
 import type { Cluster, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
@@ -145,15 +147,27 @@ const healthConditions = (cluster: Cluster, { nodes, only }: WaitGoal): readonly
     return [{ ...base, state: 'reachable', message: '' }, ...instances];
   });
 
-/**
- * Met if the quorum is held and its members do not contradict each other. A service without a quorum has no condition.
- */
-const quorumConditions = ({ name, quorum, verdict, reason }: ServiceState): readonly Condition[] => {
-  if (quorum === undefined) return [];
+/** A service without a quorum has a condition only while it has no primary or several, even during a failover. */
+const primaryConditions = (cluster: Cluster, service: ServiceState): readonly Condition[] => {
+  const { name, primaries, verdict } = service;
+  const base = { type: 'quorum', name, isMet: false } as const;
+  if (isPrimaryUndecided(cluster, service))
+    return [{ ...base, state: 'unknown', message: 'primary not seen yet', isProvisional: true }];
+  if (primaries === undefined || (!primaries.missing && primaries.rivals.length === 0)) return [];
+  const message = primaries.missing ? 'no primary' : concurrentLeadersText(primaries.rivals, true);
+  return [{ ...base, state: verdict === 'down' ? verdict : 'forming', message }];
+};
+
+/** Met if the quorum is held and its members do not contradict each other. */
+const quorumConditions = (cluster: Cluster, service: ServiceState): readonly Condition[] => {
+  const { name, quorum, clusters, verdict, reason } = service;
+  if (quorum === undefined) return primaryConditions(cluster, service);
   const { status, faults, leader } = quorum;
   const isHeld = status === 'held';
   const isDisputed =
-    isHeld && faults.some(({ kind }) => kind !== 'beyond-inventory' && kind !== 'leader-elsewhere');
+    isHeld &&
+    (clusters !== undefined ||
+      faults.some(({ kind }) => kind !== 'beyond-inventory' && kind !== 'leader-elsewhere'));
   const noLeaderText = isHeld ? 'leader not seen yet' : 'no leader';
   const leaderText = leader ? `leader ${leader}` : noLeaderText;
   const message = `${quorum.votes} of ${plural(quorum.expected, 'vote')}, ${isDisputed ? reasonText(reason) : leaderText}`;
@@ -175,7 +189,7 @@ export const conditionsOf = (cluster: Cluster, goal: WaitGoal): readonly Conditi
   } as const;
   return [
     ...(source === 'boot' ? bootConditions(cluster, goal) : healthConditions(cluster, goal)),
-    ...(needsQuorum ? services.flatMap(quorumConditions) : []),
+    ...(needsQuorum ? services.flatMap((service) => quorumConditions(cluster, service)) : []),
     ...(source === 'health' && !only ? [{ ...clusterCondition, isMet: verdict === 'ok' }] : []),
   ];
 };

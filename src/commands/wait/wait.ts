@@ -60,6 +60,7 @@ const waitFor = async (
     isReached = conditions.length > 0 && missing.length === 0;
     if (isReached) return true;
     if (sighting !== undefined) return sighting.isConfirmed;
+    if (missing.some(({ type, isProvisional }) => type === 'quorum' && isProvisional)) return false;
     // A single check also waits for the systemd of every node that answers, even if ssh is slow.
     const reachable = [...cluster.nodes.values()].flatMap((node) => (node.reachable ? [node.name] : []));
     return timeoutMs === 0 && isFirstPollComplete(cluster, config.ssh.enabled, reachable);

@@ -1,6 +1,6 @@
 /**
  * Detects the causes for which a replicated group fails although each member works by itself: several members claim to
- * lead, they report different sizes of the group, or nobody leads.
+ * lead, they report different sizes or ids of the group, or nobody leads.
  */
 
 import type { Cluster, ClusterHealth, InstanceState, ServiceState } from '../../model/cluster.ts';
@@ -10,8 +10,9 @@ import { instanceAt, instancesAmong, membersOf } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import { serviceTitle } from '../../model/topology/graph.ts';
 import { isVoting } from '../../model/votes.ts';
+import { replicaLoopText } from '../health/missing-primary.ts';
 import { concurrentLeadersOf, splitIn } from '../health/split.ts';
-import { concurrentLeadersSentence } from '../reasons/group-text.ts';
+import { concurrentLeadersSentence, separateClustersSentence } from '../reasons/group-text.ts';
 import { reasonText } from '../reasons/text.ts';
 import {
   LONE_LEADER_REASON,
@@ -35,11 +36,21 @@ const splitGroups = (cluster: ClusterHealth): readonly Detection[] =>
     if (nodes === undefined || sizes === undefined) return [];
     const members = membersOf(cluster, service.name).filter(({ node }) => nodes.includes(node));
     const [firstMs, secondMs] = members.map(roleSince).toSorted((a, b) => a - b);
-    return {
+    const detection: Detection = {
       subjects: members.map(instanceSubject),
       coversUnexplained: members,
       variant: kind,
       priority: 'degraded',
+    };
+    if (kind === 'clusters') {
+      const summary = separateClustersSentence(
+        serviceTitle(cluster.topology, service.name),
+        service.clusters ?? [],
+      );
+      return { ...detection, summary, why: 'the cluster ids differ' };
+    }
+    return {
+      ...detection,
       // One leader is no fault, so the problem began with the election of the second.
       ...(kind === 'two-leaders'
         ? {
@@ -67,6 +78,9 @@ const splitGroups = (cluster: ClusterHealth): readonly Detection[] =>
 const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] => {
   const [service = ''] = cause.services;
   const group = cluster.services.get(service) ?? {};
+  // Neither a restart nor another join merges clusters that each have their own data.
+  if (cause.variant === 'clusters')
+    return [manualStep(cause, cluster, splitRemedy(group), instancesAmong(cluster, cause.subjects))];
   const nodes = concurrentLeadersOf(group);
   if (nodes.length === 0) {
     const smallestFirst = instancesAmong(cluster, cause.subjects).toSorted(
@@ -86,9 +100,43 @@ const splitGroupSteps = (cause: Finding, cluster: Cluster): readonly Proposal[] 
   ];
 };
 
-/** Reports the services whose several primaries a failover may still explain. These anomalies raise no alarm. */
+/** One detection for each service whose replicas follow each other. */
+const replicaLoops = (cluster: ClusterHealth): readonly Detection[] =>
+  [...cluster.services.values()].flatMap(({ name, primaries }): Detection | [] => {
+    if (!primaries?.missing?.isLoop || !primaries.missing.isOutage) return [];
+    const replicas = membersOf(cluster, name).filter(({ lacksPrimary }) => lacksPrimary);
+    return {
+      subjects: replicas.map(instanceSubject),
+      covers: replicas,
+      priority: 'degraded',
+      summary: `${serviceTitle(cluster.topology, name)} has no primary: ${replicaLoopText(cluster, name)}.`,
+      why: 'replication runs in a loop',
+      advice: `promote the replica of ${name} that has the newest data`,
+      sinceMs: primaries.missing.sinceMs,
+    };
+  });
+
+/** Reports the services that are several clusters, if nothing says that they should be one. */
+const independentClusters = ({ services, topology }: ClusterHealth): readonly Detection[] =>
+  [...services.values()].flatMap(({ name, quorum, clusters }): Detection | [] =>
+    clusters === undefined || quorum !== undefined
+      ? []
+      : {
+          subjects: [serviceSubject(name)],
+          summary: separateClustersSentence(serviceTitle(topology, name), clusters),
+        },
+  );
+
+/** Reports the services with several primaries or none, while a failover may explain that. They raise no alarm. */
 const possibleFailovers = ({ services, topology }: ClusterHealth): readonly Detection[] =>
   [...services.values()].flatMap(({ name, primaries }): Detection | [] => {
+    if (primaries?.missing?.isLoop && !primaries.missing.isOutage)
+      return {
+        subjects: [serviceSubject(name)],
+        summary: `${serviceTitle(topology, name)} may be failing over: no member claims to be the primary.`,
+        impact: 'It is not known yet whether that lasts.',
+        sinceMs: primaries.missing.sinceMs,
+      };
     if (primaries === undefined || primaries.isSplit || primaries.rivals.length === 0) return [];
     const { rivals, sinceMs } = primaries;
     return {
@@ -103,16 +151,30 @@ export const GROUP_DETECTORS: readonly Detector[] = [
   {
     kind: 'split-brain',
     title: 'Group is split',
-    condition: 'Several members claim to lead, or they report different sizes of their group.',
+    condition: 'Several members claim to lead, or they report different sizes or ids of their group.',
     isGroupFault: true,
     isCandidate: true,
     detect: splitGroups,
     steps: splitGroupSteps,
   },
   {
+    kind: 'no-primary',
+    title: 'Replicas follow each other',
+    condition: 'Every member of a replicated service follows another replica, so none accepts writes.',
+    isGroupFault: true,
+    detect: replicaLoops,
+  },
+  {
+    kind: 'separate-clusters',
+    title: 'Separate clusters',
+    condition: 'The members of a service without a quorum report different cluster ids.',
+    role: 'notice',
+    detect: independentClusters,
+  },
+  {
     kind: 'failover',
     title: 'Possible failover',
-    condition: 'Several members claim to be the primary, but only since a moment ago.',
+    condition: 'Several members claim to be the primary, or none does, but only since a moment ago.',
     role: 'anomaly',
     detect: possibleFailovers,
   },

@@ -11,7 +11,7 @@ import type { Group } from '../../model/collections.ts';
 import { groupsOf } from '../../model/collections.ts';
 import { instanceSubject, nodeSubject } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { isUnhealthy, oncePerCluster } from '../../model/lookup.ts';
+import { isUnhealthy, nodeAtAddress, oncePerCluster } from '../../model/lookup.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
 import { isSystemOrJob, serviceByName, serviceTitle } from '../../model/topology/graph.ts';
@@ -21,7 +21,7 @@ import { delaysOf, hasBaseline, instanceOfUnit, withInstances } from '../signals
 import { dependencyPaths } from '../signals/dependencies.ts';
 import type { NodeError } from '../signals/log-errors.ts';
 import { logErrorsOf } from '../signals/log-errors.ts';
-import { hopsByAwaitedInstance, nodeAtAddress, waitStates } from '../signals/waits.ts';
+import { hopsByAwaitedInstance, waitStates } from '../signals/waits.ts';
 import type { Detection, Detector, DetectorDescription } from './detector.ts';
 
 const SLOWDOWN_FLAGS = { isCandidate: true, delaysCallers: true } as const;

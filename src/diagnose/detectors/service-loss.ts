@@ -16,8 +16,9 @@ import { serviceTitle } from '../../model/topology/graph.ts';
 import { isVoter, isVoting } from '../../model/votes.ts';
 import { isNotServing, isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
 import { frontFailingEverywhere, hasHangingPages } from '../health/front-checks.ts';
+import { replicaLoopText } from '../health/missing-primary.ts';
 import { concurrentLeadersOf } from '../health/split.ts';
-import { concurrentLeadersSentence } from '../reasons/group-text.ts';
+import { concurrentLeadersSentence, separateClustersSentence } from '../reasons/group-text.ts';
 import { commonReason, reasonText, shortText, soleCheckReason, steadyReason } from '../reasons/text.ts';
 import { doRequestsWork } from '../signals/entry-points.ts';
 import type { Detection, Detector, Template } from './detector.ts';
@@ -115,16 +116,30 @@ const noMemberServes = (
   };
 };
 
+const REPLICAS_ONLY = 'All writes fail. The replicas serve only reads.';
+
 /** Describes a group of which only standbys serve; undefined for any other. */
-const primaryLost = (title: string, instances: readonly InstanceState[], cluster: ClusterHealth) => {
+const primaryLost = (
+  service: ServiceState,
+  title: string,
+  instances: readonly InstanceState[],
+  cluster: ClusterHealth,
+) => {
   const members = instances.map((one) => ({ ...one, unreachable: isNodeUnreachable(cluster, one.node) }));
   if (!isPrimaryLost(members)) return undefined;
   const lostMembers = members.filter(isNotServing);
+  const isLoop = service.primaries?.missing?.isLoop;
+  if (isLoop || lostMembers.length === 0) {
+    const summary = `${title} has no primary: ${isLoop ? replicaLoopText(cluster, service.name) : 'all of its members are replicas'}.`;
+    return { summary, impact: REPLICAS_ONLY, overridesMatrix: true };
+  }
   const primaries = lostMembers.filter(({ fixedRole }) => fixedRole !== 'standby');
   const { reason, nodes } = mainReasonOf(primaries.length > 0 ? primaries : lostMembers);
   const summary: Template = ({ obstacle }) =>
     `${title} has lost its primary on ${sentenceList(nodes)}: ${obstacle ?? reasonText(soleCheckReason(reason))}.`;
-  const impact = 'All writes fail. A standby serves only reads, and does not take over by itself.';
+  const impact = members.some(({ fixedRole }) => fixedRole)
+    ? 'All writes fail. A standby serves only reads, and does not take over by itself.'
+    : REPLICAS_ONLY;
   return { summary, impact, overridesMatrix: true };
 };
 
@@ -140,8 +155,13 @@ const describeLoss = (service: ServiceState, cluster: ClusterHealth): LossDescri
   // An outage counts as degraded while the configured user requests succeed. Two leaders lose data even then.
   const severity = leaders.length === 0 && doRequestsWork(cluster) ? 'degraded' : 'down';
   if (quorum?.status === 'lost') return { verdict: severity, ...quorumLost(title, members, quorum) };
+  if (quorum && service.clusters) {
+    const summary = separateClustersSentence(title, service.clusters);
+    const impact = 'It counts as down, because each cluster has its own data.';
+    return { verdict: 'down', priority: 'split-brain', summary, impact };
+  }
   if (leaders.length > 0) return { verdict: severity, ...twoLeaders(title, leaders, service) };
-  const loss = primaryLost(title, members, cluster) ?? noMemberServes(service, title, members);
+  const loss = primaryLost(service, title, members, cluster) ?? noMemberServes(service, title, members);
   return { verdict: severity, priority: 'service-down', ...loss };
 };
 

@@ -261,7 +261,10 @@ export const isRefusing = (instance: Omit<ServingFacts, 'unreachable'>): boolean
   return verdict === 'degraded' && checks.length > 0 && checks.every(({ reason }) => isRefusal(reason));
 };
 
-export type ServingFacts = Pick<InstanceState, 'verdict' | 'checks' | 'raft' | 'fixedRole'> & {
+export type ServingFacts = Pick<
+  InstanceState,
+  'verdict' | 'checks' | 'raft' | 'fixedRole' | 'lacksPrimary'
+> & {
   readonly unreachable: boolean;
 };
 
@@ -274,12 +277,14 @@ export const isNotServing = (instance: ServingFacts): boolean =>
 
 /**
  * True if only standbys serve, and none of them takes over automatically. Either the primary is known to be down, or no
- * standby receives data from a primary, which gives a standby the role `candidate`.
+ * standby receives data from a primary, which gives a standby the role `candidate`. Where a failover is possible,
+ * `missing-primary.ts` allows time for it, and then sets `lacksPrimary`.
  */
 export const isPrimaryLost = (members: readonly ServingFacts[]): boolean => {
   const { serving = [], lost = [] } = Object.groupBy(members, (member) =>
     isNotServing(member) ? 'lost' : 'serving',
   );
+  if (serving.length > 0 && serving.every(({ lacksPrimary }) => lacksPrimary)) return true;
   if (lost.length === 0 || serving.length === 0 || serving.some(({ fixedRole }) => fixedRole !== 'standby'))
     return false;
   return (

@@ -31,13 +31,15 @@ import { withBootGrace } from './cluster-boot.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { EvaluationInput, NodeContext } from './evaluation-input.ts';
 import { frontFailingEverywhere } from './front-checks.ts';
+import { clustersAmong } from './group-reports.ts';
 import { lastRunsOf } from './last-runs.ts';
 import { localFaultsByPlacement, withLocalFault } from './local-faults.ts';
+import { withMissingPrimary } from './missing-primary.ts';
 import { withNextStart } from './next-start.ts';
 import { placedOf, withPlacement, withRetired } from './placed-services.ts';
 import { hasBootGrace } from './power.ts';
 import { evaluatePrimaries } from './primaries.ts';
-import { evaluateQuorum, newestLeader, replicatesAsynchronously } from './quorum.ts';
+import { evaluateQuorum, hasFieldWithRole, newestLeader, replicatesAsynchronously } from './quorum.ts';
 import { withReplicaStates } from './replication.ts';
 import { evaluateService, type ServiceVerdict } from './rollup.ts';
 import { withSplit } from './split.ts';
@@ -151,7 +153,7 @@ const evaluateServiceAndMembers = (
   const previousState = previous?.services.get(service.name);
   const quorum = quorumOf(input, dependencyOrder, voters, serviceOf);
 
-  const members = servicePlacements.placements.flatMap(
+  const withBlockers = servicePlacements.placements.flatMap(
     ({ nodeIndex }, slot): EvaluatedInstance | readonly [] => {
       const instance = beforeDependencies[slot];
       if (instance === undefined) return [];
@@ -164,9 +166,11 @@ const evaluateServiceAndMembers = (
     },
   );
 
-  const activeMembers = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
   const primaries = evaluatePrimaries(input, service, voters);
-  const combined = evaluateService(activeMembers, quorum, hasBootGrace(options), primaries);
+  const clusters = hasFieldWithRole(service, 'cluster-id') ? clustersAmong(voters, facts) : undefined;
+  const members = withMissingPrimary(input, withBlockers, primaries);
+  const activeMembers = voters.length === 0 ? members : members.filter((member) => !isStandby(member));
+  const combined = evaluateService(activeMembers, quorum, hasBootGrace(options), { primaries, clusters });
   const { blockedBy, partlyBlockedBy } = combined;
   const { verdict: uncappedVerdict, reason } = withFailingFront(combined, activeMembers);
   const showsPlacement =
@@ -192,6 +196,7 @@ const evaluateServiceAndMembers = (
     quorum,
     ...(lastLeader !== undefined && { lastLeader }),
     primaries,
+    ...(clusters && { clusters }),
     lastRuns: lastRunsOf(input, service, standalone, placed),
     ...(placed && { placed }),
     sinceMs: previousState?.verdict === verdict ? previousState.sinceMs : nowMs,

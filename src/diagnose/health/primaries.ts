@@ -6,7 +6,6 @@
  * primary, and `follower` for a replica. Pure.
  */
 
-import { fieldsOf, responseValues } from '../../model/checks/kinds.ts';
 import type { ClusterFacts, Primaries } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import { reuseIfEqual } from '../../model/structural-sharing.ts';
@@ -14,11 +13,11 @@ import type { Service } from '../../model/topology.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import type { EvaluationInput } from './evaluation-input.ts';
+import { reportedValues } from './group-reports.ts';
+import { FAILOVER_MS, missingPrimaryOf } from './missing-primary.ts';
 import { hasBootGrace } from './power.ts';
 import { replicatesAsynchronously } from './quorum.ts';
 
-/** An automatic failover may take this long to turn the former primary into a replica, ms. */
-const FAILOVER_MS = 30_000;
 /** Without automatic failover, two primaries can only seem to overlap because they are polled in turn, ms. */
 const POLL_OVERLAP_MS = 5000;
 
@@ -26,15 +25,8 @@ const nodesOf = (members: readonly EvaluatedInstance[]): readonly NodeName[] =>
   members.map(({ node }) => node);
 
 /** The ids of the replication histories that the member continues. An id of zeros stands for none. */
-const replicationIdsOf = ({ checks }: EvaluatedInstance, facts: ClusterFacts): readonly string[] =>
-  checks
-    .flatMap(({ id }) => facts.checks.get(id) ?? [])
-    .flatMap(({ target, lastResponse }) =>
-      fieldsOf(target.spec)
-        .filter(({ role }) => role === 'replication-id')
-        .map(({ name }) => String(responseValues(lastResponse?.response)?.[name] ?? '')),
-    )
-    .filter((id) => /[^0]/u.test(id));
+const replicationIdsOf = (member: EvaluatedInstance, facts: ClusterFacts): readonly string[] =>
+  reportedValues(member, facts, 'replication-id').filter((id) => /[^0]/u.test(id));
 
 /** The primaries that belong to the same group; empty if each has a group of its own. */
 const rivalsAmong = (
@@ -88,11 +80,12 @@ const primaryRunsOf = (
 
 /** Evaluates the primaries of a service; undefined unless it replicates asynchronously and has no quorum. */
 export const evaluatePrimaries = (
-  { topology, facts, options, nowMs, previous }: EvaluationInput,
+  input: EvaluationInput,
   service: Service,
   members: readonly EvaluatedInstance[],
 ): Primaries | undefined => {
   if (service.quorum !== undefined || !replicatesAsynchronously(service)) return undefined;
+  const { topology, facts, options, nowMs, previous } = input;
   const previousPrimaries = previous?.services.get(service.name)?.primaries;
   const group =
     (previousPrimaries ?? options.history?.find(({ name }) => name === service.name))?.group ?? [];
@@ -110,6 +103,7 @@ export const evaluatePrimaries = (
   // While one of two groups changes its primary, its replicas seem to follow the primary of the other group.
   const isSettled = topology.unreadNodes === undefined && (members.length === 2 || hasLasted(FAILOVER_MS));
   const replicating = isSettled ? replicatingMembers(members) : [];
+  const missing = missingPrimaryOf(input, members, group, previousPrimaries?.missing);
   return {
     nodes,
     sinceMs,
@@ -117,5 +111,6 @@ export const evaluatePrimaries = (
     rivals: nodesOf(rivals),
     primaryRuns: reuseIfEqual(previousPrimaries?.primaryRuns, primaryRunsOf(members, previousPrimaries)),
     isSplit,
+    ...(missing && { missing }),
   };
 };

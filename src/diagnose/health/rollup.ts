@@ -4,14 +4,7 @@
  * failing dependency explains the failure, and `late` that a start takes longer than expected.
  */
 
-import type {
-  Blocker,
-  ClusterHealth,
-  Primaries,
-  QuorumState,
-  ServiceState,
-  Verdict,
-} from '../../model/cluster.ts';
+import type { Blocker, ClusterHealth, QuorumState, ServiceState, Verdict } from '../../model/cluster.ts';
 import { isNodeUnreachable, membersOf } from '../../model/lookup.ts';
 import { note, type Reason } from '../../model/reason.ts';
 import { listNodes } from '../../model/text/name-lists.ts';
@@ -20,7 +13,7 @@ import { reasonText } from '../reasons/text.ts';
 import { isNoneServing, isPrimaryLost, isRefusing, type ServingFacts } from './check-verdict.ts';
 import type { EvaluatedInstance } from './evaluate-instance.ts';
 import { isBooting } from './power.ts';
-import { twoLeadersReason } from './split.ts';
+import { splitBrainReason } from './split.ts';
 
 /**
  * Worst first. `late` is worse than `blocked` because it is a cause. `blocked` is worse than `starting` because it does
@@ -56,7 +49,16 @@ export type ServiceVerdict = Pick<ServiceState, 'verdict' | 'reason' | 'blockedB
 
 type Member = Pick<
   EvaluatedInstance,
-  'node' | 'verdict' | 'reason' | 'checks' | 'raft' | 'fixedRole' | 'unreachable' | 'stale' | 'blockedBy'
+  | 'node'
+  | 'verdict'
+  | 'reason'
+  | 'checks'
+  | 'raft'
+  | 'fixedRole'
+  | 'lacksPrimary'
+  | 'unreachable'
+  | 'stale'
+  | 'blockedBy'
 >;
 
 const withVerdict = (members: readonly Member[], verdict: Verdict): readonly Member[] =>
@@ -277,11 +279,11 @@ export const evaluateService = (
   members: readonly Member[],
   quorum: QuorumState | undefined,
   hasGrace = false,
-  primaries?: Primaries,
+  group: Pick<ServiceState, 'primaries' | 'clusters'> = {},
 ): ServiceVerdict => {
-  const twoLeaders = twoLeadersReason({ quorum, primaries });
-  // Two leaders are a fault, whatever the other members answer. After a lost quorum neither of them can do any work.
-  if (twoLeaders !== undefined && quorum?.status !== 'lost') return { verdict: 'down', reason: twoLeaders };
+  const splitBrain = splitBrainReason({ quorum, ...group });
+  // A split brain is a fault, whatever the other members answer. After a lost quorum neither side can do any work.
+  if (splitBrain !== undefined && quorum?.status !== 'lost') return { verdict: 'down', reason: splitBrain };
   const combined = combineInstances(members, hasGrace);
   return quorum === undefined ? combined : withQuorum(members, quorum, combined);
 };

@@ -1,13 +1,19 @@
 /**
  * Finds a split in a replicated group: members that are each healthy, but contradict each other. Either several
- * claim to be the leader, or they report different sizes of the group. The members in doubt are displayed as degraded,
- * while the vote count and their dependents use their own verdict. Pure.
+ * claim to be the leader, or they report different sizes or ids of the group. The members in doubt are displayed as
+ * degraded, while the vote count and their dependents use their own verdict. Pure.
  */
 
 import type { InstanceState, ServiceState, SplitKind, Verdict } from '../../model/cluster.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import type { Reason } from '../../model/reason.ts';
-import { distinctSizes, leadersLabel, MAX_LISTED_SIZES, type Sizes } from '../reasons/group-text.ts';
+import { note, type Reason } from '../../model/reason.ts';
+import {
+  distinctSizes,
+  leadersLabel,
+  MAX_LISTED_SIZES,
+  type Sizes,
+  separateClustersText,
+} from '../reasons/group-text.ts';
 import { reasonCell } from '../reasons/text.ts';
 
 /**
@@ -16,7 +22,7 @@ import { reasonCell } from '../reasons/text.ts';
  */
 export type Split = { readonly kind: SplitKind; readonly nodes: readonly NodeName[]; readonly sizes: Sizes };
 
-type Group = Pick<ServiceState, 'quorum' | 'primaries'>;
+type Group = Pick<ServiceState, 'quorum' | 'primaries' | 'clusters'>;
 
 /** The nodes that claim to lead one group at the same time; empty unless there are several. */
 export const concurrentLeadersOf = ({ quorum, primaries }: Group): readonly NodeName[] =>
@@ -24,8 +30,19 @@ export const concurrentLeadersOf = ({ quorum, primaries }: Group): readonly Node
     ? primaries.rivals
     : (quorum?.faults.flatMap((fault) => (fault.kind === 'two-leaders' ? fault.nodes : [])) ?? []);
 
-/** The reason of a service with several leaders, and of these leaders; undefined for any other service. */
-export const twoLeadersReason = (group: Group): Reason | undefined => {
+/**
+ * The nodes outside the largest cluster of a group, or all nodes if no cluster is the largest. Empty for a service
+ * without a quorum, whose members may be independent on purpose.
+ */
+export const separatedNodesOf = ({ quorum, clusters }: Group): readonly NodeName[] => {
+  if (quorum === undefined || clusters === undefined) return [];
+  return (clusters[0]?.length === clusters[1]?.length ? clusters : clusters.slice(1)).flat();
+};
+
+/** The reason of a group with several clusters or leaders, and of the members in doubt; undefined for any other. */
+export const splitBrainReason = (group: Group): Reason | undefined => {
+  if (group.clusters && separatedNodesOf(group).length > 0)
+    return note(separateClustersText(group.clusters), { short: 'separate clusters', label: 'separate' });
   const nodes = concurrentLeadersOf(group);
   if (nodes.length === 0) return undefined;
   return { kind: 'two-leaders', nodes, ...(group.primaries && { arePrimaries: true }) };
@@ -42,6 +59,8 @@ const minorityNodes = (sizes: Sizes): readonly NodeName[] => {
 /** Finds the service's split; undefined if its members agree. */
 export const splitIn = (service: Group & Pick<ServiceState, 'verdict'>): Split | undefined => {
   const { verdict, quorum } = service;
+  const separatedNodes = separatedNodesOf(service);
+  if (separatedNodes.length > 0) return { kind: 'clusters', nodes: separatedNodes, sizes: new Map() };
   // Two leaders are a split, whatever the other members answer.
   const concurrentLeaders = concurrentLeadersOf(service);
   if (concurrentLeaders.length > 0)
@@ -59,6 +78,7 @@ export const splitIn = (service: Group & Pick<ServiceState, 'verdict'>): Split |
 export const remainingSplitText = (service: ServiceState | undefined): string => {
   const split = service && splitIn(service);
   if (split === undefined) return '';
+  if (split.kind === 'clusters') return 'the clusters are still separate';
   return split.kind === 'two-leaders'
     ? `${leadersLabel(split.nodes, service?.primaries?.isSplit)} still: ${split.nodes.join(', ')}`
     : `sizes still differ: ${distinctSizes(split.sizes.values()).slice(0, MAX_LISTED_SIZES).join(', ')}`;
@@ -79,7 +99,7 @@ export const withSplit = <T extends MemberState>(
   const { kind, nodes, sizes } = split;
   return members.map((member): T => {
     if (member.verdict !== 'ok' || !nodes.includes(member.node)) return member;
-    const reason: Reason = twoLeadersReason(service) ?? { kind: 'odd-size', nodes: [member.node], sizes };
+    const reason: Reason = splitBrainReason(service) ?? { kind: 'odd-size', nodes: [member.node], sizes };
     return { ...member, verdict: 'degraded', label: reasonCell(reason), reason, split: kind };
   });
 };

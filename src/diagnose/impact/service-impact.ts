@@ -22,7 +22,7 @@ import type { Service, ServiceName, Topology } from '../../model/topology.ts';
 import { isVoter } from '../../model/votes.ts';
 import { isPrimaryLost, isRefusing, reportsRefusal } from '../health/check-verdict.ts';
 import { isFunctionLost } from '../health/rollup.ts';
-import { verdictIgnoringSplit } from '../health/split.ts';
+import { separatedNodesOf, verdictIgnoringSplit } from '../health/split.ts';
 import { leadersLabel } from '../reasons/group-text.ts';
 import { joinWithCommas } from '../reasons/row.ts';
 import { reasonText } from '../reasons/text.ts';
@@ -224,7 +224,7 @@ const impactStatusOf = (
   const { quorum } = state;
   if (isFunctionLost(members, quorum)) return { kind: 'lost', text: lostText(topology, state, members) };
   const byInstances = instancesImpact(members);
-  if (state.primaries?.isSplit)
+  if (state.primaries?.isSplit || separatedNodesOf(state).length > 0)
     return { kind: 'at-risk', text: reasonText(state.reason), risk: { kind: 'split' } };
   if (quorum === undefined) return byInstances;
   const byQuorum = quorumImpact(members.filter(isVoter), quorum) ?? WORKS;

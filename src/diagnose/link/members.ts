@@ -8,7 +8,7 @@ import { isVoter, leadsOrFollows } from '../../model/votes.ts';
 import type { Detected } from '../detectors/detector.ts';
 import { reportsRefusal } from '../health/check-verdict.ts';
 import { isWorking } from '../health/quorum.ts';
-import { concurrentLeadersOf } from '../health/split.ts';
+import { concurrentLeadersOf, separatedNodesOf } from '../health/split.ts';
 import { localFaultOfReason } from '../reasons/text.ts';
 
 /** The member is known to have no vote at present, and is not merely without data. */
@@ -37,11 +37,12 @@ const awaitsPeerPolls = (instance: InstanceState, cluster: ClusterHealth): boole
 /** The members whose failure keeps a service from working; empty if none can be named. */
 export const culpritsOf = (cluster: ClusterHealth, service: ServiceName): readonly InstanceState[] => {
   const members = membersOf(cluster, service);
-  const { quorum, primaries } = cluster.services.get(service) ?? {};
-  const leaders = concurrentLeadersOf({ quorum, primaries });
+  const { quorum, primaries, clusters } = cluster.services.get(service) ?? {};
+  const separatedNodes = separatedNodesOf({ quorum, clusters });
+  const splitNodes = separatedNodes.length > 0 ? separatedNodes : concurrentLeadersOf({ quorum, primaries });
   // A group that has lost its quorum serves nobody, whoever claims to lead it.
-  if (leaders.length > 0 && quorum?.status !== 'lost')
-    return members.filter(({ node }) => leaders.includes(node));
+  if (splitNodes.length > 0 && quorum?.status !== 'lost')
+    return members.filter(({ node }) => splitNodes.includes(node));
   if (quorum === undefined) {
     const unavailableMembers = members.filter(
       ({ verdict, node }) => verdict === 'down' || verdict === 'blocked' || isNodeUnreachable(cluster, node),

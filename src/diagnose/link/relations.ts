@@ -6,9 +6,9 @@
 import { messageOf } from '../../logs/message.ts';
 import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Finding } from '../../model/finding.ts';
+import { nodeAtAddress } from '../../model/lookup.ts';
 import { isSystemOrJob, portsOf, serviceByName } from '../../model/topology/graph.ts';
 import type { NodeError } from '../signals/log-errors.ts';
-import { nodeAtAddress } from '../signals/waits.ts';
 
 /** A service that has worked for this long despite a fault does not fail because of that fault, ms. */
 const UNRELATED_MS = 300_000;

@@ -130,10 +130,12 @@ const unavailableDependency: LeadFinder<InstanceState> = ({ blockedBy, missingSt
 
 /** Another member of the service, if the instance only reports that a peer fails. */
 const failingPeer: LeadFinder<InstanceState> = (instance, context) => {
-  const peers = isCausedByPeer(instance) ? membersOf(context.cluster, instance.service) : [];
+  const blamesPeer = (one: InstanceState) =>
+    isCausedByPeer(one) || (one.lacksPrimary && one.raft === 'candidate');
+  const peers = blamesPeer(instance) ? membersOf(context.cluster, instance.service) : [];
   return leadsTo(
     typicalMember(
-      peers.filter((one) => !isCausedByPeer(one) && isFailingOrUnreachable(one, context.cluster)),
+      peers.filter((one) => !blamesPeer(one) && isFailingOrUnreachable(one, context.cluster)),
       context,
     ),
   );

@@ -50,3 +50,14 @@ export const sizeText = (nodes: readonly NodeName[], sizes: Sizes): string => {
     ? `${reported}, others say ${sizeList(otherSizes)}`
     : `${reported}, most say ${majoritySize}`;
 };
+
+const MAX_LISTED_CLUSTERS = 3;
+
+/** "2 separate clusters: one on node01 and node02, one on node03". */
+export const separateClustersText = (clusters: readonly (readonly NodeName[])[]): string => {
+  const places = clusters.slice(0, MAX_LISTED_CLUSTERS).map((nodes) => `one on ${sentenceList(nodes)}`);
+  return `${clusters.length} separate clusters: ${places.join(', ')}${clusters.length > places.length ? ', …' : ''}`;
+};
+
+export const separateClustersSentence = (title: string, clusters: readonly (readonly NodeName[])[]): string =>
+  `${title} runs as ${separateClustersText(clusters)}.`;

@@ -9,14 +9,13 @@ import type { ClusterHealth, InstanceState } from '../../model/cluster.ts';
 import type { Group } from '../../model/collections.ts';
 import { groupsOf } from '../../model/collections.ts';
 import type { NodeName } from '../../model/inventory.ts';
-import { instanceAt, membersOf, oncePerCluster } from '../../model/lookup.ts';
+import { instanceAt, membersOf, nodeAtAddress, oncePerCluster } from '../../model/lookup.ts';
 import { sortByScores } from '../../model/sort-by-scores.ts';
 import { formatLatency } from '../../model/text/durations.ts';
 import { plural } from '../../model/text/phrases.ts';
 import { allDependencies, dependenciesOf, portsOf, serviceTitle } from '../../model/topology/graph.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { PeerWait } from '../../model/traffic.ts';
-import { isLoopbackAddress } from '../../model/traffic.ts';
 import { isUp } from '../../model/unit-state.ts';
 import { type Delay, delaysOf, hasBaseline, instanceOfUnit, withInstances } from './delays.ts';
 
@@ -36,18 +35,6 @@ export const SEVERE_WAIT_MS = 2000;
 const LONG_POLL_MS = 120_000;
 /** The costly signals are read on at most this many nodes for each service. */
 const SAMPLED_INSTANCES = 5;
-
-/** The node that has an IP address, as seen from the node `from`. */
-export const nodeAtAddress = (
-  { inventory, facts }: ClusterHealth,
-  host: string,
-  from: NodeName,
-): NodeName | undefined => {
-  const hasAddress = (node: NodeName) => facts.processStats.get(node)?.addresses.includes(host);
-  if (isLoopbackAddress(host) || hasAddress(from)) return from;
-  const { nodes } = inventory;
-  return (nodes.find(({ address }) => address === host) ?? nodes.find(({ name }) => hasAddress(name)))?.name;
-};
 
 /** The instance that is seen to listen on a node's port, or else the one that has that port in the topology. */
 const listenerAt = (cluster: ClusterHealth, node: NodeName, port: number): InstanceState | undefined => {

@@ -38,7 +38,8 @@ const lastBlocker = (cluster: Cluster, blocker: Blocker): Blocker => {
 export const LONE_LEADER_REASON = 'this leader has the smallest group';
 
 /** The manual step for a service with several leaders. Without an election, only a person can choose between them. */
-export const splitRemedy = (service: Pick<ServiceState, 'quorum' | 'primaries'>): string => {
+export const splitRemedy = (service: Pick<ServiceState, 'quorum' | 'primaries' | 'clusters'>): string => {
+  if (service.clusters) return 'choose the cluster to keep; back up, empty and join the other members';
   const nodes = sentenceList(concurrentLeadersOf(service));
   return service.primaries === undefined
     ? `find the network fault between ${nodes}`
