@@ -17,6 +17,7 @@ import type { SshConnection } from '../../observe/ssh/types.ts';
 import { type AuditRecord, recordHeader } from '../audit/records.ts';
 import type { AuditResult } from '../audit-file/audit.ts';
 import type { ActionEnd } from '../outcome/goal.ts';
+import { createGroupVerifier } from '../outcome/groups.ts';
 import { beginComparison, type Comparison } from '../outcome/regression.ts';
 import { beginRejoinCheck } from '../outcome/rejoin.ts';
 import { trackAction } from '../outcome/track.ts';
@@ -234,6 +235,7 @@ export const createRunner = (options: RunnerOptions) => {
     const { plan } = execution.action;
     const { signal } = execution.abort;
     const before = options.cluster().facts.units.get(connection.node);
+    const verifyGroups = createGroupVerifier(options, plan, signal);
     let sentAt = { wallMs: 0, monotonicMs: 0 };
     const result = await sendCommands(options, plan, connection, {
       signal,
@@ -272,7 +274,7 @@ export const createRunner = (options: RunnerOptions) => {
       onProgress,
       onRuns: (runs) => update(execution, { runs }),
     });
-    let end = trackedEnd;
+    let end = await verifyGroups(trackedEnd, onProgress);
     for (const compare of comparisons) {
       if (compare !== undefined && isGoodOutcome(end.outcome)) end = await compare(end, onProgress);
     }

@@ -19,7 +19,7 @@ export type RunnerOptions = {
   readonly audit: Pick<Audit, 'write' | 'writeIf'>;
   /** The actions of other consoles. If absent, only this console's actions are considered. */
   readonly otherConsoles?: OtherConsoles;
-  /** Reads the start conditions, settings and files of the plan's units from the node into the facts. Never rejects. */
+  /** Reads the conditions, settings, files and process titles of the plan's units into the facts. Never rejects. */
   readonly readStartConditions?: (plan: Plan) => Promise<void>;
   /**
    * Reads the ports, processes and logs of units, to compare them before and after a restart. If absent, only health

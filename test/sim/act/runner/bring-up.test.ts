@@ -87,7 +87,7 @@ describe('a bring-up', () => {
     ]);
   });
 
-  it('a bring-up succeeds but reports two leaders if the started member claims leadership beside the existing leader', async () => {
+  it('a bring-up is not healthy if, after its join step, the started member claims leadership beside the existing leader', async () => {
     const { server, runner, planOf, poller, world } = await setUpStoppedUnits();
     server.handle((_command, reply) => {
       world.setLeaders('node01', 'node02');
@@ -96,9 +96,9 @@ describe('a bring-up', () => {
       reply(0);
     });
     expect(await runner.execute(planOf(bringUp))).toMatchObject({
-      outcome: 'succeeded',
+      outcome: 'not-healthy',
       message: expect.stringMatching(
-        pattern`^brought back .* s; flaredb: ${TWO_LEADERS} still: node01, node02$`,
+        pattern`^the step ran, but flaredb has ${TWO_LEADERS}: node01, node02; role of flaredb on node02 changed from follower to leader$`,
       ),
     });
   });
