@@ -290,8 +290,10 @@ const unitSettingsSchema = z.object({
   values: mapOf(z.string(), units),
   /** Read only for the units in `WORKLOAD_SCOPES`: the scopes of the containers or machines that run. */
   workloads: units.optional(),
-  /** The unit's `ExecStart=` lines, with credentials masked. They are never recorded. */
+  /** The commands of the unit's start, in order, with credentials masked. They are never recorded. */
   commands: z.array(z.string()).optional(),
+  /** The unit was written locally, has `ExecStartPre=` or `ExecStartPost=`, and systemd never restarts it by itself. */
+  hasSetupCommands: z.literal(true).optional(),
 });
 /** The settings through which an action on a unit, watched or not, affects other units or the node. */
 export type UnitSettings = Shape<typeof unitSettingsSchema>;

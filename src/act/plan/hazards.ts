@@ -30,6 +30,7 @@ import { managedHazards } from './cluster-manager-hazards.ts';
 import { oneShotHazards } from './one-shots.ts';
 import { shutdownHazards } from './shutdown.ts';
 import { sideEffectsOf } from './side-effects.ts';
+import { startHazards } from './start-hazards.ts';
 import { contentHazards } from './unit-contents.ts';
 
 /** The planned changes, and the actions that have not ended yet. */
@@ -209,6 +210,7 @@ const HAZARD_FINDERS: readonly ((input: HazardInput) => readonly string[])[] = [
   oneShotHazards,
   failoverHazards,
   promotionHazards,
+  startHazards,
   lostLockHazards,
   managedHazards,
   (input) => sideEffectsOf(input).hazards,

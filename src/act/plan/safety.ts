@@ -5,6 +5,7 @@
  */
 
 import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
+import { isDatabase } from '../../diagnose/health/quorum.ts';
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import type { QuorumForecast } from '../../model/action.ts';
@@ -122,7 +123,8 @@ const replicationSafety = (input: SafetyInput, member: Member): Safety => {
 
 /** Whether the member may have data that exists only in its memory, even though it hangs or rejects writes. */
 const mayBePrimary = ({ cluster }: SafetyInput, { service, instance }: Member): boolean => {
-  if (!replicatesAsynchronously(service)) return false;
+  if (!replicatesAsynchronously(service))
+    return isDatabase(service) && !service.quorum && isUp(instance.unit);
   if (instance.raft !== undefined) return instance.raft === 'leader';
   return isUp(instance.unit) && membersOf(cluster, service.name).every(({ raft }) => raft !== 'leader');
 };

@@ -176,7 +176,7 @@ export const actionCommands = {
     'start',
     [
       ['a service or step', 'also starts its dependencies'],
-      ['a node', 'starts its boot target or, if a service has failed there, each service by name'],
+      ['a node', 'starts each service and boot step that is down there'],
       ['the job of a timer', 'runs the job now; likewise a unit that is waiting for an automatic restart'],
       FAILED_UNIT,
     ],

@@ -417,3 +417,7 @@ export const evaluateQuorum = (
     faults: faultsOf(group, leaderless, isLeaderOutside),
   };
 };
+
+/** Whether the service is a database of the kind that has one primary, with or without replicas. */
+export const isDatabase = (service: Service | undefined): boolean =>
+  service !== undefined && (service.supportsReplicas === true || replicatesAsynchronously(service));

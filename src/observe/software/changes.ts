@@ -5,12 +5,17 @@
 
 import { awaitsCorrection } from '../../diagnose/clues/failed-attempts.ts';
 import { mentionsAnyUnit } from '../../diagnose/clues/related-changes.ts';
+import { closedSinceMs } from '../../diagnose/steps/manual-stop.ts';
 import { pause } from '../../lib/pause.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { parseSudoCalls } from '../../logs/sudo-commands.ts';
+import type { Plan } from '../../model/action.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import type { Change, Changes } from '../../model/node-changes.ts';
+import { startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { remoteSequence } from '../../model/text/shell-quote.ts';
+import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { type Lines, linesOf, marker } from '../collect/parts.ts';
@@ -303,11 +308,19 @@ const readJournalChanges = async (shell: NodeShell) => {
   return hasSshFailed ? undefined : { manager, sudo, jobs };
 };
 
+/** Whether the plan reopens a service that went down after the changes of its node were last read. */
+const undoesUnreadStop = (cluster: Cluster, { target: { node }, changes }: Plan): boolean =>
+  instancesWithUnits(cluster, node, startedUnits(changes)).some(
+    (instance) => (closedSinceMs(cluster, instance) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
+  );
+
 export const changesCollector = defineCollector({
   name: 'changes',
   blindSpot: { subject: 'changes', hides: 'changes' },
   // The node keeps this history itself, so it is read only when somebody needs it.
-  dueAt: ['fault', 'boot', 'reload', 'events'],
+  dueAt: ['fault', 'boot', 'reload', 'events', 'plan', 'send'],
+  isNeededBy: ({ changes }) => startedUnits(changes).length > 0,
+  maxWaitMs: 10_000,
   repeatsWhile: (cluster, { name }) => awaitsCorrection(cluster, name),
   priority: 0,
   newState: () => ({
@@ -318,8 +331,9 @@ export const changesCollector = defineCollector({
     rpm: { stamp: '', lines: [] as Lines },
     systems: new Map() as ComparedSystems,
   }),
-  read: async ({ shell, snapshot, units, clock }, state) => {
-    if (snapshot === undefined) return undefined;
+  read: async ({ shell, snapshot, units, clock, cluster, plans = [] }, state) => {
+    const isNeeded = plans.length === 0 || plans.some((plan) => cluster && undoesUnreadStop(cluster, plan));
+    if (snapshot === undefined || !isNeeded) return undefined;
     const cooldownMs = state.nextRunMs - clock.monotonic();
     if (cooldownMs > 0) await pause(cooldownMs, shell.signal);
     state.nextRunMs = clock.monotonic() + COOLDOWN_MS;

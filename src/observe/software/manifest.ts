@@ -3,13 +3,18 @@
  * command needs the output of the one before. No command needs rights, and no file content leaves the node.
  */
 
+import { isDatabase } from '../../diagnose/health/quorum.ts';
 import type { Clock } from '../../lib/clock.ts';
+import type { Plan } from '../../model/action.ts';
+import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
+import { startedUnits } from '../../model/planned-change.ts';
 import { changesOfKind } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
+import { serviceAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { defineCollector } from '../collect/collector.ts';
 import { type Command, type Lines, linesOf, numberedParts, type Parts } from '../collect/parts.ts';
@@ -326,13 +331,21 @@ export const readManifest = async (
   if (fileDetails === undefined) return undefined;
   const { hashOf, stats } = fileDetails;
 
-  const withHashAndTime = ({ path, role }: ManifestPart, startedMs = Infinity): ManifestPart => {
+  const withHashAndTime = ({ path, role }: ManifestPart, unit: UnitFiles): ManifestPart => {
     const writtenMs = stats.get(path)?.changedMs ?? Number.NaN;
     // Times are compared because only root and the owner may read /proc/PID/exe.
-    const isNewer = writtenMs > bootMs + startedMs && !isInNixStore(path, etcEntries);
+    const isNewerThan = (startedMs = Infinity) =>
+      (writtenMs > bootMs + startedMs && !isInNixStore(path, etcEntries)) || undefined;
     const changedMs =
       Number.isFinite(writtenMs) && !UNDATED_FOLDERS.test(path) ? writtenMs - aheadMs : undefined;
-    return { path, role, hash: hashOf(path), changedMs, isNewer: isNewer || undefined };
+    return {
+      path,
+      role,
+      hash: hashOf(path),
+      changedMs,
+      isNewer: isNewerThan(unit.startedMs),
+      isUntried: isNewerThan(unit.lastStartedMs),
+    };
   };
   return {
     atMs,
@@ -340,7 +353,7 @@ export const readManifest = async (
     units: units.map(({ owner, ...unit }, index) => ({
       unit: names[index] ?? '',
       invocation: unit.invocation,
-      parts: unit.parts.map((part) => withHashAndTime(part, unit.startedMs)),
+      parts: unit.parts.map((part) => withHashAndTime(part, unit)),
       package: owner && { name: owner.name, version: owner.version },
       isProgramMissing: unit.isProgramMissing || undefined,
       isPartial: unit.isPartial || undefined,
@@ -348,14 +361,17 @@ export const readManifest = async (
   };
 };
 
+/** Whether the plan restarts a running unit, or starts a database. Any other repair is not delayed by reading files. */
+const dependsOnFiles = (cluster: Cluster | undefined, { verb, target, changes }: Plan): boolean =>
+  changesOfKind(changes, 'restart').some(({ origin }) => verb !== 'rerun' || origin !== 'named') ||
+  startedUnits(changes).some((unit) => cluster && isDatabase(serviceAt(cluster, target.node, unit)));
+
 export const manifestCollector = defineCollector({
   name: 'manifest',
   blindSpot: { subject: 'the files of units' },
-  // No signal reports a changed or deleted file, so the manifest is read again before a restart.
+  // No signal reports a changed or deleted file, so the manifest is read again before a start.
   dueAt: ['fault', 'reload', 'plan', 'send'],
-  isNeededBy: ({ verb, changes }) =>
-    // The unit that a rerun names does not run, so no file can be newer than its process.
-    changesOfKind(changes, 'restart').some(({ origin }) => verb !== 'rerun' || origin !== 'named'),
+  isNeededBy: ({ changes }) => startedUnits(changes).length > 0,
   maxWaitMs: 10_000,
   repeatsWhile: (cluster, { name: node }) => {
     const wouldFailNextStart = cluster.topology.services.some(
@@ -369,6 +385,8 @@ export const manifestCollector = defineCollector({
   },
   priority: 0,
   newState: (): HashCache => ({ byStamp: new Map() }),
-  read: async ({ shell, snapshot, units, clock }, cache) =>
-    snapshot && readManifest(shell, units, clock, cache),
+  read: async ({ shell, snapshot, units, clock, cluster, plans = [] }, cache) => {
+    const isNeeded = plans.length === 0 || plans.some((plan) => dependsOnFiles(cluster, plan));
+    return snapshot && isNeeded ? readManifest(shell, units, clock, cache) : undefined;
+  },
 });

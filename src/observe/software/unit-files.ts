@@ -77,6 +77,8 @@ export const unitFilesOf = (unit: Fields<typeof FILE_PROPERTIES> & { id: string 
     configPaths: [...new Set(configPaths)].filter((path) => path !== program).slice(0, PATHS_MAX),
     /** When the running main process started, on the node's monotonic clock, ms. */
     startedMs: unit.mainPid && unit.mainStartedMs,
+    /** The same for the last main process, if none runs now. */
+    lastStartedMs: unit.mainPid ? undefined : unit.mainStartedMs,
   };
 };
 

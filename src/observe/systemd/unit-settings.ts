@@ -46,6 +46,8 @@ const valuesIn = (text = ''): readonly string[] =>
 const lastValues = (_: unknown, lines: readonly string[]) => valuesIn(lines.at(-1));
 
 const SETTINGS = [...Object.keys(DEPENDENCIES), ...UNIT_SETTINGS];
+const START_COMMANDS = ['ExecStartPre', 'ExecStart', 'ExecStartPost'];
+const PACKAGED_UNIT = /^(?:\/usr)?\/lib\//u;
 const MAX_COMMANDS = 10;
 const COMMAND_CHARS = 300;
 const ARGV_FIELD = ' ; argv[]=';
@@ -65,9 +67,11 @@ const PROPERTIES = Object.fromEntries(
     'ActiveState',
     'ConditionResult',
     'ConditionTimestampMonotonic',
-    'ExecStart',
+    'FragmentPath',
+    'Restart',
+    ...START_COMMANDS,
     ...SETTINGS,
-  ].map((name) => [name, [name, name === 'ExecStart' ? commandLines : lastValues] as const]),
+  ].map((name) => [name, [name, START_COMMANDS.includes(name) ? commandLines : lastValues] as const]),
 );
 
 const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly UnitName[]) => {
@@ -86,13 +90,18 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
     // systemd also prints `ConditionResult=no` for a unit that it has never tried to start.
     const wasSkipped =
       fields.ConditionResult?.[0] !== 'yes' && Number(fields.ConditionTimestampMonotonic?.[0]) > 0;
-    const commands = fields.ExecStart ?? [];
+    const commands = START_COMMANDS.flatMap((name) => fields[name] ?? []);
+    const hasSetupCommands =
+      commands.length > (fields.ExecStart?.length ?? 0) &&
+      !fields.Restart?.length &&
+      !PACKAGED_UNIT.test(fields.FragmentPath?.[0] ?? '');
     return {
       unit,
       load,
       isActive,
       ...(wasSkipped && { wasSkipped }),
       ...(commands.length > 0 && { commands }),
+      ...(hasSetupCommands && { hasSetupCommands }),
       values: new Map(values),
     };
   });

@@ -52,7 +52,7 @@ it('after a confirmed stop of a service, start restores only that unit, and brin
   expect(await readUnitProperty(cluster, 'node02', 'flaredb')).toBe('inactive');
 
   expect(withoutLayout(await screen.press(...paletteKeys('bring up')))).toContain(
-    'sudo -n systemctl start --no-block -- multi-user.target',
+    'sudo -n systemctl start --no-block -- flaredb.service +4 units',
   );
   await confirmDialog(screen);
   await screen.until(/brought back flaredb, iam and 3 steps in \d+ s/u);

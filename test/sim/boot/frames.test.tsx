@@ -153,7 +153,7 @@ const SCENES: readonly BootScene[] = [
     name: 'node-bring-up',
     store: () => storeWithFailedStep('chainfire-cluster-join'),
     keys: ['g', 'j', 'j', ...paletteKeys('bring up')],
-    shows: ['Bring up node03?', 'systemctl start --no-block -- multi-user.target'],
+    shows: ['Bring up node03?', 'systemctl start --no-block -- '],
   },
   {
     name: 'first-boot-node',

@@ -33,6 +33,7 @@ const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}
   /** For each action that was sent, those that ran at that moment. */
   const concurrentActions: Record<string, readonly string[]> = {};
   const running = new Set<string>();
+  const sentAtMs: Record<string, number> = {};
   const progressTexts: string[] = [];
   const listeners = new Set<() => void>();
   const advanceSeconds = async (seconds: number): Promise<void> => {
@@ -47,6 +48,7 @@ const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}
     sent.push(actionName(confirmedPlan));
     concurrentActions[actionName(confirmedPlan)] = [...running];
     running.add(actionName(confirmedPlan));
+    sentAtMs[actionName(confirmedPlan)] = state().atMs;
     for (const command of commands) run(target.node, command);
     await advanceSeconds(60);
     running.delete(actionName(confirmedPlan));
@@ -80,6 +82,7 @@ const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}
   return {
     confirmationText: plan.confirmationText,
     sent,
+    sentAtMs,
     concurrentActions,
     progressTexts,
     ...(await rollouts.execute(plan)),
@@ -90,6 +93,7 @@ const runFix = async ({ state, wait, run }: Incident, meanwhile = (): void => {}
 const expectPlannedOrder = ({
   plan,
   sent,
+  sentAtMs,
   concurrentActions,
   steps,
   message,
@@ -98,8 +102,12 @@ const expectPlannedOrder = ({
   // The steps of one stage are shown under one number, and run side by side.
   const plannedStages = [...stages].flatMap(([name, stage]) => (sent.includes(name) ? [stage] : []));
   expect(sent.map((name) => stages.get(name))).toEqual(plannedStages);
-  for (const name of sent)
-    for (const other of concurrentActions[name] ?? []) expect(stages.get(other)).toBe(stages.get(name));
+  // A step of an earlier stage is overtaken only once it has waited for 10 s.
+  for (const name of sent) {
+    const isRecent = (other: string): boolean => Number(sentAtMs[name]) - Number(sentAtMs[other]) < 10_000;
+    for (const other of concurrentActions[name]?.filter(isRecent) ?? [])
+      expect(stages.get(other)).toBe(stages.get(name));
+  }
   expect(message.includes('; not started ')).toBe(steps.some(({ state }) => state === 'skipped'));
 };
 
@@ -112,7 +120,7 @@ describe('the plan of the fix', () => {
   for (const situation of SITUATIONS)
     deepTest(`runs in the displayed order: ${situation.name}`, () => expectFixRunsInOrder(situation));
 
-  it('the plan of the fix starts the stopped members of a quorum in parallel, in one stage', async () => {
+  it('the plan of the fix starts the stopped members of a quorum in parallel, and leaves an unrelated stop alone', async () => {
     const incident = startIncident(5);
     for (const node of ['node02', 'node04']) incident.systemctl(node, 'stop', CHAINFIRE);
     for (const node of ['node01', 'node03']) incident.systemctl(node, 'stop', 'fiberlb.service');
@@ -122,9 +130,8 @@ describe('the plan of the fix', () => {
     expect(result.concurrentActions).toEqual({
       'bring-up node02': [],
       'bring-up node04': ['bring-up node02'],
-      'restart fiberlb@node01': [],
-      'restart fiberlb@node03': [],
     });
+    expect(result.message).toMatch(/left alone: .*fiberlb/u);
   });
 
   it('the plan of the fix lists the causes that none of its steps repairs', () => {
@@ -203,13 +210,13 @@ describe('the fix', () => {
   it('when one step fails, the fix runs the independent steps and ends with "not fixed"', async () => {
     const incident = startIncident();
     incident.crash(CHAINFIRE, ['node02']);
-    incident.systemctl('node03', 'stop', 'fiberlb.service');
+    incident.systemctl('node03', 'stop', CHAINFIRE);
     incident.wait();
     const result = await runFix(incident);
-    expect(result.sent).toEqual(['restart chainfire@node02', 'restart fiberlb@node03']);
+    expect(result.sent).toEqual(['bring-up node03', 'restart chainfire@node02']);
     expect(result.state).toBe('stopped');
     expect(result.message).toMatch(
-      /^not fixed: .*; done restart fiberlb@node03; restart chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
+      /^not fixed: .*; done bring up node03; restart chainfire@node02: failed; not started bring up node02 \(.+\)$/u,
     );
   });
 

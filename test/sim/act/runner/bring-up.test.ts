@@ -15,7 +15,7 @@ const JOIN = 'flaredb-cluster-join.service';
 const DEAD: Partial<UnitFacts> = { active: 'inactive', sub: 'dead' };
 const UP: Partial<UnitFacts> = { invocation: 'after' };
 const STOPPED_UNITS = ['flaredb.service', 'iam.service', JOIN];
-const START_COMMAND = `sudo -n systemctl start --no-block -- multi-user.target ${STOPPED_UNITS.join(' ')}`;
+const START_COMMAND = `sudo -n systemctl start --no-block -- ${STOPPED_UNITS.join(' ')}`;
 const RESET_COMMAND = `sudo -n systemctl reset-failed -- ${STOPPED_UNITS.join(' ')}`;
 
 const allUnitsIn = (facts: Partial<UnitFacts>): Record<string, Partial<UnitFacts>> =>
@@ -29,7 +29,7 @@ const setUpStoppedUnits = async (changes: Parameters<typeof setUpRunner>[0] = {}
 };
 
 describe('the plan of a bring-up', () => {
-  it('the plan of a bring-up clears the start limits and starts the boot target and each unit, without a quorum forecast', async () => {
+  it('the plan of a bring-up clears the start limits and starts each unit, without a quorum forecast', async () => {
     const { planOf } = await setUpStoppedUnits();
     expect(planOf(bringUp)).toMatchObject({
       unit: 'multi-user.target',

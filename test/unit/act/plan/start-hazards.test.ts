@@ -1,0 +1,86 @@
+/** Tests the starts that need the name, because they do more than restore the state before a failure. */
+
+import { describe, expect, it } from 'vitest';
+import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
+import { FAILED, planOn, type Setup, settingsOf, smallCluster } from './small-cluster.ts';
+
+const HAS_RUN = { inactiveExitMs: 1000, activeEnterMs: 2000, activeExitMs: 590_000 };
+const START_FAILED = { ...FAILED, ...HAS_RUN, inactiveExitMs: 595_000 };
+
+/** `app` runs only on node01, and has crashed ten seconds ago. */
+const clusterWith = (setup: Setup) =>
+  smallCluster({
+    nodes: 1,
+    snapshot: { monotonicMs: 600_000 },
+    units: { 'app@node01': { ...FAILED, ...HAS_RUN } },
+    ...setup,
+  });
+
+const hazardsOfStart = (setup: Setup) => planOn(clusterWith(setup), 'start').hazards ?? [];
+
+describe('the start of a service that a person has stopped', () => {
+  const ran = (command: string, atMs = clusterWith({}).atMs - 10_000): Setup => ({
+    observations: [
+      {
+        kind: 'changes',
+        node: 'node01',
+        response: { atMs, hasJournal: true, changes: [{ kind: 'sudo', atMs, who: 'mara', command }] },
+      },
+    ],
+  });
+
+  it.each(['systemctl stop app', 'systemctl stop -- app.service', 'service app stop'])(
+    'is left out of the fix after "%s"',
+    (command) => {
+      expect(hasProvedStep(clusterWith(ran(command)))).toMatch(/mara stopped app on node01 with sudo/u);
+    },
+  );
+
+  it.each<[string, Setup]>([
+    ['another unit was stopped', ran('systemctl stop apparmor')],
+    ['the stop was that of an earlier run', ran('systemctl stop app', 1)],
+    ['another instance serves anyway', { ...ran('systemctl stop app'), nodes: 2 }],
+    [
+      'somebody has tried to start it since',
+      { ...ran('systemctl stop app'), units: { 'app@node01': START_FAILED } },
+    ],
+  ])('has no hazard if %s', (_, setup) => {
+    expect(hazardsOfStart(setup)).toEqual([]);
+  });
+});
+
+describe('a start with a configuration that has never been used', () => {
+  const parts = [{ path: '/etc/app.conf', role: 'configuration', isUntried: true }] as const;
+  const edited: Setup = {
+    observations: [
+      { kind: 'manifest', node: 'node01', response: { atMs: 0, units: [{ unit: 'app.service', parts }] } },
+    ],
+  };
+  const database = { ...edited, services: { app: { replication: 'async' } } };
+  const HAZARD =
+    '/etc/app.conf has changed since app last started on node01, so it may not load the same data';
+
+  it('is a hazard for a database, but not for another service', () => {
+    expect(hazardsOfStart(database)).toContain(HAZARD);
+    expect(hazardsOfStart(edited)).toEqual([]);
+  });
+
+  it('is no hazard if the file was corrected after a failed start', () => {
+    expect(hazardsOfStart({ ...database, units: { 'app@node01': START_FAILED } })).not.toContain(HAZARD);
+  });
+});
+
+describe('the start of a service with its own set-up commands', () => {
+  const settings = [settingsOf('app.service', {}, { hasSetupCommands: true, commands: ['docker rm app'] })];
+
+  it('needs the name', () => {
+    expect(hazardsOfStart({ settings })).toEqual([expect.stringContaining('starts with set-up commands')]);
+  });
+
+  it.each<[string, Setup]>([
+    ['they are declared safe', { services: { app: { safeToRepeat: true } } }],
+    ['a failed start has run them already', { units: { 'app@node01': START_FAILED } }],
+  ])('has no hazard if %s', (_, setup) => {
+    expect(hazardsOfStart({ settings, ...setup })).toEqual([]);
+  });
+});
