@@ -200,7 +200,13 @@ export const createApp = (options: AppOptions): App => {
     deliver: (update) => store.dispatch({ kind: 'logs', update }),
   });
 
-  const handlers = effectHandlers({ store, logs, session: () => session, connections: () => connections });
+  const handlers = effectHandlers({
+    clock,
+    store,
+    logs,
+    session: () => session,
+    connections: () => connections,
+  });
   const unsubscribe = store.onEffect((effect) => runEffect(handlers, effect));
   let stopTicking: CancelTimer | undefined;
   let watchesUnresolved = false;

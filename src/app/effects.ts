@@ -1,5 +1,6 @@
 /** Maps each kind of effect that the store emits to its handler. A kind without a handler does not compile. */
 
+import type { Clock } from '../lib/clock.ts';
 import type { NodeName } from '../model/inventory.ts';
 import type { createLogSessions } from '../observe/journal/log-sessions.ts';
 import type { SshPool } from '../observe/ssh/pool.ts';
@@ -30,6 +31,7 @@ type AppEffectKind = Exclude<Effect['kind'], ConsoleEffectKind> | 'read-journals
 /** `session` and `connections` are functions because they are replaced when the configuration changes. */
 type EffectParts = {
   readonly store: AppStore;
+  readonly clock: Clock;
   readonly logs: ReturnType<typeof createLogSessions>;
   readonly session: () => ClusterSession;
   readonly connections: () => SshPool | undefined;
@@ -37,7 +39,7 @@ type EffectParts = {
 
 /** The handlers for the live store. The store of a replay must never get them, because some change nodes. */
 export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind> => {
-  const { store, logs, session, connections } = parts;
+  const { store, clock, logs, session, connections } = parts;
   const refuseWithoutSsh = (): void =>
     store.dispatch({ kind: 'notice', text: 'ssh is off in the configuration', tone: 'refused' });
   return {
@@ -47,9 +49,11 @@ export const effectHandlers = (parts: EffectParts): EffectHandlers<AppEffectKind
       const request = { reason, hasTypedName: !!plan.confirmationText };
       if (rollouts === undefined) return refuseWithoutSsh();
       if (outputPage === undefined) return rollouts.execute(plan, request);
-      return runAndShowOutput(rollouts, plan, request, (lines) =>
-        store.dispatch({ kind: 'remote-page', remotePage: { request: outputPage, lines } }),
-      );
+      return runAndShowOutput(rollouts, plan, request, {
+        clock,
+        rows: () => store.getState().ui.bodyRows,
+        show: (lines) => store.dispatch({ kind: 'remote-page', remotePage: { request: outputPage, lines } }),
+      });
     },
     'control-rollout': ({ id, how }) => session().rollouts?.steer(id, how),
     maintenance: ({ request }) => session().recordMaintenance(request),

@@ -29,7 +29,8 @@ const customCommandSchema = z.object({
   timeoutMs: z.number(),
   /**
    * The shell command line of an ad hoc command, which the operator has typed in the console. Such a command is tied to
-   * no unit, runs on all its nodes at once, and is evaluated by its exit code alone.
+   * no unit, runs on all its nodes at once, and is evaluated by its exit code alone. It has no timeout. The line may
+   * hold a password, so it must be masked before it is stored.
    */
   adHocLine: z.string().optional(),
 });

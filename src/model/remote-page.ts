@@ -18,6 +18,8 @@ export type RemotePageRequest = {
   readonly service: string;
   /** Undefined for the service as a whole. */
   readonly node: string | undefined;
+  /** Only for the `output` of an ad hoc command: the object in its plan, by which its action finds this page. */
+  readonly adHocCommand?: CustomCommand;
   /** Only for the `output` of a command that changes nothing. An ad hoc command runs as an action instead. */
   readonly run?: { readonly customCommand: CustomCommand; readonly nodes: readonly string[] };
 };

@@ -42,6 +42,7 @@ export const runAdHoc = (state: AppState, command: CustomCommand, run: EffectOf<
     kind: 'output',
     service: customCommandTitle(command, run.plan.targets),
     node: undefined,
+    adHocCommand: command,
   };
   return withEffect(withRemotePage(state, outputPage), { ...run, outputPage });
 };

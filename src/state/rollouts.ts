@@ -8,6 +8,7 @@ import { isOffered } from '../act/plan/eligibility.ts';
 import { rolloutName } from '../act/plan/rollout-text.ts';
 import type { ActionRequest, ActionTarget, Plan, Verb } from '../model/action.ts';
 import { targetShortName } from '../model/actions/action-name.ts';
+import { isAdHoc } from '../model/actions/custom-command.ts';
 import { hasEnded, singleActionOf, singlePlanOf } from '../model/actions/rollouts.ts';
 import { verbs } from '../model/actions/verbs.ts';
 import { splitInstanceId } from '../model/resource-ref.ts';
@@ -83,7 +84,16 @@ export const runningRollout = (state: AppState): Rollout | undefined => {
   const running = state.rollouts.filter(
     (rollout) => !hasEnded(rollout) && !singlePlanOf(rollout.plan) && rollout.pendingRequest !== 'abort',
   );
-  return running.find((rollout) => rollout === selectedRollout(state)) ?? running[0];
+  // An ad hoc command has no later step to hold back.
+  const pausable = running.filter(({ plan }) => !isAdHoc(plan.customCommand));
+  return pausable.find((rollout) => rollout === selectedRollout(state)) ?? pausable[0];
+};
+
+const cancelOperation = (rollout: Rollout): RolloutControlDialog['operation'] => {
+  if (isAdHoc(rollout.plan.customCommand)) return 'terminate';
+  const action = singleActionOf(rollout);
+  if (action === undefined) return 'abort';
+  return action.phase === 'waiting' ? 'cancel-waiting' : 'unwatch';
 };
 
 /** Returns the confirmation for ending the selected or running rollout, or why none can be ended. */
@@ -94,8 +104,7 @@ export const cancelDialog = (state: AppState): RolloutControlDialog | string => 
   if (rollout.pendingRequest === 'abort') return 'it will stop after the current step';
   const action = singleActionOf(rollout);
   if (action?.from !== undefined) return 'another console sent this action';
-  const operation =
-    action === undefined ? 'abort' : action.phase === 'waiting' ? 'cancel-waiting' : 'unwatch';
+  const operation = cancelOperation(rollout);
   return { kind: 'control-rollout', operation, id: rollout.id, name: rolloutName(rollout.plan) };
 };
 

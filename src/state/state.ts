@@ -137,7 +137,7 @@ type ShellDialog = Confirmation & { readonly kind: 'shell'; readonly node: NodeN
 /** Asks before a rollout is resumed or ended, a waiting action is taken back, or an action is no longer watched. */
 export type RolloutControlDialog = Confirmation & {
   readonly kind: 'control-rollout';
-  readonly operation: 'resume' | 'abort' | 'cancel-waiting' | 'unwatch';
+  readonly operation: 'resume' | 'abort' | 'cancel-waiting' | 'unwatch' | 'terminate';
   readonly id: string;
   readonly name: string;
 };

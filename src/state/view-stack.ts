@@ -18,7 +18,12 @@ import {
 
 /** Opens the page of the selected row, or toggles the row if it is a group of nodes. */
 export const openSelectedRow = (state: AppState): AppState => {
-  if (selectedRollout(state) !== undefined) return pushView(state, frameOf('action', selectedRow(state)));
+  const rollout = selectedRollout(state);
+  if (rollout !== undefined) {
+    const { customCommand } = rollout.plan;
+    const hasOutput = customCommand !== undefined && customCommand === state.remotePage?.request.adHocCommand;
+    return pushView(state, frameOf(hasOutput ? 'remote-page' : 'action', selectedRow(state)));
+  }
   const group = selectedGroup(state);
   if (group !== undefined) return moveColumn(state, group.isFolded ? 1 : -1);
   const subject = selectedSubject(state);

@@ -4,6 +4,7 @@
  */
 
 import { targetName } from '../../model/actions/action-name.ts';
+import { isAdHoc } from '../../model/actions/custom-command.ts';
 import { rolloutOfAction, singlePlanOf } from '../../model/actions/rollouts.ts';
 import type { Rollout, RolloutPlan } from '../../model/rollout.ts';
 import { recordHeader } from '../audit/records.ts';
@@ -88,11 +89,13 @@ export const createRollouts = (options: RolloutsOptions) => {
     },
     /**
      * After `pause` or `abort`, no further step begins, and running steps finish. A rollout of one has no further step,
-     * so `abort` cancels its action.
+     * so `abort` cancels its action. The same holds for an ad hoc command, whose steps all run at once.
      */
     steer: (id: string, request: 'pause' | 'resume' | 'abort'): void => {
-      if (schedulers.has(id)) schedulers.get(id)?.steer(request);
-      else if (request === 'abort') runner.cancel(id);
+      const scheduler = schedulers.get(id);
+      scheduler?.steer(request);
+      const cancelsActions = scheduler === undefined || isAdHoc(scheduler.current().plan.customCommand);
+      if (request === 'abort' && cancelsActions) runner.cancel(id);
     },
     /** Returns the unfinished rollouts that have a scheduler. */
     running: (): readonly Rollout[] => [...schedulers.values()].map((scheduler) => scheduler.current()),

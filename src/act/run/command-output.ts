@@ -1,4 +1,4 @@
-/** Captures the output of a custom or ad hoc command, within a limit. */
+/** Captures the output of a custom command, within a limit. */
 
 import {
   type CommandOutput,

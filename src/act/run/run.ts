@@ -7,7 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Action, Plan, RolloutPart } from '../../model/action.ts';
 import { actionName, targetName } from '../../model/actions/action-name.ts';
-import type { CommandOutput } from '../../model/actions/custom-command.ts';
+import { type CommandOutput, isAdHoc } from '../../model/actions/custom-command.ts';
 import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
@@ -57,6 +57,8 @@ type Execution = {
   wake?: () => void;
   readonly request: ExecuteOptions;
   readonly abort: AbortController;
+  /** Aborted when the operator asks to end an ad hoc command. */
+  readonly termination: AbortController;
 };
 
 const CHECKING = 'checking the current state of the cluster';
@@ -110,9 +112,16 @@ export const createRunner = (options: RunnerOptions) => {
     for (const { wake } of activeExecutions.values()) wake?.();
   };
 
-  /** Stops sending and watching. systemd continues with a command that was already sent. */
+  /**
+   * Cancels the action with this id, or the running steps of the rollout with this id. An ad hoc command gets SIGTERM.
+   * Any other command that was already sent continues, and is no longer watched.
+   */
   const cancel = (id: string): void => {
-    activeExecutions.get(id)?.abort.abort();
+    for (const { action, hasSent, abort, termination } of activeExecutions.values()) {
+      if (action.id !== id && action.part?.rollout !== id) continue;
+      if (hasSent && isAdHoc(action.plan.customCommand)) termination.abort();
+      else abort.abort();
+    }
     wakeWaiting();
   };
 
@@ -240,6 +249,7 @@ export const createRunner = (options: RunnerOptions) => {
     const result = await sendCommands(options, plan, connection, {
       signal,
       input,
+      terminate: execution.termination.signal,
       onOutput: execution.request.onOutput,
       onCommand: (command, isLast) => {
         execution.hasSent = true;
@@ -343,7 +353,13 @@ export const createRunner = (options: RunnerOptions) => {
       startedAtMs: clock.now(),
       message: '',
     };
-    const execution: Execution = { action, request, hasSent: false, abort: new AbortController() };
+    const execution: Execution = {
+      action,
+      request,
+      hasSent: false,
+      abort: new AbortController(),
+      termination: new AbortController(),
+    };
     const onAbort = (): void => cancel(id);
     request.signal?.addEventListener('abort', onAbort);
     const { outcome, message, lastLine } = await run(execution);
@@ -371,9 +387,10 @@ export const createRunner = (options: RunnerOptions) => {
     },
     cancel,
     running,
-    /** Cancels all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
+    /** Abandons all actions. Once that is in the audit log, resolves with those that were sent and not seen to end. */
     close: async (): Promise<readonly Action[]> => {
-      for (const id of activeExecutions.keys()) cancel(id);
+      for (const { abort } of activeExecutions.values()) abort.abort();
+      wakeWaiting();
       const endedActions = await Promise.all(pendingRuns);
       return endedActions.filter(({ outcome, isUnsent }) => outcome === 'cancelled' && !isUnsent);
     },

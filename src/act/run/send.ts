@@ -3,7 +3,6 @@
 import type { Plan } from '../../model/action.ts';
 import { withRemedy } from '../../model/actions/action-name.ts';
 import {
-  type CommandOutput,
   type CustomCommand,
   customCommandExitText,
   customCommandWaitMs,
@@ -14,8 +13,8 @@ import type { NodeName } from '../../model/inventory.ts';
 import { sanitiseMessage } from '../../model/text/sanitise.ts';
 import type { RunResult, SshConnection } from '../../observe/ssh/types.ts';
 import { ABANDONED, type ActionEnd, type LostResult } from '../outcome/goal.ts';
+import { type AdHocOptions, runAdHocLine } from './ad-hoc.ts';
 import { failureSummary } from './command-error.ts';
-import { captureLimits, outputOf } from './command-output.ts';
 import { commandTimeoutMs, type RunnerOptions } from './runner-options.ts';
 
 /**
@@ -47,44 +46,10 @@ const customCommandResult = (
   return { outcome: 'failed', message, exitCode, lastLine: lastLineOf(stderr) || lastLineOf(stdout) };
 };
 
-type SendOptions = {
-  readonly signal: AbortSignal;
+type SendOptions = AdHocOptions & {
   readonly input: string | undefined;
   /** Called before each command. `isLast` marks the command that does what the operator asked for. */
   readonly onCommand: (command: readonly string[], isLast: boolean) => void;
-  /** Receives the output of an ad hoc command, which is kept out of the action so that it is never stored. */
-  readonly onOutput?: (output: CommandOutput) => void;
-};
-
-/** Converts the result of an ad hoc command to the end of its action, because there is no effect to verify. */
-const adHocEnd = (result: RunResult, message: string): ActionEnd => {
-  if (result.ok) {
-    const exitCode = result.truncated ? undefined : result.exitCode;
-    return { outcome: exitCode === 0 ? 'succeeded' : 'failed', message, exitCode };
-  }
-  const { kind } = result.failure;
-  if (!result.sent)
-    return { outcome: kind === 'cancelled' ? kind : 'failed', message: `nothing was sent: ${message}` };
-  if (kind === 'cancelled') return { ...ABANDONED, message: 'no longer watched; the command may still run' };
-  // The detail of an ssh failure may quote the command's stderr.
-  return kind === 'timeout'
-    ? { outcome: 'timeout', message: 'no result in time; the command may still run' }
-    : { outcome: 'unknown', message: 'the ssh session was lost; the command may still run' };
-};
-
-const sendAdHoc = async (
-  command: CustomCommand,
-  argv: readonly string[],
-  connection: SshConnection,
-  { signal, onCommand, onOutput }: SendOptions,
-): Promise<ActionEnd> => {
-  const isLast = true;
-  onCommand(argv, isLast);
-  const result = await connection.run(argv, { ...captureLimits(command), signal });
-  const output = outputOf(command, connection.node, result);
-  const end = adHocEnd(result, output.end);
-  onOutput?.({ ...output, end: end.message });
-  return end;
 };
 
 /** ssh reports this exit code when a signal has ended the remote command. */
@@ -154,9 +119,11 @@ export const sendCommands = async (
   connection: SshConnection,
   sendOptions: SendOptions,
 ): Promise<SentCommand | ActionEnd> => {
-  if (isAdHoc(plan.customCommand))
-    return sendAdHoc(plan.customCommand, plan.commands[0] ?? [], connection, sendOptions);
   const { signal, input, onCommand } = sendOptions;
+  if (isAdHoc(plan.customCommand)) {
+    onCommand(plan.customCommand.run, true);
+    return runAdHocLine(plan.customCommand.adHocLine, connection, options.clock, sendOptions);
+  }
   const timeoutMs = plan.customCommand
     ? customCommandWaitMs(plan.customCommand)
     : commandTimeoutMs(options, plan);

@@ -2,7 +2,8 @@
 
 import type { Rollouts } from '../../act/rollout/run.ts';
 import type { ExecuteOptions } from '../../act/run/run.ts';
-import type { CommandOutput } from '../../model/actions/custom-command.ts';
+import type { CancelTimer, Clock } from '../../lib/clock.ts';
+import { type CommandOutput, maskedLine } from '../../model/actions/custom-command.ts';
 import type { NodeName } from '../../model/inventory.ts';
 import type { RemotePageLine } from '../../model/remote-page.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
@@ -15,6 +16,14 @@ import { note } from './differences.ts';
 const OUTPUT_CHARS = 400;
 /** Shared by the groups, so that a long output does not push the others off the page. */
 const PAGE_LINES = 450;
+/** The output of many nodes is drawn together. */
+const REDRAW_MS = 200;
+/** The width of the text in a terminal of 80 columns. */
+const WRAP_COLUMNS = 78;
+/** The page's title and the command line. */
+const TITLE_ROWS = 2;
+/** A group's margin, its heading and its note about omitted lines. */
+const GROUP_FRAME_ROWS = 3;
 
 /**
  * Splits a text into lines for display, with secrets hidden. Texts must be compared before this, because nodes that
@@ -34,46 +43,92 @@ const linesOf = (output: CommandOutput): readonly string[] => {
   return lines;
 };
 
-const groupLines = (group: readonly CommandOutput[], maxLines: number): readonly RemotePageLine[] => {
+/** Returns the newest lines that fit into `rows` when they are wrapped, and at least one. */
+const newestLines = (lines: readonly string[], rows: number): readonly string[] => {
+  let usedRows = 0;
+  const lastHidden = lines.findLastIndex((line) => {
+    usedRows += Math.max(1, Math.ceil(line.length / WRAP_COLUMNS));
+    return usedRows > rows;
+  });
+  return lines.slice(Math.min(lastHidden + 1, lines.length - 1));
+};
+
+const omissionNotes = (
+  { isTruncated, isRunning }: CommandOutput,
+  count: number,
+): readonly RemotePageLine[] => {
+  if (count === 0 && !isTruncated) return [];
+  if (isRunning) return [note('Earlier lines appear when the command has ended.')];
+  return [note(isTruncated ? 'Earlier lines are left out.' : `${plural(count, 'earlier line')} left out.`)];
+};
+
+const groupLines = (
+  group: readonly CommandOutput[],
+  maxLines: number,
+  liveRows: number,
+): readonly RemotePageLine[] => {
   const [first] = group;
   if (first === undefined) return [];
   const lines = linesOf(first);
-  const omittedCount = lines.length - maxLines;
+  const shownLines = first.isRunning ? newestLines(lines, liveRows) : lines.slice(-maxLines);
   return [
     { text: `${nodeRanges(group.map(({ node }) => node))} (${group.length}): ${first.end}`, as: 'heading' },
-    ...lines.slice(0, maxLines).map((text) => ({ text })),
-    ...(omittedCount > 0 ? [note(`${plural(omittedCount, 'more line')} left out.`)] : []),
+    ...omissionNotes(first, lines.length - shownLines.length),
+    ...shownLines.map((text) => ({ text })),
   ];
 };
 
-/** Returns the page's lines, with one group for all nodes that have the same output and exit, largest first. */
-export const groupedOutput = (outputs: readonly CommandOutput[]): readonly RemotePageLine[] => {
+/**
+ * Returns the page's lines, with one group for all nodes that have the same output and exit, largest first. Running
+ * commands come before the others and share the `screenRows`, so that their newest lines are visible without scrolling.
+ */
+export const groupedOutput = (
+  outputs: readonly CommandOutput[],
+  screenRows = 0,
+): readonly RemotePageLine[] => {
   const groups = [...Map.groupBy(outputs, ({ end, text }) => `${end}\n${text}`).values()];
   // Two lines of each group are reserved for its heading and the note about omitted lines.
   const linesPerGroup = Math.max(1, Math.floor(PAGE_LINES / groups.length) - 2);
-  return groups.toSorted((a, b) => b.length - a.length).flatMap((group) => groupLines(group, linesPerGroup));
+  const liveRows = Math.floor((screenRows - TITLE_ROWS) / groups.length) - GROUP_FRAME_ROWS;
+  const runningRank = ([first]: readonly CommandOutput[]): number => (first?.isRunning ? 0 : 1);
+  return groups
+    .toSorted((a, b) => runningRank(a) - runningRank(b) || b.length - a.length)
+    .flatMap((group) => groupLines(group, linesPerGroup, liveRows));
 };
 
-/** Runs the confirmed plan of an ad hoc command. `show` gets the whole page whenever a node has answered. */
+type OutputScreen = {
+  readonly clock: Clock;
+  readonly rows: () => number;
+  /** Receives the whole page after each change. */
+  readonly show: (lines: readonly RemotePageLine[]) => void;
+};
+
+/** Runs the confirmed plan of an ad hoc command, and shows its output as it arrives. */
 export const runAndShowOutput = async (
   rollouts: Pick<Rollouts, 'execute'>,
   plan: RolloutPlan,
   request: ExecuteOptions,
-  show: (lines: readonly RemotePageLine[]) => void,
+  { clock, rows, show }: OutputScreen,
 ): Promise<void> => {
   const outputs = new Map<NodeName, CommandOutput>();
   const markNotRun = (node: NodeName, reason: string): void => {
     if (!outputs.has(node)) outputs.set(node, { node, end: 'not run', text: reason });
   };
+  let cancelRedraw: CancelTimer | undefined;
   const update = (): void => {
+    cancelRedraw?.();
+    cancelRedraw = undefined;
     const nodeOutputs = plan.targets.map(
       ({ node }) => outputs.get(node) ?? { node, end: 'no result yet', text: '' },
     );
-    show([note(`$ ${plan.customCommand?.adHocLine}`), ...groupedOutput(nodeOutputs)]);
+    show([
+      note(`$ ${maskedLine(plan.customCommand?.adHocLine ?? '')}`),
+      ...groupedOutput(nodeOutputs, rows()),
+    ]);
   };
   const onOutput = (output: CommandOutput): void => {
     outputs.set(output.node, output);
-    update();
+    cancelRedraw ??= clock.after(REDRAW_MS, update);
   };
   for (const { target, why } of plan.leftOut) markNotRun(target.node, why);
   update();

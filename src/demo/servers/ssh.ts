@@ -180,6 +180,7 @@ export class SshNode {
     const stop = (): void => {
       stopped = true;
       unsubscribe();
+      channel.off('data', onInput);
     };
     const flushOutput = (): void => {
       // A command may still be in the buffer when its client has left.
@@ -194,6 +195,11 @@ export class SshNode {
       // The client may disconnect as soon as it has the exit code, so all output is sent first.
       channel.write(forTerminal(out), () => onEnd(code, run.exited));
     };
+    const onInput = (bytes: Buffer): void => {
+      run.input(String(bytes));
+      flushOutput();
+    };
+    channel.on('data', onInput);
     const unsubscribe = runner.subscribe(flushOutput);
     flushOutput();
     // The command may have changed the world: a sync updates the ports at once.

@@ -1,9 +1,11 @@
 /** Runs one script on a simulated node: its commands one after the other, each until it ends. */
+import { SUPERVISOR, TERMINATE_REQUEST } from '../../observe/ssh/supervised.ts';
 import { runCommand } from './commands.ts';
 import { parseScript, type ShellCommand, unrollUnitLoop } from './parse-script.ts';
 import type { Output, Reply, Shell } from './reply.ts';
 
 const EXIT = new Set(['exit', 'logout']);
+const EXIT_BY_SIGTERM = 143;
 
 export class ScriptRun {
   readonly #shell: () => Shell | undefined;
@@ -20,6 +22,13 @@ export class ScriptRun {
     this.#shell = shell;
     this.#commands = parsed.ok ? [...parsed.commands] : [];
     this.#syntaxError = parsed.ok ? undefined : `${parsed.message}\n`;
+  }
+
+  /** Receives text on stdin. Only the supervisor of an ad hoc command reads it, and then terminates the command. */
+  input(text: string): void {
+    if (text !== TERMINATE_REQUEST || this.#current?.command.argv[2] !== SUPERVISOR) return;
+    this.#current = undefined;
+    this.#exitCode = EXIT_BY_SIGTERM;
   }
 
   /** Everything written since the last call; `code` is given once, when the script has ended. */
@@ -49,7 +58,10 @@ export class ScriptRun {
     if (argv[0] === 'timeout' && argv[1] === '-k') return this.#startCommand(shell, argv.slice(4));
     const [name, flag, script, , ...args] = argv;
     if (name !== 'sh' || flag !== '-c' || script === undefined) return runCommand(shell, argv);
-    const inner = new ScriptRun(unrollUnitLoop(script, args), this.#shell);
+    const inner = new ScriptRun(
+      script === SUPERVISOR ? (args[0] ?? '') : unrollUnitLoop(script, args),
+      this.#shell,
+    );
     return { kind: 'pending', poll: () => inner.poll() };
   }
 

@@ -12,6 +12,7 @@ import { interpretResponse } from '../../facts/health-response.ts';
 import { mayExplain } from '../../logs/error-line.ts';
 import { filterRecords } from '../../logs/records.ts';
 import type { Action } from '../../model/action.ts';
+import { maskedLine } from '../../model/actions/custom-command.ts';
 import { actionsOf, singlePlanOf } from '../../model/actions/rollouts.ts';
 import { serversOf } from '../../model/checks/kinds.ts';
 import type {
@@ -95,7 +96,11 @@ const ROLLOUTS_KEPT = 5;
 const PASSES_KEPT = 4;
 
 const toJson = (value: unknown): string =>
-  JSON.stringify(value, (_, inner: unknown) => (inner instanceof Map ? [...inner] : inner));
+  JSON.stringify(value, (key, inner: unknown) => {
+    // Every plan of an ad hoc command has a copy of the typed line.
+    if (key === 'adHocLine' && typeof inner === 'string') return maskedLine(inner);
+    return inner instanceof Map ? [...inner] : inner;
+  });
 
 /** Converts a check's facts to their stored form, in which the fields refer to a list of distinct results by index. */
 const encodeCheck = ({ target, history, ...facts }: CheckFacts) => {

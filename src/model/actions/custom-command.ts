@@ -1,6 +1,7 @@
 /** Builds the command line of a custom command, which the operator has defined or typed, and describes how it ended. */
 import type { CustomCommand } from '../action.ts';
 import { formatAge } from '../text/durations.ts';
+import { redact } from '../text/redact.ts';
 import { sanitiseMessage } from '../text/sanitise.ts';
 
 export type { CustomCommand };
@@ -11,15 +12,12 @@ const KILL_AFTER_S = 2;
 
 /**
  * Returns the argv that is sent to the node. timeout(1) ends the command there, which closing the ssh session would not
- * do. SIGTERM comes first, because sudo forwards it to the command.
+ * do. SIGTERM comes first, because sudo forwards it to the command. An ad hoc command has no time limit.
  */
-export const timeLimitedArgv = ({ run, timeoutMs }: CustomCommand): readonly string[] => [
-  'timeout',
-  '-k',
-  String(KILL_AFTER_S),
-  String(timeoutMs / 1000),
-  ...run,
-];
+export const timeLimitedArgv = (command: CustomCommand): readonly string[] => {
+  const { run, timeoutMs } = command;
+  return isAdHoc(command) ? run : ['timeout', '-k', String(KILL_AFTER_S), String(timeoutMs / 1000), ...run];
+};
 
 /** "exit 3", "ended after 10 s". */
 export const customCommandExitText = (
@@ -35,24 +33,33 @@ export const customCommandExitText = (
 export const customCommandWaitMs = ({ timeoutMs }: CustomCommand): number =>
   timeoutMs + 2 * KILL_AFTER_S * 1000;
 
-/** A command whose output is shown is ended after this much of it. */
+/** At most this much of a command's output is kept. */
 export const OUTPUT_MAX_KIB = 64;
 
 /** How a command ended on one node, and what it printed. The text is sanitised, but may hold secrets. */
-export type CommandOutput = { readonly node: string; readonly end: string; readonly text: string };
+export type CommandOutput = {
+  readonly node: string;
+  readonly end: string;
+  readonly text: string;
+  readonly isRunning?: boolean;
+  /** The beginning of the output was dropped. */
+  readonly isTruncated?: boolean;
+};
 
-const AD_HOC_TIMEOUT_MS = 30_000;
 const AD_HOC_NAME_CHARS = 32;
 
-/** Returns the command for a typed line. The line is one argument of `sh`, so the login shell does not interpret it. */
+/** Hides the secrets in a typed line. This must happen before the line is quoted, which would disguise them. */
+export const maskedLine = (line: string): string => redact(line, line.length);
+
+/** Returns the command for a typed line. Plans and audit records are built from `run`, so its secrets are masked. */
 export const adHocCommand = (line: string): CustomCommand => ({
   name: `\`${sanitiseMessage(line, AD_HOC_NAME_CHARS)}\``,
   services: [],
-  run: ['sh', '-c', line],
+  run: ['sh', '-c', maskedLine(line)],
   changes: true,
   oneNode: false,
   reboots: false,
-  timeoutMs: AD_HOC_TIMEOUT_MS,
+  timeoutMs: 0,
   adHocLine: line,
 });
 

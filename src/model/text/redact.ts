@@ -47,6 +47,14 @@ const COMMANDS: Rules = {
   ],
 };
 
+/** Without a terminal, a password is often piped into the program that would prompt for it. */
+const PIPES: Rules = {
+  hint: /\| ?sudo |passwd|-stdin/u,
+  patterns: [
+    /(\b(?:echo|printf) )(?:(?!\b(?:echo|printf) ).){1,128}?(?= ?\| ?(?:sudo (?:-\w{1,8} ){0,3}(?:-[a-z]{0,3}S|--stdin)|(?:sudo (?:-n )?)?(?:ch|smb)?passwd\b|[^\n|;&]{1,120}--password-stdin))/gu,
+  ],
+};
+
 const SQL: Rules = {
   hint: /(?:password|by) E?'/iu,
   patterns: [/(\b(?:password|identified (?:with \w{1,40} )?by) E?')(?:[^'\n]|'')+/giu],
@@ -67,7 +75,7 @@ const FORMATS: Rules = {
   ],
 };
 
-const BY_POSITION = [URLS, HEADERS, COMMANDS, SQL, FORMATS];
+const BY_POSITION = [URLS, HEADERS, COMMANDS, PIPES, SQL, FORMATS];
 
 /** The `@` that marks a URL's password may lie this far beyond the part that the caller keeps. */
 const LOOKAHEAD_CHARS = 4096;

@@ -111,6 +111,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   const withoutNoise = createNoiseFilter();
   let lastResponseMs = 0;
   let silentTimeouts = 0;
+  let openActions = 0;
   let cachedIsIndirect: Promise<boolean> | undefined;
   const login = createLogin({
     ...deps,
@@ -127,7 +128,7 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
   });
 
   /** True when no other command is running; called by a command as it ends. */
-  const isOnlyCommand = (): boolean => commandQueue.pending <= 1;
+  const isOnlyCommand = (): boolean => commandQueue.pending <= 1 && openActions === 0;
 
   /**
    * Confirms an expired password with a trivial command, because the first message may have come from another sshd that
@@ -285,7 +286,14 @@ export const createSshConnection = (deps: SshConnectionDeps): ManagedSshConnecti
 
   const open: SshConnection['open'] = async (command, use) => {
     if (closing.signal.aborted) return { ok: false, failure: CLOSING };
-    return login.connection()?.open(command, use) ?? { ok: false, failure: NO_MASTER };
+    const opened = await login.connection()?.open(command, use);
+    if (opened?.ok && use === 'action') {
+      openActions += 1;
+      void opened.command.ended.then(() => {
+        openActions -= 1;
+      });
+    }
+    return opened ?? { ok: false, failure: NO_MASTER };
   };
 
   const forward: SshConnection['forward'] = async (destination, signal) => {

@@ -9,7 +9,8 @@ import { waitAtMost } from './wait.ts';
  * the D-Bus feed, the shell that the collectors share, and views that the operator has opened.
  */
 const PURPOSES = ['preview', 'journal', 'bus', 'shared', 'view'] as const;
-export type SessionPurpose = (typeof PURPOSES)[number];
+/** The session of an `action` is never closed to make room, because its result would be lost. */
+export type SessionPurpose = (typeof PURPOSES)[number] | 'action';
 
 /** sshd frees a session only when its command has ended. Until then a further refusal does not close another one. */
 const SETTLE_MS = 1000;

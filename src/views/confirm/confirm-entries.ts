@@ -17,14 +17,13 @@ import { combinedImpact } from '../../diagnose/what-if/sentence.ts';
 import type { Tone } from '../../hooks/screen/theme.ts';
 import type { Plan, QuorumForecast } from '../../model/action.ts';
 import { actionName, pendingJobText, unitLabel } from '../../model/actions/action-name.ts';
-import { type CustomCommand, isAdHoc, OUTPUT_MAX_KIB } from '../../model/actions/custom-command.ts';
+import { type CustomCommand, isAdHoc } from '../../model/actions/custom-command.ts';
 import { polkitWarning } from '../../model/actions/permissions.ts';
 import { singlePlanOf } from '../../model/actions/rollouts.ts';
 import { verbs } from '../../model/actions/verbs.ts';
 import type { Cluster, ClusterFacts } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
-import { formatAge } from '../../model/text/durations.ts';
 import { listNodes, nodeRanges } from '../../model/text/name-lists.ts';
 import { plural, sentenceList } from '../../model/text/phrases.ts';
 import { serviceByName } from '../../model/topology/graph.ts';
@@ -256,12 +255,11 @@ const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
 const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail): readonly Entry[] => {
   const plans = plan.steps.map((step) => step.plan);
   const nodes = nodeRanges(plans.map(({ target }) => target.node));
-  const limits = `${formatAge(command.timeoutMs)} or ${OUTPUT_MAX_KIB} KiB of output`;
   return [
     ...hazardEntries(plans),
     ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
     ...leftOutEntries(plan),
-    ...optionalEntry('limits', `The command is ended after ${limits}.`),
+    ...optionalEntry('limit', 'None: it continues if you quit. Use :cancel to end it.'),
     ...(detail === 'full'
       ? commandEntries(plan, detail)
       : optionalEntry('runs', command.adHocLine, 'strong')),

@@ -102,6 +102,11 @@ const ROLLOUT_CONTROLS: Readonly<
     text: 'the steps that have not started; the current step continues',
   },
   'cancel-waiting': { title: 'Cancel', label: 'sends', text: 'nothing: the action is still waiting' },
+  terminate: {
+    title: 'End',
+    label: 'sends',
+    text: 'SIGTERM to the command, which may leave its work half done',
+  },
   unwatch: {
     title: 'Stop watching',
     label: 'continues',

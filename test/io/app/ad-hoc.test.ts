@@ -1,8 +1,12 @@
 /** Runs ad hoc commands through a real sshd and real login shells. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { openAudit } from '../../../src/act/audit-file/audit.ts';
 import { planRollout } from '../../../src/act/rollout/plan.ts';
 import { createRollouts } from '../../../src/act/rollout/run.ts';
+import { runAdHocLine } from '../../../src/act/run/ad-hoc.ts';
 import { runAndShowOutput } from '../../../src/app/remote-pages/command-output.ts';
 import { systemClock } from '../../../src/lib/clock.ts';
 import { adHocCommand } from '../../../src/model/actions/custom-command.ts';
@@ -10,15 +14,20 @@ import type { Rollout } from '../../../src/model/rollout.ts';
 import { createRunnerFixture } from '../../helpers/runner-fixture.ts';
 import { openSshPool } from '../../helpers/ssh-pool.ts';
 import { startSshd } from '../../helpers/sshd.ts';
+import { WAIT_TIMEOUT_MS } from '../../helpers/timeouts.ts';
 import { missingToolReason } from '../../helpers/tool.ts';
+import { waitFor } from '../../helpers/wait-for.ts';
 
 const NODES = ['node01', 'node02'];
 
-/** Runs a command line on both nodes. Returns the output page, and all data sent to the audit log and recording. */
-const runAdHoc = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOnly = false } = {}) => {
+/** Starts a command line on both nodes. `stored` returns the audit log and the states of the actions. */
+const startAdHoc = async (line: string, { shell = 'sh', readOnly = false } = {}) => {
   const sshd = await startSshd(`ForceCommand SHELL=${shell} exec ${shell} -c "$SSH_ORIGINAL_COMMAND"`);
   onTestFinished(() => sshd.close());
   const { connections } = openSshPool(sshd.configFile, NODES);
+  await Promise.all(
+    NODES.map((node) => connections.connection(node)?.run(['true'], { timeoutMs: WAIT_TIMEOUT_MS })),
+  );
   const { world, runner, actions, auditFile, auditRecords } = await createRunnerFixture(connections, {
     readOnly,
   });
@@ -34,7 +43,7 @@ const runAdHoc = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOn
     onRollout: (rollout) => updates.push(rollout),
   });
   const targets = NODES.map((node) => ({ kind: 'node', node }) as const);
-  const customCommand = { ...adHocCommand(line), timeoutMs };
+  const customCommand = adHocCommand(line);
   const plan = planRollout({
     verb: 'run',
     customCommand,
@@ -45,10 +54,47 @@ const runAdHoc = async (line: string, { shell = 'sh', timeoutMs = 30_000, readOn
     sudo: true,
   });
   let page: readonly string[] = [];
-  await runAndShowOutput(rollouts, plan, {}, (lines) => {
-    page = lines.slice(1).map(({ text }) => text);
-  });
-  return { page, stored: JSON.stringify([auditRecords(), actions, updates]) };
+  const ended = runAndShowOutput(
+    rollouts,
+    plan,
+    {},
+    {
+      clock: systemClock,
+      rows: () => 8,
+      show: (lines) => {
+        page = lines.slice(1).map(({ text }) => text);
+      },
+    },
+  );
+  return {
+    ended,
+    connections,
+    page: () => page,
+    stored: () => JSON.stringify([auditRecords(), actions, updates]),
+    untilPrinted: (text: string) =>
+      waitFor(() => expect([page[0], page.at(-1)]).toEqual(['node[01-02] (2): running', text])),
+    cancel: () => rollouts.steer(updates[0]?.id ?? '', 'abort'),
+    quit: () => Promise.all([rollouts.close(), runner.close()]),
+  };
+};
+
+const runAdHoc = async (...args: Parameters<typeof startAdHoc>) => {
+  const { ended, page, stored } = await startAdHoc(...args);
+  await ended;
+  return { page: page(), stored: stored() };
+};
+
+/** Returns a shell loop that waits until `release` is called or the test ends, and a file for its results. */
+const createHold = () => {
+  const directory = mkdtempSync(join(tmpdir(), 'pt-hold-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const holdFile = join(directory, 'hold');
+  writeFileSync(holdFile, '');
+  return {
+    wait: `while [ -e ${holdFile} ]; do sleep 0.1; done`,
+    release: () => rmSync(holdFile),
+    resultFile: join(directory, 'result'),
+  };
 };
 
 it.each(['bash', 'fish'].filter((shell) => missingToolReason(shell) === undefined))(
@@ -74,11 +120,62 @@ it.each([0, 3, 255])(
   },
 );
 
-it('stops a pipeline at the time limit or the output limit, and does not wait for input', async () => {
-  const { page } = await runAdHoc('tail -f /dev/null | cat', { timeoutMs: 1000 });
-  expect(page[0]).toContain('ended after 1 s');
-  expect((await runAdHoc('yes | cat')).page[0]).toContain('ended after 64 KiB of output');
-  expect((await runAdHoc('cat')).page).toEqual(['node[01-02] (2): exit 0']);
+it('gives the command no input, and does not wait for a background process that has left the output', async () => {
+  const { page } = await runAdHoc(`(${createHold().wait}) >/dev/null 2>&1 & cat`);
+  expect(page).toEqual(['node[01-02] (2): exit 0']);
+});
+
+it('shows the newest lines while the command runs, and lets it finish after much output', async () => {
+  const { wait, release } = createHold();
+  const { page, ended, untilPrinted } = await startAdHoc(`seq 300000; ${wait}; echo finished`);
+  await untilPrinted('300000');
+  expect(page().slice(2)).toEqual(['299998', '299999', '300000']);
+  release();
+  await ended;
+  expect(page().slice(0, 2)).toEqual(['node[01-02] (2): exit 0', 'Earlier lines are left out.']);
+  expect(page().at(-1)).toBe('finished');
+});
+
+it.each([
+  ['the console quits', true, 'the command continues'],
+  ['the connection ends', false, 'the ssh session was lost'],
+])('a command that still prints runs to its end when %s', async (_, quits, message) => {
+  const { wait, release, resultFile } = createHold();
+  const command = await startAdHoc(
+    `echo started; ${wait}; seq 300000 && seq 300000 >&2 && echo done >>${resultFile}`,
+  );
+  await command.untilPrinted('started');
+  if (quits) await command.quit();
+  await command.connections.close();
+  await command.ended;
+  expect(command.page()).toEqual([expect.stringContaining(message), 'started']);
+  release();
+  await waitFor(() => expect(readFileSync(resultFile, 'utf8')).toBe('done\ndone\n'));
+});
+
+it.each(['bash', 'fish'].filter((shell) => missingToolReason(shell) === undefined))(
+  'a cancellation sends SIGTERM to the children of the command if the login shell is %s',
+  async (shell) => {
+    const line = `(trap 'echo cleaned up; exit' TERM; echo started; ${createHold().wait}) 2>/dev/null; echo not reached`;
+    const { page, ended, cancel, untilPrinted } = await startAdHoc(line, { shell });
+    await untilPrinted('started');
+    cancel();
+    await ended;
+    expect(page()).toEqual(['node[01-02] (2): exit 143 after SIGTERM', 'started', 'cleaned up']);
+  },
+);
+
+it('a command takes the session of a feed if sshd has no other', async () => {
+  const sshd = await startSshd('MaxSessions 1');
+  onTestFinished(() => sshd.close());
+  const { connection } = openSshPool(sshd.configFile);
+  await connection.run(['true'], { timeoutMs: WAIT_TIMEOUT_MS });
+  const feed = await connection.open(['cat'], 'view');
+  const { signal } = new AbortController();
+  expect(await runAdHocLine('exit 7', connection, systemClock, { signal, terminate: signal })).toMatchObject({
+    exitCode: 7,
+  });
+  expect(feed.ok && (await feed.command.ended).kind).toBe('failed');
 });
 
 it('refuses an ad hoc command in read-only mode', async () => {

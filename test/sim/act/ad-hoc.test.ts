@@ -2,8 +2,14 @@
  * Tests the key `!`, which runs a typed shell command on nodes. The whole program runs against the simulated demo
  * cluster in virtual time. test/io/app/ad-hoc.test.ts uses real shells.
  */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
+import { paletteKeys } from '../../helpers/keys.ts';
 import { LOST_QUORUM } from '../../helpers/screen-text.ts';
+import { newStateHome } from '../../helpers/state-home.ts';
 import { HANGING_COMMAND } from '../harness/fake-ssh.ts';
 import { openSimulated, type Screen } from '../harness/simulated.ts';
 import { confirmDialog, expectNoActionRan, withoutLayout } from './helpers.ts';
@@ -29,23 +35,22 @@ it('an ad hoc command runs during an outage, and groups the nodes by output and 
   await screen.until(/node\[02-03\] \(2\): exit 3\s+6\.1\.0\S+\s+node01 \(1\): exit 0/u, 1000);
   await screen.until('ended with errors', 1000);
   const intents = audit().filter(({ phase }) => phase === 'intent');
-  expect(intents.map(({ commands }) => commands)).toEqual(
-    Array(3).fill([['timeout', '-k', '2', '30', 'sh', '-c', line]]),
-  );
+  expect(intents.map(({ commands }) => commands)).toEqual(Array(3).fill([['sh', '-c', line]]));
 });
 
 it('shows the result of a finished node while a second node is unreachable and a third hangs', async () => {
   const { screen, fakeSsh, clock } = await openSimulated({ scenario: 'node-loss' });
   await clock.advance(60_000);
   fakeSsh.intercept = ({ node, line }) =>
-    node === 'node01' && line.endsWith('-c uname') ? HANGING_COMMAND : undefined;
+    node === 'node01' && line.endsWith(' sh uname') ? HANGING_COMMAND : undefined;
   await screen.press('g');
   expect(await runAdHocCommand(screen, 'uname')).toMatch(/on 2 of 3 nodes.*skips node02/u);
-  await screen.until(
-    /node01 \(1\): no result yet\s+node02 \(1\): not run.*node03 \(1\): exit 0\s+Linux/su,
-    1000,
-  );
-  await screen.until('node01 (1): no result in time');
+  await screen.until(/node01 \(1\): running\s+node02 \(1\): not run.*node03 \(1\): exit 0\s+Linux/su, 1000);
+  await clock.advance(45_000);
+  expect(screen.text()).toContain('node01 (1): running');
+  await screen.press(...paletteKeys('cancel'));
+  await confirmDialog(screen);
+  await screen.until('node01 (1): no exit after SIGTERM');
 });
 
 it('runs the command on the marked nodes, or on the selected node if none is marked', async () => {
@@ -76,4 +81,25 @@ it('skips nodes that the filter hides, and rejects a pasted command that contain
   const text = await screen.press('\u001b[200~ls /srv\t/tmp\u001b[201~');
   expect(text).toContain('Nothing was pasted');
   expect(text).not.toContain('ls /srv');
+});
+
+it('sends a password to the nodes, but keeps it out of the audit log and the recording', async () => {
+  const stateHome = newStateHome();
+  const { screen, fakeSsh, audit, clock } = await openSimulated({ env: { XDG_STATE_HOME: stateHome } });
+  await runAdHocCommand(screen, "mysql -p'swordfish' shop");
+  await screen.until('ended with errors');
+  await clock.advance(5000);
+  await screen.stop();
+  expect(fakeSsh.sent.filter(({ line }) => line.includes('swordfish'))).toHaveLength(3);
+  const recording = readdirSync(stateHome, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => {
+      const bytes = readFileSync(join(parentPath, name));
+      return name.endsWith('.gz') ? gunzipSync(bytes) : bytes;
+    })
+    .join('\n');
+  for (const stored of [JSON.stringify(audit()), recording]) {
+    expect(stored.match(/mysql -p'\*+' shop/u)).not.toBeNull();
+    expect(stored.match(/.{0,40}swordfish/u)?.[0]).toBeUndefined();
+  }
 });

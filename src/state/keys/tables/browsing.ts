@@ -132,7 +132,7 @@ export const BROWSING_KEYS = [
     command: 'cancel-action',
     scopes: ['view'],
     title: 'cancel',
-    help: 'End the selected or running action: a rollout after its current step, a waiting action at once. A command that was already sent continues on the node, and is no longer watched. Asks first.',
+    help: 'End the selected or running action: a rollout after its current step, a waiting action at once. A typed shell command gets SIGTERM. Any other command that was already sent continues on the node, and is no longer watched. Asks first.',
     footer: true,
     ...commandWithTarget(cancelDialog, withDialog),
   },

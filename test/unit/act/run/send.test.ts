@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import type { RunnerOptions } from '../../../../src/act/run/runner-options.ts';
 import { sendCommands } from '../../../../src/act/run/send.ts';
 import type { Plan } from '../../../../src/model/action.ts';
-import { adHocCommand, REBOOT } from '../../../../src/model/actions/custom-command.ts';
+import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { RunResult } from '../../../../src/observe/ssh/types.ts';
 import { planRestart } from '../../../helpers/plan-restart.ts';
 import { threeServices } from '../rollout/three-services.ts';
@@ -18,7 +18,12 @@ const send = (fields: Partial<Plan>, ...results: RunResult[]) =>
     { cluster } as RunnerOptions,
     { ...restartPlan, ...fields },
     scriptedConnection('node01', ...results),
-    { signal: new AbortController().signal, input: undefined, onCommand: () => {} },
+    {
+      signal: new AbortController().signal,
+      terminate: new AbortController().signal,
+      input: undefined,
+      onCommand: () => {},
+    },
   );
 
 describe('a restart that first clears the start limit', () => {
@@ -38,30 +43,6 @@ describe('a restart that first clears the start limit', () => {
   it('when systemctl restart ends with code 255, the result counts as lost and is left to verification', async () => {
     expect(await send({ commands }, exited(0), exited(255))).toHaveProperty('lost');
   });
-});
-
-describe('an ad hoc command', () => {
-  const plan = { customCommand: adHocCommand('yes') };
-
-  it('an ad hoc command that exceeds the output limit is reported as failed', async () => {
-    expect(await send(plan, exited(0, { truncated: true }))).toEqual({
-      outcome: 'failed',
-      message: expect.stringContaining('KiB of output'),
-    });
-  });
-
-  it.each([
-    ['nothing was sent', false],
-    ['may still run', true],
-  ])(
-    'a cancelled ad hoc command reports whether the command may be running on the node (message: "%s", sent: %s)',
-    async (text, sent) => {
-      expect(await send(plan, sshFailed('cancelled', { sent }))).toMatchObject({
-        outcome: 'cancelled',
-        message: expect.stringContaining(text),
-      });
-    },
-  );
 });
 
 describe('a custom command', () => {
