@@ -1,5 +1,7 @@
 /** Plans an action again while its confirmation is open, so that the confirmation always shows the present plan. */
+
 import { isDeepStrictEqual } from 'node:util';
+import { withUncheckedNodes } from '../act/plan/unchecked.ts';
 import type { CancelTimer, Clock } from '../lib/clock.ts';
 import type { PlanRequest, RolloutPlan } from '../model/rollout.ts';
 import { planOf } from '../state/dialog.ts';
@@ -27,8 +29,9 @@ export const replanWhileConfirming = (
     if (displayedPlan === undefined) return;
     const startedMs = clock.activeMs();
     const { verb, customCommand, targets, name, batch, dropped } = displayedPlan;
-    const freshPlan = plan(
-      verb === 'fix' ? { verb, dropped } : { verb, customCommand, targets, name, batch },
+    const freshPlan = withUncheckedNodes(
+      plan(verb === 'fix' ? { verb, dropped } : { verb, customCommand, targets, name, batch }),
+      store.getState().ui.dialog?.uncheckedNodes ?? [],
     );
     const endedMs = clock.activeMs();
     notBeforeMs = endedMs + Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (endedMs - startedMs));
@@ -37,7 +40,8 @@ export const replanWhileConfirming = (
   };
   const unsubscribe = store.subscribe((state, before) => {
     if (planInDialog(state) === undefined) return;
-    if (before.ui.dialog?.awaitsNodes && !state.ui.dialog?.awaitsNodes) {
+    const hasWaitEnded = before.ui.dialog?.awaitsNodes && !state.ui.dialog?.awaitsNodes;
+    if (hasWaitEnded || before.ui.dialog?.uncheckedNodes !== state.ui.dialog?.uncheckedNodes) {
       // The responses of the nodes must be in the plan before it can be confirmed, or they would count as a change.
       cancelTimer?.();
       cancelTimer = clock.after(0, replan);

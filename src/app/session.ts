@@ -46,14 +46,12 @@ import { nodesAtFullRate } from '../state/poll-rate.ts';
 import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
+import { createReadingsWait, type NodeReading } from './await-readings.ts';
 import { consoleActionsReader } from './console-actions.ts';
 import { pollTasks, shouldCheckRights } from './polling.ts';
 import { createRecentActions } from './recent-actions.ts';
 import { replanWhileConfirming } from './replan.ts';
 import { writeMaintenance } from './write-maintenance.ts';
-
-/** A slow node delays the confirmation by at most this time, ms. The node is asked again before anything is sent. */
-const PLAN_WAIT_MS = 3000;
 
 /** How long `stop` waits for the audit to record the running actions, and then for the copies in the system log. */
 const LAST_RECORDS_MS = 1000;
@@ -177,28 +175,32 @@ export const createSession = ({
   });
 
   /** Refreshes the facts on which the plans rely: before the confirmation (`plan`), or before the command (`send`). */
-  const collectFor = async (trigger: 'plan' | 'send', plans: readonly Plan[]): Promise<void> => {
+  const startReadings = (trigger: 'plan' | 'send', plans: readonly Plan[]): readonly NodeReading[] => {
     // No fact about a unit changes the plan of an ad hoc command, and a slow node must not delay it.
-    if (plans.some(({ customCommand }) => isAdHoc(customCommand))) return;
+    if (plans.some(({ customCommand }) => isAdHoc(customCommand))) return [];
     const plansByNode = [...Map.groupBy(plans, ({ target }) => target.node)];
     const isConfirmed = trigger === 'send';
     const changes = plans.flatMap((plan) => plan.changes);
     const peers = nodesToCompare(cluster(), changes);
     const balancers = balancerNodesFor(cluster(), changes);
-    await Promise.all([
-      ...plansByNode.map(([node, nodePlans]) =>
-        tasks.collect(node, trigger, { plans: nodePlans, isConfirmed }),
-      ),
-      ...[...peers].map((node) => tasks.collect(node, 'peer-action', { plans })),
-      ...[...balancers].map((node) => tasks.collect(node, 'balanced-action', { plans })),
-    ]);
+    return [
+      ...plansByNode.map(([node, nodePlans]) => ({
+        node,
+        done: tasks.collect(node, trigger, { plans: nodePlans, isConfirmed }),
+      })),
+      ...[...peers].map((node) => ({ node, done: tasks.collect(node, 'peer-action', { plans }) })),
+      ...[...balancers].map((node) => ({ node, done: tasks.collect(node, 'balanced-action', { plans }) })),
+    ];
+  };
+  const finishReadings = async (readings: readonly NodeReading[]): Promise<void> => {
+    await Promise.all(readings.map(({ done }) => done));
     inbox.flush();
   };
-  const refreshPlanFacts = (plans: readonly Plan[]): Promise<void> => {
+  const refreshPlanFacts = (plans: readonly Plan[]): readonly NodeReading[] => {
     // A unit file may have been edited a moment ago.
     for (const { target } of plans) tasks.takeSnapshot(target.node);
     for (const { node, stale } of cluster().instances.values()) if (stale) tasks.pollNode(node);
-    return collectFor('plan', plans);
+    return startReadings('plan', plans);
   };
   const onProblem = (text: string) => store.dispatch({ kind: 'notice', text, tone: 'bad' });
   const audit = openAudit(config.audit.file, undefined, {
@@ -233,7 +235,7 @@ export const createSession = ({
         connections,
         audit,
         otherConsoles,
-        readStartConditions: (plan) => collectFor('send', [plan]),
+        readStartConditions: (plan) => finishReadings(startReadings('send', [plan])),
         inspect: (connection, units, options) =>
           inspectUnits(connection, units, { ...options, sudo: ssh.sudo }),
         listConnections,
@@ -286,8 +288,7 @@ export const createSession = ({
     state: store.getState,
     collect: tasks.collect,
   });
-  /** The wait of the newest `showPlan` call. The end of an older wait must not mark a newer plan as verified. */
-  let latestWait: Promise<unknown> | undefined;
+  const awaitReadings = createReadingsWait(store, clock, inbox.flush);
   const showPlan = async (request: PlanRequest): Promise<void> => {
     const rolloutPlan = plan(request);
     const steps = rolloutPlan.steps.map((step) => step.plan);
@@ -295,11 +296,7 @@ export const createSession = ({
       store.dispatch({ kind: 'recent', plan: rolloutPlan, recent: lines }),
     );
     store.dispatch({ kind: 'planned', plan: rolloutPlan, recent: auditLines });
-    store.dispatch({ kind: 'plan-verifying', awaitsNodes: true });
-    const thisWait = waitAtMost(refreshPlanFacts(steps), PLAN_WAIT_MS, undefined, clock);
-    latestWait = thisWait;
-    await thisWait;
-    if (latestWait === thisWait) store.dispatch({ kind: 'plan-verifying', awaitsNodes: false });
+    await awaitReadings(refreshPlanFacts(steps));
   };
 
   let stopWatchingAudit: (() => void) | undefined;
@@ -359,7 +356,7 @@ export const createSession = ({
     },
     /** Refreshes the inputs of these plans: the actions of other consoles, start conditions, and dependencies. */
     refreshPlanInputs: (plans: readonly Plan[]): Promise<unknown> =>
-      Promise.all([otherConsoles?.refresh(), refreshPlanFacts(plans)]),
+      Promise.all([otherConsoles?.refresh(), finishReadings(refreshPlanFacts(plans))]),
     collect: tasks.collect,
     signalFeed: feeds.signalFeed,
     behindMs: poller.lagMs,

@@ -4,6 +4,7 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
+import { readingLimit } from '../act/run/fresh-results.ts';
 import { type ExtraWatchedUnit, withWatchedUnit } from '../config/extra-units.ts';
 import type { Clock } from '../lib/clock.ts';
 import { unitOn } from '../model/lookup.ts';
@@ -144,7 +145,8 @@ export const unwatchedUnitEffects = (app: App, clock: Clock) => {
       if (!(await untilUnitFacts(app, clock, effect, closeController.signal)))
         return refuse(noDataText(effect));
       // The runner plans again on the live facts, which must know as much as the preview did.
-      await app.refreshPlanInputs(plan.steps.map((step) => step.plan));
+      const limitWait = readingLimit(clock, plan.uncheckedNodes);
+      await limitWait(app.refreshPlanInputs(plan.steps.map((step) => step.plan)));
       if (!closeController.signal.aborted)
         await app.rollouts?.execute(plan, { reason, hasTypedName: !!plan.confirmationText });
     },

@@ -86,6 +86,8 @@ export const rolloutPlanSchema = z.object({
   /** The word that the operator must type to go on; absent if Enter is enough. */
   confirmationText: z.string().optional(),
   risk: riskSchema.optional(),
+  /** The nodes that were not read in time for the confirmation; absent if there are none. */
+  uncheckedNodes: z.array(z.string()).optional(),
 });
 export type RolloutPlan = Shape<typeof rolloutPlanSchema>;
 

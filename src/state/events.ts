@@ -100,7 +100,11 @@ export type AppEvent =
   /** The keyboard has been quiet for as long as the state requires (`pendingQuietWait`), counted from the last draw. */
   | { readonly kind: 'quiet' }
   /** The nodes are being polled to verify the plan of the open confirmation, or that poll has ended. */
-  | { readonly kind: 'plan-verifying'; readonly awaitsNodes: boolean }
+  | {
+      readonly kind: 'plan-verifying';
+      readonly awaitsNodes: boolean;
+      readonly uncheckedNodes?: readonly string[];
+    }
   /** The previous Esc was the first byte of another key; `before` is the state before that Esc. */
   | { readonly kind: 'esc-undone'; readonly before: AppState }
   /** The confirmation was answered with no, or by a key that is no answer; in that case `notice` says so. */

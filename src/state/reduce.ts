@@ -186,7 +186,8 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
       });
     case 'plan-verifying': {
       const { dialog } = state.ui;
-      return withUi(state, { dialog: dialog && { ...dialog, awaitsNodes: event.awaitsNodes } });
+      const { awaitsNodes, uncheckedNodes } = event;
+      return withUi(state, { dialog: dialog && { ...dialog, awaitsNodes, uncheckedNodes } });
     }
     case 'quiet':
       return afterQuiet(state);

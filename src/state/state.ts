@@ -105,6 +105,8 @@ type Confirmation = {
   readonly armedFor?: unknown;
   /** True while the nodes are polled to verify the plan. Their answers may replace it, so no yes is accepted. */
   readonly awaitsNodes?: boolean;
+  /** The nodes that had not answered when that wait ended. Each new version of the plan lists them. */
+  readonly uncheckedNodes?: readonly NodeName[];
 };
 
 /** Holds the plan as it is shown. A yes runs this plan, whichever row is selected by then. */

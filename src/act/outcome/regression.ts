@@ -228,6 +228,7 @@ export const beginComparison = async (
   plan: Plan,
   connection: SshConnection,
   signal: AbortSignal,
+  limitWait = (reading: Promise<Inspection>): Promise<Inspection | undefined> => reading,
 ): Promise<Comparison | undefined> => {
   const { inspect } = options;
   const units = [...plan.units, ...plan.propagatesTo].flatMap((name) => {
@@ -239,7 +240,11 @@ export const beginComparison = async (
   const isReload = plan.verb === 'reload';
   const mainPid = (isReload && unitOn(options.cluster(), plan.target.node, plan.unit)?.mainPid) || 0;
   const inspectUnits = (): Promise<Inspection> => inspect(connection, units, { signal, mainPid });
-  const inspection = await inspectUnits();
+  const inspection = (await limitWait(inspectUnits())) ?? {
+    processes: new Map(),
+    sockets: undefined,
+    lines: undefined,
+  };
   const baseline: Baseline = { options, plan, signal, units, mainPid, leaderCount, inspection, inspectUnits };
   const verifyRequests = createRequestVerifier(options, signal);
   const verifyClients = createClientVerifier(options, plan, signal);

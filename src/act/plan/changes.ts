@@ -22,6 +22,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { awaitsActivation, isDownForGood, unitIn, withWatchedAlias } from '../../model/unit-state.ts';
 import { type ActionContext, type AffectedUnits, type NodeFacts, unitsStartedBy } from './affected-units.ts';
 import { rebootChanges } from './reboot.ts';
+import { unreadHazard } from './unchecked.ts';
 import { unitList } from './unit-names.ts';
 
 /** The input of all safety checks. It deliberately has neither the verb nor the target of the action. */
@@ -80,7 +81,7 @@ const withSystemdJobs = (
   const derivedChanges = jobs
     .filter((job) => !expectedChanges.some(({ unit, kind }) => unit === job.unit && kind === job.type))
     .map(({ unit, type: kind, from }): UnitChange => ({ kind, node, unit, origin: 'systemd', from }));
-  const description = `the settings of ${unitList(unread)} could not be read`;
+  const description = unreadHazard(`the settings of ${unitList(unread)}`);
   return [
     ...expectedChanges,
     ...derivedChanges,

@@ -4,6 +4,7 @@ import type { Plan } from '../../model/action.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import type { RolloutPlan } from '../../model/rollout.ts';
 import { objectionsSinceConfirmation } from './compare-plans.ts';
+import { acceptingUnread } from './unchecked.ts';
 
 /** Whether `current` has the confirmed target and main command, and neither a new side effect nor a new objection. */
 const coversStep = (confirmed: Plan, current: Plan): boolean =>
@@ -22,4 +23,8 @@ export const coversPlan = (confirmed: RolloutPlan, current: RolloutPlan): boolea
   confirmed.gated === current.gated &&
   (current.confirmationText === undefined || current.confirmationText === confirmed.confirmationText) &&
   confirmed.steps.length === current.steps.length &&
-  current.steps.every((step) => confirmed.steps.some(({ plan }) => coversStep(plan, step.plan)));
+  current.steps.every((step) =>
+    confirmed.steps.some(({ plan }) =>
+      coversStep(confirmed.uncheckedNodes ? acceptingUnread(plan, step.plan) : plan, step.plan),
+    ),
+  );

@@ -8,6 +8,7 @@ import type { Cluster } from '../../model/cluster.ts';
 import { type NodeName, THIS_HOST } from '../../model/inventory.ts';
 import { nodeByName } from '../../model/lookup.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
+import { unreadHazard } from './unchecked.ts';
 
 /**
  * Whether another node sees our ssh connection come from this one. Unlike ssh_config, this evidence holds for any
@@ -64,9 +65,7 @@ const workHazards = (cluster: Cluster, node: NodeName): readonly string[] => {
     ),
     ...(jobs ?? []).map((unit) => `the job ${unitLabel(unit)} is running on ${node}, and would be killed`),
     ...memoryFolders.map((path) => `the files in ${path} on ${node} are only in memory, and would be erased`),
-    ...(unreadSubjects.length === 0
-      ? []
-      : [`the ${sentenceList(unreadSubjects)} of ${node} could not be read`]),
+    ...(unreadSubjects.length === 0 ? [] : [unreadHazard(`the ${sentenceList(unreadSubjects)} of ${node}`)]),
   ];
 };
 

@@ -21,6 +21,7 @@ import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { UnitContents } from '../../model/unit-contents.ts';
 import { hasProcesses } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
+import { unreadHazard } from './unchecked.ts';
 
 /** Limits the commands that one action causes in a large cluster. */
 const MAX_PEERS = 4;
@@ -49,7 +50,7 @@ const currentContents = (cluster: Cluster, node: NodeName): readonly UnitContent
 const readingFailed = ({ facts }: Cluster, node: NodeName): boolean =>
   isFailedReading(facts.unitContents.get(node));
 
-const unreadText = (node: NodeName): string => `the processes and sockets of ${node} could not be read`;
+const unreadText = (node: NodeName): string => unreadHazard(`the processes and sockets of ${node}`);
 
 const endsAllProcesses = ({ settings }: ChangeSet, { unit, kind, origin }: UnitChange): boolean =>
   kind === 'kill' ||

@@ -71,7 +71,8 @@ export const createRollouts = (options: RolloutsOptions) => {
 
   return {
     /** Runs the plan, and resolves with the ended rollout. Never rejects. */
-    execute: (plan: RolloutPlan, request: Omit<ExecuteOptions, 'part'> = {}): Promise<Rollout> => {
+    execute: (plan: RolloutPlan, given: Omit<ExecuteOptions, 'part'> = {}): Promise<Rollout> => {
+      const request = { ...given, uncheckedNodes: plan.uncheckedNodes };
       const singlePlan = singlePlanOf(plan);
       if (singlePlan !== undefined) return runner.execute(singlePlan, request).then(rolloutOfAction);
       rolloutCount += 1;

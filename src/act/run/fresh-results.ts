@@ -6,20 +6,50 @@
 
 import { evaluateCluster } from '../../diagnose/evaluate.ts';
 import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
+import type { Clock } from '../../lib/clock.ts';
 import type { Plan } from '../../model/action.ts';
 import type { CheckFacts, Cluster, InstanceState } from '../../model/cluster.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { instancesOf, isNodeUnreachable, isSshUp, passesChecks, unitOn } from '../../model/lookup.ts';
 import { changedUnits, changesOfKind, interruptedUnits } from '../../model/planned-change.ts';
 import { shortList } from '../../model/text/phrases.ts';
 import { dependenciesOf, dependentsOf, transitiveClosure } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import { isOutOfService } from '../../model/unit-state.ts';
+import { waitByWallClock } from '../../observe/ssh/wait.ts';
 import { awaitFacts } from '../outcome/await-facts.ts';
 import type { RunnerOptions } from './runner-options.ts';
 
 /** How long the members have to answer. Time in which this process was stalled does not count. */
 const RESPONSE_TIMEOUT_MS = 15_000;
+/** The wall time that each reading gets once the operator has accepted unchecked nodes. */
+const BRIEF_READING_MS = 1000;
+/** The same for the members' responses. The check of a member that has just died needs this long to time out. */
+const BRIEF_RESPONSE_MS = 3000;
 const MAX_LISTED_NAMES = 3;
+
+/** Returns a function that awaits a reading: briefly if there are `uncheckedNodes`, and otherwise to its end. */
+export const readingLimit =
+  (clock: Clock, uncheckedNodes: readonly NodeName[] | undefined) =>
+  async <T>(reading: Promise<T> | undefined): Promise<T | undefined> => {
+    if (uncheckedNodes === undefined || reading === undefined) return reading;
+    const wait = await waitByWallClock(reading, BRIEF_READING_MS, clock);
+    return wait.kind === 'value' ? wait.value : undefined;
+  };
+
+/** Returns the cluster as its last responses show it, however old they are. */
+export const withoutExpiry = (cluster: Cluster): Cluster => {
+  // With `tookMs`, as after a single poll, the slack alone decides when a response is too old.
+  const lag = { slackMs: Number.POSITIVE_INFINITY, stretch: 1, tookMs: 0, isCpuBound: false };
+  const options = { ...cluster.options, lag };
+  return evaluateCluster({
+    ...cluster,
+    options,
+    nowMs: cluster.atMs,
+    previous: cluster,
+    isHypothetical: true,
+  });
+};
 
 /** Whether the plan stops, restarts or reloads a unit that is not known to be down already. */
 const mayInterrupt = (cluster: Cluster, { target, changes }: Plan): boolean =>
@@ -102,15 +132,19 @@ const evaluateWithout = (cluster: Cluster, unconfirmed: readonly UnconfirmedInst
  * Polls the instances that the plan relies on, until the plan holds on their new responses alone or is seen not to
  * hold. `objections` checks the plan against a cluster. Resolves with the reasons why nothing may be sent, which are
  * none if the command may be sent now. Never rejects.
+ *
+ * With `uncheckedNodes`, the operator has accepted missing responses, so only a failed check counts against a peer.
  */
 export const checkWithFreshResults = async (
   options: RunnerOptions,
   plan: Plan,
   objections: (cluster: Cluster) => readonly string[],
   signal: AbortSignal,
+  uncheckedNodes?: readonly NodeName[],
 ): Promise<readonly string[]> => {
   const { clock } = options;
-  const startedAtMs = clock.activeMs();
+  const timeMs = uncheckedNodes ? clock.monotonic : clock.activeMs;
+  const deadlineMs = timeMs() + (uncheckedNodes ? BRIEF_RESPONSE_MS : RESPONSE_TIMEOUT_MS);
   const pollNow = (): void => {
     for (const node of new Set(relevantInstances(options.cluster(), plan).map((instance) => instance.node)))
       options.pollNow(node);
@@ -120,12 +154,16 @@ export const checkWithFreshResults = async (
     const unconfirmed = relevantInstances(cluster, plan).flatMap((instance) =>
       unconfirmedSince(cluster, instance, sinceMs),
     );
-    const hasTimedOut = clock.activeMs() - startedAtMs >= RESPONSE_TIMEOUT_MS;
+    const hasTimedOut = timeMs() >= deadlineMs;
     if (!hasTimedOut && unconfirmed.some(({ isPending }) => isPending)) return undefined;
     const currentObjections = objections(cluster);
     // The worst case discards unconfirmed responses, but only those of other nodes. Without its responses, the target
     // could count as down already, and interrupting it would then look harmless.
-    const unconfirmedPeers = unconfirmed.filter(({ instance }) => instance.node !== plan.target.node);
+    const unconfirmedPeers = unconfirmed.filter(
+      ({ instance, checks }) =>
+        instance.node !== plan.target.node &&
+        (!uncheckedNodes || checks.some(({ failuresInRow }) => failuresInRow > 0)),
+    );
     if (currentObjections.length > 0 || unconfirmedPeers.length === 0) return currentObjections;
     const [worstCaseObjection] = objections(evaluateWithout(cluster, unconfirmedPeers));
     if (worstCaseObjection === undefined) return [];

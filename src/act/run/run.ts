@@ -11,6 +11,7 @@ import { type CommandOutput, isAdHoc } from '../../model/actions/custom-command.
 import { isGoodOutcome, isNonBlockingVerb } from '../../model/actions/verbs.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { pick } from '../../model/collections.ts';
+import type { NodeName } from '../../model/inventory.ts';
 import { sentenceList } from '../../model/text/phrases.ts';
 import type { UnitName } from '../../model/topology.ts';
 import type { SshConnection } from '../../observe/ssh/types.ts';
@@ -25,8 +26,9 @@ import { readableUnitIn } from '../outcome/unit-status.ts';
 import { objectionsSinceConfirmation } from '../plan/compare-plans.ts';
 import { isIdleAction, touchedUnits } from '../plan/conflicts.ts';
 import { planAction } from '../plan/plan.ts';
+import { acceptingUnread } from '../plan/unchecked.ts';
 import { claimAction } from './claim.ts';
-import { checkWithFreshResults } from './fresh-results.ts';
+import { checkWithFreshResults, readingLimit, withoutExpiry } from './fresh-results.ts';
 import { policyObjections } from './policy.ts';
 import type { RunnerOptions } from './runner-options.ts';
 import { sendCommands } from './send.ts';
@@ -38,6 +40,8 @@ export type ExecuteOptions = {
   readonly part?: RolloutPart;
   /** The operator has typed the target's name, which overrules the notes that other consoles leave on the nodes. */
   readonly hasTypedName?: boolean;
+  /** The operator has accepted that these nodes were not read, so the action waits only briefly for any reading. */
+  readonly uncheckedNodes?: readonly NodeName[];
   /** If set, the job of a timer is watched until it ends, however long that takes, or until this signal aborts. */
   readonly awaitsJobEnd?: AbortSignal;
   /** Cancels the action when it aborts. */
@@ -145,11 +149,12 @@ export const createRunner = (options: RunnerOptions) => {
     const includesNodeNotes = !request.hasTypedName;
     const current = planAction({
       ...pick(plan, 'verb', 'target', 'customCommand', 'onlyUnits'),
-      cluster,
+      cluster: request.uncheckedNodes ? withoutExpiry(cluster) : cluster,
       sudo: plan.commands[0]?.[0] === 'sudo',
       running: [...earlierThan(id), ...(options.otherConsoles?.open(includesNodeNotes) ?? [])],
     });
-    const objections = [...current.refusals, ...objectionsSinceConfirmation(plan, current, clock.now())];
+    const confirmed = request.uncheckedNodes ? acceptingUnread(plan, current) : plan;
+    const objections = [...current.refusals, ...objectionsSinceConfirmation(confirmed, current, clock.now())];
     return { objections, waitsFor: current.precedingActions ?? [] };
   };
 
@@ -310,10 +315,11 @@ export const createRunner = (options: RunnerOptions) => {
     const needsSudo = plan.commands.some(([program]) => program === 'sudo');
     const password = needsSudo ? await options.password?.inputFor(connection, signal) : undefined;
     if (password?.ok === false) return refusal([password.message]);
-    await options.readStartConditions?.(plan);
+    const limitWait = readingLimit(clock, request.uncheckedNodes);
+    await limitWait(options.readStartConditions?.(plan));
     const comparisons = await Promise.all([
-      beginRejoinCheck(options, plan, signal),
-      beginComparison(options, plan, connection, signal),
+      limitWait(beginRejoinCheck(options, plan, signal)),
+      beginComparison(options, plan, connection, signal, limitWait),
     ]);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithFreshResults(
@@ -321,6 +327,7 @@ export const createRunner = (options: RunnerOptions) => {
         plan,
         (cluster) => replan(plan, request, id, cluster).objections,
         signal,
+        request.uncheckedNodes,
       );
     const lateObjections = await checkAgain();
     if (signal.aborted) return NOT_SENT;

@@ -26,3 +26,7 @@ export const waitAtMost = async <T>(
     signal?.removeEventListener('abort', onAbort);
   }
 };
+
+/** Like `waitAtMost`, but all time counts, as it does for a person who waits. */
+export const waitByWallClock = <T>(promise: Promise<T>, ms: number, clock: Clock): Promise<WaitResult<T>> =>
+  waitAtMost(promise, ms, undefined, { ...clock, afterActiveMs: clock.after });

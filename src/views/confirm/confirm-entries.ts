@@ -251,6 +251,14 @@ export const warningEntries = (plans: readonly Plan[], cluster: Cluster): readon
 const hazardEntries = (plans: readonly Plan[]): readonly Entry[] =>
   labelledEntries('hazard', [...new Set(plans.flatMap(({ hazards = [] }) => hazards))], 'flag');
 
+const uncheckedEntries = ({ uncheckedNodes }: RolloutPlan): readonly Entry[] =>
+  optionalEntry(
+    'unchecked',
+    uncheckedNodes &&
+      `The units and processes of ${nodeRanges(uncheckedNodes)} were not read in time. This plan relies on earlier readings of the cluster.`,
+    'flag',
+  );
+
 /** Nothing can be forecast for an ad hoc command, so these entries say only where and how it runs. */
 const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail): readonly Entry[] => {
   const plans = plan.steps.map((step) => step.plan);
@@ -282,6 +290,7 @@ export const planEntries = (dialog: PlanDialog, state: AppState, detail: Detail)
     : saferRolloutText(plans, cluster);
   return [
     ...refusalOrUpdateEntries(dialog),
+    ...uncheckedEntries(plan),
     ...optionalEntry('retry', retryWarning(cluster, plans), 'flag'),
     ...(interrupts ? userImpactEntries(plan, cluster) : []),
     ...hazardEntries(plans),

@@ -161,7 +161,17 @@ const wrapEntry = ({ label, text, tone }: Entry, columns: number): readonly Entr
   labelledEntries(label, wrap(text, columns), tone);
 
 /** The labels of the entries that must be read before a yes. The empty label continues the entry above it. */
-const WARNING_LABELS = ['', 'refused', 'allowed', 'updated', 'users', 'hazard', 'not proved', 'quorum'];
+const WARNING_LABELS = [
+  '',
+  'refused',
+  'allowed',
+  'updated',
+  'unchecked',
+  'users',
+  'hazard',
+  'not proved',
+  'quorum',
+];
 
 /**
  * The index after the refusals, the impact on users, the hazards and the votes, with which every confirmation begins.

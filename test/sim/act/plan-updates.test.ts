@@ -15,7 +15,7 @@ import {
   untilUnitState,
 } from './helpers.ts';
 
-it('a restart confirmation withholds the confirm key Ctrl-Y while one of its queries to the node hangs, and offers it after the timeout', async () => {
+it('a restart confirmation withholds the confirm key Ctrl-Y while one of its queries to the node hangs, and offers it after the timeout and the name', async () => {
   const { screen, fakeSsh, clock } = await openSimulated({ columns: 80, rows: 24 });
   await selectOnNode02(screen, 'fiberlb');
   // This is one of the queries that are sent to the node when a confirmation opens.
@@ -23,6 +23,8 @@ it('a restart confirmation withholds the confirm key Ctrl-Y while one of its que
   expect(await screen.press('r')).toContain(restartTitle('fiberlb', 'node02'));
   await clock.advance(1500);
   expect(screen.text()).not.toContain(READY_FOR_YES);
+  await screen.until('unchecked', 3000);
+  await screen.press('fiberlb');
   await screen.until(READY_FOR_YES, 5000);
 });
 

@@ -25,6 +25,8 @@ export type FakeSsh = {
   readonly failures: Map<NodeName, SshFailure>;
   /** Answers in place of the node; undefined leaves it to the node. Without a `code`, the command hangs. */
   intercept?: (command: SentCommand) => Output | undefined;
+  /** How long a command takes to reach a node, if that is longer than usual. */
+  roundTripMs?: number;
   /** Changes what a node prints on its standard output. */
   rewrite?: (out: string, command: SentCommand) => string;
 };
@@ -111,7 +113,7 @@ const simulatedConnection = (node: NodeName, fakeSsh: FakeSsh, { clock, onState 
       durationMs: clock.monotonic() - startedMs,
     });
     await connect();
-    await pause(ROUND_TRIP_MS, signal);
+    await pause(fakeSsh.roundTripMs ?? ROUND_TRIP_MS, signal);
     if (signal.aborted) return failed(CANCELLED, false);
     if (state.state === 'failed') return failed(state.failure, false);
     const { promise, resolve } = Promise.withResolvers<RunResult>();
