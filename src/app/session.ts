@@ -43,6 +43,7 @@ import type { SshPool } from '../observe/ssh/pool.ts';
 import { waitAtMost } from '../observe/ssh/wait.ts';
 import type { EffectOf } from '../state/effects.ts';
 import { nodesAtFullRate } from '../state/poll-rate.ts';
+import type { Dialog } from '../state/state.ts';
 import type { AppStore } from '../state/store.ts';
 import { planningState } from '../state/unit-preview.ts';
 import { readAuditFacts } from './audit-facts.ts';
@@ -268,8 +269,13 @@ export const createSession = ({
       onRollout: (rollout) => store.dispatch({ kind: 'rollout', rollout }),
     });
 
-  const plan = (request: PlanRequest): RolloutPlan =>
-    planRequest({
+  /** Nothing runs without an audit record, and the operator should learn that before the yes. */
+  const auditRefusal = (): string | undefined => {
+    const result = audit.check();
+    return result.ok || policy.readOnly ? undefined : `${result.problem} – ${result.remedy}`;
+  };
+  const plan = (request: PlanRequest): RolloutPlan => {
+    const rolloutPlan = planRequest({
       ...request,
       cluster: planningState(store.getState(), request).cluster,
       sudo: ssh.sudo,
@@ -278,6 +284,16 @@ export const createSession = ({
       running: [...(runner?.running() ?? []), ...(otherConsoles?.open() ?? [])],
       rollouts: rollouts?.running(),
     });
+    const refusal = auditRefusal();
+    return refusal === undefined
+      ? rolloutPlan
+      : { ...rolloutPlan, refusals: [...rolloutPlan.refusals, refusal] };
+  };
+  /** A shell and a maintenance need a record too, but have no plan that could be refused. */
+  const warnOfAudit = ({ kind }: Dialog): void => {
+    const text = kind === 'shell' || kind === 'maintenance' ? auditRefusal() : undefined;
+    if (text !== undefined) queueMicrotask(() => store.dispatch({ kind: 'dialog-warning', text }));
+  };
   const stopReplanning = replanWhileConfirming(store, plan, clock);
 
   let unresolvedWatch: UnresolvedWatch | undefined;
@@ -343,6 +359,7 @@ export const createSession = ({
       unsubscribeTriggers = store.subscribe((state, before) => {
         for (const node of nodesAtFullRate(state, before)) stability.wake(node);
         if (state.cluster !== before.cluster) tasks.fireOnFaults();
+        if (state.ui.dialog && !before.ui.dialog) warnOfAudit(state.ui.dialog);
       });
       poller.start();
       feeds.start();

@@ -144,6 +144,12 @@ export const editDialog = (dialog: Dialog, edit: (text: string) => string): Dial
 /** Opens `dialog`, or closes the open dialog if it is undefined. */
 export const withDialog = (state: AppState, dialog?: Dialog): AppState => withUi(state, { dialog });
 
+/** Changes the dialog, unless it has been closed. */
+export const withDialogFields = (
+  state: AppState,
+  fields: Pick<Dialog, 'awaitsNodes' | 'uncheckedNodes' | 'warning'>,
+): AppState => withDialog(state, state.ui.dialog && { ...state.ui.dialog, ...fields });
+
 export const turnDialogPage = (state: AppState, direction: 1 | -1): AppState => {
   const { dialog } = state.ui;
   return dialog?.kind === 'confirm'

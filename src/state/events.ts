@@ -97,6 +97,7 @@ export type AppEvent =
    * still be typing into the program that ended.
    */
   | { readonly kind: 'returned'; readonly isSudden?: boolean }
+  | { readonly kind: 'dialog-warning'; readonly text: string }
   /** The keyboard has been quiet for as long as the state requires (`pendingQuietWait`), counted from the last draw. */
   | { readonly kind: 'quiet' }
   /** The nodes are being polled to verify the plan of the open confirmation, or that poll has ended. */

@@ -12,7 +12,7 @@ import { pick } from '../model/collections.ts';
 import { reuseIfEqual } from '../model/structural-sharing.ts';
 import { expectedTargets, serviceByName } from '../model/topology/graph.ts';
 import { autoSwitchBootView, cancelBootAutoClose } from './auto-boot.ts';
-import { afterQuiet, dialogWithNewPlan, initialReasonField } from './dialog.ts';
+import { afterQuiet, dialogWithNewPlan, initialReasonField, withDialogFields } from './dialog.ts';
 import type { AppEvent, EventOf } from './events.ts';
 import { runCommand } from './keys/run-command.ts';
 import { addLogBatches, closeLogs, reopenLogs } from './logs/reduce.ts';
@@ -184,11 +184,13 @@ const apply = (state: AppState, event: AppEvent): StateChange => {
         isTerminalHandedOver: false,
         ...(event.isSudden === true ? { ignored: 'all' } : {}),
       });
-    case 'plan-verifying': {
-      const { dialog } = state.ui;
-      const { awaitsNodes, uncheckedNodes } = event;
-      return withUi(state, { dialog: dialog && { ...dialog, awaitsNodes, uncheckedNodes } });
-    }
+    case 'plan-verifying':
+      return withDialogFields(state, {
+        awaitsNodes: event.awaitsNodes,
+        uncheckedNodes: event.uncheckedNodes,
+      });
+    case 'dialog-warning':
+      return withDialogFields(state, { warning: event.text });
     case 'quiet':
       return afterQuiet(state);
     case 'declined': {

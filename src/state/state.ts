@@ -101,6 +101,8 @@ export type ReasonInput = { readonly text: string; readonly given: boolean };
 
 type Confirmation = {
   readonly why?: ReasonInput;
+  /** Why a shell or a maintenance is expected to fail. A plan has refusals instead. */
+  readonly warning?: string;
   /** The confirmation that was on screen while the keyboard was quiet: only that one accepts a yes. */
   readonly armedFor?: unknown;
   /** True while the nodes are polled to verify the plan. Their answers may replace it, so no yes is accepted. */

@@ -1,11 +1,11 @@
 /** Appends one line to the audit file: complete, synced to disk, and only if other users cannot alter the file. */
-import { constants, type Stats } from 'node:fs';
-import { type FileHandle, open, stat } from 'node:fs/promises';
+import { accessSync, constants, existsSync, lstatSync, type Stats, statfsSync, statSync } from 'node:fs';
+import { type FileHandle, open } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import { type Rotation, rotate, syncDirectory } from './rotate.ts';
 
-const { O_APPEND, O_CREAT, O_NOFOLLOW, O_RDWR } = constants;
+const { O_APPEND, O_CREAT, O_NOFOLLOW, O_RDWR, R_OK, W_OK, X_OK } = constants;
 
 const GROUP_WRITABLE = 0o020;
 const WORLD_WRITABLE = 0o002;
@@ -32,7 +32,10 @@ export type AuditLocation = Rotation & {
 };
 
 /** Refuses a file that other users can change or replace: such a record proves nothing. */
-const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: Stats): Promise<void> => {
+const refuseSharedFile = (
+  { file, owners }: AuditLocation,
+  { mode, uid }: Pick<Stats, 'mode' | 'uid'>,
+): void => {
   if ((mode & WORLD_WRITABLE) !== 0) {
     throw new UnsafeLocation('every user can write to it', `chmod o-w ${file}, or set audit.file to another`);
   }
@@ -44,7 +47,7 @@ const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: 
     );
   }
   const directory = dirname(file);
-  const { mode: directoryMode, uid: directoryOwner } = await stat(directory);
+  const { mode: directoryMode, uid: directoryOwner } = statSync(directory);
   if (directoryOwner !== 0 && !owners.includes(directoryOwner) && (mode & GROUP_WRITABLE) === 0) {
     throw new UnsafeLocation(
       `another user (uid ${directoryOwner}) owns its directory and can replace it`,
@@ -59,6 +62,33 @@ const refuseSharedFile = async ({ file, owners }: AuditLocation, { mode, uid }: 
   }
 };
 
+const errorWithCode = (code: string, message: string): Error => Object.assign(new Error(message), { code });
+
+/** The path itself, or its nearest parent that exists. */
+const existingParent = (path: string): string =>
+  existsSync(path) || dirname(path) === path ? path : existingParent(dirname(path));
+
+const refuseFullDisk = (path: string): void => {
+  const { blocks, bfree, bavail } = statfsSync(path);
+  // root may use the reserved blocks, and some file systems report no size at all.
+  const freeBlocks = process.geteuid?.() === 0 ? bfree : bavail;
+  if (blocks > 0 && freeBlocks === 0) throw errorWithCode('ENOSPC', 'no space left on device');
+};
+
+/** Throws the error with which `appendLine` would fail, as far as that is known without writing anything. */
+export const checkAppendable = (location: AuditLocation): void => {
+  const { file } = location;
+  const stats = lstatSync(file, { throwIfNoEntry: false });
+  if (stats?.isSymbolicLink()) throw errorWithCode('ELOOP', 'it is a symbolic link');
+  if (stats?.isFile() === false) throw errorWithCode('EINVAL', 'it is not a regular file');
+  const existingPath = existingParent(file);
+  if (!stats && !statSync(existingPath).isDirectory()) throw errorWithCode('ENOTDIR', 'not a directory');
+  accessSync(existingPath, W_OK | (stats ? R_OK : X_OK));
+  if (existsSync(dirname(file)))
+    refuseSharedFile(location, stats ?? { mode: 0o600, uid: process.geteuid?.() ?? 0 });
+  refuseFullDisk(existingPath);
+};
+
 /** Whether the last line is incomplete, as after a crash. The next record must then start on a new line. */
 const endsMidLine = async (handle: FileHandle, size: number): Promise<boolean> => {
   if (size === 0) return false;
@@ -71,7 +101,7 @@ const writeAndSync = async (handle: FileHandle, size: number, line: string): Pro
   // One write call per record, so that lines from several consoles never mix.
   const { bytesWritten } = await handle.write(bytes);
   if (bytesWritten < bytes.length) {
-    throw Object.assign(new Error('the disk took only part of the record'), { code: 'ENOSPC' });
+    throw errorWithCode('ENOSPC', 'the disk took only part of the record');
   }
   await handle.sync();
 };
@@ -90,7 +120,7 @@ export const appendLine = async (location: AuditLocation, line: string): Promise
     try {
       const stats = await handle.stat();
       const { size, ino } = stats;
-      if (stats.isFile()) await refuseSharedFile(location, stats);
+      if (stats.isFile()) refuseSharedFile(location, stats);
       if (mayRotate && stats.isFile() && size > 0 && size + Buffer.byteLength(line) > maxSize) {
         mayRotate = false;
         try {

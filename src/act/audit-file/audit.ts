@@ -4,6 +4,7 @@
  */
 
 import { execFile } from 'node:child_process';
+import { accessSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { hostname, userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
@@ -13,7 +14,7 @@ import { processStart } from '../../lib/process-alive.ts';
 import type { Inventory } from '../../model/inventory.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { type AuditRecord, identityIn, type Operator, type Writer } from '../audit/records.ts';
-import { type AuditLocation, appendLine, UnsafeLocation } from './append.ts';
+import { type AuditLocation, appendLine, checkAppendable, UnsafeLocation } from './append.ts';
 import { withLock } from './lock.ts';
 import { lockPathOf, type Rotation } from './rotate.ts';
 
@@ -198,16 +199,34 @@ export const openAudit = (
     return { ok: true };
   };
 
-  let writeQueue: Promise<unknown> | undefined;
+  let hasCreatedDirectory = false;
+  /** Is tried again after a failure, because the operator may have removed the obstacle. The write reports the error. */
+  const createDirectory = async (): Promise<void> => {
+    hasCreatedDirectory ||= await mkdir(dirname(location.file), { recursive: true, mode: 0o700 }).then(
+      () => true,
+      () => false,
+    );
+  };
+  let writeQueue: Promise<unknown> = Promise.resolve();
   const enqueue = <T>(work: () => Promise<T>): Promise<T> => {
-    writeQueue ??= mkdir(dirname(location.file), { recursive: true, mode: 0o700 }).catch(() => {});
     // One write at a time: the check for an incomplete last line and the write must not be interleaved.
-    const result = writeQueue.then(work);
+    const result = writeQueue.then(createDirectory).then(work);
     writeQueue = result.catch(() => {});
     return result;
   };
   return {
     file: location.file,
+    /** Predicts whether a record can be written, and creates nothing. A write can still fail, as at a quota. */
+    check: (): AuditResult => {
+      try {
+        // A directory that has disappeared is not created a second time.
+        if (hasCreatedDirectory) accessSync(dirname(location.file));
+        checkAppendable(location);
+        return { ok: true };
+      } catch (error) {
+        return writeFailure(location.file, error);
+      }
+    },
     /** Resolves when the line is on the disk, or with the reason why it is not. Never rejects. */
     write: (record: AuditRecord) => enqueue(() => append(record)),
     /**

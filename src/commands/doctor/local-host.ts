@@ -2,7 +2,7 @@
 
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname } from 'node:path';
+import { openAudit } from '../../act/audit-file/audit.ts';
 import type { Config } from '../../config/types.ts';
 import { tryRead } from '../../lib/try-read.ts';
 import { THIS_HOST } from '../../model/inventory.ts';
@@ -14,7 +14,6 @@ import { type CheckResult, failed, ok, warning } from './check-result.ts';
 
 const GROUP_WRITABLE = 0o020;
 const WORLD_WRITABLE = 0o002;
-const STICKY = 0o1000;
 
 const modeOf = (path: string): string => (statSync(path).mode & 0o777).toString(8).padStart(4, '0');
 
@@ -43,29 +42,12 @@ const clientResult = async (
 
 const mayWrite = (path: string): boolean => tryRead(() => accessSync(path, constants.W_OK)).ok;
 
-/** The path itself, or its nearest parent that exists. */
-const existingParent = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? path : existingParent(dirname(path));
-
 const auditResult = ({ audit, readOnly }: Config): CheckResult => {
   const { file } = audit;
-  const existingPath = existingParent(file);
+  const result = openAudit(file).check();
+  // No action runs without an audit record, but a read-only console needs none.
+  if (!result.ok) return (readOnly ? warning : failed)('audit', result.problem, result.remedy);
   const exists = existsSync(file);
-  const directory = dirname(file);
-  if (exists ? !statSync(file).isFile() : !statSync(existingPath).isDirectory()) {
-    const problem = exists ? 'it is not a regular file' : `${existingPath} is not a directory`;
-    return failed('audit', `${file}: ${problem}`, 'set audit.file to a file of your own');
-  }
-  if (!mayWrite(existingPath)) {
-    // No action runs without an audit record, but a read-only console needs none.
-    const toResult = readOnly ? warning : failed;
-    const remedy = 'make it writable, or set audit.file to a file of your own';
-    return toResult('audit', `${file}: ${exists ? 'it' : existingPath} is not writable`, remedy);
-  }
-  if (exists && (statSync(file).mode & WORLD_WRITABLE) !== 0)
-    return failed('audit', `${file}: all users can write to it`, `chmod o-w ${file}`);
-  if (existsSync(directory) && (statSync(directory).mode & (STICKY | WORLD_WRITABLE)) === WORLD_WRITABLE)
-    return failed('audit', `${file}: all users can replace it`, `chmod o-w ${directory}`);
   return ok('audit', exists ? `${file}, mode ${modeOf(file)}` : `${file}, created at the first action`);
 };
 

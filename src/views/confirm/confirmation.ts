@@ -144,13 +144,17 @@ export const dialogTitle = (dialog: Dialog): string => {
 };
 
 export const dialogEntries = (state: AppState, dialog: Dialog, detail: Detail): readonly Entry[] => {
+  const warnings = optionalEntry('warning', dialog.warning, 'down');
   switch (dialog.kind) {
     case 'confirm':
       return planEntries(dialog, planningState(state, dialog.plan), detail);
     case 'shell':
-      return [{ label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' }];
+      return [
+        ...warnings,
+        { label: 'opens', text: `a login on ${dialog.node}; exit or Ctrl-D returns`, tone: 'plain' },
+      ];
     case 'maintenance':
-      return maintenanceEntries(dialog);
+      return [...warnings, ...maintenanceEntries(dialog)];
     case 'control-rollout':
       return [{ ...ROLLOUT_CONTROLS[dialog.operation], tone: 'plain' }];
   }

@@ -61,7 +61,7 @@ it.each<[why: string, injectFault: (cluster: Simulation) => void, expectedOutput
     [
       'the audit cannot be written',
       ({ configure }) => configure({ audit: { file: '/dev/full' } }),
-      /^refused.*: nothing ran: .*no space left on device/mu,
+      /^refused: .*the audit cannot be written: .* – name a plain file; nothing was sent/mu,
     ],
     // A daemon-reload is still allowed, because it loads new units.
     [

@@ -3,6 +3,8 @@
  * program runs against the simulated demo cluster in virtual time.
  */
 
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { paletteKeys } from '../../helpers/keys.ts';
 import {
@@ -173,13 +175,15 @@ it('with audit.reason set, actions and shells require a reason, which is written
   expect(cluster.audit()).toMatchObject([{ reason: 'new certificate' }, { reason: 'new certificate' }]);
 });
 
-it('runs nothing when the audit cannot be written, and says why', async () => {
-  const cluster = await openSimulated({ ...FAST_SIMULATION, config: { audit: { file: '/dev/full' } } });
+it('runs nothing when the audit becomes unwritable at the last moment, and says why', async () => {
+  const cluster = await openSimulated(FAST_SIMULATION);
   const invocationBefore = await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID');
   await selectOnNode02(cluster.screen, 'fiberlb');
   await cluster.screen.press('r');
-  await confirmDialog(cluster.screen);
-  await cluster.screen.until(/nothing ran: [\s\S]*no space left/u);
+  await cluster.screen.until(READY_FOR_YES);
+  mkdirSync(join(cluster.directory, 'audit.jsonl'));
+  await cluster.screen.press('ctrl-y');
+  await cluster.screen.until(/nothing ran: the audit cannot be written/u);
   await cluster.clock.advance(2000);
   expect(await readUnitProperty(cluster, 'node02', 'fiberlb', 'InvocationID')).toBe(invocationBefore);
 });

@@ -151,6 +151,27 @@ describe('the audit writer', () => {
     }
   });
 
+  it('the check predicts that a folder cannot be created in a read-only directory', () => {
+    const base = tempDirectory();
+    chmodSync(base, 0o555);
+    // access(2) uses the real user id, which a process cannot change back.
+    const script = `const { openAudit } = await import('./src/act/audit-file/audit.ts');
+      if (process.getuid() === 0) process.setuid(65534);
+      console.log(openAudit(process.argv[1]).check().remedy);`;
+    const args = ['--input-type=module', '-e', script, join(base, 'state', 'audit.jsonl')];
+    expect(String(spawnSync(process.execPath, args).stdout)).toContain('make it writable');
+  });
+
+  it('the check creates nothing, and a write creates the folder once an obstacle is gone', async () => {
+    const folder = join(tempDirectory(), 'state');
+    writeFileSync(folder, '');
+    const audit = openAudit(join(folder, 'audit.jsonl'), user);
+    expect(await audit.write(intent)).toEqual({ ...audit.check(), ok: false });
+    rmSync(folder);
+    expect([audit.check(), existsSync(folder)]).toEqual([{ ok: true }, false]);
+    expect(await audit.write(intent)).toEqual({ ok: true });
+  });
+
   it('an audit write fails with a remedy if the audit path is a directory', async () => {
     const audit = openAudit(tempDirectory(), user);
     expect(await audit.write(intent)).toMatchObject({
@@ -166,6 +187,7 @@ describe('the audit writer', () => {
     expect(await audit.write(intent)).toEqual({ ok: true });
     rmSync(join(base, 'gone'), { recursive: true });
     expect(await audit.write(intent)).toMatchObject({ ok: false });
+    expect(audit.check()).toMatchObject({ ok: false });
     mkdirSync(join(base, 'gone'), { mode: 0o700 });
     expect(await audit.write(outcome)).toEqual({ ok: true });
   });
