@@ -16,6 +16,8 @@ export const sshFailureKindSchema = z.enum([
   'approval',
   /** The node answers every command with a message for people, instead of running it. */
   'no-commands',
+  /** sshd or the shell gets no new process, because of a limit or a lack of memory. */
+  'no-fork',
   /** The account, its password or its certificate is no longer valid. */
   'expired',
   'refused',

@@ -203,7 +203,7 @@ export const nodeResults = async (access: NodeAccess): Promise<readonly CheckRes
   if (!snapshotResult.ok) {
     const { kind, detail, remedy } = snapshotResult.failure;
     return [
-      failed(kind === 'no-commands' ? 'commands' : 'systemd', detail, remedy, ms),
+      failed(kind === 'no-commands' || kind === 'no-fork' ? 'commands' : 'systemd', detail, remedy, ms),
       ...blindSpotResults(config, node),
     ];
   }

@@ -15,6 +15,7 @@ const TEXTS: Readonly<Record<SshFailureKind, string>> = {
   unsupported: 'tinyssh is not supported',
   approval: 'the login waits for your approval',
   'no-commands': 'it runs no commands',
+  'no-fork': 'it cannot start processes',
   expired: 'the account or its certificate has expired',
   refused: 'connection refused',
   timeout: 'no answer',

@@ -3,7 +3,9 @@
  * is refused, missing or of another implementation prints nothing on stdout, which every parser would read as "nothing
  * there".
  */
+
 import type { BlindSpot } from '../../model/blind-spot.ts';
+import { forkFailure } from '../ssh/classify-failure.ts';
 import type { RunResult } from '../ssh/types.ts';
 import { marker } from './parts.ts';
 
@@ -60,6 +62,8 @@ export const blindSpotsInResult = (line: string, result: RunResult): readonly Bl
     return result.failure.kind === 'timeout'
       ? [{ why: result.failure.detail, remedy: result.failure.remedy }]
       : [];
+  const noFork = forkFailure(result.stderr);
+  if (noFork) return [{ why: noFork.detail, remedy: noFork.remedy }];
   const areMarkersMissing = line.startsWith(`echo ${marker('')}`) && !result.stdout.includes(marker(''));
   if (result.exitCode === EXIT_REFUSED || areMarkersMissing) return [COMMAND_REFUSED];
   return result.stderr

@@ -1,7 +1,9 @@
 /** Classifies a failure from the stderr of the OpenSSH client and suggests a remedy. Pure. */
+
 import type { SshFailure, SshFailureKind } from '../../model/observation.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { PROMPT_MARKER, type SshEndpoint } from './argv.ts';
+import { EXEC_FAILED } from './mux.ts';
 
 type Rule = {
   readonly kind: SshFailureKind;
@@ -208,3 +210,17 @@ export const classifyConnection = (stderr: string): SshFailure => {
 /** Returns a failure if the node refuses commands until the password is changed, and otherwise undefined. */
 export const expiredPassword = (stderr: string): SshFailure | undefined =>
   /^Password change required but no TTY available/mu.test(stderr) ? classifyConnection(stderr) : undefined;
+
+/** The messages of dash, busybox, bash and zsh after fork(2) has failed. */
+const FORK_ERROR =
+  /Cannot fork|can't fork|fork(?: failed)?: (?:retry|resource temporarily|cannot allocate)/iu;
+
+/** Returns a failure if the stderr of a command shows that sshd or the shell could not create a process. */
+export const forkFailure = (stderr: string): SshFailure | undefined =>
+  stderr.includes(EXEC_FAILED) || FORK_ERROR.test(stderr)
+    ? {
+        kind: 'no-fork',
+        detail: 'the node cannot start processes',
+        remedy: 'check its memory and its limits on processes (TasksMax=, ulimit -u, kernel.pid_max)',
+      }
+    : undefined;

@@ -32,6 +32,8 @@ const CHANNELS_MAX = 1000;
 const UNREAD_MAX = 16 * WINDOW_BYTES;
 /** The exit code of a POSIX shell for a command that cannot be executed. */
 const NOT_RUN = 126;
+/** OpenSSH rejects an exec request if it gets no process or no pipes. A forced command is started, and then refuses. */
+export const EXEC_FAILED = 'its sshd could not start the command';
 
 /** A uint32, a boolean or a string of RFC 4251. */
 type Field = number | boolean | string | Buffer;
@@ -207,7 +209,7 @@ const createChannel = (send: Send, { type, requests = [] }: ChannelOpenRequest) 
     [SSH.request]: handleRequest,
     [SSH.failure]: () => {
       exitCode = NOT_RUN;
-      deliver(stderr, Buffer.from('its sshd refuses to run a command\n'));
+      deliver(stderr, Buffer.from(`${EXEC_FAILED}\n`));
       sendToPeer(SSH.close);
     },
     [SSH.close]: () => {

@@ -11,6 +11,7 @@ import { EXIT_REFUSED } from '../collect/blind-spots.ts';
 import { type Lines, parseParts, partsLine } from '../collect/parts.ts';
 import { type NodeShell, type ShellOptions, shellOn } from '../collect/shell.ts';
 import { unexpectedOutputFailure } from '../ssh/banner.ts';
+import { forkFailure } from '../ssh/classify-failure.ts';
 import type { RunResult, SshConnection } from '../ssh/types.ts';
 import { instancesCommand, parseInstances, readPlaceholders, withUnloaded } from './instances.ts';
 import {
@@ -172,6 +173,8 @@ const systemctlFailure = async (shell: NodeShell, detail: string): Promise<SshFa
 
 /** Explains an answer that `parseSnapshot` has rejected with `problem`. */
 const rejectionFailure = async (shell: NodeShell, result: RunResult & { ok: true }, problem: string) => {
+  const noFork = forkFailure(result.stderr);
+  if (noFork) return noFork;
   if (result.truncated || problem === CUT_SHORT) {
     const detail = result.truncated ? 'the answer is too large' : problem;
     return { kind: 'closed', detail, remedy: TRUNCATED_REMEDY } as const;

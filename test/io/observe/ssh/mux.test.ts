@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { systemClock } from '../../../../src/lib/clock.ts';
+import { forkFailure } from '../../../../src/observe/ssh/classify-failure.ts';
 import { createMux } from '../../../../src/observe/ssh/mux.ts';
 import { createSshPool } from '../../../../src/observe/ssh/pool.ts';
 import { freePort, startSshd } from '../../../helpers/sshd.ts';
@@ -250,7 +251,7 @@ describe('a socket that breaks the protocol', () => {
       Buffer.concat([...GREETING, CONFIRMED, message(CHANNEL.failure), message(CHANNEL.close)]),
     );
     expect(await channel.ended).toEqual({ exitCode: 126 });
-    expect(await text(channel.stderr)).toContain('refuses');
+    expect(forkFailure(await text(channel.stderr))?.kind).toBe('no-fork');
   });
 
   it('channel messages of any type and length cause no exception in the multiplexing client', async () => {
