@@ -126,7 +126,7 @@ export const collectorTasks = ({
   const collect: Collect = async (node, trigger, request = {}) => {
     const results = triggeredCollectors(node, trigger).map(
       async ({ id, callers, isNeededBy = () => true, maxWaitMs }) => {
-        const plans = request.plans?.filter(isNeededBy);
+        const plans = request.plans?.filter((plan) => isNeededBy(plan, cluster()));
         if (plans?.length === 0) return undefined;
         const caller: WaitingCaller = { trigger, request: { ...request, plans } };
         callers.push(caller);

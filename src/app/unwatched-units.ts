@@ -40,7 +40,7 @@ const readForPlan = async (
 ): Promise<Observation[]> => {
   const plans = steps.flatMap(({ plan }) => (plan.target.node === node.name ? plan : []));
   const dueCollectors = collectors.filter(
-    ({ dueAt, isNeededBy = () => true }) => dueAt?.includes('plan') && plans.some(isNeededBy),
+    ({ dueAt, isNeededBy = () => true }) => dueAt?.includes('plan') && plans.some((plan) => isNeededBy(plan)),
   );
   const results = await Promise.all(dueCollectors.map(({ collect }) => collect(signal, { plans })));
   return results.flatMap((result) => (result === undefined || result.kind === 'view' ? [] : result));

@@ -4,8 +4,7 @@
  * sufficient for a plain yes: the plan must also be free of hazards and of forecast losses. Pure.
  */
 
-import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
-import { isDatabase } from '../../diagnose/health/quorum.ts';
+import { isDatabase, replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { canTakeOver, doesNoWork } from '../../diagnose/health/serving.ts';
 import { startSafety } from '../../diagnose/steps/promotion.ts';
 import type { QuorumForecast } from '../../model/action.ts';

@@ -132,7 +132,7 @@ export type Collector<Name extends string = string, State = unknown, Result = un
   /** While this holds, the collector is repeated, because nothing else would report the repair. */
   readonly repeatsWhile?: (cluster: Cluster, node: ClusterNode) => boolean;
   /** A trigger with plans runs the collector only for the plans that this accepts. */
-  readonly isNeededBy?: (plan: Plan) => boolean;
+  readonly isNeededBy?: (plan: Plan, cluster?: Cluster) => boolean;
   /** The collector also runs while ssh is down, because its result says that the node could not be read. */
   readonly runsDisconnected?: true;
   /** The longest time that the caller of a trigger waits for the result, ms. */

@@ -319,7 +319,7 @@ export const changesCollector = defineCollector({
   blindSpot: { subject: 'changes', hides: 'changes' },
   // The node keeps this history itself, so it is read only when somebody needs it.
   dueAt: ['fault', 'boot', 'reload', 'events', 'plan', 'send'],
-  isNeededBy: ({ changes }) => startedUnits(changes).length > 0,
+  isNeededBy: (plan, cluster) => cluster !== undefined && undoesUnreadStop(cluster, plan),
   maxWaitMs: 10_000,
   repeatsWhile: (cluster, { name }) => awaitsCorrection(cluster, name),
   priority: 0,
@@ -331,9 +331,8 @@ export const changesCollector = defineCollector({
     rpm: { stamp: '', lines: [] as Lines },
     systems: new Map() as ComparedSystems,
   }),
-  read: async ({ shell, snapshot, units, clock, cluster, plans = [] }, state) => {
-    const isNeeded = plans.length === 0 || plans.some((plan) => cluster && undoesUnreadStop(cluster, plan));
-    if (snapshot === undefined || !isNeeded) return undefined;
+  read: async ({ shell, snapshot, units, clock }, state) => {
+    if (snapshot === undefined) return undefined;
     const cooldownMs = state.nextRunMs - clock.monotonic();
     if (cooldownMs > 0) await pause(cooldownMs, shell.signal);
     state.nextRunMs = clock.monotonic() + COOLDOWN_MS;

@@ -9,8 +9,7 @@ import type { Plan } from '../../model/action.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { instanceAt } from '../../model/lookup.ts';
 import type { Manifest, ManifestPart, UnitManifest } from '../../model/manifest.ts';
-import { startedUnits } from '../../model/planned-change.ts';
-import { changesOfKind } from '../../model/planned-change.ts';
+import { changesOfKind, startedUnits } from '../../model/planned-change.ts';
 import { sanitiseLine } from '../../model/text/sanitise.ts';
 import { withKillTimeout } from '../../model/text/shell-quote.ts';
 import { isUserUnit } from '../../model/topology/service-units.ts';
@@ -362,7 +361,7 @@ export const readManifest = async (
 };
 
 /** Whether the plan restarts a running unit, or starts a database. Any other repair is not delayed by reading files. */
-const dependsOnFiles = (cluster: Cluster | undefined, { verb, target, changes }: Plan): boolean =>
+const dependsOnFiles = ({ verb, target, changes }: Plan, cluster?: Cluster): boolean =>
   changesOfKind(changes, 'restart').some(({ origin }) => verb !== 'rerun' || origin !== 'named') ||
   startedUnits(changes).some((unit) => cluster && isDatabase(serviceAt(cluster, target.node, unit)));
 
@@ -371,7 +370,7 @@ export const manifestCollector = defineCollector({
   blindSpot: { subject: 'the files of units' },
   // No signal reports a changed or deleted file, so the manifest is read again before a start.
   dueAt: ['fault', 'reload', 'plan', 'send'],
-  isNeededBy: ({ changes }) => startedUnits(changes).length > 0,
+  isNeededBy: dependsOnFiles,
   maxWaitMs: 10_000,
   repeatsWhile: (cluster, { name: node }) => {
     const wouldFailNextStart = cluster.topology.services.some(
@@ -385,8 +384,6 @@ export const manifestCollector = defineCollector({
   },
   priority: 0,
   newState: (): HashCache => ({ byStamp: new Map() }),
-  read: async ({ shell, snapshot, units, clock, cluster, plans = [] }, cache) => {
-    const isNeeded = plans.length === 0 || plans.some((plan) => dependsOnFiles(cluster, plan));
-    return snapshot && isNeeded ? readManifest(shell, units, clock, cache) : undefined;
-  },
+  read: async ({ shell, snapshot, units, clock }, cache) =>
+    snapshot && readManifest(shell, units, clock, cache),
 });

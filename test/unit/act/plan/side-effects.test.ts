@@ -191,3 +191,31 @@ describe('the plan of an action', () => {
     ]);
   });
 });
+
+describe('the commands of a unit', () => {
+  const exec = (name: string, line: string) =>
+    `${name}={ path=/bin/x ; argv[]=${line} ; ignore_errors=no ; pid=0 }`;
+  const read = async (...lines: string[]) => {
+    const output = [exec('ExecStart', 'app --password=hunter2'), ...lines].join('\n');
+    const shell = shellOn(fakeConnection({ 'db.service': output }, {}));
+    return (await readUnitSettings({ shell, snapshot: undefined }, ['db.service']))[0];
+  };
+  const SETUP = exec('ExecStartPre', 'docker rm -f app');
+
+  it('are listed in the order in which they run, without credentials', async () => {
+    const settings = await read(SETUP);
+    expect(settings?.commands).toEqual([
+      'docker rm -f app',
+      expect.stringMatching(/^app --password=(?!hunter2)/u),
+    ]);
+  });
+
+  it.each([
+    [[SETUP, 'Restart=no', 'FragmentPath=/etc/systemd/system/db.service'], true],
+    [[SETUP, 'Restart=on-failure'], undefined],
+    [[SETUP, 'FragmentPath=/lib/systemd/system/db.service'], undefined],
+    [['Restart=no'], undefined],
+  ])('count as set-up only in a local unit that systemd does not restart (%#)', async (lines, expected) => {
+    expect((await read(...lines))?.hasSetupCommands).toBe(expected);
+  });
+});
