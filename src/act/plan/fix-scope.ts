@@ -5,6 +5,7 @@
 
 import { detectorOf } from '../../diagnose/detectors/list.ts';
 import { isPeripheral } from '../../diagnose/rank.ts';
+import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import type { Cluster } from '../../model/cluster.ts';
 import { type Finding, instanceSubject, type Subject, subjectNode } from '../../model/finding.ts';
 import type { NodeName } from '../../model/inventory.ts';
@@ -80,4 +81,18 @@ export const outageUnitsOn = (
     cluster.causes.filter((cause) => !causes.includes(cause) && detectorOf(cause).isDeliberate),
   );
   return unitsOf(causes).filter((unit) => !stoppedOnPurpose.includes(unit));
+};
+
+/** One bring-up serves all causes on its node, but names only one of them. */
+export const isStepFor = (causes: readonly Finding[], { cause, action }: NextStep): boolean =>
+  causes.some(
+    ({ id, nodes }) => id === cause || (action?.verb === 'bring-up' && nodes.includes(action.target.node)),
+  );
+
+/** Moves the actions for other problems behind the repair of the outage, so that the next step is what the fix does. */
+export const withOutageFirst = (cluster: Cluster, steps: readonly NextStep[]): readonly NextStep[] => {
+  const causes = steps.length > 1 ? outageCauses(cluster) : [];
+  const end = steps.findLastIndex((step) => isStepFor(causes, step) && step.action && !step.lastResort) + 1;
+  const earlierSteps = steps.slice(0, end).filter((step) => !step.action || isStepFor(causes, step));
+  return [...new Set([...earlierSteps, ...steps])];
 };

@@ -15,7 +15,7 @@ import type { RolloutPlan } from '../../model/rollout.ts';
 import { ownerOfUnit, requiredBy, serviceByUnit } from '../../model/topology/graph.ts';
 import { topologyAt } from '../../model/topology/shared-unit-names.ts';
 import type { UnitName } from '../../model/topology.ts';
-import { outageCauses, outageUnitsOn } from './fix-scope.ts';
+import { isStepFor, outageCauses, outageUnitsOn } from './fix-scope.ts';
 import { hazardsOf } from './hazards.ts';
 import { oneShotHazards, oneShotRuns, oneShotSafety } from './one-shots.ts';
 import { actionsFor, plannedSteps, runGuard } from './steps.ts';
@@ -61,12 +61,6 @@ const withoutRerunOfSteps = (cluster: Cluster, action: ActionRequest): ActionReq
   const { refusals, changeSet } = runGuard(cluster, start);
   return refusals.length + oneShotHazards(changeSet).length === 0 ? start : action;
 };
-
-/** One bring-up serves all causes on its node, but names only one of them. */
-const isStepFor = (causes: readonly Finding[], { cause, action }: NextStep): boolean =>
-  causes.some(
-    ({ id, nodes }) => id === cause || (action?.verb === 'bring-up' && nodes.includes(action.target.node)),
-  );
 
 /** Yields the recommended actions for the `causes` of the outage, in order. A bring-up is not limited to them yet. */
 export const fixActions = (cluster: Cluster, causes = outageCauses(cluster)): Iterable<ActionRequest> =>

@@ -15,6 +15,7 @@ import type { UnitFacts } from '../../model/observation.ts';
 import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isFailing, runsMainCommand } from '../../model/unit-state.ts';
 import { managedHazards } from './cluster-manager-hazards.ts';
+import { withOutageFirst } from './fix-scope.ts';
 import { projectAfterStarts, promotionHazards } from './hazards.ts';
 import { guardedAction } from './plan.ts';
 import { withFailedSteps } from './retries.ts';
@@ -108,7 +109,7 @@ const refusalsOf = (cluster: Cluster, steps: readonly NextStep[]): ReadonlyMap<s
 
 const planSteps = (cluster: Cluster): readonly NextStep[] => {
   const steps = nextSteps(cluster, (proposedSteps) => refusalsOf(cluster, proposedSteps));
-  return withFailedSteps(cluster, steps, (step) => actionsFor(cluster, step));
+  return withFailedSteps(cluster, withOutageFirst(cluster, steps), (step) => actionsFor(cluster, step));
 };
 
 const stepsCache = new WeakMap<Cluster, readonly NextStep[]>();

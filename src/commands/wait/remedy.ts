@@ -13,15 +13,13 @@ import { type FinalFailure, REMEDY_VERBS } from './failure.ts';
  */
 export const remedyFor = (
   { node, unit, kind }: Pick<FinalFailure, 'node' | 'unit' | 'kind'>,
-  { topology, inventory, ssh }: Config,
+  { inventory, ssh }: Config,
   snapshot: Pick<NodeUnits, 'units'> | undefined,
 ): string => {
-  // Starting the last unit of the boot also starts every other system unit that has not started.
-  const target = kind === 'not-started' && !isUserUnit(unit) ? topology.firstBoot.ready.unit : unit;
-  const account = isUserUnit(target) ? (unitIn(snapshot, target)?.account ?? { lingers: false }) : undefined;
+  const account = isUserUnit(unit) ? (unitIn(snapshot, unit)?.account ?? { lingers: false }) : undefined;
   const sudoMode = ssh.sudoNeedsPassword ? 'asks' : 'silent';
   const prefix = systemctlPrefix({ sudo: ssh.sudo ? sudoMode : 'none', account });
-  const commands = REMEDY_VERBS[kind].map((verb) => [...prefix, verb, systemdName(target)]);
+  const commands = REMEDY_VERBS[kind].map((verb) => [...prefix, verb, systemdName(unit)]);
   const host = nodeByName(inventory, node) ?? { name: node };
   return manualCommandLine(host, commands, ssh);
 };

@@ -158,7 +158,7 @@ const leftBehindOn = ({ name: node, steps }: NodeState, cluster: ClusterHealth) 
   };
 };
 
-/** Reports everything that was left behind as one cause, which a start of each node's boot target repairs. */
+/** Reports everything that was left behind as one cause, which a bring-up of each node repairs. */
 export const stoppedWithDependency: Detector = {
   kind: 'stopped-with-dependency',
   title: 'Stopped with a dependency',

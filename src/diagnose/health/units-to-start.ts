@@ -1,7 +1,7 @@
 /**
- * Predicts what starting the boot target again would do on a node, for the action that brings a node's services back
- * up. The units that are down are divided into those that would start and those that would stay down, each with its
- * reason. A step is a one-shot unit that sets a service up at the first boot. Pure.
+ * Predicts a bring-up, which starts what a boot of the node would start. The units that are down are divided into those
+ * that would start and those that would stay down, each with its reason. A step is a one-shot unit that sets a service
+ * up at the first boot. Pure.
  */
 
 import type { UnitLeftDown } from '../../model/action.ts';
@@ -39,7 +39,7 @@ export const fileObstacle = (unit: UnitFacts): string | undefined => {
   return hasBrokenFile(unit) ? 'has a broken unit file' : undefined;
 };
 
-/** Why a start of the boot target does not start this unit; undefined when it does. */
+/** Why a bring-up does not start this unit; undefined when it does. */
 const startObstacle = (
   topology: Topology,
   unit: UnitFacts,
@@ -109,7 +109,7 @@ export const predictBringUp = (
   };
 };
 
-/** "nothing is down on node02", or which units are down and why a start of the boot target does not help. */
+/** "nothing is down on node02", or which units are down and why a bring-up does not help. */
 export const nothingToStartText = (node: NodeName, leftDown: readonly UnitLeftDown[]): string =>
   leftDown.length === 0
     ? `nothing is down on ${node}`

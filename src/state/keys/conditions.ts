@@ -5,7 +5,7 @@
  */
 
 import { nodeEligibility } from '../../act/plan/eligibility.ts';
-import { hasProvedStep } from '../../act/plan/fix-steps.ts';
+import { hasProvedStep, recommendedActions } from '../../act/plan/fix-steps.ts';
 import { rolloutName } from '../../act/plan/rollout-text.ts';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import { predictBringUp } from '../../diagnose/health/units-to-start.ts';
@@ -99,8 +99,9 @@ export const stepRequest = (state: AppState): PlanRequest | string => {
 export const needsFix = ({ cluster }: AppState): true | string => {
   const result = hasProvedStep(cluster) ?? noKnownStepText(cluster);
   if (result !== undefined) return result;
-  return cluster.verdict === 'ok'
-    ? 'nothing is broken'
+  if (cluster.verdict === 'ok') return 'nothing is broken';
+  return recommendedActions(cluster).length > 0
+    ? 'No step repairs the outage in the headline. {next-steps} has other steps.'
     : 'No automatic fix is available. {next-steps} shows why.';
 };
 

@@ -36,7 +36,7 @@ import {
   wasStartJobDropped,
   withoutUnloadedUnits,
 } from '../../model/unit-state.ts';
-import { type AppState, displayedData } from '../../state/state.ts';
+import { displayedData } from '../../state/state.ts';
 import { Field, Section } from '../parts/page.tsx';
 import { ItemsField, Note } from './fields.tsx';
 
@@ -87,10 +87,10 @@ const adviceFor = (unit: UnitFacts): string => {
 };
 
 /** The command that repairs a step; empty if something else must be repaired first, or if systemd retries by itself. */
-const stepRepair = (state: AppState, step: StepState, unit: UnitFacts): string => {
+const stepRepair = (step: StepState, unit: UnitFacts): string => {
   const advice = adviceFor(unit);
   if (advice !== '') return advice;
-  if (step.state === 'not-started') return `systemctl start ${state.topology.firstBoot.ready.unit}`;
+  if (step.state === 'not-started') return `systemctl start ${step.unit}`;
   return hasFailed(unit)
     ? `systemctl reset-failed ${step.unit}, then systemctl restart it once its cause is gone`
     : '';
@@ -173,7 +173,7 @@ const BootSteps = ({ instance, snapshot }: Omit<Props, 'unit'>) => {
             tone={faultyStep && (faultyStep.state === 'failed' ? 'down' : 'degraded')}
           />
           <Field label="repair" tone="strong">
-            {faultyStep && stepRepair(state, faultyStep, unit)}
+            {faultyStep && stepRepair(faultyStep, unit)}
           </Field>
         </Fragment>
       );
@@ -192,7 +192,6 @@ const Programs = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
 
 /** What keeps the unit from running, now or after a reboot, and how to repair it. */
 const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
-  const state = useAppState();
   const stoppedWith = instance.stoppedWith?.after;
   const fault = loadFault(unit);
   const notes = [
@@ -205,8 +204,7 @@ const Faults = ({ instance, unit }: Omit<Props, 'snapshot'>) => {
         {stoppedWith && `it stopped with ${unitLabel(stoppedWith)}, and was not started again with it`}
       </Field>
       <Field label="repair" tone="strong">
-        {stoppedWith &&
-          `systemctl start ${state.topology.firstBoot.ready.unit}: starts everything that is down`}
+        {stoppedWith && ':bring up starts everything that is down on this node'}
       </Field>
       <Field label="load" tone="down">
         {fault && `${fault.kind}: ${fault.message}`}

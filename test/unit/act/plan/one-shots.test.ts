@@ -2,6 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
+import { plannedSteps } from '../../../../src/act/plan/steps.ts';
 import { planRequest } from '../../../../src/act/rollout/fix.ts';
 import { REBOOT } from '../../../../src/model/actions/custom-command.ts';
 import type { Observation, UnitFacts } from '../../../../src/model/observation.ts';
@@ -175,3 +176,16 @@ it.each([FAILED, STOPPED])(
     expect([nameFor({}), nameFor({ safeToRepeat: true })]).toEqual(['app', undefined]);
   },
 );
+
+it('the next step repairs the outage, although a failed job comes earlier in the topology', () => {
+  const job = { ...FAILED, type: 'oneshot', triggers: [{ unit: 'billing.timer' }] };
+  const cluster = smallCluster({
+    nodes: 1,
+    services: { billing: { job: true }, app: {} },
+    units: { 'billing@node01': job, 'app@node01': STOPPED },
+  });
+  expect(plannedSteps(cluster).map(({ message }) => message)).toEqual([
+    'restart app on node01',
+    'restart billing on node01',
+  ]);
+});

@@ -8,7 +8,7 @@ const config = { topology, inventory, ssh: { sudo: true } } as Config;
 const USER_UNIT = 'user/sync.service';
 
 it.each([
-  ['not-started', 'iam.service', 'sudo -n systemctl start multi-user.target'],
+  ['not-started', 'iam.service', 'sudo -n systemctl start iam.service'],
   ['not-started', USER_UNIT, 'systemctl --user start sync.service'],
   [
     'failed',
