@@ -63,7 +63,7 @@ const compareSince = (before: Cluster, after: Cluster, group: StepGroup, sinceMs
   const comparison = { ...compareGroup(before, after, group), mustJoin: group.mustJoin };
   const outdated = membersOf(after, group.service.name).filter((one) => isOutdated(after, one, sinceMs));
   if (outdated.length === 0 || comparison.verdict !== 'sound') return comparison;
-  const text = `${group.service.name} has not answered on ${listNodes(outdated.map(({ node }) => node))} since`;
+  const text = `${group.service.name} has not answered on ${listNodes(outdated.map(({ node }) => node))} since the step ended`;
   return { ...comparison, verdict: 'unfinished', text, awaitsResponse: true };
 };
 

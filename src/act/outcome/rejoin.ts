@@ -63,6 +63,9 @@ const readConnections = async (
   return new Map((await Promise.all(entries)).flat());
 };
 
+const isComplete = (connections: ConnectionsByNode, members: readonly Member[]): boolean =>
+  members.every(({ instance, peers }) => [instance.node, ...peers].every((node) => connections.has(node)));
+
 /** Counts the peers of the service's units on a node. A connection counts only if the service holds both its ends. */
 const countPeers = (connections: ConnectionsByNode, service: Service, node: NodeName): number => {
   const connectionsOn = (one: NodeName) =>
@@ -127,8 +130,13 @@ export const beginRejoinCheck = async (
     (one) => isUp(one.unit) && rejectingPool(cluster(), one) === undefined,
   );
   const candidates = membersWithoutRoles(cluster(), instances);
-  const before = await readConnections(options, candidates, signal);
+  const firstReading = await readConnections(options, candidates, signal);
+  const before = isComplete(firstReading, candidates)
+    ? firstReading
+    : await readConnections(options, candidates, signal);
   const members = candidates.filter((member) => requiredPeerCount(before, member) > 0);
+  const isUnread = options.listConnections !== undefined && !isComplete(before, candidates);
+  const gap = isUnread ? '; its peer connections could not be compared' : '';
   const timeoutMs = commandTimeoutMs(options, plan);
 
   return async (success, onProgress) => {
@@ -140,12 +148,15 @@ export const beginRejoinCheck = async (
         ...acceptedInstances.flatMap((instance) => rejectionText(cluster(), instance)),
       ];
       const waitedMs = clock.activeMs() - startedAtMs;
-      if (missing === undefined)
-        return waitedMs < POLL_MS
-          ? success
-          : { ...success, message: `${success.message}; back in service ${formatAge(waitedMs)} later` };
+      if (missing === undefined) {
+        const delay = waitedMs < POLL_MS ? '' : `; back in service ${formatAge(waitedMs)} later`;
+        return { ...success, message: `${success.message}${delay}${gap}` };
+      }
       if (waitedMs >= timeoutMs)
-        return { outcome: 'not-healthy', message: `running, but after ${formatAge(timeoutMs)} ${missing}` };
+        return {
+          outcome: 'not-healthy',
+          message: `running, but not back in service within ${formatAge(timeoutMs)}: ${missing}`,
+        };
       onProgress(`running, but ${missing}`);
       await pause(POLL_MS, signal);
     }

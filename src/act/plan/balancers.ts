@@ -133,12 +133,13 @@ export const poolMemberships = (cluster: Cluster, instance: InstanceState): read
  */
 export const unreadBalancer = (cluster: Cluster, instance: InstanceState): string | undefined => {
   const fronts = withLocalProxies(cluster, instance);
+  const mayHaveLostServer = (one: Balancer): boolean =>
+    one.service.logsBackends
+      ? loggedBackends(cluster, one.instance)?.length !== 0
+      : cluster.facts.pools.has(one.instance.node);
   const balancer = possibleBalancers(cluster, fronts).find(
     (one) =>
-      one.service.logsBackends &&
-      callsAcrossNodes(one.service, fronts) &&
-      poolsOf(cluster, one) === undefined &&
-      loggedBackends(cluster, one.instance)?.length !== 0,
+      callsAcrossNodes(one.service, fronts) && poolsOf(cluster, one) === undefined && mayHaveLostServer(one),
   );
   return balancer && balancerName(balancer);
 };

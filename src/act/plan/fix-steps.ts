@@ -62,6 +62,11 @@ const withoutRerunOfSteps = (cluster: Cluster, action: ActionRequest): ActionReq
   return refusals.length + oneShotHazards(changeSet).length === 0 ? start : action;
 };
 
+/** Whether the action reruns a boot step or a job without a reason why that is safe. */
+export const repeatsUnknownCommand = (cluster: Cluster, action: ActionRequest): boolean =>
+  action.verb === 'rerun' &&
+  oneShotHazards(runGuard(cluster, withoutRerunOfSteps(cluster, action)).changeSet).length > 0;
+
 /** Yields the recommended actions for the `causes` of the outage, in order. A bring-up is not limited to them yet. */
 export const fixActions = (cluster: Cluster, causes = outageCauses(cluster)): Iterable<ActionRequest> =>
   fixCandidateSteps(cluster)

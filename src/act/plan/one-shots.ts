@@ -3,6 +3,7 @@
  * erase the node's data, and a job that has failed halfway may do its first half twice. Pure.
  */
 
+import { isDatabase } from '../../diagnose/health/quorum.ts';
 import { doesNoWork } from '../../diagnose/health/serving.ts';
 import { mayHaveReplicas, unseenMembersText } from '../../diagnose/steps/unseen-members.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
@@ -18,6 +19,7 @@ import {
   serviceByUnit,
   stepByName,
 } from '../../model/topology/graph.ts';
+import { isJoinStep } from '../../model/topology/join-steps.ts';
 import type { Step, UnitName } from '../../model/topology.ts';
 import {
   BOOT_MAX_MS,
@@ -46,7 +48,11 @@ export const isOneShotUnit = ({ topology, snapshot, settings }: NodeFacts, name:
   // Every unit that is watched only because of an action is a system job, even a daemon.
   if (service?.job && !service.system) return !isPassive(name);
   const startsService =
-    service !== undefined && !service.job && !hasFailed(unit) && unit?.triggers === undefined;
+    service !== undefined &&
+    !service.job &&
+    !hasFailed(unit) &&
+    !unit?.exitCode &&
+    unit?.triggers === undefined;
   return (unit?.type === 'oneshot' || isOneshot(settings?.get(name))) && !startsService;
 };
 
@@ -76,6 +82,23 @@ const holdsServiceBack = ({ cluster, topology, node, step }: StepRun): boolean =
 };
 
 /**
+ * Whether something may wait for the step without declaring it: a group that it joins, or a service that does not work.
+ * A step may also fail after a mere reboot, beside a database that has long been in use.
+ */
+const mayBeAwaited = ({ cluster, node, step }: StepRun): boolean => {
+  if (isJoinStep(step)) return true;
+  const serviceOf = ({ service }: InstanceState) => serviceByName(cluster.topology, service);
+  const isWaiting = (one: InstanceState): boolean =>
+    !serviceOf(one)?.job && (!isUp(one.unit) || one.checks.some(({ verdict }) => verdict === 'failing'));
+  return (
+    cluster.instances.values().some(isWaiting) &&
+    !instancesOn(cluster, node).some(
+      (one) => isDatabase(serviceOf(one)) && isUp(one.unit) && one.raft !== 'follower',
+    )
+  );
+};
+
+/**
  * Whether the boot has run the step without success, and has not moved on. A node that has worked without the step for
  * a while may have data by now.
  */
@@ -84,7 +107,7 @@ const hasFailedAtBoot = (run: StepRun): boolean => {
   if (!isFailing(unit) || unit.activeEnterMs !== undefined) return false;
   const bootEndMs = snapshot.bootFinishedMs ?? (isSystemBooting(snapshot) ? Infinity : 0);
   if ((unit.inactiveExitMs ?? Infinity) < bootEndMs)
-    return holdsServiceBack(run) || isRecent(run, snapshot.bootFinishedMs);
+    return holdsServiceBack(run) || (isRecent(run, snapshot.bootFinishedMs) && mayBeAwaited(run));
   // A later attempt has replaced the times of the boot's own run.
   const wasRetried =
     Boolean(unit.restarts) ||

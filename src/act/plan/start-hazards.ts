@@ -52,8 +52,7 @@ export const setupCommandRuns = (input: ChangeSet): readonly UnitChange[] =>
   changesOfKind(input.changes, 'start', 'restart').filter(({ unit: name, origin }) => {
     const service = serviceByUnit(input.topology, name);
     const unit = unitIn(input.snapshot, name);
-    if (service === undefined || service.safeToRepeat || service.interchangeable || origin === 'reboot')
-      return false;
+    if (service === undefined || service.safeToRepeat || origin === 'reboot') return false;
     return (
       input.settings?.get(name)?.hasSetupCommands &&
       unit &&

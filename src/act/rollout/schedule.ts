@@ -167,7 +167,16 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     const awaitsJobEnd = step.isJob && plan.gated && !isFix ? rolloutAbort.signal : undefined;
     const signal = isNonDisruptiveFix ? rolloutAbort.signal : undefined;
     if (isNonDisruptiveFix) startTimesMs.set(targetName(step.target), clock.activeMs());
-    const action = await options.runner.execute(step, { ...request, part, awaitsJobEnd, signal });
+    // Missing readings were accepted for the moment of the confirmation, and not for a later interruption.
+    const uncheckedNodes =
+      isNonDisruptiveFix || rollout.steps[stepNumber - 1]?.stage === 1 ? request.uncheckedNodes : undefined;
+    const action = await options.runner.execute(step, {
+      ...request,
+      uncheckedNodes,
+      part,
+      awaitsJobEnd,
+      signal,
+    });
     lastEndMs = clock.now();
     if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];

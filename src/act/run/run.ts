@@ -300,6 +300,20 @@ export const createRunner = (options: RunnerOptions) => {
     };
   };
 
+  /** Notes the state before the command, with which its result is compared. */
+  const beginComparisons = (
+    { action: { plan }, request, abort: { signal } }: Execution,
+    connection: SshConnection,
+    limitWait: ReturnType<typeof readingLimit>,
+  ) => {
+    const rejoinCheck = beginRejoinCheck(options, plan, signal);
+    return Promise.all([
+      // The next step of a rollout relies on this check, so a slow node must not cancel it.
+      request.part ? rejoinCheck : limitWait(rejoinCheck),
+      beginComparison(options, plan, connection, signal, limitWait),
+    ]);
+  };
+
   /** Takes the action through its checks, the audit log, its commands and the verification. */
   const run = async (execution: Execution): Promise<ActionEnd> => {
     const { request } = execution;
@@ -317,10 +331,7 @@ export const createRunner = (options: RunnerOptions) => {
     if (password?.ok === false) return refusal([password.message]);
     const limitWait = readingLimit(clock, request.uncheckedNodes);
     await limitWait(options.readStartConditions?.(plan));
-    const comparisons = await Promise.all([
-      limitWait(beginRejoinCheck(options, plan, signal)),
-      beginComparison(options, plan, connection, signal, limitWait),
-    ]);
+    const comparisons = await beginComparisons(execution, connection, limitWait);
     const checkAgain = (): Promise<readonly string[]> =>
       checkWithFreshResults(
         options,
@@ -367,7 +378,9 @@ export const createRunner = (options: RunnerOptions) => {
       abort: new AbortController(),
       termination: new AbortController(),
     };
-    const onAbort = (): void => cancel(id);
+    // Before its turn, the action is not among those that `cancel` finds.
+    const onAbort = (): void => (activeExecutions.has(id) ? cancel(id) : execution.abort.abort());
+    if (request.signal?.aborted) onAbort();
     request.signal?.addEventListener('abort', onAbort);
     const { outcome, message, lastLine } = await run(execution);
     request.signal?.removeEventListener('abort', onAbort);

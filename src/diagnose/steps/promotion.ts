@@ -192,6 +192,11 @@ const mayHaveReplaced = (cluster: Cluster, member: InstanceState, peer: Instance
   (unitTimeMs(cluster, peer, 'activeEnterMs') ?? -Infinity) >
     (unitTimeMs(cluster, member, 'activeExitMs') ?? Infinity);
 
+const ranSideBySide = (cluster: Cluster, member: InstanceState, peer: InstanceState): boolean =>
+  isUp(peer.unit) &&
+  (unitTimeMs(cluster, peer, 'activeEnterMs') ?? Infinity) <
+    (unitTimeMs(cluster, member, 'activeExitMs') ?? -Infinity);
+
 /** Decides whether a service without a known primary may start. It may still be meant to run only once. */
 const plainStartSafety = (cluster: Cluster, service: Service, member: InstanceState): Safety => {
   const { name } = service;
@@ -199,6 +204,8 @@ const plainStartSafety = (cluster: Cluster, service: Service, member: InstanceSt
   if (service.quorum !== undefined) return safe('its group decides by a quorum');
   if (service.interchangeable) return safe('its description has "interchangeable: true"');
   if (service.system) return safe('it serves only its own node');
+  if (membersOf(cluster, name).some((peer) => ranSideBySide(cluster, member, peer)))
+    return safe('it ran side by side with another instance');
   const unread = unreadNodesText(cluster, name);
   if (unread !== undefined)
     return unproved(`${unread}, and may have taken over from ${name} on ${member.node}`);

@@ -48,12 +48,17 @@ export type CommandOutput = {
 
 const AD_HOC_NAME_CHARS = 32;
 
+/** In a command, unlike in a log, the arguments after these words are credentials, and so is a here-string. */
+const SECRET_ARGUMENTS =
+  /((?:\s(?:\w{0,20}auth|requirepass|\w{0,20}password|add_user|unseal|login)|\bhtpasswd)\s+|<<<\s*)(?:'[^']*'|"[^"]*"|[^;|&])+/giu;
+
 /** Hides the secrets in a typed line. This must happen before the line is quoted, which would disguise them. */
-export const maskedLine = (line: string): string => redact(line, line.length);
+export const maskedLine = (line: string): string =>
+  redact(line, line.length).replaceAll(SECRET_ARGUMENTS, '$1***');
 
 /** Returns the command for a typed line. Plans and audit records are built from `run`, so its secrets are masked. */
 export const adHocCommand = (line: string): CustomCommand => ({
-  name: `\`${sanitiseMessage(line, AD_HOC_NAME_CHARS)}\``,
+  name: `\`${sanitiseMessage(maskedLine(line), AD_HOC_NAME_CHARS)}\``,
   services: [],
   run: ['sh', '-c', maskedLine(line)],
   changes: true,

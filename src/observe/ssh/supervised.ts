@@ -8,8 +8,10 @@
  */
 export const SUPERVISOR = [
   'exec 3<&0 4>&1;',
+  // A background job would ignore SIGINT and SIGQUIT. Not every `env` can restore them.
+  'reset="env --default-signal=INT,QUIT"; $reset true 2>/dev/null || reset=;',
   'code=$({ {',
-  'setsid sh -c "$1" </dev/null 2>&1 3<&- 4>&- 5>&- & pid=$!;',
+  '$reset setsid sh -c "$1" </dev/null 2>&1 3<&- 4>&- 5>&- & pid=$!;',
   '{ read -r request && { kill -TERM -$pid || kill -TERM $pid; }; } <&3 >/dev/null 2>&1 4>&- 5>&- &',
   'wait $pid 2>/dev/null; echo $? >&5;',
   '} | { cat >&4 || cat >/dev/null; } 2>/dev/null; } 5>&1);',

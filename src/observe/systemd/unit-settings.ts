@@ -48,6 +48,7 @@ const lastValues = (_: unknown, lines: readonly string[]) => valuesIn(lines.at(-
 const SETTINGS = [...Object.keys(DEPENDENCIES), ...UNIT_SETTINGS];
 const START_COMMANDS = ['ExecStartPre', 'ExecStart', 'ExecStartPost'];
 const PACKAGED_UNIT = /^(?:\/usr)?\/lib\//u;
+const HARMLESS_COMMAND = /^(?:\/\S*\/)?(?:mkdir|chown|chmod|test|sleep|true)(?: |$)/u;
 const MAX_COMMANDS = 10;
 const COMMAND_CHARS = 300;
 const ARGV_FIELD = ' ; argv[]=';
@@ -92,7 +93,7 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
       fields.ConditionResult?.[0] !== 'yes' && Number(fields.ConditionTimestampMonotonic?.[0]) > 0;
     const commands = START_COMMANDS.flatMap((name) => fields[name] ?? []);
     const hasSetupCommands =
-      commands.length > (fields.ExecStart?.length ?? 0) &&
+      commands.some((line) => !fields.ExecStart?.includes(line) && !HARMLESS_COMMAND.test(line)) &&
       !fields.Restart?.length &&
       !PACKAGED_UNIT.test(fields.FragmentPath?.[0] ?? '');
     return {

@@ -267,7 +267,7 @@ const adHocEntries = (plan: RolloutPlan, command: CustomCommand, detail: Detail)
     ...hazardEntries(plans),
     ...optionalEntry('nodes', plans.length > 1 ? `${nodes}, all at once` : nodes || undefined),
     ...leftOutEntries(plan),
-    ...optionalEntry('limit', 'None: it continues if you quit. Use :cancel to end it.'),
+    ...optionalEntry('timing', 'It has no time limit, and continues if you quit. :cancel ends it.'),
     ...(detail === 'full'
       ? commandEntries(plan, detail)
       : optionalEntry('runs', command.adHocLine, 'strong')),

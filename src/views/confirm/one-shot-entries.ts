@@ -27,7 +27,7 @@ const lastResultText = ({ facts, atMs }: Cluster, { node, unit: name }: UnitChan
   if (isActivating(unit) && !isFailing(unit)) return 'still running';
   if (skippedBy(unit) !== undefined) return 'skipped because of a condition';
   const agoMs = elapsedOnNode(snapshot, unit.inactiveExitMs, atMs);
-  if (agoMs === undefined && !isFailing(unit)) return 'none is known since the boot';
+  if (agoMs === undefined && !isFailing(unit)) return 'no run is recorded since the boot';
   const age = agoMs === undefined ? '' : `, ${formatAge(agoMs)} ago`;
   if (isFailing(unit))
     return `${joinWithCommas('failed', resultText(unit))}${age}; it may have done a part of its work`;

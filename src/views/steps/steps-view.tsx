@@ -7,13 +7,14 @@
  */
 
 import { Box, Spacer } from 'ink';
+import { repeatsUnknownCommand } from '../../act/plan/fix-steps.ts';
 import { noKnownStepText } from '../../diagnose/clues/clues.ts';
 import type { NextStep } from '../../diagnose/steps/proposal.ts';
 import { useAppState, useSelector } from '../../hooks/use-store.ts';
 import { useViewport } from '../../hooks/use-viewport.ts';
 import { targetName } from '../../model/actions/action-name.ts';
 import { localRunningRollouts } from '../../state/actions.ts';
-import { nextStepId, nextStepsOf } from '../../state/derived.ts';
+import { displayedCluster, nextStepId, nextStepsOf } from '../../state/derived.ts';
 import { availability, keyLabel, liveBindings } from '../../state/keys/bindings.ts';
 import { headerState } from '../../state/progress-banner.ts';
 import { selectedRow } from '../../state/rows.ts';
@@ -97,6 +98,8 @@ export const NextSteps = () => {
   const stepCount = nextStepsOf(state).length;
   const textOf = ({ message, why, action, retry, expectedMs, manualTarget, isWait }: NextStep): string => {
     if (retry !== undefined) return `${message}: ${why}`;
+    if (action && repeatsUnknownCommand(displayedCluster(state), action))
+      return `${message} (not known to be safe)`;
     if (action !== undefined) return expectedMs ? `${message} (about ${spanText(expectedMs)})` : message;
     return manualTarget || isWait ? message : `${message} (manual)`;
   };

@@ -72,6 +72,7 @@ it('the fix starts a stopped balancer, and leaves a failed job and an unrelated 
   await sh('node03', 'systemctl enable --now billing.timer; systemctl start billing');
   const session = await operatorWithoutConfig().open(160, 40);
   await session.until((text) => ['billing', 'haproxy', 'supervisor'].every((name) => text.includes(name)));
+  await session.until(/billing on node03 \(not known to be safe\)/u);
   await sh('node03', 'systemctl stop supervisor');
   await sh('node01', 'systemctl stop haproxy');
   await session.until(/next +\w+ haproxy on node01.*F fix/u);

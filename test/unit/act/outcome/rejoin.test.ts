@@ -23,7 +23,7 @@ const connectionsOn = (node: string, links: readonly Link[]) =>
     ])
     .filter(({ local }) => local.startsWith(node));
 
-type World = { links: readonly Link[]; cluster: Cluster };
+type World = { links: readonly Link[]; cluster: Cluster; failedReadings: number };
 
 /** Begins in the state `before`, and verifies in the state `after`. `advance` changes the state and lets time pass. */
 const restart = async (before: Partial<World>, after: Partial<World>) => {
@@ -33,12 +33,15 @@ const restart = async (before: Partial<World>, after: Partial<World>) => {
     abort.abort();
     vi.useRealTimers();
   });
-  const world: World = { links: [], cluster: smallCluster({ nodes: 3 }), ...before };
+  const world: World = { links: [], failedReadings: 0, cluster: smallCluster({ nodes: 3 }), ...before };
   const options = {
     cluster: () => world.cluster,
     clock: { activeMs: () => Date.now() },
     connections: { connection: (node: string) => ({ node }) },
-    listConnections: async ({ node }: { node: string }) => connectionsOn(node, world.links),
+    listConnections: async ({ node }: { node: string }) => {
+      world.failedReadings -= 1;
+      return world.failedReadings < 0 ? connectionsOn(node, world.links) : undefined;
+    },
   } as unknown as RunnerOptions;
   const verify = await beginRejoinCheck(options, planOn(world.cluster, 'restart'), abort.signal);
   Object.assign(world, after);
@@ -86,4 +89,9 @@ it('a restart succeeds only when the load balancer uses the instance again', asy
   const advance = await restart(withServers({}), withServers({ node01: 'down' }));
   expect(await advance(30_000)).toContain('haproxy on node02 (web) does not use node01 yet');
   expect(await advance(2000, withServers({}))).toBe('succeeded');
+});
+
+it('a failed reading before the restart is not taken for an instance without peers', async () => {
+  const advance = await restart({ links: MESH, failedReadings: 1 }, { links: [] });
+  expect(await advance(5000)).toContain('0 of its 2 peer connections');
 });

@@ -189,3 +189,23 @@ it('the next step repairs the outage, although a failed job comes earlier in the
     'restart billing on node01',
   ]);
 });
+
+it.each<[string, Setup, string | undefined]>([
+  ['all services work', {}, 'seed'],
+  ['a service is down', { units: { 'app@node01': FAILED } }, undefined],
+  [
+    'a database runs beside it',
+    { services: { app: {}, db: { replication: 'async' } }, units: { 'app@node01': FAILED } },
+    'seed',
+  ],
+])('the name for a step that has just failed at boot, and that no unit requires, if %s', (_, setup, name) => {
+  const units = { 'seed@node01': FAILED_AT_BOOT, ...setup.units };
+  const cluster = smallCluster({
+    nodes: 1,
+    steps: { seed: { service: 'app' } },
+    snapshot: JUST_BOOTED,
+    ...setup,
+    units,
+  });
+  expect(planOn(cluster, 'rerun', 'seed@node01').confirmationText).toBe(name);
+});

@@ -215,6 +215,7 @@ describe('the commands of a unit', () => {
     [[SETUP, 'Restart=on-failure'], undefined],
     [[SETUP, 'FragmentPath=/lib/systemd/system/db.service'], undefined],
     [['Restart=no'], undefined],
+    [[exec('ExecStartPre', '/bin/mkdir -p /run/db')], undefined],
   ])('count as set-up only in a local unit that systemd does not restart (%#)', async (lines, expected) => {
     expect((await read(...lines))?.hasSetupCommands).toBe(expected);
   });

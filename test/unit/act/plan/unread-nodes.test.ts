@@ -65,3 +65,14 @@ it('unknown software may have been moved to a node on which it first started aft
   };
   expect([nameIfPeerStartedAt(600_000), nameIfPeerStartedAt(1000)]).toEqual(['app', undefined]);
 });
+
+it('unknown software that ran on two nodes at once may start while a third node is unread', () => {
+  const units = {
+    'app@node01': { ...STOPPED, activeExitMs: 500_000 },
+    'app@node02': { activeEnterMs: 1000 },
+  };
+  const cluster = smallCluster({ units, snapshot: { monotonicMs: 900_000 } });
+  const unread = { name: 'node03', address: 'node03', services: [], ports: new Map(), tags: [] };
+  const inventory = { ...cluster.inventory, nodes: [...cluster.inventory.nodes, unread] };
+  expect(planOn({ ...cluster, inventory }, 'start').confirmationText).toBeUndefined();
+});

@@ -42,6 +42,7 @@ const startRollout = async (
   const reports: Rollout[] = [];
   const records: AuditRecord[] = [];
   const cancelled: string[] = [];
+  const uncheckedSteps: string[] = [];
   const polled = new Set<string>();
   let waitedMs = 0;
   const elapsed = (): number => world.now() + waitedMs;
@@ -71,10 +72,12 @@ const startRollout = async (
     runner: {
       objections: ({ target }) => (targetName(target) === refused ? ['refused'] : []),
       cancel: (id) => void cancelled.push(id),
-      execute: (step) =>
-        new Promise((resolve) =>
+      execute: (step, request) => {
+        if (request?.uncheckedNodes) uncheckedSteps.push(targetName(step.target));
+        return new Promise((resolve) =>
           running.set(targetName(step.target), (outcome) => resolve(endedAction(step, outcome))),
-        ),
+        );
+      },
     },
   });
   const wait = (ms: number): Promise<void> => {
@@ -89,6 +92,7 @@ const startRollout = async (
     reports,
     records,
     cancelled,
+    uncheckedSteps,
     polled,
     wait,
     running: () => [...running.keys()],
@@ -358,4 +362,15 @@ describe('a confirmed plan', () => {
     await rollout.steer('abort');
     expect(rollout.cancelled).toEqual(['action']);
   });
+});
+
+it('readings that were missing at the confirmation are waived only for the first restart of a rollout', async () => {
+  const world = threeServices();
+  const rollout = await startRollout(world, {
+    ...world.plan('restart', WEB_INSTANCES, 1),
+    uncheckedNodes: ['node03'],
+  });
+  await rollout.end('web@node01');
+  await rollout.poll();
+  expect([rollout.running(), rollout.uncheckedSteps]).toEqual([['web@node02'], ['web@node01']]);
 });
