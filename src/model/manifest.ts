@@ -11,7 +11,7 @@ const partSchema = z.object({
   changedMs: z.number().optional(),
   /** The file has changed since the main process of this run started. */
   isNewer: z.literal(true).optional(),
-  /** The unit is down, and the file has changed since its last process started. */
+  /** The unit is down, and the file has changed since its last successful start. */
   isUntried: z.literal(true).optional(),
 });
 export type ManifestPart = Shape<typeof partSchema>;

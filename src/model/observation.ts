@@ -292,7 +292,7 @@ const unitSettingsSchema = z.object({
   workloads: units.optional(),
   /** The commands of the unit's start, in order, with credentials masked. They are never recorded. */
   commands: z.array(z.string()).optional(),
-  /** The unit was written locally, has `ExecStartPre=` or `ExecStartPost=`, and systemd never restarts it by itself. */
+  /** A local file gives the unit `ExecStartPre=` or `ExecStartPost=`, and systemd never restarts it by itself. */
   hasSetupCommands: z.literal(true).optional(),
 });
 /** The settings through which an action on a unit, watched or not, affects other units or the node. */

@@ -82,16 +82,19 @@ const holdsServiceBack = ({ cluster, topology, node, step }: StepRun): boolean =
 };
 
 /**
- * Whether something may wait for the step without declaring it: a group that it joins, or a service that does not work.
+ * Whether something may wait for the step: a group that it joins, a later step, or a service that does not work.
  * A step may also fail after a mere reboot, beside a database that has long been in use.
  */
-const mayBeAwaited = ({ cluster, node, step }: StepRun): boolean => {
+const mayBeAwaited = ({ cluster, topology, snapshot, node, step }: StepRun): boolean => {
   if (isJoinStep(step)) return true;
+  const blocksUnit = requiredBy(topology, step.unit)
+    .flatMap((name) => unitIn(snapshot, name) ?? [])
+    .some(isInactive);
   const serviceOf = ({ service }: InstanceState) => serviceByName(cluster.topology, service);
   const isWaiting = (one: InstanceState): boolean =>
     !serviceOf(one)?.job && (!isUp(one.unit) || one.checks.some(({ verdict }) => verdict === 'failing'));
   return (
-    cluster.instances.values().some(isWaiting) &&
+    (blocksUnit || cluster.instances.values().some(isWaiting)) &&
     !instancesOn(cluster, node).some(
       (one) => isDatabase(serviceOf(one)) && isUp(one.unit) && one.raft !== 'follower',
     )
@@ -108,6 +111,8 @@ const hasFailedAtBoot = (run: StepRun): boolean => {
   const bootEndMs = snapshot.bootFinishedMs ?? (isSystemBooting(snapshot) ? Infinity : 0);
   if ((unit.inactiveExitMs ?? Infinity) < bootEndMs)
     return holdsServiceBack(run) || (isRecent(run, snapshot.bootFinishedMs) && mayBeAwaited(run));
+  // Not every recording has the end of the boot.
+  if (snapshot.bootFinishedMs === undefined) return holdsServiceBack(run);
   // A later attempt has replaced the times of the boot's own run.
   const wasRetried =
     Boolean(unit.restarts) ||

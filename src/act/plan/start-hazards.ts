@@ -7,7 +7,6 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
-import type { UnitFacts } from '../../model/observation.ts';
 import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
@@ -30,8 +29,6 @@ const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | u
 const untriedFileHazard = (cluster: Cluster, { service, node, unit }: InstanceState): string | undefined => {
   if (unit === undefined || isUp(unit) || !isDatabase(serviceByName(cluster.topology, service)))
     return undefined;
-  // After a failed start, a changed file is the operator's repair.
-  if (!hasRunSinceLastStart(unit)) return undefined;
   if (membersOf(cluster, service).some((one) => one.node !== node && one.raft === 'leader')) return undefined;
   const parts = cluster.facts.manifest.get(node)?.units.find((one) => one.unit === unit.unit)?.parts;
   const file = parts?.find(({ isUntried, role }) => isUntried && role === 'configuration');
@@ -40,9 +37,6 @@ const untriedFileHazard = (cluster: Cluster, { service, node, unit }: InstanceSt
     `${file.path} has changed since ${service} last started on ${node}, so it may not load the same data`
   );
 };
-
-const hasRunSinceLastStart = ({ activeEnterMs = -1, inactiveExitMs = 0 }: UnitFacts): boolean =>
-  activeEnterMs >= inactiveExitMs;
 
 /**
  * Returns the starts of services whose own set-up commands would run again. These are as unknown as the command of a
@@ -55,8 +49,7 @@ export const setupCommandRuns = (input: ChangeSet): readonly UnitChange[] =>
     if (service === undefined || service.safeToRepeat || origin === 'reboot') return false;
     return (
       input.settings?.get(name)?.hasSetupCommands &&
-      unit &&
-      hasRunSinceLastStart(unit) &&
+      unit?.activeEnterMs !== undefined &&
       !isOneShotUnit(input, name)
     );
   });

@@ -158,25 +158,23 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
     }
   };
 
+  const requestFor = (step: Plan, stepNumber: number, isNonDisruptiveFix: boolean): ExecuteOptions => ({
+    ...request,
+    awaitsJobEnd: step.isJob && plan.gated && !isFix ? rolloutAbort.signal : undefined,
+    signal: isNonDisruptiveFix ? rolloutAbort.signal : undefined,
+    // Missing readings were accepted for the moment of the confirmation, and not for a later interruption.
+    uncheckedNodes: isNonDisruptiveFix || stepNumber <= plan.batch ? request.uncheckedNodes : undefined,
+  });
+
   /** Runs one step, records what its result means for the rollout, and makes the scheduler decide again. */
   const runStep = async (step: Plan): Promise<void> => {
     const cluster = options.cluster();
     const isNonDisruptiveFix = isFix && stopsNoRunningUnit(cluster, step);
     const stepNumber = markRunning(step, cluster);
     const part = { rollout: rollout.id, step: stepNumber, of: rollout.steps.length };
-    const awaitsJobEnd = step.isJob && plan.gated && !isFix ? rolloutAbort.signal : undefined;
-    const signal = isNonDisruptiveFix ? rolloutAbort.signal : undefined;
     if (isNonDisruptiveFix) startTimesMs.set(targetName(step.target), clock.activeMs());
-    // Missing readings were accepted for the moment of the confirmation, and not for a later interruption.
-    const uncheckedNodes =
-      isNonDisruptiveFix || rollout.steps[stepNumber - 1]?.stage === 1 ? request.uncheckedNodes : undefined;
-    const action = await options.runner.execute(step, {
-      ...request,
-      uncheckedNodes,
-      part,
-      awaitsJobEnd,
-      signal,
-    });
+    const stepRequest = requestFor(step, stepNumber, isNonDisruptiveFix);
+    const action = await options.runner.execute(step, { ...stepRequest, part });
     lastEndMs = clock.now();
     if (isGoodOutcome(action.outcome)) {
       succeededTargets = [...succeededTargets, step.target];
@@ -187,7 +185,7 @@ export const createScheduler = (options: SchedulerOptions, initial: Rollout, req
       skipStepsOn(step.target.node);
     } else {
       // An abort ends the wait for a timer's job or a start, which is no failure of that step.
-      const wasWaitAborted = (awaitsJobEnd ?? signal)?.aborted;
+      const wasWaitAborted = (stepRequest.awaitsJobEnd ?? stepRequest.signal)?.aborted;
       const mayFixContinue = isNonDisruptiveFix && action.outcome !== 'cancelled';
       if (!wasWaitAborted && !mayFixContinue) hasFatalFailure = true;
     }

@@ -14,6 +14,7 @@ export const FILE_PROPERTIES = {
   mainPid: ['MainPID', positive],
   invocation: ['InvocationID', (value = '') => /^\w{1,64}$/u.exec(value)?.[0]],
   mainStartedMs: ['ExecMainStartTimestampMonotonic', microsecondsAsMs],
+  activeEnterMs: ['ActiveEnterTimestampMonotonic', microsecondsAsMs],
 } as const;
 
 export type UnitFiles = ReturnType<typeof unitFilesOf>;
@@ -77,8 +78,9 @@ export const unitFilesOf = (unit: Fields<typeof FILE_PROPERTIES> & { id: string 
     configPaths: [...new Set(configPaths)].filter((path) => path !== program).slice(0, PATHS_MAX),
     /** When the running main process started, on the node's monotonic clock, ms. */
     startedMs: unit.mainPid && unit.mainStartedMs,
-    /** The same for the last main process, if none runs now. */
-    lastStartedMs: unit.mainPid ? undefined : unit.mainStartedMs,
+    /** When the last successful start ended, on the same clock, unless the process of that start still runs. */
+    lastStartedMs:
+      unit.mainPid && (unit.mainStartedMs ?? 0) <= (unit.activeEnterMs ?? 0) ? undefined : unit.activeEnterMs,
   };
 };
 

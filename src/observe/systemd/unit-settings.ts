@@ -20,6 +20,7 @@ import type { UnitName } from '../../model/topology.ts';
 import { hasFailed, isInactive } from '../../model/unit-state.ts';
 import { type CollectorRun, defineCollector } from '../collect/collector.ts';
 import { linesOf } from '../collect/parts.ts';
+import { catCommand } from '../collect/read-file.ts';
 import { parseBlocks, showCommand, showUnits } from './properties.ts';
 
 /** Units beyond these limits count as not read. */
@@ -69,15 +70,46 @@ const PROPERTIES = Object.fromEntries(
     'ConditionResult',
     'ConditionTimestampMonotonic',
     'FragmentPath',
+    'DropInPaths',
     'Restart',
     ...START_COMMANDS,
     ...SETTINGS,
   ].map((name) => [name, [name, START_COMMANDS.includes(name) ? commandLines : lastValues] as const]),
 );
 
+const isLocalFile = (path = ''): boolean => !PACKAGED_UNIT.test(path);
+
+/** Whether a local file in the output of `systemctl cat` has a set-up command. A comment line names each file. */
+const addsSetupCommand = (lines: readonly string[]): boolean => {
+  let isLocal = false;
+  return lines.some((line) => {
+    if (/^# \/\S+\.d\/[^\s/]+\.conf$/u.test(line)) isLocal = isLocalFile(line.slice(2));
+    const command = /^\s*ExecStart(?:Pre|Post)\s*=[\s@:+!-]*(\S.*)/u.exec(line)?.[1];
+    return isLocal && command !== undefined && !HARMLESS_COMMAND.test(command);
+  });
+};
+
+/** A package's commands are made for every start, and so are those of a unit that systemd restarts by itself. */
+const hasLocalSetup = async (
+  shell: SettingsRun['shell'],
+  unit: UnitName,
+  fields: Readonly<Record<string, readonly string[] | undefined>>,
+): Promise<boolean> => {
+  const { ExecStartPre = [], ExecStartPost = [], Restart = [], FragmentPath = [], DropInPaths = [] } = fields;
+  if (Restart.length > 0 || [...ExecStartPre, ...ExecStartPost].every((line) => HARMLESS_COMMAND.test(line)))
+    return false;
+  if (isLocalFile(FragmentPath[0])) return true;
+  if (!DropInPaths.some(isLocalFile)) return false;
+  const result = await shell.run(catCommand({ unit }));
+  return !result.ok || result.exitCode !== 0 || addsSetupCommand(linesOf(result.stdout));
+};
+
 const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly UnitName[]) => {
   const runtimeDir = snapshot?.units.find(({ account }) => account)?.account?.runtimeDir;
   const { fieldsByUnit } = await showUnits(shell, PROPERTIES, units, runtimeDir);
+  const unitsWithSetup = new Set<UnitName>();
+  for (const [unit, fields] of fieldsByUnit)
+    if (await hasLocalSetup(shell, unit, fields)) unitsWithSetup.add(unit);
   return [...fieldsByUnit].flatMap(([unit, fields]): UnitSettings | [] => {
     const load = fields.LoadState?.[0];
     const active = fields.ActiveState?.[0];
@@ -92,10 +124,7 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
     const wasSkipped =
       fields.ConditionResult?.[0] !== 'yes' && Number(fields.ConditionTimestampMonotonic?.[0]) > 0;
     const commands = START_COMMANDS.flatMap((name) => fields[name] ?? []);
-    const hasSetupCommands =
-      commands.some((line) => !fields.ExecStart?.includes(line) && !HARMLESS_COMMAND.test(line)) &&
-      !fields.Restart?.length &&
-      !PACKAGED_UNIT.test(fields.FragmentPath?.[0] ?? '');
+    const hasSetupCommands = unitsWithSetup.has(unit);
     return {
       unit,
       load,

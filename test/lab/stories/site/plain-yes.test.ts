@@ -126,8 +126,8 @@ while True:
 
 it('unknown software that listens needs the name, and its rollout waits for the peer connections', async () => {
   for (const [node, peer] of [
-    ['node01', 'node02'],
-    ['node02', 'node01'],
+    ['node01', '10.77.0.12'],
+    ['node02', '10.77.0.11'],
   ] as const) {
     await onHost(node, 'sh', '-c', 'echo "$0" >/opt/store.py; touch /run/rejoin', STORE);
     await addUnit(node, 'store.service', '[Service]', `ExecStart=python3 /opt/store.py ${peer}`, ...ENABLED);

@@ -21,6 +21,8 @@ type Setup = {
   readonly version?: string;
   /** What systemctl prints about the scopes of containers. */
   readonly scopes?: string;
+  /** What `systemctl cat` prints. */
+  readonly unitFiles?: string;
 };
 
 const DOWN = 'ActiveState=inactive';
@@ -32,7 +34,7 @@ FailureAction=none
 RefuseManualStop=no
 OnFailureJobMode=replace`;
 
-const fakeConnection = (showOutputs: ShowOutputs, { scopes = '' }: Setup): SshConnection => {
+const fakeConnection = (showOutputs: ShowOutputs, { scopes = '', unitFiles = '' }: Setup): SshConnection => {
   const succeedWith = (stdout: string) =>
     Promise.resolve({ ok: true as const, exitCode: 0, stdout, stderr: '', truncated: false, durationMs: 1 });
   const showBlock = (unit: string): string =>
@@ -43,7 +45,7 @@ const fakeConnection = (showOutputs: ShowOutputs, { scopes = '' }: Setup): SshCo
       : (command.split(' -- ')[1] ?? '').split(' ').map(showBlock).join('\n');
   const connection: Pick<SshConnection, 'run' | 'runLine'> = {
     runLine: (line) => succeedWith(line.split('; ').map(response).join('')),
-    run: (argv) => succeedWith(argv.includes('docker-*.scope') ? scopes : ''),
+    run: (argv) => succeedWith(argv.includes('docker-*.scope') ? scopes : unitFiles),
   };
   return connection as SshConnection;
 };
@@ -201,6 +203,18 @@ describe('the commands of a unit', () => {
     return (await readUnitSettings({ shell, snapshot: undefined }, ['db.service']))[0];
   };
   const SETUP = exec('ExecStartPre', 'docker rm -f app');
+
+  it.each([
+    ['ExecStartPre=-/usr/local/bin/migrate', true],
+    ['LimitNOFILE=65536', undefined],
+  ])('of a package count as set-up only if a drop-in adds one: %s', async (line, expected) => {
+    const dropIn = '/etc/systemd/system/db.service.d/local.conf';
+    const output = `${SETUP}\nFragmentPath=/lib/systemd/system/db.service\nDropInPaths=${dropIn}`;
+    const unitFiles = `# /lib/systemd/system/db.service\nExecStartPre=db --check\n\n# ${dropIn}\n${line}\n`;
+    const shell = shellOn(fakeConnection({ 'db.service': output }, { unitFiles }));
+    const [settings] = await readUnitSettings({ shell, snapshot: undefined }, ['db.service']);
+    expect(settings?.hasSetupCommands).toBe(expected);
+  });
 
   it('are listed in the order in which they run, without credentials', async () => {
     const settings = await read(SETUP);

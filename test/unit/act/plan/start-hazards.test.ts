@@ -65,8 +65,8 @@ describe('a start with a configuration that has never been used', () => {
     expect(hazardsOfStart(edited)).toEqual([]);
   });
 
-  it('is no hazard if the file was corrected after a failed start', () => {
-    expect(hazardsOfStart({ ...database, units: { 'app@node01': START_FAILED } })).not.toContain(HAZARD);
+  it('remains a hazard if the file was corrected after a failed start', () => {
+    expect(hazardsOfStart({ ...database, units: { 'app@node01': START_FAILED } })).toContain(HAZARD);
   });
 });
 
@@ -79,7 +79,7 @@ describe('the start of a service with its own set-up commands', () => {
 
   it.each<[string, Setup]>([
     ['they are declared safe', { services: { app: { safeToRepeat: true } } }],
-    ['a failed start has run them already', { units: { 'app@node01': START_FAILED } }],
+    ['it has not run since the boot', { units: { 'app@node01': FAILED } }],
   ])('has no hazard if %s', (_, setup) => {
     expect(hazardsOfStart({ settings, ...setup })).toEqual([]);
   });
