@@ -61,6 +61,8 @@ it('runs the service of a timer on all nodes of its row, even after a cancelled 
   await screen.press('3', '/', 'logrotate.timer', 'enter', 'r');
   await screen.until('Run logrotate');
   await screen.press('esc', 'r');
+  await screen.until('Type logrotate');
+  await screen.press(...'logrotate');
   await confirmDialog(screen);
   await screen.until('3 of 3 done');
 });
@@ -92,6 +94,7 @@ it('the units view follows only the log of the selected unit, and starts watchin
   await screen.press('esc', 'esc', 'r');
   await screen.until(`Start ${UNWATCHED_UNIT}`);
   expect(await screen.press('tab')).not.toContain('answers, but');
+  await screen.press('tab', ...UNWATCHED_UNIT);
   await confirmDialog(screen);
   await untilUnitState(simulation, 'node01', UNWATCHED_UNIT, 'active');
 });

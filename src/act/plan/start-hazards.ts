@@ -1,7 +1,8 @@
 /** Finds the starts of services that do more than restore the state before a failure. Pure. */
 
 import { isDatabase } from '../../diagnose/health/quorum.ts';
-import { closedBy } from '../../diagnose/steps/manual-stop.ts';
+import { stoppedBy, stoppedSinceMs } from '../../diagnose/steps/manual-stop.ts';
+import { startSafety } from '../../diagnose/steps/promotion.ts';
 import { unitLabel } from '../../model/actions/action-name.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
@@ -10,15 +11,33 @@ import { maintenanceFor } from '../../model/maintenance-windows.ts';
 import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
 import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
-import { isUp, unitIn } from '../../model/unit-state.ts';
+import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
 import { isOneShotUnit } from './one-shots.ts';
+
+const hasPrimaryElsewhere = (cluster: Cluster, { service, node }: InstanceState): boolean =>
+  membersOf(cluster, service).some((one) => one.node !== node && one.raft === 'leader');
+
+/** A database does not shut down by itself, even if no log says who stopped it. A group with elections has its own rules. */
+const isStoppedDatabase = (cluster: Cluster, instance: InstanceState): boolean => {
+  const service = serviceByName(cluster.topology, instance.service);
+  return (
+    isDatabase(service) &&
+    service?.quorum === undefined &&
+    isInactive(instance.unit) &&
+    instance.stoppedWith === undefined &&
+    stoppedSinceMs(cluster, instance) !== undefined &&
+    !hasPrimaryElsewhere(cluster, instance)
+  );
+};
 
 /** Warns of a start that lets clients in while a colleague may rely on their absence. */
 const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | undefined => {
   // The console's own stop begins a maintenance, which the confirmation shows, and the fix respects.
   if (maintenanceFor(cluster, instanceSubject(instance)) !== undefined) return undefined;
-  const account = closedBy(cluster, instance);
+  const account = stoppedBy(cluster, instance);
+  if (account === undefined && isStoppedDatabase(cluster, instance) && startSafety(cluster, instance).isSafe)
+    return `${instance.service} on ${instance.node} was shut down cleanly, so somebody may be working on its data`;
   return (
     account &&
     `${account} stopped ${instance.service} on ${instance.node} with sudo, and may need it to stay down`
@@ -26,10 +45,11 @@ const manualStopHazard = (cluster: Cluster, instance: InstanceState): string | u
 };
 
 /** Warns of a database that has never run with its present configuration, which may point it away from its data. */
-const untriedFileHazard = (cluster: Cluster, { service, node, unit }: InstanceState): string | undefined => {
+const untriedFileHazard = (cluster: Cluster, instance: InstanceState): string | undefined => {
+  const { service, node, unit } = instance;
   if (unit === undefined || isUp(unit) || !isDatabase(serviceByName(cluster.topology, service)))
     return undefined;
-  if (membersOf(cluster, service).some((one) => one.node !== node && one.raft === 'leader')) return undefined;
+  if (hasPrimaryElsewhere(cluster, instance)) return undefined;
   const parts = cluster.facts.manifest.get(node)?.units.find((one) => one.unit === unit.unit)?.parts;
   const file = parts?.find(({ isUntried, role }) => isUntried && role === 'configuration');
   return (
@@ -58,8 +78,8 @@ export const setupCommandRuns = (input: ChangeSet): readonly UnitChange[] =>
 export const startHazards = (input: ChangeSet): readonly string[] => {
   const { cluster, node, changes } = input;
   return [
-    ...instancesWithUnits(cluster, node, startedUnits(changes)).flatMap(
-      (instance) => manualStopHazard(cluster, instance) ?? untriedFileHazard(cluster, instance) ?? [],
+    ...instancesWithUnits(cluster, node, startedUnits(changes)).flatMap((instance) =>
+      [manualStopHazard, untriedFileHazard].flatMap((find) => find(cluster, instance) ?? []),
     ),
     ...setupCommandRuns(input).map(
       ({ unit }) =>

@@ -4,7 +4,7 @@ import { localTimeAt } from '../../facts/node-clock.ts';
 import { namesUnit } from '../../logs/sudo-commands.ts';
 import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { membersOf } from '../../model/lookup.ts';
-import { serviceByName } from '../../model/topology/graph.ts';
+import { isSystemOrJob, serviceByName } from '../../model/topology/graph.ts';
 import { isDownForGood, isUp } from '../../model/unit-state.ts';
 import { isDatabase } from '../health/quorum.ts';
 
@@ -15,16 +15,16 @@ const COMMAND_LEAD_MS = 15_000;
  * Returns when the instance went down, by our clock, ms, if its start would let clients in again: it is a database, or
  * no instance of its service runs. Undefined otherwise.
  */
-export const closedSinceMs = (
+export const stoppedSinceMs = (
   cluster: Cluster,
   { service, node, unit }: InstanceState,
 ): number | undefined => {
   if (unit === undefined || !isDownForGood(unit) || !unit.activeExitMs) return undefined;
   // A later start has failed, so somebody wants the unit to run again.
   if ((unit.inactiveExitMs ?? 0) > unit.activeExitMs) return undefined;
-  const isClosed =
-    isDatabase(serviceByName(cluster.topology, service)) ||
-    !membersOf(cluster, service).some((one) => isUp(one.unit));
+  const definition = serviceByName(cluster.topology, service);
+  if (definition === undefined || isSystemOrJob(definition)) return undefined;
+  const isClosed = isDatabase(definition) || !membersOf(cluster, service).some((one) => isUp(one.unit));
   return isClosed ? localTimeAt(cluster.facts.clocks.get(node) ?? [], unit.activeExitMs) : undefined;
 };
 
@@ -36,8 +36,8 @@ const stops = (command: string, { service, unit }: InstanceState): boolean => {
 };
 
 /** Returns the account that has closed the service with sudo; undefined if the node's log shows none. */
-export const closedBy = (cluster: Cluster, instance: InstanceState): string | undefined => {
-  const sinceMs = closedSinceMs(cluster, instance);
+export const stoppedBy = (cluster: Cluster, instance: InstanceState): string | undefined => {
+  const sinceMs = stoppedSinceMs(cluster, instance);
   if (sinceMs === undefined) return undefined;
   return cluster.facts.changes
     .get(instance.node)

@@ -5,7 +5,7 @@
 
 import { awaitsCorrection } from '../../diagnose/clues/failed-attempts.ts';
 import { mentionsAnyUnit } from '../../diagnose/clues/related-changes.ts';
-import { closedSinceMs } from '../../diagnose/steps/manual-stop.ts';
+import { stoppedSinceMs } from '../../diagnose/steps/manual-stop.ts';
 import { pause } from '../../lib/pause.ts';
 import type { JournalRecord } from '../../logs/journal-record.ts';
 import { parseSudoCalls } from '../../logs/sudo-commands.ts';
@@ -311,7 +311,7 @@ const readJournalChanges = async (shell: NodeShell) => {
 /** Whether the plan reopens a service that went down after the changes of its node were last read. */
 const undoesUnreadStop = (cluster: Cluster, { target: { node }, changes }: Plan): boolean =>
   instancesWithUnits(cluster, node, startedUnits(changes)).some(
-    (instance) => (closedSinceMs(cluster, instance) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
+    (instance) => (stoppedSinceMs(cluster, instance) ?? 0) > (cluster.facts.changes.get(node)?.atMs ?? 0),
   );
 
 export const changesCollector = defineCollector({

@@ -101,6 +101,9 @@ it('every verb sends its systemctl command when there is no fault, and writes tw
 
 it('a verb without sudo rights is refused in advance, or fails in sudo if the rights check is off', async () => {
   const cluster = simulate({ scenario: 'no-sudo' });
+  // A bring-up has a command only if something is down.
+  cluster.world.request('node02', 'stop', 'k8shost.service');
+  await cluster.clock.advance(10_000);
   // Some verbs have no advance check of the sudo rights.
   for (const [verb] of VERBS_WITH_TARGETS.filter(([one]) => !verbs[one].skipsRightsCheck)) {
     const { exitCode, stdout } = await runVerb(

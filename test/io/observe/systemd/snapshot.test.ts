@@ -66,7 +66,7 @@ describe('snapshotCommand', () => {
         'cat /proc/uptime',
         'cat /proc/sys/kernel/random/boot_id',
         'echo plasmatop:manager',
-        'systemctl show -p Version,SystemState,SoftRebootsCount',
+        'systemctl show -p Version,SystemState,SoftRebootsCount,FinishTimestampMonotonic',
         'echo plasmatop:units',
         `${showCommand(UNIT_PROPERTIES, []).join(' ')} a.service 'b\\x2dc.service'`,
         'echo plasmatop:jobs',

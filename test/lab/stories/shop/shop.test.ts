@@ -270,7 +270,9 @@ describe('the console on a cluster without a topology file', () => {
     );
     await onHost('node03', 'rmdir', dump);
     await session.press('/', 'shop-b', 'enter');
-    await pressAndConfirm(session, 'r', 'Run shop-backup on node03 now');
+    await session.press('r');
+    await session.until(/Type shop-backup/);
+    await pressAndConfirm(session, 'shop-backup', 'Run shop-backup on node03 now');
     await session.until(/rerun shop-backup@node03 +done in/);
     await session.until(healthyHeadline);
     await onHost('node03', 'systemctl', 'stop', 'shop-backup.timer');

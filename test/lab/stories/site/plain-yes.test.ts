@@ -2,7 +2,6 @@
 
 import { expect, it } from 'vitest';
 import { confirmDialog } from '../../../e2e/confirm.ts';
-import { healthyPattern } from '../../../helpers/screen-text.ts';
 import {
   EXIT_NOT_CONFIRMED,
   lab,
@@ -142,11 +141,12 @@ it('unknown software that listens needs the name, and its rollout waits for the 
   const secondRun = await unitProperty('node02', 'store', 'InvocationID');
   await sh('node01', 'rm /run/rejoin');
   const session = await operator.open(160, 40);
-  await session.until(healthyPattern({ nodes: 2 }));
+  await session.until(/store on 2 nodes is healthy/u);
   await session.press('r');
   await session.until(/Type store/u);
   await session.press(...'store');
   await confirmDialog(session);
+  await session.press('4');
   await session.until(/0 of its 1 peer connection/u);
   expect(await unitProperty('node02', 'store', 'InvocationID')).toBe(secondRun);
   await sh('node01', 'touch /run/rejoin');

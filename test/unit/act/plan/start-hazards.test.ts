@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { hasProvedStep } from '../../../../src/act/plan/fix-steps.ts';
-import { FAILED, planOn, type Setup, settingsOf, smallCluster } from './small-cluster.ts';
+import { FAILED, planOn, type Setup, STOPPED, settingsOf, smallCluster } from './small-cluster.ts';
 
 const HAS_RUN = { inactiveExitMs: 1000, activeEnterMs: 2000, activeExitMs: 590_000 };
 const START_FAILED = { ...FAILED, ...HAS_RUN, inactiveExitMs: 595_000 };
@@ -83,4 +83,11 @@ describe('the start of a service with its own set-up commands', () => {
   ])('has no hazard if %s', (_, setup) => {
     expect(hazardsOfStart({ settings, ...setup })).toEqual([]);
   });
+});
+
+it('a database that was shut down cleanly needs the name even if no log says by whom, unlike a crashed one', () => {
+  const services = { app: { replication: 'async' } };
+  const units = { 'app@node01': { ...STOPPED, ...HAS_RUN } };
+  expect(hazardsOfStart({ services, units }).join()).toContain('was shut down cleanly');
+  expect([...hazardsOfStart({ services }), ...hazardsOfStart({ units })]).toEqual([]);
 });

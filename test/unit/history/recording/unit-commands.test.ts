@@ -1,0 +1,22 @@
+/** Tests that the command lines of units, which may hold secrets, stay out of a recording. */
+import { expect, it } from 'vitest';
+import { beginFile } from '../../../../src/history/recording/encode.ts';
+import type { Observation } from '../../../../src/model/observation.ts';
+import { initialState } from '../../../../src/state/store.ts';
+import { settingsOf } from '../../act/plan/small-cluster.ts';
+import { withObservations, worldWithNodes } from '../../diagnose/world.ts';
+
+it('records the settings of a unit without its commands, at the start of a file and later', () => {
+  const settings = (unit: string): Observation => ({
+    kind: 'unitSettings',
+    node: 'node01',
+    response: [settingsOf(unit, {}, { commands: ['join hunter2'] })],
+  });
+  const world = withObservations(worldWithNodes(), [settings('first.service')]);
+  const mode = { readOnly: false, source: 'live' } as const;
+  const state = { ...initialState({ ...world, mode, timeZone: 'UTC' }), facts: world.facts };
+  const { lines, encoder } = beginFile(state);
+  const text = lines + encoder.moment([settings('later.service')], state, state);
+  expect(text).toMatch(/first\.service.*later\.service/su);
+  expect(text).not.toContain('hunter2');
+});
