@@ -21,12 +21,22 @@ const progressText = (rollout: Rollout, nowMs: number): string => {
   return formatProgress(nowMs - startedAtMs, plan.expectedMs);
 };
 
+/** Says what a step waits for once it has taken twice its expected time; empty if none has. */
+const overdueNote = (rollout: Rollout, nowMs: number): string => {
+  if (rollout.state !== 'running' || singleActionOf(rollout) !== undefined) return '';
+  const message = rollout.steps.find(
+    ({ state, plan, action }) =>
+      state === 'running' && action?.phase === 'watching' && nowMs - action.startedAtMs > 2 * plan.expectedMs,
+  )?.action?.message;
+  return message ? `: ${message}` : '';
+};
+
 /** Returns the parts of the line. `message` says what the rollout does or how it ended, in the colour `tone`. */
 export const summarizeRollout = (rollout: Rollout, nowMs: number) => ({
   verdict: rolloutVerdict(rollout),
   name: rolloutName(rollout.plan),
   progress: progressText(rollout, nowMs),
-  message: rolloutText(rollout),
+  message: `${rolloutText(rollout)}${overdueNote(rollout, nowMs)}`,
   tone: rolloutTone(rollout),
   endedAtMs: rollout.endedAtMs,
 });

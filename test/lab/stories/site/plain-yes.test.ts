@@ -146,7 +146,6 @@ it('unknown software that listens needs the name, and its rollout waits for the 
   await session.until(/Type store/u);
   await session.press(...'store');
   await confirmDialog(session);
-  await session.press('4');
   await session.until(/0 of its 1 peer connection/u);
   expect(await unitProperty('node02', 'store', 'InvocationID')).toBe(secondRun);
   await sh('node01', 'touch /run/rejoin');
