@@ -271,7 +271,7 @@ describe('the console on a cluster without a topology file', () => {
     await onHost('node03', 'rmdir', dump);
     await session.press('/', 'shop-b', 'enter');
     await session.press('r');
-    await session.until(/Type shop-backup/);
+    await session.until(/Type shop-backup.*after the name/su);
     await pressAndConfirm(session, 'shop-backup', 'Run shop-backup on node03 now');
     await session.until(/rerun shop-backup@node03 +done in/);
     await session.until(healthyHeadline);

@@ -18,7 +18,7 @@ it("an operator can do daily tasks in one console: find a busy process, run a ti
   await session.press('3', '/', 'backup.timer', 'enter');
   await session.until(/backup\.timer +next in /u);
   await session.press('r');
-  await session.until(/Type backup/u);
+  await session.until(/Type backup.*after the name/su);
   await pressAndConfirm(session, 'backup', 'Run backup on node01 now');
   await session.until(/backup@node01 +done in/u);
   await sh('node01', 'test -e /run/backup-done');

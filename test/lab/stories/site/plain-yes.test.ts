@@ -143,7 +143,7 @@ it('unknown software that listens needs the name, and its rollout waits for the 
   const session = await operator.open(160, 40);
   await session.until(/store on 2 nodes is healthy/u);
   await session.press('r');
-  await session.until(/Type store/u);
+  await session.until(/Type store.*after the name/su);
   await session.press(...'store');
   await confirmDialog(session);
   await session.until(/0 of its 1 peer connection/u);
