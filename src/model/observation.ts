@@ -294,6 +294,8 @@ const unitSettingsSchema = z.object({
   commands: z.array(z.string()).optional(),
   /** A local file gives the unit `ExecStartPre=` or `ExecStartPost=`, and systemd never restarts it by itself. */
   hasSetupCommands: z.literal(true).optional(),
+  /** The unit's file is not from a package, and has no `Restart=`. */
+  isLocalWithoutRestart: z.literal(true).optional(),
 });
 /** The settings through which an action on a unit, watched or not, affects other units or the node. */
 export type UnitSettings = Shape<typeof unitSettingsSchema>;

@@ -73,6 +73,7 @@ export const UNIT_SETTINGS = [
   'RefuseManualStop',
   'RuntimeDirectory',
   'RuntimeDirectoryPreserve',
+  'PrivateTmp',
   'KillMode',
   'Type',
   'RemainAfterExit',

@@ -8,10 +8,12 @@ import type { Cluster, InstanceState } from '../../model/cluster.ts';
 import { instanceSubject } from '../../model/finding.ts';
 import { membersOf } from '../../model/lookup.ts';
 import { maintenanceFor } from '../../model/maintenance-windows.ts';
+import type { UnitFacts, UnitSettings } from '../../model/observation.ts';
 import { changesOfKind, startedUnits, type UnitChange } from '../../model/planned-change.ts';
-import { serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
+import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
-import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';
+import type { Service } from '../../model/topology.ts';
+import { hasFailed, hasFailedToStart, isInactive, isUp, unitIn } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
 import { isOneShotUnit } from './one-shots.ts';
 
@@ -59,19 +61,37 @@ const untriedFileHazard = (cluster: Cluster, instance: InstanceState): string | 
 };
 
 /**
- * Returns the starts of services whose own set-up commands would run again. These are as unknown as the command of a
- * one-shot unit, and may discard what the last run has left, as `docker rm` does.
+ * Whether a local program without a port gave up in the middle of its work, and systemd was not told to repeat it.
+ * Nothing distinguishes it from a job that has failed halfway.
  */
-export const setupCommandRuns = (input: ChangeSet): readonly UnitChange[] =>
-  changesOfKind(input.changes, 'start', 'restart').filter(({ unit: name, origin }) => {
-    const service = serviceByUnit(input.topology, name);
-    const unit = unitIn(input.snapshot, name);
-    if (service === undefined || service.safeToRepeat || origin === 'reboot') return false;
-    return (
-      input.settings?.get(name)?.hasSetupCommands &&
-      unit?.activeEnterMs !== undefined &&
-      !isOneShotUnit(input, name)
-    );
+const hasGivenUp = (service: Service, unit: UnitFacts, settings: UnitSettings): boolean =>
+  settings.isLocalWithoutRestart === true &&
+  unit.result === 'exit-code' &&
+  hasFailed(unit) &&
+  !hasFailedToStart(unit) &&
+  service.ports.length + portsOf(service).length === 0;
+
+/** Says why the start of a service is as unknown as that of a one-shot unit; undefined if it is an ordinary start. */
+const unknownCommandText = (input: ChangeSet, { unit: name, origin }: UnitChange): string | undefined => {
+  const service = serviceByUnit(input.topology, name);
+  const unit = unitIn(input.snapshot, name);
+  const settings = input.settings?.get(name);
+  if (service === undefined || settings === undefined || unit?.activeEnterMs === undefined) return undefined;
+  if (service.safeToRepeat || origin === 'reboot' || isOneShotUnit(input, name)) return undefined;
+  // These may discard what the last run has left, as `docker rm` does.
+  if (settings.hasSetupCommands) return 'starts with set-up commands that are not known to be safe to repeat';
+  return hasGivenUp(service, unit, settings)
+    ? 'exited in the middle of its work, and has no Restart= to show that it may run again'
+    : undefined;
+};
+
+/** Returns the starts of services that would repeat an unknown command, each with the sentence of its hazard. */
+export const unknownCommandRuns = (input: ChangeSet): readonly (UnitChange & { readonly hazard: string })[] =>
+  changesOfKind(input.changes, 'start', 'restart').flatMap((change) => {
+    const text = unknownCommandText(input, change);
+    return text === undefined
+      ? []
+      : { ...change, hazard: `${unitLabel(change.unit)} on ${input.node} ${text}` };
   });
 
 /** Returns one sentence for each such start. */
@@ -81,9 +101,6 @@ export const startHazards = (input: ChangeSet): readonly string[] => {
     ...instancesWithUnits(cluster, node, startedUnits(changes)).flatMap((instance) =>
       [manualStopHazard, untriedFileHazard].flatMap((find) => find(cluster, instance) ?? []),
     ),
-    ...setupCommandRuns(input).map(
-      ({ unit }) =>
-        `${unitLabel(unit)} on ${node} starts with set-up commands that are not known to be safe to repeat`,
-    ),
+    ...unknownCommandRuns(input).map(({ hazard }) => hazard),
   ];
 };

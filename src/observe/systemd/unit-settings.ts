@@ -125,6 +125,7 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
       fields.ConditionResult?.[0] !== 'yes' && Number(fields.ConditionTimestampMonotonic?.[0]) > 0;
     const commands = START_COMMANDS.flatMap((name) => fields[name] ?? []);
     const hasSetupCommands = unitsWithSetup.has(unit);
+    const isLocalWithoutRestart = fields.Restart?.length === 0 && fields.FragmentPath?.some(isLocalFile);
     return {
       unit,
       load,
@@ -132,6 +133,7 @@ const readSettings = async ({ shell, snapshot }: SettingsRun, units: readonly Un
       ...(wasSkipped && { wasSkipped }),
       ...(commands.length > 0 && { commands }),
       ...(hasSetupCommands && { hasSetupCommands }),
+      ...(isLocalWithoutRestart && { isLocalWithoutRestart }),
       values: new Map(values),
     };
   });

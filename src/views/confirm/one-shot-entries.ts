@@ -1,7 +1,7 @@
 /** Builds the lines from which the operator decides whether a one-shot unit may run: its command, result and node. */
 
 import { oneShotRuns } from '../../act/plan/one-shots.ts';
-import { setupCommandRuns } from '../../act/plan/start-hazards.ts';
+import { unknownCommandRuns } from '../../act/plan/start-hazards.ts';
 import { runGuard } from '../../act/plan/steps.ts';
 import { replicatesAsynchronously } from '../../diagnose/health/quorum.ts';
 import { joinWithCommas } from '../../diagnose/reasons/row.ts';
@@ -71,11 +71,11 @@ export const oneShotEntries = (
   const runs = detail === 'full' ? allRuns : allRuns.slice(0, MAX_DESCRIBED_UNITS);
   const prefixOf = ({ unit, node }: UnitChange): string =>
     runs.length > 1 ? `${unitLabel(unit)}@${node}: ` : '';
-  const setupRuns = plans
+  const serviceRuns = plans
     .filter(({ hazards }) => hazards?.length)
     .slice(0, 1)
-    .flatMap((plan) => setupCommandRuns(runGuard(cluster, plan).changeSet));
-  const commands = [...runs, ...setupRuns].flatMap((run) => {
+    .flatMap((plan) => unknownCommandRuns(runGuard(cluster, plan).changeSet));
+  const commands = [...runs, ...serviceRuns].flatMap((run) => {
     const settings = cluster.facts.unitSettings.get(run.node)?.find(({ unit }) => unit === run.unit);
     return (settings?.commands ?? ['not read']).map((command) => `${prefixOf(run)}${command}`);
   });

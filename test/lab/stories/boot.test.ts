@@ -31,7 +31,10 @@ describe('a first boot', { tags: 'gate' }, () => {
     expect(operator.audit()).toEqual([]);
   });
 
-  it('a failed first-boot step is named as the cause, and can be rerun from the console', async () => {
+  it.each([
+    ['r', /● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/],
+    ['F', /● fix the cluster +1 step done/],
+  ])('a failed first-boot step is named as the cause, and %s reruns it', async (key, result) => {
     const step = 'flaredb-cluster-join';
     await lab('firstboot', 'node03', 'fail', step, 'no leader');
     await expect.poll(() => unitProperty('node03', step, 'Result')).toBe('exit-code');
@@ -47,8 +50,9 @@ describe('a first boot', { tags: 'gate' }, () => {
 
     await session.press('n');
     await session.until((text) => underCursor(text) === step);
-    await pressAndConfirm(session, 'r', `Rerun ${step} on node03`);
-    await session.until(/● rerun flaredb-cluster-join@node03 [\s\S]*done in <?\d+ s, exit 0/);
+    await pressAndConfirm(session, key, `erun ${step} on node03`);
+    await session.until(result);
+    await session.until(HEALTHY_HEADLINE);
     expect(await unitProperty('node03', step, 'SubState')).toBe('exited');
     await expect.poll(operator.audit).toMatchObject([
       { phase: 'intent', verb: 'rerun', target: `${step}@node03` },

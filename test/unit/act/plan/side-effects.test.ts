@@ -216,6 +216,18 @@ describe('the commands of a unit', () => {
     expect(settings?.hasSetupCommands).toBe(expected);
   });
 
+  it.each([
+    ['no', '/etc', true],
+    ['always', '/etc', undefined],
+    ['no', '/lib', undefined],
+  ])(
+    'are marked if nobody has declared them repeatable: Restart=%s in %s',
+    async (restart, folder, expected) => {
+      const settings = await read(`Restart=${restart}`, `FragmentPath=${folder}/systemd/system/db.service`);
+      expect(settings?.isLocalWithoutRestart).toBe(expected);
+    },
+  );
+
   it('are listed in the order in which they run, without credentials', async () => {
     const settings = await read(SETUP);
     expect(settings?.commands).toEqual([
@@ -233,4 +245,12 @@ describe('the commands of a unit', () => {
   ])('count as set-up only in a local unit that systemd does not restart (%#)', async (lines, expected) => {
     expect((await read(...lines))?.hasSetupCommands).toBe(expected);
   });
+});
+
+it('says that a restart erases the private temporary folders, unlike a reload', async () => {
+  const settings = { 'db.service': 'PrivateTmp=yes' };
+  expect((await planOnDb('restart', settings)).effects).toEqual([
+    expect.stringContaining('/var/tmp (PrivateTmp=)'),
+  ]);
+  expect((await planOnDb('reload', settings)).effects ?? []).toEqual([]);
 });

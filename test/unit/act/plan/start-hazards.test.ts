@@ -91,3 +91,21 @@ it('a database that was shut down cleanly needs the name even if no log says by 
   expect(hazardsOfStart({ services, units }).join()).toContain('was shut down cleanly');
   expect([...hazardsOfStart({ services }), ...hazardsOfStart({ units })]).toEqual([]);
 });
+
+describe('the start of a local program that exited in the middle of its work', () => {
+  const settings = [settingsOf('app.service', {}, { isLocalWithoutRestart: true })];
+
+  it('needs the name', () => {
+    expect(hazardsOfStart({ settings })).toEqual([
+      expect.stringContaining('exited in the middle of its work'),
+    ]);
+  });
+
+  it.each<[string, Setup]>([
+    ['it is a server', { services: { app: { checks: [{ id: 'port', kind: 'tcp', port: 8080 }] } } }],
+    ['it was killed', { units: { 'app@node01': { ...FAILED, ...HAS_RUN, result: 'oom-kill' } } }],
+    ['it failed while it started', { units: { 'app@node01': START_FAILED } }],
+  ])('has no hazard if %s', (_, setup) => {
+    expect(hazardsOfStart({ settings, ...setup })).toEqual([]);
+  });
+});
