@@ -35,7 +35,9 @@ export const hasSsh = ({ ssh, inventory }: Pick<Config, 'ssh' | 'inventory'>, na
  */
 export const parseUnitArg = (arg: string, config: ClusterConfig) => {
   const { topology } = config;
-  const separatorIndex = arg.indexOf('@');
+  // The instance of a template has an @ in its own name.
+  const namedUnit = topology.services.find(({ unit }) => arg.startsWith(unit))?.unit;
+  const separatorIndex = arg.indexOf('@', namedUnit?.length);
   const [name, node] =
     separatorIndex === -1 ? [arg, undefined] : [arg.slice(0, separatorIndex), arg.slice(separatorIndex + 1)];
   const { services } = node === undefined ? topology : topologyAt(config, node);

@@ -203,3 +203,15 @@ describe('the target parser', () => {
     );
   });
 });
+
+it.each([
+  ['iam@main.service@node03', /: iam@node03$/u],
+  ['iam@main.service', /: iam@node01 iam@node03$/u],
+])('accepts the instance of a template as a unit name: %s', (arg, expected) => {
+  const services = topology.services.map((one) =>
+    one.name === 'iam' ? { ...one, unit: 'iam@main.service' } : one,
+  );
+  expect(describeTargets('restart', [arg], [], { ...config, topology: { ...topology, services } })).toMatch(
+    expected,
+  );
+});
