@@ -96,7 +96,10 @@ export const NextSteps = () => {
   const state = useSelector(headerState);
   const steps = reliableSteps(state).slice(0, rows);
   const stepCount = nextStepsOf(state).length;
-  const textOf = ({ message, why, action, retry, expectedMs, manualTarget, isWait }: NextStep): string => {
+  const textOf = (step: NextStep): string => {
+    const { message, why, action, retry, expectedMs, manualTarget, isWait } = step;
+    // Without its reason, a refused step would read as advice to do it by hand.
+    if (step.isRefused) return `do not ${message} yet: ${why}`;
     if (retry !== undefined) return `${message}: ${why}`;
     if (action && repeatsUnknownCommand(displayedCluster(state), action))
       return `${message} (not known to be safe)`;
