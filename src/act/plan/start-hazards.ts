@@ -13,7 +13,7 @@ import { changesOfKind, startedUnits, type UnitChange } from '../../model/planne
 import { portsOf, serviceByName, serviceByUnit } from '../../model/topology/graph.ts';
 import { instancesWithUnits } from '../../model/topology/shared-unit-names.ts';
 import type { Service } from '../../model/topology.ts';
-import { hasFailed, hasFailedToStart, isInactive, isUp, unitIn } from '../../model/unit-state.ts';
+import { isInactive, isUp, unitIn } from '../../model/unit-state.ts';
 import type { ChangeSet } from './changes.ts';
 import { isOneShotUnit } from './one-shots.ts';
 
@@ -61,14 +61,12 @@ const untriedFileHazard = (cluster: Cluster, instance: InstanceState): string | 
 };
 
 /**
- * Whether a local program without a port gave up in the middle of its work, and systemd was not told to repeat it.
- * Nothing distinguishes it from a job that has failed halfway.
+ * Whether a local program without a port has ended, and systemd was not told to repeat it. However it ended, nothing
+ * distinguishes it from a job that has done all or half of its work.
  */
-const hasGivenUp = (service: Service, unit: UnitFacts, settings: UnitSettings): boolean =>
+const mayBeEndedJob = (service: Service, unit: UnitFacts, settings: UnitSettings): boolean =>
   settings.isLocalWithoutRestart === true &&
-  unit.result === 'exit-code' &&
-  hasFailed(unit) &&
-  !hasFailedToStart(unit) &&
+  !isUp(unit) &&
   service.ports.length + portsOf(service).length === 0;
 
 /** Says why the start of a service is as unknown as that of a one-shot unit; undefined if it is an ordinary start. */
@@ -80,8 +78,8 @@ const unknownCommandText = (input: ChangeSet, { unit: name, origin }: UnitChange
   if (service.safeToRepeat || origin === 'reboot' || isOneShotUnit(input, name)) return undefined;
   // These may discard what the last run has left, as `docker rm` does.
   if (settings.hasSetupCommands) return 'starts with set-up commands that are not known to be safe to repeat';
-  return hasGivenUp(service, unit, settings)
-    ? 'exited in the middle of its work, and has no Restart= to show that it may run again'
+  return mayBeEndedJob(service, unit, settings)
+    ? 'may be a job that must not run twice: it has no known port and no Restart='
     : undefined;
 };
 

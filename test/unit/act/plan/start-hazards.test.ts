@@ -92,20 +92,22 @@ it('a database that was shut down cleanly needs the name even if no log says by 
   expect([...hazardsOfStart({ services }), ...hazardsOfStart({ units })]).toEqual([]);
 });
 
-describe('the start of a local program that exited in the middle of its work', () => {
+describe('the start of a local program without Restart=', () => {
   const settings = [settingsOf('app.service', {}, { isLocalWithoutRestart: true })];
 
-  it('needs the name', () => {
-    expect(hazardsOfStart({ settings })).toEqual([
-      expect.stringContaining('exited in the middle of its work'),
+  it.each([
+    ['exited with an error', { ...FAILED, ...HAS_RUN }],
+    ['failed at once', START_FAILED],
+    ['was killed', { ...FAILED, ...HAS_RUN, result: 'signal' }],
+    ['finished', { ...STOPPED, ...HAS_RUN }],
+  ])('needs the name if it %s', (_, unit) => {
+    expect(hazardsOfStart({ settings, units: { 'app@node01': unit } })).toEqual([
+      expect.stringContaining('may be a job'),
     ]);
   });
 
-  it.each<[string, Setup]>([
-    ['it is a server', { services: { app: { checks: [{ id: 'port', kind: 'tcp', port: 8080 }] } } }],
-    ['it was killed', { units: { 'app@node01': { ...FAILED, ...HAS_RUN, result: 'oom-kill' } } }],
-    ['it failed while it started', { units: { 'app@node01': START_FAILED } }],
-  ])('has no hazard if %s', (_, setup) => {
-    expect(hazardsOfStart({ settings, ...setup })).toEqual([]);
+  it('has no hazard if it is a server', () => {
+    const services = { app: { checks: [{ id: 'port', kind: 'tcp', port: 8080 }] } };
+    expect(hazardsOfStart({ settings, services })).toEqual([]);
   });
 });
